@@ -1,6 +1,7 @@
 # How a library, a program and a test are declared here. The layer table (layers.cmake) says which of our
 # libraries another one may link; a breach stops the configure step, and the tidy test checks the includes.
 include(${CMAKE_CURRENT_LIST_DIR}/layers.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/QdTestProperties.cmake)
 
 function(qd_precompiled_headers)
     foreach(set core net test)
@@ -75,8 +76,7 @@ function(qd_test name)
     target_link_libraries(${name} PRIVATE Qt6::Test Qt6::Network qd_test_support ${A_LINKS})
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     _qd_moc_of_sources(${name} ${A_SOURCES})
-    add_test(NAME ${name} COMMAND ${name} ${A_ARGS})
-    _qd_test_properties(${name} "${A_TIMEOUT}" "${A_LABEL}")
+    qd_add_test(NAME ${name} COMMAND ${name} ${A_ARGS} TIMEOUT ${A_TIMEOUT} LABEL ${A_LABEL})
 endfunction()
 
 # moc for "NAME.moc" at the end of a test's source, and nothing else: AUTOMOC would scan each of the tests and compile
@@ -93,31 +93,4 @@ function(_qd_moc_of_sources name)
             target_sources(${name} PRIVATE ${folder}/${stem}.moc)
         endif()
     endforeach()
-endfunction()
-
-# qd_python_test(conformance_etcdctl SCRIPT etcdctl.py [TIMEOUT 300] [LABEL conformance])
-function(qd_python_test name)
-    cmake_parse_arguments(A "" "TIMEOUT;LABEL" "SCRIPT;ARGS" ${ARGN})
-    add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT} ${A_ARGS})
-    _qd_test_properties(${name} "${A_TIMEOUT}" "${A_LABEL}")
-endfunction()
-
-function(_qd_test_properties name timeout label)
-    if(NOT timeout)
-        set(timeout 60)
-    endif()
-    if(NOT label)
-        set(label unit)
-    endif()
-    # The scripts' memory limit must fail an allocation, not end the program, and they have a signal stack of their own.
-    set(sanitizers "ASAN_OPTIONS=use_sigaltstack=0:allocator_may_return_null=1")
-    list(APPEND sanitizers "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1")
-    list(APPEND sanitizers "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/tsan.supp")
-    # Two tests run at once, but for those that start agents or measure: these want the machine for themselves.
-    set(alone FALSE)
-    if(label MATCHES "^(conformance|bench)$")
-        set(alone TRUE)
-    endif()
-    set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout} LABELS ${label} RUN_SERIAL ${alone}
-        ENVIRONMENT "${sanitizers};QT_QPA_PLATFORM=offscreen;QD_BUILD_DIR=${CMAKE_BINARY_DIR};QD_SOURCE_DIR=${CMAKE_SOURCE_DIR};QD_PROOFS=${CMAKE_BINARY_DIR}/proofs;PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support")
 endfunction()

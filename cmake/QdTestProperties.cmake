@@ -1,0 +1,114 @@
+# Registers tests with CTest. docs/testing.md describes the tiers, areas and namespaces.
+
+set(QD_TEST_LABELS unit gui conformance fuzz simulation bench tidy)
+
+# The area of a test that names none follows from its directory. Directories that are not listed here are their own area.
+set(QD_AREA_DIRECTORIES_store etcd node peer raft replica simulation store wal membership config)
+set(QD_AREA_DIRECTORIES_units nodeunits systemd unitfile units units_bus units_driver units_engine)
+set(QD_AREA_DIRECTORIES_journal journal logs)
+set(QD_AREA_DIRECTORIES_fleet fleet fleetctl scheduler)
+set(QD_AREA_DIRECTORIES_console charts gui items model models scripting session terminal window)
+set(QD_AREA_DIRECTORIES_base api base codec control http rpc security)
+
+# qd_add_test(NAME name COMMAND program [argument...] [option...])
+#   TIMEOUT seconds   default 60
+#   LABEL kind        one of QD_TEST_LABELS, default unit
+#   AREA area...      default: derived from the directory
+#   COST seconds      approximate duration; longer tests start first
+#   LOCK resource...  tests that name the same resource do not run together
+#   FULL              runs only with --full (implied by LABEL bench)
+#   SERIAL            runs alone (implied by LABEL bench)
+#   TIME_BOUNDS       has time bounds, so --full runs it only in the serial phase
+function(qd_add_test)
+    cmake_parse_arguments(PARSE_ARGV 0 A "FULL;SERIAL;TIME_BOUNDS" "NAME;TIMEOUT;LABEL;COST" "COMMAND;AREA;LOCK")
+    if(A_UNPARSED_ARGUMENTS)
+        message(FATAL_ERROR "${A_NAME}: unknown arguments: ${A_UNPARSED_ARGUMENTS}")
+    endif()
+    list(POP_FRONT A_COMMAND program)
+    if(TARGET ${program})
+        set(program $<TARGET_FILE:${program}>)
+    endif()
+    add_test(NAME ${A_NAME} COMMAND ${program} ${A_COMMAND})
+    _qd_test_properties(${A_NAME} "${A_TIMEOUT}" "${A_LABEL}" ${A_AREA})
+    if(A_FULL)
+        set_property(TEST ${A_NAME} APPEND PROPERTY LABELS full)
+    endif()
+    if(A_TIME_BOUNDS)
+        set_property(TEST ${A_NAME} APPEND PROPERTY LABELS time-bounds)
+    endif()
+    if(A_SERIAL)
+        set_property(TEST ${A_NAME} PROPERTY RUN_SERIAL TRUE)
+    endif()
+    if(A_COST)
+        set_property(TEST ${A_NAME} PROPERTY COST ${A_COST})
+    endif()
+    if(A_LOCK)
+        set_property(TEST ${A_NAME} PROPERTY RESOURCE_LOCK ${A_LOCK})
+    endif()
+endfunction()
+
+# qd_python_test(name SCRIPT file.py [ARGS argument...] [options of qd_add_test])
+function(qd_python_test name)
+    cmake_parse_arguments(PARSE_ARGV 1 A "" "SCRIPT" "")
+    set(options ${A_UNPARSED_ARGUMENTS})
+    # Everything after ARGS continues COMMAND, up to the next keyword.
+    list(FIND options ARGS arguments)
+    set(command COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT})
+    if(arguments EQUAL -1)
+        list(APPEND options ${command})
+    else()
+        list(REMOVE_AT options ${arguments})
+        list(INSERT options ${arguments} ${command})
+    endif()
+    qd_add_test(NAME ${name} ${options})
+endfunction()
+
+# Sets `result` to the area of the current directory: tests/unit/raft and tests/simulation are both "store".
+function(_qd_directory_area result)
+    file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
+    string(REGEX REPLACE "^(unit|bench)/" "" path "${path}")
+    string(REGEX REPLACE "/.*" "" directory "${path}")
+    set(${result} ${directory} PARENT_SCOPE)
+    foreach(area store units journal fleet console base)
+        if(directory IN_LIST QD_AREA_DIRECTORIES_${area})
+            set(${result} ${area} PARENT_SCOPE)
+        endif()
+    endforeach()
+endfunction()
+
+# _qd_test_properties(name timeout label [area...]): the properties that every test has.
+function(_qd_test_properties name timeout label)
+    if(NOT timeout)
+        set(timeout 60)
+    endif()
+    if(NOT label)
+        set(label unit)
+    endif()
+    if(NOT label IN_LIST QD_TEST_LABELS)
+        message(FATAL_ERROR "${name}: unknown LABEL ${label}. Available: ${QD_TEST_LABELS}")
+    endif()
+    set(areas ${ARGN})
+    if(NOT areas)
+        _qd_directory_area(areas)
+    endif()
+    set(labels ${label} ${areas})
+    list(REMOVE_DUPLICATES labels)
+    if(label STREQUAL "bench")
+        list(APPEND labels full)
+    endif()
+    if(label MATCHES "^(conformance|bench)$")
+        set_property(TEST ${name} PROPERTY RUN_SERIAL TRUE)
+    endif()
+    set(environment
+        # The script engine's memory limit must fail an allocation rather than abort, and it has its own signal stack.
+        ASAN_OPTIONS=use_sigaltstack=0:allocator_may_return_null=1
+        UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
+        TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/tsan.supp
+        QT_QPA_PLATFORM=offscreen
+        QD_TEST_NAME=${name}
+        QD_BUILD_DIR=${CMAKE_BINARY_DIR}
+        QD_SOURCE_DIR=${CMAKE_SOURCE_DIR}
+        QD_PROOFS=${CMAKE_BINARY_DIR}/proofs
+        PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support)
+    set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout} LABELS "${labels}" ENVIRONMENT "${environment}")
+endfunction()
