@@ -1,6 +1,8 @@
 # Registers tests with CTest. docs/testing.md describes the tiers, areas and namespaces.
 
 set(QD_TEST_LABELS unit gui conformance fuzz simulation bench tidy)
+# A timeout detects a hang. It must not expire because other tests or a compiler share the CPUs.
+set(QD_TIMEOUT_FACTOR 4)
 
 # The area of a test that names none follows from its directory. Directories that are not listed here are their own area.
 set(QD_AREA_DIRECTORIES_store etcd node peer raft replica simulation store wal membership config)
@@ -11,16 +13,19 @@ set(QD_AREA_DIRECTORIES_console charts gui items model models scripting session 
 set(QD_AREA_DIRECTORIES_base api base codec control http rpc security)
 
 # qd_add_test(NAME name COMMAND program [argument...] [option...])
-#   TIMEOUT seconds   default 60
+#   TIMEOUT seconds   on an idle machine, default 60; CTest allows QD_TIMEOUT_FACTOR times as long
 #   LABEL kind        one of QD_TEST_LABELS, default unit
 #   AREA area...      default: derived from the directory
 #   COST seconds      approximate duration; longer tests start first
-#   LOCK resource...  tests that name the same resource do not run together
+#   LOCK resource...  swap, loop or realtime; tests that name the same resource do not run together
+#   CPU_BOUND         keeps a CPU busy throughout, so it takes two of CTest's job slots
+#   HOST_NETWORK      gets no network namespace, for a test that downloads packages
+#   HOST_CGROUPS      gets no cgroups of its own, for a test that must start in the root cgroup
 #   FULL              runs only with --full (implied by LABEL bench)
 #   SERIAL            runs alone (implied by LABEL bench)
-#   TIME_BOUNDS       has time bounds, so --full runs it only in the serial phase
 function(qd_add_test)
-    cmake_parse_arguments(PARSE_ARGV 0 A "FULL;SERIAL;TIME_BOUNDS" "NAME;TIMEOUT;LABEL;COST" "COMMAND;AREA;LOCK")
+    cmake_parse_arguments(PARSE_ARGV 0 A
+        "FULL;SERIAL;CPU_BOUND;HOST_NETWORK;HOST_CGROUPS" "NAME;TIMEOUT;LABEL;COST" "COMMAND;AREA;LOCK")
     if(A_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "${A_NAME}: unknown arguments: ${A_UNPARSED_ARGUMENTS}")
     endif()
@@ -28,13 +33,23 @@ function(qd_add_test)
     if(TARGET ${program})
         set(program $<TARGET_FILE:${program}>)
     endif()
-    add_test(NAME ${A_NAME} COMMAND ${program} ${A_COMMAND})
+    set(isolate python3 ${CMAKE_SOURCE_DIR}/tests/support/isolate.py)
+    if(A_HOST_NETWORK)
+        list(APPEND isolate --host-network)
+    endif()
+    if(A_HOST_CGROUPS)
+        list(APPEND isolate --host-cgroups)
+    endif()
+    if("realtime" IN_LIST A_LOCK)
+        list(APPEND isolate --realtime)
+    endif()
+    add_test(NAME ${A_NAME} COMMAND ${isolate} ${program} ${A_COMMAND})
     _qd_test_properties(${A_NAME} "${A_TIMEOUT}" "${A_LABEL}" ${A_AREA})
     if(A_FULL)
         set_property(TEST ${A_NAME} APPEND PROPERTY LABELS full)
     endif()
-    if(A_TIME_BOUNDS)
-        set_property(TEST ${A_NAME} APPEND PROPERTY LABELS time-bounds)
+    if(A_CPU_BOUND)
+        set_property(TEST ${A_NAME} PROPERTY PROCESSORS 2)
     endif()
     if(A_SERIAL)
         set_property(TEST ${A_NAME} PROPERTY RUN_SERIAL TRUE)
@@ -95,16 +110,21 @@ function(_qd_test_properties name timeout label)
     list(REMOVE_DUPLICATES labels)
     if(label STREQUAL "bench")
         list(APPEND labels full)
-    endif()
-    if(label MATCHES "^(conformance|bench)$")
         set_property(TEST ${name} PROPERTY RUN_SERIAL TRUE)
     endif()
+    # A new build directory has no timing data, so estimate the duration from the timeout.
+    if(timeout GREATER 60)
+        math(EXPR cost "${timeout} / 12")
+        set_property(TEST ${name} PROPERTY COST ${cost})
+    endif()
+    math(EXPR timeout "${timeout} * ${QD_TIMEOUT_FACTOR}")
     set(environment
         # The script engine's memory limit must fail an allocation rather than abort, and it has its own signal stack.
         ASAN_OPTIONS=use_sigaltstack=0:allocator_may_return_null=1
         UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
         TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/tsan.supp
         QT_QPA_PLATFORM=offscreen
+        QTEST_FUNCTION_TIMEOUT=${timeout}000
         QD_TEST_NAME=${name}
         QD_BUILD_DIR=${CMAKE_BINARY_DIR}
         QD_SOURCE_DIR=${CMAKE_SOURCE_DIR}

@@ -29,8 +29,12 @@ class FromAnEmptyFolder(Case):
     @classmethod
     def qd(cls, verb, *options, timeout):
         place = ["--dir", cls.cluster.dir] + (["--base", cls.cluster.base] if verb == "run" else [])
-        return subprocess.run([os.path.join(cls.clone, "qd"), verb, *place, *options], capture_output=True, text=True,
-                              timeout=timeout, check=False)
+        # The clone is mounted over the checkout. That hides the checkout, and gives the compiler the paths that ccache
+        # has seen: precompiled headers contain absolute paths.
+        in_clone = ["unshare", "--mount", "sh", "-c", 'mount --bind "$1" "$2" && cd "$2" && shift 2 && exec ./qd "$@"',
+                    "sh", cls.clone, SOURCE]
+        return subprocess.run([*in_clone, verb, *place, *options], capture_output=True, text=True, timeout=timeout,
+                              check=False)
 
     @proves("E1")
     def test_one_command_gives_a_replicated_cluster(self):

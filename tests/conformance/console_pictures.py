@@ -9,9 +9,14 @@ import subprocess
 import tempfile
 import zlib
 
-from qdtest import Case, main, program, proves
+from qdtest import DEADLINE_FACTOR, FULL, Case, main, program, proves
 
 LOOKS = list(itertools.product(("dark", "light"), ("1280x800", "1920x1080")))
+if not FULL:
+    LOOKS = LOOKS[:1]
+# Qt prints this when its deferred timer shutdown finds the animation driver already stopped. It depends on event
+# timing inside Qt and reports nothing about the scene. Any other line on stderr fails the test.
+QT_TIMER_WARNING = "QUnifiedTimer::stopAnimationDriver: driver is not running\n"
 # What each workspace says of itself in each state.
 STATES = {
     "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "The nodes cannot be read",
@@ -50,8 +55,8 @@ class Pictures(Case):
             env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) for theme, size in LOOKS}
         cls.results = {}
         for look, run in runs.items():
-            out, complaints = run.communicate(timeout=560)
-            cls.results[look] = (run.returncode, out, complaints)
+            out, complaints = run.communicate(timeout=560 * DEADLINE_FACTOR)
+            cls.results[look] = (run.returncode, out, complaints.replace(QT_TIMER_WARNING, ""))
 
     @classmethod
     def tearDownClass(cls):

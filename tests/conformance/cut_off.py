@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from bad_disk import BadDisk
 from http_wire import Wire
 from local_cluster import call, get, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 from wires import alone, figures, leaders, mend, own_network, part, wired_members
 
 ELECTION = 1.0  # seconds, the least time-out
@@ -36,7 +36,7 @@ def node_of(agent, key):
 def index_of(agent):
     """Of its newest snapshot."""
     names = [name for name in os.listdir(f"{agent.dir}/state/wal") if name.endswith(".snap")]
-    return int(max(names).split(".")[0], 16)
+    return int(max(names, default="0").split(".")[0], 16)
 
 
 class Stream:
@@ -121,7 +121,8 @@ class CutOff(Case):
             write = pool.submit(call, old.endpoint(), "PUT", "/v2/keys/stalled?value=x")
             read = pool.submit(call, old.endpoint(), "GET", "/v2/keys/up?quorum=true")
             wait_for(lambda: (figures(old) or ("",))[0] not in ("", "StateLeader"), 20, "it stands down")
-            self.assertLess(time.monotonic() - began, 2 * ELECTION + BUSY)  # it looks once in an election time
+            with time_bound():
+                self.assertLess(time.monotonic() - began, 2 * ELECTION + BUSY)  # it looks once in an election time
             self.assertFalse(read.done())
             wait_for(lambda: leaders(others), 20, "another leader")
             wait_for(lambda: put(others[0].endpoint(), "/not-stalled", "1"), 10, "a write")
@@ -144,12 +145,14 @@ class CutOff(Case):
             for node in born.values():
                 now = node_of(one, node["key"])
                 self.assertEqual(now["expiration"], node["expiration"])
-                self.assertAlmostEqual(now["ttl"], 20 - (time.monotonic() - began), delta=ELECTION + 1)  # it is rounded up
+                with time_bound():
+                    self.assertAlmostEqual(now["ttl"], 20 - (time.monotonic() - began), delta=ELECTION + 1)  # it is rounded up
         for one in others:
             wait_for(lambda o=one: node_of(o, short["key"]) is None, 20, "the end of the short one")
             lived = time.monotonic() - began
             self.assertGreater(lived, 4 - ELECTION)
-            self.assertLess(lived, max(4, decided) + ELECTION + CLOCK_STEP)
+            with time_bound():
+                self.assertLess(lived, max(4, decided) + ELECTION + CLOCK_STEP)
 
     @proves("E152")
     def test_3b_only_what_the_leader_has_decided_ends_a_life(self):
@@ -161,13 +164,18 @@ class CutOff(Case):
         self.assertEqual([stream.event()["action"] for stream in streams.values()], ["set", "set"])
         ends = {one: streams[one].event() for one in streams}
         late = time.monotonic() - began - 2
-        self.assertLess(late, CLOCK_STEP + BUSY)
+        with time_bound():
+            self.assertLess(late, CLOCK_STEP + BUSY)
         self.assertEqual(ends[leader]["action"], "expire")
         self.assertEqual(ends[leader], ends[other])
         # The one that is cut off has never heard of it; nor does it hear of its end until the leader's word comes.
         mend(self.members)
         wait_for(lambda: put(leader.endpoint(), "/mended", "1") and get(alone.endpoint(), "/mended"), 20, "it hears the others")
         self.assertIsNone(node_of(alone, "/decided"))
+        # Start right after a snapshot. One taken during the partition would be sent to the member, which ends its watches.
+        snapshot = index_of(leader)
+        wait_for(lambda: put(leader.endpoint(), "/filler", "1") and index_of(leader) > snapshot, 20, "a new snapshot")
+        wait_for(lambda: put(alone.endpoint(), "/filler", "2"), 20, "the member to catch up")
         kept = put_for(leader, "/kept", 5)
         wait_for(lambda: node_of(alone, "/kept"), 5, "the next key")
         stream = Stream(alone, "/kept")

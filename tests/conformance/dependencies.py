@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What [Unit] says of other units, on a real unit engine: each directive against each thing that can happen."""
-from qdtest import main, proves, wait_for
+from qdtest import main, proves, time_bound, wait_for
 from unit_machine import MachineCase
 
 LONG = "[Service]\nExecStart=/bin/sleep 1000\n"
@@ -160,8 +160,10 @@ class Dependencies(MachineCase):
             ended.append(int(self.machine.show(f"step-{i}.service", "ActiveEnterTimestampMonotonic")))
         took = (max(ended) - min(begun)) / 1e6
         self.assertGreater(took, 1.0)
-        self.assertLess(took, 8.0, "10 steps of a second each")
-        self.assertLess(max(begun), min(ended), "every one had begun when the first one was done")
+        with time_bound():
+            self.assertLess(took, 8.0, "10 steps of a second each")
+        with time_bound():
+            self.assertLess(max(begun), min(ended), "every one had begun when the first one was done")
 
 
 if __name__ == "__main__":

@@ -1,1 +1,1 @@
-qd_python_test(conformance_etcdctl SCRIPT etcdctl.py TIMEOUT 240 LABEL conformance)
+qd_python_test(conformance_etcdctl SCRIPT etcdctl.py TIMEOUT 240 LABEL conformance AREA store)

@@ -9,7 +9,7 @@ from itertools import groupby
 import wires
 from fleet_case import FleetCase
 from local_cluster import SYSTEMD
-from qdtest import main, proves, wait_for
+from qdtest import main, proves, time_bound, wait_for
 
 SLEEP = "[Service]\nExecStart=/bin/sleep 1000\n"
 PRESENCE = 30  # seconds; it is renewed at half its time
@@ -50,7 +50,9 @@ class Failover(FleetCase):
         self.await_running(1, *names)
         for what in ("leads consensus", "follows"):
             # The computer that all three run on may stand still for a while, but not each time.
-            self.assertTrue(any(self.time_failover(what, names) <= FAILOVER for _ in range(3)), what)
+            in_time = any(self.time_failover(what, names) <= FAILOVER for _ in range(3))
+            with time_bound():
+                self.assertTrue(in_time, f"failover within {FAILOVER} s of a node that {what}")
 
     def time_failover(self, what, names):
         """Crashes a machine that does `what`, and brings it back. The seconds until its unit ran on another one."""

@@ -16,9 +16,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from bad_disk import BadDisk
 from bare_agents import BareAgent
-from qdtest import Case, main, proves, wait_for
+from qdtest import FULL, Case, main, proves, wait_for
 
-KILLS = 30
+KILLS = 120 if FULL else 30
 SNAPSHOT_EVERY = 20
 SPARE = "spare.snap.tmp"  # the room of one that nobody needs
 LARGE = "v" * 900_000  # some of them fill a segment of the log

@@ -1,1 +1,1 @@
-qd_python_test(conformance_fleetctl_ssh SCRIPT fleetctl_ssh.py TIMEOUT 180 LABEL conformance)
+qd_python_test(conformance_fleetctl_ssh SCRIPT fleetctl_ssh.py TIMEOUT 180 LABEL conformance AREA fleet cli)

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from bare_agents import BareAgent, await_votes
 from local_cluster import call, etcdctl, get, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
@@ -107,7 +107,8 @@ class Joins(Case):
                 took[agent].append(time.monotonic() - began)
         one, five = (statistics.median(times) for times in took.values())
         print(f"a write takes {one * 1000:.1f} ms with one member, {five * 1000:.1f} ms with five", end=" ", flush=True)
-        self.assertLess(one, five)
+        with time_bound():
+            self.assertLess(one, five)
         for link in links.values():
             link.close()
 

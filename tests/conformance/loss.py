@@ -12,7 +12,7 @@ import time
 from bare_agents import BareAgent, await_votes
 from etcd_oracle import EtcdOracle
 from local_cluster import call, etcdctl, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 ENTRIES = 10_000  # between two snapshots
@@ -110,7 +110,8 @@ class Loss(Case):
             leader, (lost, other) = self.roles()
             gaps.append(self.lose(lost, [Writer(agent, f"/follower/{len(gaps)}/{agent.name}") for agent in (leader, other)]))
             self.settle()
-        self.assertLess(statistics.median(gaps), ELECTION)
+        with time_bound():
+            self.assertLess(statistics.median(gaps), ELECTION)
 
     @proves("E81")
     def test_2_the_loss_of_the_leader_costs_two_seconds_at_most(self):
@@ -121,7 +122,8 @@ class Loss(Case):
             self.settle()
         print("no write was accepted for", ", ".join(f"{gap:.2f} s" for gap in gaps), end=" ", flush=True)
         # Two followers may both draw a long time-out, and this machine may be busy: not each time counts.
-        self.assertLessEqual(statistics.median(gaps), NO_LEADER)
+        with time_bound():
+            self.assertLessEqual(statistics.median(gaps), NO_LEADER)
 
     @proves("E151")
     def test_3_all_of_them_are_killed_and_nothing_is_lost(self):
@@ -193,7 +195,9 @@ class Loss(Case):
             self.assertEqual((answer.status, error["errorCode"], error["message"], error["index"]),
                              (500, 300, "Raft Internal Error", 0))
             self.assertRegex(error["cause"], "^etcdserver: (no leader|request timed out)")
-            self.assertAlmostEqual(took, 7, delta=1)  # 5 s and two election time-outs
+            self.assertGreaterEqual(took, 7 - 1)  # 5 s and two election time-outs
+            with time_bound():
+                self.assertLessEqual(took, 7 + 1)
         self.settle()
 
 

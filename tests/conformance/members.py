@@ -8,7 +8,7 @@ import threading
 import time
 
 from local_cluster import LocalCluster, get, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 
 MOST_GAP = 0.05
 
@@ -75,7 +75,8 @@ class Members(Case):
     def check_gaps(self, what, gaps):
         print(f"{what}: {[round(gap * 1000) for gap in gaps]} median {statistics.median(gaps) * 1000:.0f} ms, worst {max(gaps) * 1000:.0f} ms "
               f"without a write, of {len(gaps)}", flush=True)
-        self.assertLessEqual(statistics.median(gaps), MOST_GAP)
+        with time_bound():
+            self.assertLessEqual(statistics.median(gaps), MOST_GAP)
 
     @proves("E5")
     def test_1_leadership_moves_between_two_writes(self):
@@ -122,7 +123,8 @@ class Members(Case):
         removed = cluster.ctl("node", "remove", f"node-{leader}")
         self.assertEqual(removed.stdout, f"removed node-{leader}\n")
         wait_for(lambda: put(cluster.endpoint(others[0]), "/removed", "leader"), 10, "a write on those who are left")
-        self.assertLess(time.monotonic() - began, 2)
+        with time_bound():
+            self.assertLess(time.monotonic() - began, 2)
         left = {f"node-{number}" for number in others}
         wait_for(lambda: set(cluster.nodes()) == left, 10, "the list of the nodes that are left")
         # Its agent stops what it runs, says why it ends, and is not started again for nothing.

@@ -4,7 +4,7 @@ import json
 import time
 
 from local_cluster import LocalCluster, call, etcdctl, get, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 
 
 def send(endpoint, method, path):
@@ -65,7 +65,8 @@ class MembersApi(Case):
         removed = etcdctl(endpoint, "member", "remove", member)
         self.assertEqual((removed.returncode, removed.stdout), (0, f"Removed member {member} from cluster\n"))
         wait_for(lambda: put(endpoint, "/left", "two", timeout=2), 5, "a write on those who are left")
-        self.assertLess(time.monotonic() - began, 5)
+        with time_bound():
+            self.assertLess(time.monotonic() - began, 5)
         wait_for(lambda: set(members(endpoint)) == {f"node-{number}" for number in left}, 5, "two members")
         self.assertEqual(get(cluster.endpoint(left[1]), "/left", query="?quorum=true"), "two")
         again = etcdctl(endpoint, "member", "remove", "node-9")

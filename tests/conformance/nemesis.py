@@ -15,13 +15,13 @@ import time
 from bad_disk import BadDisk
 from local_cluster import call, put
 from nemesis_acts import Acts
-from qdtest import Case, main, program, proves, wait_for
+from qdtest import FULL, Case, main, program, proves, wait_for
 from register_clients import Clients
 from register_history import DONE, REFUSED, UNKNOWN
 from small_disk import SmallDisk, own_mounts
 from wires import alone, own_network, wired_members
 
-ACTS = len(Acts.WEIGHTS)
+ACTS = 50 if FULL else len(Acts.WEIGHTS)
 SEED = 1
 ROUND = 25  # acts; what the clients saw is looked at after each round
 DISK = 96  # MiB

@@ -6,7 +6,7 @@ import os
 import re
 import xml.etree.ElementTree
 
-from qdtest import main, proves, wait_for
+from qdtest import main, proves, time_bound, wait_for
 from unit_machine import MachineCase, UnitMachine
 
 LONG = "[Service]\nExecStart=/bin/sleep 1000\n"
@@ -247,10 +247,12 @@ class Operators(MachineCase):
         for unit in (*STEPS, "multi-user.target"):
             self.assertEqual(len(bars.get(unit, [])), 1, f"one bar of {unit}")
         first, beside, second = (bars[unit][0] for unit in ("first.service", "beside@0.service", "second.service"))
-        self.assertLess(max(first[0], beside[0]), min(sum(first), sum(beside)), "these two overlap")
+        with time_bound():
+            self.assertLess(max(first[0], beside[0]), min(sum(first), sum(beside)), "these two overlap")
         self.assertGreaterEqual(second[0], sum(first) - 0.5)
         total = seconds(self.machine.run("systemd-analyze", "time").stdout.split(" (userspace)")[0])
-        self.assertLess(total, sum(spans[unit] for unit in STEPS))
+        with time_bound():
+            self.assertLess(total, sum(spans[unit] for unit in STEPS))
         chain = self.machine.run("systemd-analyze", "critical-chain", "second.service").stdout
         self.assertRegex(chain, r"second\.service \+[\d.]+m?s\n└─first\.service @[\d.]+m?s \+[\d.]+m?s\n")
 

@@ -1,1 +1,1 @@
-qd_python_test(conformance_paths SCRIPT paths.py TIMEOUT 120 LABEL conformance)
+qd_python_test(conformance_paths SCRIPT paths.py TIMEOUT 120 LABEL conformance AREA units)

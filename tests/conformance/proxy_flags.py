@@ -10,7 +10,7 @@ import time
 
 from bare_agents import BareAgent
 from local_cluster import call
-from qdtest import Case, main, on_test_net, proves, wait_for
+from qdtest import Case, main, on_test_net, proves, time_bound, wait_for
 
 MEMBER, CLIENT = (on_test_net(f"127.0.0.{number}") for number in (176, 177))
 
@@ -95,7 +95,8 @@ class ProxyFlags(Case):
             self.assertGreaterEqual(took, milliseconds * 0.95 - 1)
             if took < milliseconds + 1000:
                 return
-        self.fail(f"{took:.0f} ms instead of {milliseconds}, for the third time")
+        with time_bound():
+            self.fail(f"{took:.0f} ms instead of {milliseconds}, for the third time")
 
     def get_fails(self, proxy):
         status, body = call(proxy.endpoint(), "GET", "/v2/keys/a")

@@ -9,7 +9,7 @@ import urllib.request
 
 from local_cluster import LocalCluster, get, put
 from qdctl_case import CANNOT_REACH, DONE, FAILED, USAGE, Background, QdctlCase
-from qdtest import main, program, proves, wait_for
+from qdtest import main, program, proves, time_bound, wait_for
 
 class Qdctl(QdctlCase):
     @classmethod
@@ -269,7 +269,8 @@ class Qdctl(QdctlCase):
         began = time.monotonic()
         gone = self.expect(CANNOT_REACH, "node", "list", config=config)
         self.assertIn('Cannot reach the cluster "local": 127.0.0.1:1: ', gone.stderr)
-        self.assertLess(time.monotonic() - began, 10)
+        with time_bound():
+            self.assertLess(time.monotonic() - began, 10)
         self.expect(CANNOT_REACH, "cluster", "health", "--wait", "1", config=config)
         self.assertEqual(self.expect(CANNOT_REACH, "run", script, config=config).stdout, "")
         self.expect(USAGE, "node", "lst")

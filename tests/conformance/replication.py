@@ -11,7 +11,7 @@ import urllib.request
 import uuid
 
 from local_cluster import LocalCluster, etcdctl, get, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 
 
 class Replication(Case):
@@ -123,7 +123,8 @@ class Replication(Case):
             cluster.start_node(leader)
         print(f"failover, leader killed to first write on a survivor: median {statistics.median(gaps):.2f} s, "
               f"worst {max(gaps):.2f} s", flush=True)
-        self.assertLess(max(gaps), 2.5)
+        with time_bound():
+            self.assertLess(max(gaps), 2.5)
         leader = cluster.await_leader()
         lost = [key for key in acknowledged if get(cluster.endpoint(leader), key, query="?quorum=true") != key]
         self.assertEqual(lost, [])

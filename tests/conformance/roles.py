@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from local_cluster import call, get, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 from wires import alone, figures, leaders, own_network, wired_members
 
 SECONDS_WITHOUT_LEADER = 2  # of the acceptance scenario: one time-out and one election
@@ -46,7 +46,8 @@ class Roles(Case):
         leader.kill()
         began = time.monotonic()
         new, = wait_for(lambda: leaders(rest), 10, "a new leader")
-        self.assertLess(time.monotonic() - began, SECONDS_WITHOUT_LEADER)
+        with time_bound():
+            self.assertLess(time.monotonic() - began, SECONDS_WITHOUT_LEADER)
         self.assertGreater(figures(new)[1], term)
         leader.start_as_etcd(*leader.flags)
         wait_for(lambda: (figures(leader) or ())[1:] == (figures(new)[1],), 20, "the old one has learnt the new term")

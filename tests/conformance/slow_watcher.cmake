@@ -1,1 +1,1 @@
-qd_python_test(conformance_slow_watcher SCRIPT slow_watcher.py TIMEOUT 120 LABEL conformance)
+qd_python_test(conformance_slow_watcher SCRIPT slow_watcher.py TIMEOUT 120 LABEL conformance AREA store)

@@ -1,1 +1,1 @@
-qd_python_test(conformance_sockets SCRIPT sockets.py TIMEOUT 120 LABEL conformance)
+qd_python_test(conformance_sockets SCRIPT sockets.py TIMEOUT 120 LABEL conformance AREA units)

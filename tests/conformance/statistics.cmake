@@ -1,1 +1,1 @@
-qd_python_test(conformance_statistics SCRIPT statistics_api.py TIMEOUT 180 LABEL conformance)
+qd_python_test(conformance_statistics SCRIPT statistics_api.py TIMEOUT 180 LABEL conformance AREA store)

@@ -8,7 +8,7 @@ import ssl
 from etcd_oracle import EtcdOracle
 from http_wire import Wire
 from local_cluster import LocalCluster, call, put
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 from solo_agent import SoloAgent
 
 
@@ -65,7 +65,8 @@ class Statistics(Case):
             self.assertLessEqual(latency["minimum"], latency["average"])
             self.assertLessEqual(latency["average"], latency["maximum"])
             self.assertGreater(latency["maximum"], 0)
-            self.assertLess(latency["minimum"], 1000)
+            with time_bound():
+                self.assertLess(latency["minimum"], 1000)
         for member in members:
             if member["id"] != wanted:
                 self.assertEqual(call(member["clientURLs"][0], "GET", "/v2/stats/leader"),

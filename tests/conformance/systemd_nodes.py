@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The cluster's units on three nodes whose engine is systemd 252 (systemd_host.py), and what a node's own units tell.
-docs/architecture.md says how all stories of units and of fleet are played so."""
+docs/testing.md says how all stories of units and of fleet are played so."""
 import os
 
 os.environ["QD_TEST_ENGINE"] = "systemd"  # before the cluster's module looks

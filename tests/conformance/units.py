@@ -13,7 +13,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from local_cluster import LocalCluster, call, get, put
-from qdtest import Case, main, program, proves, wait_for
+from qdtest import Case, main, program, proves, time_bound, wait_for
 
 FLEET = "/_coreos.com/fleet"
 # A gap in the numbers is a gap in the log.
@@ -266,9 +266,11 @@ class Units(Case):
         with subprocess.Popen([program("quarterdeckd"), "local", "shell", "--dir", self.cluster.dir, "--node",
                                str(self.number_of(unit)), "--", *follow], stdout=subprocess.PIPE, text=True) as journal:
             lines = [(time.time(), line.split()) for line in journal.stdout if "hello " in line]
-        self.assertGreater(len(lines), 5)
+        with time_bound():
+            self.assertGreater(len(lines), 5)
         late = statistics.median(seen - float(words[0]) for seen, words in lines)
-        self.assertLess(late, 1)  # this machine may be busy: not each line counts
+        with time_bound():
+            self.assertLess(late, 1)  # this machine may be busy: not each line counts
         numbers = [int(words[-1]) for _, words in lines]
         self.assertEqual(numbers, list(range(numbers[0], numbers[0] + len(numbers))))
         self.assertEqual(self.await_running("hello.service"), unit)
@@ -346,7 +348,8 @@ class Units(Case):
         unit = wait_for(moved, 10, "hello.service on another node")
         took = time.monotonic() - began
         print(f"a lost node's unit ran elsewhere after {took:.1f} s", flush=True)
-        self.assertLess(took, 10)
+        with time_bound():
+            self.assertLess(took, 10)
         self.assertNotEqual(unit["invocationId"], before["invocationId"])
         self.assertIn(f"Its machine {before['machineName']} was lost.", unit["reason"])
         self.assertEqual(len(self.hellos()), 1)

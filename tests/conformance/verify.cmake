@@ -1,1 +1,1 @@
-qd_python_test(conformance_verify SCRIPT verify.py TIMEOUT 60 LABEL conformance)
+qd_python_test(conformance_verify SCRIPT verify.py TIMEOUT 60 LABEL conformance AREA units)

@@ -6,15 +6,26 @@ target_link_libraries(qd_fuzz PRIVATE qd_base qd_raft qd_wal qd_store qd_replica
     qd_unitfile qd_cloudconfig qd_journal qd_units_bus qd_units_engine_world PkgConfig::SYSTEMD Qt6::Core Qt6::DBus)
 set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 
-# On the seeds, the kept corpus and what can be made of them: five minutes for the store's decoders, and one for the others.
-set(store_targets wal wal-snapshot peer-frame snapshot-ship raft-message http-request form store-command keyspace rpc-frame)
-set(other_targets unit-file cloud-config log-message notification bus-call)
-foreach(target ${store_targets} ${other_targets})
-    set(share 12)
-    if(target IN_LIST store_targets)
-        set(share 30)
+# Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
+# of five minutes (store) and one minute (the others).
+set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-request form store-command keyspace rpc-frame)
+set(targets_units unit-file log-message notification bus-call)
+set(targets_cloudconfig cloud-config)
+set(all_targets)
+foreach(area store units cloudconfig)
+    set(seconds 12)
+    if(area STREQUAL "store")
+        set(seconds 30)
     endif()
-    add_test(NAME fuzz_${target} COMMAND qd_fuzz --target ${target} --seconds ${share} --seed 1
-        --corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus --keep ${CMAKE_BINARY_DIR}/fuzz)
-    _qd_test_properties(fuzz_${target} 120 fuzz)
+    foreach(target ${targets_${area}})
+        set(arguments --target ${target} --corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus --keep ${CMAKE_BINARY_DIR}/fuzz)
+        qd_add_test(NAME fuzz_${target} COMMAND qd_fuzz ${arguments} --seconds 2 --seed 1 LABEL fuzz AREA ${area})
+        qd_add_test(NAME fuzz_${target}_long
+            COMMAND sh -c [[exec "$@" --seed "${QD_TEST_SEED:-1}"]] sh $<TARGET_FILE:qd_fuzz> ${arguments} --seconds ${seconds}
+            TIMEOUT 120 LABEL fuzz AREA ${area} FULL CPU_BOUND)
+        list(APPEND all_targets ${target})
+    endforeach()
 endforeach()
+
+qd_python_test(fuzz_sanitizers SCRIPT sanitizers.py ARGS ${all_targets}
+    TIMEOUT 900 LABEL fuzz AREA store units cloudconfig FULL CPU_BOUND)

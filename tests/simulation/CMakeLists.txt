@@ -19,9 +19,8 @@ qd_test(tst_simulation_clocks SOURCES tst_clocks.cpp stories.h LINKS qd_simulati
 qd_test(tst_simulation_full_log SOURCES tst_full_log.cpp LINKS qd_simulation LABEL simulation)
 qd_test(tst_linearizability SOURCES tst_linearizability.cpp LINKS qd_simulation LABEL simulation)
 
-# Other seeds for each state of the code, on both cores: with the fixed ones and the mutants about three minutes in all.
-# The same ones for everybody who has that state, so that a change answers for its own result; seeds that nobody has tried
-# are for `./qd simulate --first new`. A debug build is slower than what is promised of a release build.
+# The seeds derive from a hash of the code under test: they change with the code, and a failure is reproducible.
+# `./qd simulate --first new` tries new ones. A debug build has a lower minimum rate than a release build.
 if(QD_SANITIZE)
     set(least_rate 0)
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -29,6 +28,8 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
 else()
     set(least_rate 120000)
 endif()
-add_test(NAME simulation_random
-         COMMAND qd_simulate --first of:${CMAKE_SOURCE_DIR} --seconds 90 --jobs 2 --least-rate ${least_rate})
-set_tests_properties(simulation_random PROPERTIES TIMEOUT 300 LABELS simulation PROCESSORS 2)
+set(simulate qd_simulate --first of:${CMAKE_SOURCE_DIR})
+qd_add_test(NAME simulation_random COMMAND ${simulate} --seconds 10 LABEL simulation)
+# The minimum rate is a time bound, so this run has the machine to itself.
+qd_add_test(NAME simulation_random_long COMMAND ${simulate} --seconds 90 --jobs 2 --least-rate ${least_rate}
+    TIMEOUT 300 LABEL simulation FULL SERIAL)

@@ -4,6 +4,7 @@
 A test class derives from `Case`; `@proves("E12")` claims features, which count only when the test
 has run a check and passed. Nothing sleeps to wait: `wait_for` polls a condition with a deadline.
 """
+import contextlib
 import json
 import os
 import sys
@@ -16,6 +17,11 @@ SOURCE = os.environ.get(
 # A skipped test is a failure, but for a reason that begins so: then its proofs count where they have been made on another
 # machine (docs/make_features.py).
 KERNEL_LACKS = "this kernel has no "
+# Set by tools/run_tests.py; see docs/testing.md.
+FULL = os.environ.get("QD_TEST_TIER") == "full"
+TIME_BOUNDS = os.environ.get("QD_TIME_BOUNDS") == "1"
+# How much longer than its deadline a wait may take while time bounds are not enforced.
+DEADLINE_FACTOR = 1 if TIME_BOUNDS else 4
 _proved = []
 
 
@@ -37,19 +43,43 @@ def proves(*ids):
     return mark
 
 
+def _record_missed_bound(error):
+    """Asks `./qd test --full` to rerun this test alone, with time bounds enforced."""
+    text = " ".join(str(error).split())[:200]
+    print(f"Time bound missed (not enforced): {text}", file=sys.stderr, flush=True)
+    if "QD_MISSED_BOUNDS" in os.environ:
+        with open(os.environ["QD_MISSED_BOUNDS"], "a", encoding="utf-8") as file:
+            file.write(f"{os.environ['QD_TEST_NAME']}\t{text}\n")
+
+
+@contextlib.contextmanager
+def time_bound():
+    """Wraps an assertion that a busy machine can violate. It fails the test only with QD_TIME_BOUNDS=1."""
+    try:
+        yield
+    except AssertionError as error:
+        if TIME_BOUNDS:
+            raise
+        _record_missed_bound(error)
+
+
 def wait_for(condition, seconds, what):
-    """Returns the first true value of condition(); fails with `what` after the deadline. While the machine stands still, no
-    time passes."""
-    deadline = time.monotonic() + seconds
+    """Returns the first true value of condition(). `seconds` is a time bound: unless those are enforced, the wait fails
+    only after DEADLINE_FACTOR times as long. Time that the process oversleeps does not count."""
+    began = time.monotonic()
+    late = False
     while True:
         value = condition()
         if value:
+            if late:
+                _record_missed_bound(f"not within {seconds} s: {what}")
             return value
         now = time.monotonic()
-        if now > deadline:
-            raise AssertionError(f"not within {seconds} s: {what}")
+        late = now - began > seconds
+        if now - began > seconds * DEADLINE_FACTOR:
+            raise AssertionError(f"not within {seconds * DEADLINE_FACTOR} s: {what}")
         time.sleep(0.02)
-        deadline += time.monotonic() - now - 0.02  # by so much it was woken too late
+        began += time.monotonic() - now - 0.02
 
 
 class Case(unittest.TestCase):

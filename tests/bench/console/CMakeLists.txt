@@ -1,5 +1,4 @@
 qd_program(qd-bench-console SOURCES main.cpp fixture_agent.cpp fixture_agent.h frame_meter.cpp frame_meter.h
     LINKS qd_window qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_terminalplugin Qt6::Test)
 add_dependencies(qd-bench-console quarterdeckd)
-add_test(NAME bench_console COMMAND qd-bench-console --check)
-_qd_test_properties(bench_console 240 bench)
+qd_add_test(NAME bench_console COMMAND qd-bench-console --check TIMEOUT 240 LABEL bench)

@@ -5,6 +5,7 @@
 #include "shared/base/random.h"
 #include "shared/codec/codec.h"
 #include "tests/support/proof.h"
+#include "tests/support/time_bound.h"
 
 #include <QElapsedTimer>
 #include <QSignalSpy>
@@ -321,9 +322,7 @@ private Q_SLOTS:
         const qint64 cleared = took([&] { table.model.setFilter({}); });
         QCOMPARE(table.model.count(), 100'000);
         qInfo() << "filter" << oneKey << moreKeys << "cleared" << cleared << "ms";
-        QVERIFY2(
-            qMax(oneKey, qMax(moreKeys, cleared)) <= 50,
-            "a key of the filter is slower than 50 ms");
+        QD_TIME_BOUND(qMax(oneKey, qMax(moreKeys, cleared)) <= 50);
 
         // A tenth of them changes at once: a frame's work, and the view is told of it in few words.
         {
