@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests tools/run_tests.py and the isolation script on a small CTest project."""
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+from qdtest import SOURCE, Case, main, proves
+
+SUPPORT = os.path.join(SOURCE, "tests", "support")
+# Misses its time bound in as many runs as its argument says, and logs whether bounds were enforced.
+SLOW_TEST = """
+import sys, qdtest
+with open("runs", "a+") as runs:
+    print(qdtest.TIME_BOUNDS, file=runs)
+    runs.seek(0)
+    count = len(runs.readlines())
+with qdtest.time_bound():
+    assert count > int(sys.argv[1]), "too slow"
+"""
+
+
+class Runner(Case):
+    def setUp(self):
+        super().setUp()
+        self.build = tempfile.mkdtemp(prefix="qd-runner-")
+        self.addCleanup(shutil.rmtree, self.build)
+
+    def add(self, name, labels, *command, properties=""):
+        words = " ".join(f"[==[{word}]==]" for word in command or ["true"])
+        with open(os.path.join(self.build, "CTestTestfile.cmake"), "a", encoding="utf-8") as file:
+            file.write(f'add_test({name} {words})\n'
+                       f'set_tests_properties({name} PROPERTIES LABELS "{labels}" {properties}\n'
+                       f'    ENVIRONMENT "QD_TEST_NAME={name};PYTHONPATH={SUPPORT}")\n')
+
+    def run_tests(self, *arguments):
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("QD_")}
+        return subprocess.run(
+            [sys.executable, os.path.join(SOURCE, "tools", "run_tests.py"), "--build-dir", self.build, *arguments],
+            env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+
+    def passed(self, *arguments):
+        result = self.run_tests(*arguments)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        return sorted(line.split()[3] for line in result.stdout.splitlines() if " Passed " in line)
+
+    def runs(self):
+        with open(os.path.join(self.build, "runs"), encoding="ascii") as file:
+            return file.read().split()
+
+    @proves()
+    def test_tiers_and_filters_select_tests(self):
+        self.add("wal", "unit;store")
+        self.add("timers", "conformance;units")
+        self.add("speed", "bench;store;full", properties="RUN_SERIAL TRUE")
+        self.assertEqual(self.passed(), ["timers", "wal"])
+        self.assertEqual(self.passed("-L", "unit"), ["wal"])
+        self.assertEqual(self.passed("-L", "store"), ["wal"])
+        self.assertEqual(self.passed("-L", "store", "--full"), ["speed", "wal"])
+        self.assertEqual(self.passed("-L", "bench"), ["speed"])
+        self.assertEqual(self.passed("-R", "spe"), ["speed"])
+        self.assertEqual(self.passed("-LE", "store", "-j1"), ["timers"])
+
+    @proves()
+    def test_an_empty_selection_is_a_usage_error(self):
+        self.add("wal", "unit;store")
+        for arguments, message in ((("-L", "store|stroe"), 'Unknown area "stroe". Areas: store.'),
+                                   (("-R", "nothing"), "No test matches")):
+            result = self.run_tests(*arguments)
+            self.assertEqual(result.returncode, 2)
+            self.assertIn(message, result.stdout)
+
+    @proves()
+    def test_a_skipped_test_is_a_failure(self):
+        self.add("skips", "unit;store", "sh", "-c", "exit 77", properties="SKIP_RETURN_CODE 77")
+        self.add("disabled", "unit;store", properties="DISABLED TRUE")
+        result = self.run_tests()
+        self.assertEqual(result.returncode, 1)
+        self.assertIn(": skips, disabled (log:", result.stdout)
+
+    @proves()
+    def test_the_default_tier_only_reports_a_missed_bound(self):
+        self.add("slow", "unit;store", sys.executable, "-c", SLOW_TEST, "9")
+        result = self.run_tests()
+        self.assertEqual((result.returncode, self.runs()), (0, ["False"]))
+        self.assertIn("slow missed a time bound", result.stdout)
+
+    @proves()
+    def test_the_full_tier_reruns_a_test_that_missed_a_bound(self):
+        self.add("slow", "unit;store", sys.executable, "-c", SLOW_TEST, "1")
+        self.assertEqual((self.run_tests("--full", "-R", "slow").returncode, self.runs()), (0, ["False", "True"]))
+
+    @proves()
+    def test_the_full_tier_fails_on_a_second_miss(self):
+        self.add("slow", "unit;store", sys.executable, "-c", SLOW_TEST, "2")
+        self.assertEqual((self.run_tests("--full", "-R", "slow").returncode, self.runs()), (1, ["False", "True"]))
+
+    @proves()
+    def test_an_isolated_test_has_its_own_ports_and_leaves_no_process(self):
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            script = ("import socket, subprocess, sys\n"
+                      f"socket.create_server({taken.getsockname()})\n"
+                      "subprocess.Popen(['sleep', '1000'], start_new_session=True)\n"
+                      "sys.exit(7)")
+            # A surviving `sleep` would keep the output pipe open until the timeout.
+            result = subprocess.run([sys.executable, os.path.join(SUPPORT, "isolate.py"), sys.executable, "-c", script],
+                                    capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(result.returncode, 7, result.stderr)
+
+
+if __name__ == "__main__":
+    main()
