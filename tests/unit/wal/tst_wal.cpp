@@ -4,6 +4,7 @@
 #include "agent/wal/snapshotter.h"
 #include "agent/wal/wal.h"
 #include "tests/support/proof.h"
+#include "tests/support/time_bound.h"
 
 #include <QDir>
 #include <QFile>
@@ -326,7 +327,7 @@ private Q_SLOTS:
         QCOMPARE(sync(std::chrono::milliseconds(5)), 1);
         QCOMPARE(sync(std::chrono::milliseconds(0)), 1);
         QCOMPARE(threads.size(), size_t(3));
-        QCOMPARE(threads[1], std::this_thread::get_id());
+        QD_TIME_BOUND(threads[1] == std::this_thread::get_id()); // the first sync was quick
         QVERIFY(threads[2] != std::this_thread::get_id()); // the one before was slow
     }
 
