@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs tools/lint.py with the real linters on a small repository: file selection, findings and the cache."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from qdtest import SOURCE, Case, main
+
+CONFIG = "Checks: '-*,modernize-use-nullptr'\nWarningsAsErrors: '*'\n"
+OLD_SCRIPT = "import os\n" + "".join(f"value_{number}={number}\n" for number in range(20))
+
+
+class Lint(Case):
+    def setUp(self):
+        super().setUp()
+        self.scratch = Path(tempfile.mkdtemp(prefix="qd-lint-")).resolve()
+        self.addCleanup(shutil.rmtree, self.scratch)
+        self.root = self.scratch / "first"
+        self.write(".gitignore", "/build/\n")
+        self.write(".clang-tidy", CONFIG)
+        self.write("old.py", OLD_SCRIPT)
+        self.write("src/old.h", "#pragma once\ninline int *oldPointer() { return 0; }\n")
+        self.write("src/old.cpp", "int *oldGlobal = 0;\n")
+        self.git("init", "--quiet")
+        self.commit()
+        self.baseline = self.git("rev-parse", "HEAD").strip()
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+
+    def git(self, *arguments):
+        identity = ["-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
+        return subprocess.check_output(["git", *identity, *arguments], cwd=self.root, text=True)
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--quiet", "--message", "Change")
+
+    def configure(self, flags=""):
+        """Imitates CMake: a unity file that reaches new.cpp through a wrapper, and a GCC precompiled header."""
+        build = self.root / "build"
+        self.write("build/pch.dir/cmake_pch.hxx", "using Precompiled = int;\n")
+        self.write("build/pch.dir/cmake_pch.hxx.gch", "gpch, unreadable for clang")
+        self.write("build/moc/new.moc", "int *generated = 0;\n")
+        self.write("build/wrapper.cpp", f'#include "{self.root}/src/new.cpp"\n')
+        self.write("build/unity_0_cxx.cxx", f'#include "{self.root}/src/old.cpp"\n#include "{build}/wrapper.cpp"\n')
+        command = (f"c++ -I{self.root} -I{build}/moc {flags} -Werror -Wno-stringop-overflow -Winvalid-pch "
+                   f"-include {build}/pch.dir/cmake_pch.hxx -o unity.o -c {build}/unity_0_cxx.cxx")
+        self.write("build/compile_commands.json",
+                   json.dumps([{"directory": str(build), "command": command, "file": f"{build}/unity_0_cxx.cxx"}]))
+
+    def add_clean_source(self):
+        self.write("src/new.h", '#pragma once\n#include "src/old.h"\n')
+        self.write("src/new.cpp", '#include "src/new.h"\nPrecompiled number;\n#include "new.moc"\n')
+        self.configure()
+
+    def lint(self, *arguments, status=0):
+        result = subprocess.run(
+            [sys.executable, f"{SOURCE}/tools/lint.py", "--source-dir", self.root, "--build-dir", self.root / "build",
+             "--baseline", self.baseline, *arguments], capture_output=True, text=True, check=False,
+            env={**os.environ, "XDG_CACHE_HOME": str(self.scratch / "cache")})
+        self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def test_selects_committed_staged_and_untracked_files(self):
+        self.write("committed.py", "a = 1\n")
+        self.write("deleted.py", "b = 2\n")
+        self.commit()
+        (self.root / "deleted.py").unlink()
+        self.write("staged.h", "// staged\n")
+        self.git("add", "staged.h")
+        self.write("untracked.cpp", "// untracked\n")
+        self.write("build/ignored.cpp", "")
+        self.write("old.py", "edited=1\n")
+        status = self.git("status", "--short")
+        self.assertEqual(self.lint("--list").split(), ["committed.py", "staged.h", "untracked.cpp"])
+        self.assertEqual(self.git("status", "--short"), status)
+
+    def test_a_moved_file_is_not_new(self):
+        (self.root / "old.py").rename(self.root / "moved.py")
+        self.assertEqual(self.lint("--list"), "")
+        self.commit()
+        self.write("moved.py", "rewritten=True\n")
+        self.assertEqual(self.lint("--list"), "")
+
+    def test_a_shallow_clone_is_an_error(self):
+        self.write("new.py", "a = 1\n")
+        self.commit()
+        self.git("clone", "--quiet", "--depth=1", self.root.as_uri(), str(self.scratch / "shallow"))
+        self.root = self.scratch / "shallow"
+        self.assertIn("git fetch --unshallow", self.lint(status=2))
+
+    def test_reports_new_cpp_files_only(self):
+        self.add_clean_source()
+        self.lint()
+        self.write("src/new.h", '#pragma once\n#include "src/old.h"\ninline int *included = 0;\n')
+        self.write("src/alone.h", "#pragma once\ninline int *alone = 0;\n")
+        self.write("src/new.cpp", '#include "src/new.h"\nint *source = 0;\n#include "new.moc"\n')
+        for _ in range(2):  # Findings are not cached.
+            output = self.lint(status=1)
+            for location in ("src/new.h:3:", "src/alone.h:2:", "src/new.cpp:2:"):
+                self.assertIn(location, output)
+            self.assertNotRegex(output, r"old\.(h|cpp):|new\.moc:")
+
+    def test_a_compile_error_in_an_old_header_is_reported(self):
+        self.add_clean_source()
+        self.write("src/old.h", "#error broken\n")
+        self.assertIn("broken", self.lint(status=1))
+
+    def test_python_is_typed_outside_tests(self):
+        untyped = "def identity(value):\n    return value\n"
+        self.write("tools/script.py", untyped)
+        self.write("tests/suite.py", untyped + "\n\n# " + "a " * 58 + "aa\n# " + "a " * 59 + "a\n")
+        lines = self.lint(status=1).splitlines()
+        self.assertEqual(len(lines), 3, lines)
+        self.assertRegex(lines[0], r"tools/script\.py:1: .*no-untyped-def")
+        self.assertRegex(lines[1], r"tests/suite\.py:6:121: E501")
+
+    def test_the_cache_follows_content_flags_and_configuration(self):
+        self.add_clean_source()
+        self.assertIn("1 checks run, 0 cached", self.lint())
+        self.write("src/old.cpp", "// not included by the new file\n")
+        self.assertIn("0 checks run, 1 cached", self.lint())
+        for change in (lambda: self.write("src/old.h", "// included indirectly\n"),
+                       lambda: self.configure("-DFLAG"),
+                       lambda: self.write(".clang-tidy", CONFIG + "# edited\n")):
+            change()
+            self.assertIn("1 checks run, 0 cached", self.lint())
+
+    def test_another_clone_shares_the_cache(self):
+        self.add_clean_source()
+        self.write("tests/suite.py", "a = 1\n")
+        self.commit()
+        self.assertIn("2 checks run, 0 cached", self.lint())
+        self.git("clone", "--quiet", ".", str(self.scratch / "second"))
+        self.root = self.scratch / "second"
+        self.configure()
+        self.assertIn("0 checks run, 2 cached", self.lint())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derives clang flags for each source file from the compile_commands.json of a unity build with GCC.
+
+CMake lists generated unity files instead of the sources they include, and clang cannot read GCC's precompiled headers.
+"""
+import json
+import os
+import re
+import shlex
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Iterator, Sequence
+
+SOURCE_INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+\.(?:cpp|cxx))"', re.MULTILINE)
+# Compiler warnings are the build's concern; clang would fail on warning options that only GCC knows.
+DROPPED_FLAGS = {"-c", "-MD", "-MMD", "-Werror", "-Winvalid-pch", "-fpch-preprocess"}
+DROPPED_FLAGS_WITH_VALUE = {"-o", "-MF", "-MT"}
+
+
+@dataclass(frozen=True)
+class Command:
+    """How to compile a file: the working directory, and the flags without the compiler, input and output."""
+
+    directory: Path
+    flags: tuple[str, ...]
+
+    def clang_tidy(self, program: str, file: Path, *options: str) -> list[str]:
+        """The clang-tidy command line for `file`. Run it in `directory`."""
+        language = "c++-header" if file.suffix == ".h" else "c++"
+        return [program, "--quiet", *options, str(file), "--", "-x", language, *self.flags]
+
+
+def _without_compiled_header(header: Path, build_dir: Path) -> Path:
+    """Copies a precompiled header's text to a directory with no .gch file, which clang would try to load."""
+    copy = build_dir / "clang-tidy" / (header.parent.stem + ".h")
+    text = header.read_bytes()
+    if not copy.exists() or copy.read_bytes() != text:
+        copy.parent.mkdir(exist_ok=True)
+        copy.write_bytes(text)
+    return copy
+
+
+def _clang_flags(arguments: Sequence[str], file: str, directory: Path, build_dir: Path) -> Iterator[str]:
+    words = iter(arguments[1:])
+    for word in words:
+        if word in DROPPED_FLAGS_WITH_VALUE:
+            next(words)
+        elif word.endswith("/cmake_pch.hxx"):
+            yield str(_without_compiled_header(directory / word, build_dir))
+        elif word not in DROPPED_FLAGS and word != file:
+            yield word
+
+
+def _real_sources(file: Path, build_dir: Path) -> Iterator[Path]:
+    """Follows generated files, such as unity files and test wrappers, to the sources that they include."""
+    if not file.is_relative_to(build_dir):
+        yield file
+    elif file.is_file():
+        for name in SOURCE_INCLUDE.findall(file.read_text(encoding="utf-8", errors="replace")):
+            yield from _real_sources(Path(os.path.realpath(file.parent / name)), build_dir)
+
+
+def load(build_dir: Path) -> dict[Path, Command]:
+    """Maps the absolute path of each compiled source file to its command."""
+    build_dir = build_dir.resolve()
+    commands: dict[Path, Command] = {}
+    for entry in json.loads((build_dir / "compile_commands.json").read_text(encoding="utf-8")):
+        directory = Path(entry["directory"])
+        sources = list(_real_sources((directory / entry["file"]).resolve(), build_dir))
+        if sources:
+            flags = tuple(_clang_flags(shlex.split(entry["command"]), entry["file"], directory, build_dir))
+            for source in sources:
+                commands.setdefault(source, Command(directory, flags))
+    return commands
