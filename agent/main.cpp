@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeckd: the agent of a node, and the commands around it.
-#include "agent/host/commands.h"
+#include "agent/config/config.h"
+#include "agent/localcluster/commands.h"
 #include "agent/node/commands.h"
-#include "agent/node/config.h"
 
 #include <QCoreApplication>
 #include <QFileInfo>

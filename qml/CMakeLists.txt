@@ -10,7 +10,7 @@ set_source_files_properties(theme/Theme.qml theme/IconPaths.qml theme/Format.qml
 
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/module.cpp "// The module has QML files only; a library wants a source.\n")
 qd_library(qd_qml PCH none SOURCES ${CMAKE_CURRENT_BINARY_DIR}/module.cpp
-    LINKS qd_models qd_charts qd_terminal Qt6::Quick Qt6::QuickControls2)
+    LINKS qd_models qd_charts qd_items qd_terminal Qt6::Quick Qt6::QuickControls2)
 # Compiling each view ahead of time is for those who start the program often; a debug build takes minutes less
 # without it.
 set(ahead_of_time "")
@@ -21,6 +21,6 @@ qt_add_qml_module(qd_qml URI Quarterdeck VERSION 1.0 RESOURCE_PREFIX /
     OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/qml-modules/Quarterdeck
     IMPORT_PATH ${CMAKE_BINARY_DIR}/qml-modules
     DEPENDENCIES QtQuick QtQuick.Controls.Basic QtQuick.Layouts QtQuick.Shapes QtQuick.Window
-                 QtQml.Models TARGET qd_models TARGET qd_charts TARGET qd_terminal
+                 QtQml.Models TARGET qd_models TARGET qd_charts TARGET qd_items TARGET qd_terminal
     ${ahead_of_time}
     QML_FILES ${files})

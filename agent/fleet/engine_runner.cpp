@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine_runner.h"
 
-#include "agent/fleet/engine/rebalance_plan.h"
-#include "agent/fleet/engine/task_round.h"
+#include "agent/fleet/engine/tasks/rebalance_plan.h"
+#include "agent/fleet/engine/tasks/task_round.h"
 #include "agent/fleet/task_registry.h"
 
 #include "shared/base/log.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/engine/kept_view.h"
 #include "agent/fleet/engine/planner.h"
+#include "agent/fleet/engine/tasks/kept_view.h"
 #include "agent/fleet/store_mirror.h"
 #include "shared/base/clock.h"
 

@@ -3,7 +3,7 @@
 
 #include "agent/fleet/lease_holder.h"
 #include "agent/fleet/store_mirror.h"
-#include "agent/fleet/unit_backend.h"
+#include "agent/systemd/unit_backend.h"
 #include "shared/base/clock.h"
 
 namespace qd::fleet {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/documents.h"
-#include "agent/fleet/lease_guard.h"
+#include "agent/fleet/leases/lease_guard.h"
 #include "agent/store/store_client.h"
 #include "shared/base/clock.h"
 

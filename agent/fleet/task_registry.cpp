@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/task_registry.h"
 
-#include "agent/fleet/engine/failover_plan.h"
-#include "agent/fleet/engine/rollout_plan.h"
+#include "agent/fleet/engine/tasks/failover_plan.h"
+#include "agent/fleet/engine/tasks/rollout_plan.h"
 
 namespace qd::fleet {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/node/bootstrap.h"
+#include "agent/membership/bootstrap.h"
 #include "agent/node/node.h"
 #include "agent/node/proxy_node.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/node/config.h"
-#include "agent/node/member_info.h"
+#include "agent/config/config.h"
+#include "agent/membership/member_info.h"
 #include "shared/http/tls_context.h"
 #include "shared/security/authority.h"
 

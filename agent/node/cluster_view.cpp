@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/cluster_view.h"
 
-#include "agent/node/member_rules.h"
+#include "agent/membership/member_rules.h"
 #include "agent/raft/membership.h"
 
 namespace qd::node {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/etcd/cluster_info.h"
-#include "agent/node/membership.h"
+#include "agent/membership/membership.h"
 #include "agent/store/replica/keyspace.h"
 #include "agent/wal/posix_disk.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/node.h"
 
+#include "agent/membership/recovery.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/heap.h"
-#include "agent/node/recovery.h"
 #include "agent/raft/membership.h"
 #include "shared/base/log.h"
 #include "shared/security/pki_folder.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/membership/state_lock.h"
 #include "agent/node/services.h"
-#include "agent/node/state_lock.h"
 #include "agent/peer/network.h"
 #include "agent/store/replica/local_store.h"
 #include "agent/wal/posix_disk.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/proxy_node.h"
 
+#include "agent/membership/identity.h"
 #include "agent/node/client_tls.h"
-#include "agent/node/identity.h"
 #include "shared/base/log.h"
 #include "shared/http/client_tls.h"
 

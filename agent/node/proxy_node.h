@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/config/config.h"
 #include "agent/etcd/proxy/proxy.h"
-#include "agent/node/config.h"
-#include "agent/node/state_lock.h"
+#include "agent/membership/state_lock.h"
 
 namespace qd::node {
 

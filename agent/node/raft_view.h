@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/control/interfaces.h"
-#include "agent/node/membership.h"
+#include "agent/membership/membership.h"
 #include "agent/store/statistics.h"
 #include "agent/wal/posix_disk.h"
 

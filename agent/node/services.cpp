@@ -3,11 +3,11 @@
 
 #include "agent/control/collection_relay.h"
 #include "agent/control/fixture.h"
-#include "agent/fleet/guard_process.h"
-#include "agent/fleet/systemd1_backend.h"
-#include "agent/fleet/v1/control_methods.h"
-#include "agent/node/boot.h"
-#include "agent/units/journal/journal_reader.h"
+#include "agent/fleet/http/control_methods.h"
+#include "agent/fleet/leases/guard_process.h"
+#include "agent/journal/journal_reader.h"
+#include "agent/systemd/systemd1_backend.h"
+#include "agent/update/boot.h"
 #include "agent/update/lock_methods.h"
 #include "shared/base/log.h"
 

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/config/config.h"
 #include "agent/control/control_service.h"
-#include "agent/control/journal_methods.h"
 #include "agent/etcd/discovery/token_pages.h"
 #include "agent/etcd/service.h"
-#include "agent/fleet/api/task_methods.h"
-#include "agent/fleet/api/unit_methods.h"
-#include "agent/fleet/boot_clock.h"
+#include "agent/fleet/http/api.h"
+#include "agent/fleet/http/server.h"
+#include "agent/fleet/leases/boot_clock.h"
+#include "agent/fleet/methods/task_methods.h"
+#include "agent/fleet/methods/unit_methods.h"
 #include "agent/fleet/service.h"
-#include "agent/fleet/v1/api.h"
-#include "agent/fleet/v1/server.h"
+#include "agent/journal/journal_methods.h"
 #include "agent/node/cluster_view.h"
-#include "agent/node/config.h"
-#include "agent/node/public_store.h"
 #include "agent/node/raft_view.h"
 #include "agent/nodeunits/node_unit_methods.h"
+#include "agent/store/public_store.h"
 #include "agent/update/rebooter.h"
 
 namespace qd::node {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nodeunits/command_run.h"
 
-#include "agent/fleet/systemd1_wire.h"
 #include "agent/nodeunits/unit_act.h"
+#include "agent/systemd/systemd1_wire.h"
 #include "shared/codec/codec.h"
 
 #include <QDBusUnixFileDescriptor>

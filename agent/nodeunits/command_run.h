@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/nodeunits/engine_bus.h"
 #include "agent/nodeunits/input_pipe.h"
 #include "agent/nodeunits/output_pipe.h"
 #include "agent/nodeunits/run_plan.h"
+#include "agent/systemd/engine_bus.h"
 #include "shared/rpc/stream.h"
 
 #include <QPointer>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nodeunits/engine_rows.h"
 
-#include "agent/fleet/systemd1_wire.h"
+#include "agent/systemd/systemd1_wire.h"
 
 #include <limits>
 

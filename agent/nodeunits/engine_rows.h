@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/systemd1_wire.h"
+#include "agent/systemd/systemd1_wire.h"
 #include "shared/model/node_unit.h"
 
 #include <QHash>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nodeunits/node_unit_methods.h"
 
+#include "agent/journal/journal_reader.h"
 #include "agent/nodeunits/command_run.h"
 #include "agent/nodeunits/unit_act.h"
 #include "agent/nodeunits/unit_kill.h"
 #include "agent/nodeunits/unit_properties.h"
 #include "agent/nodeunits/unit_texts.h"
-#include "agent/units/journal/journal_reader.h"
 #include "shared/codec/codec.h"
 #include "shared/unitfile/unit_name.h"
 

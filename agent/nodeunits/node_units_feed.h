@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/nodeunits/engine_bus.h"
 #include "agent/nodeunits/engine_rows.h"
+#include "agent/systemd/engine_bus.h"
 #include "shared/base/clock.h"
 #include "shared/rpc/collection.h"
 

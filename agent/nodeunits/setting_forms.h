@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/nodeunits/setting_types.h"
+#include "agent/systemd/setting_types.h"
 
 #include <optional>
 

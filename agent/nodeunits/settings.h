@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/nodeunits/setting_types.h"
+#include "agent/systemd/setting_types.h"
 #include "shared/base/result.h"
 
 /// Lines of unit files as properties that an engine takes (systemd1-dbus.md A). Pure.

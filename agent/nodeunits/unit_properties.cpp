@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nodeunits/unit_properties.h"
 
-#include "agent/fleet/systemd1_wire.h"
+#include "agent/systemd/systemd1_wire.h"
 #include "shared/unitfile/unit_name.h"
 
 namespace qd::nodeunits {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/nodeunits/engine_bus.h"
+#include "agent/systemd/engine_bus.h"
 
 namespace qd::nodeunits {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "graph_chart.h"
 
-#include "state_mark.h"
+#include "console/items/state_mark.h"
 
 #include <QPainter>
 #include <QPainterPath>

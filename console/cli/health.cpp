@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/health.h"
 
-#include "console/session/raft_alarms.h"
+#include "console/api/raft_alarms.h"
 
 #include <QMetaEnum>
 #include <QSet>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/api/cluster_api.h"
 #include "console/cli/arguments.h"
 #include "console/cli/output.h"
-#include "console/session/cluster_api.h"
 #include "shared/codec/codec.h"
 
 #include <QJsonArray>

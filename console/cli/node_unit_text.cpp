@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/node_unit_text.h"
 
+#include "console/api/process_tree.h"
 #include "console/cli/journal_text.h"
 #include "console/cli/use_text.h"
-#include "console/session/process_tree.h"
 
 namespace qd::cli {
 

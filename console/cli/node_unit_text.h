@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/api/node_units_api.h"
 #include "console/cli/output.h"
-#include "console/session/node_units_api.h"
 
 namespace qd::cli {
 

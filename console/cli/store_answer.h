@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/api/cluster_api.h"
 #include "console/cli/arguments.h"
-#include "console/session/cluster_api.h"
 
 #include <QJsonObject>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/logs/journal_lists.h"
 
+#include "console/api/cluster_api.h"
 #include "console/logs/cluster_log.h"
 #include "console/logs/log_text.h"
-#include "console/session/cluster_api.h"
 #include "shared/codec/codec.h"
 
 #include <QPointer>

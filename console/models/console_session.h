@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "cluster_models.h"
 #include "connector.h"
-#include "fleet.h"
-#include "join_invitation.h"
-#include "journal_model.h"
-#include "log_window.h"
-#include "node_engine.h"
-#include "raft_history.h"
-#include "script_console.h"
-#include "service_board.h"
-#include "store_draft.h"
-#include "store_events.h"
-#include "store_transfer.h"
-#include "store_tree.h"
-#include "unit_draft.h"
+#include "console/models/cluster/cluster_models.h"
+#include "console/models/cluster/join_invitation.h"
+#include "console/models/cluster/raft_history.h"
+#include "console/models/fleet/fleet.h"
+#include "console/models/journal/journal_model.h"
+#include "console/models/journal/log_window.h"
+#include "console/models/script/script_console.h"
+#include "console/models/store/service_board.h"
+#include "console/models/store/store_draft.h"
+#include "console/models/store/store_events.h"
+#include "console/models/store/store_transfer.h"
+#include "console/models/store/store_tree.h"
+#include "console/models/units/node_engine.h"
+#include "console/models/units/unit_draft.h"
 
-#include "console/session/rolling_restart.h"
+#include "console/api/rolling_restart.h"
 
 namespace qd::models {
 

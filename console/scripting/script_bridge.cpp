@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/script_bridge.h"
 
+#include "console/api/node_units_api.h"
+#include "console/api/rolling_restart.h"
+#include "console/api/snapshot.h"
+#include "console/api/startup_plan.h"
+#include "console/api/store_import.h"
+#include "console/api/unit_edit.h"
+#include "console/api/unit_web.h"
 #include "console/logs/log_lines.h"
 #include "console/scripting/handover.h"
 #include "console/session/error_text.h"
-#include "console/session/node_units_api.h"
-#include "console/session/rolling_restart.h"
-#include "console/session/snapshot.h"
-#include "console/session/startup_plan.h"
-#include "console/session/store_import.h"
-#include "console/session/unit_edit.h"
-#include "console/session/unit_web.h"
 #include "shared/base/clock.h"
 #include "shared/codec/codec.h"
 

@@ -67,7 +67,7 @@ public:
     /// What the agent said in its hello: cluster id and name, node id and name, the caller's role.
     virtual QCborMap welcome() const = 0;
     /// The answer of a control method (docs/protocol.md). The future always finishes; cancelling it
-    /// cancels the call. Typed wrappers: console/session/cluster_api.h.
+    /// cancels the call. Typed wrappers: console/api/cluster_api.h.
     virtual QFuture<Result<QCborMap>>
     call(const QString &method, const QCborMap &params, const CallOptions &options = {}) = 0;
     /// Ends when destroyed.

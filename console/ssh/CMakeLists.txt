@@ -1,4 +1,3 @@
 # SSH as a client: a connection, what runs through it, and who the server is. It owns no terminal and asks nobody.
 qd_library(qd_ssh
-    SOURCES bridge.cpp bridge.h channel.cpp channel.h connection.cpp connection.h host_key.cpp host_key.h
     LINKS qd_base Qt6::Core Qt6::Network PkgConfig::SSH)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeck: the console's window.
-#include "console/window/driver.h"
+#include "console/window/automation/driver.h"
+#include "console/window/automation/scenes.h"
 #include "console/window/local_nodes.h"
 #include "console/window/look.h"
 #include "console/window/options.h"
 #include "console/window/remote_connector.h"
-#include "console/window/scenes.h"
 
 #include <QDir>
 #include <QFileInfo>

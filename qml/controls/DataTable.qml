@@ -2,7 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
-import Quarterdeck.Charts
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // A table over a LiveTable: a header that sorts, rows that are chosen by mouse or keyboard. The

@@ -2,7 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
-import Quarterdeck.Charts
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // A log that follows its end until someone scrolls up.

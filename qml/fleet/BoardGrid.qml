@@ -2,7 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
-import Quarterdeck.Charts
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The cards in view: as many as fit are made once, and show others as the view is scrolled. A card

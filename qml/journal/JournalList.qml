@@ -2,7 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
-import Quarterdeck.Charts
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The window over the log: reads on before an end of it comes in sight, and follows the newest line

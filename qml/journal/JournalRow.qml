@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import Quarterdeck.Charts
+import Quarterdeck.Items
 
 // An entry, which is painted as one picture: a log has too many texts to lay out each as an item.
 SheetRow {

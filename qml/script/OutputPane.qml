@@ -2,7 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
-import Quarterdeck.Charts
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // What the run printed. It follows its end until someone scrolls up.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Charts
+import Quarterdeck.Items
 
 // The theme's colours for the parts of a unit file.
 UnitColors {

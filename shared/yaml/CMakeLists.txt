@@ -1,1 +1,2 @@
-qd_library(qd_yaml SOURCES yaml.cpp yaml.h LINKS qd_base Qt6::Core PkgConfig::YAML)
+qd_library(qd_yaml
+    LINKS qd_base Qt6::Core PkgConfig::YAML)

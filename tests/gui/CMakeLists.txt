@@ -1,5 +1,5 @@
 # The window over an invented cluster, driven by keys and the mouse, offscreen.
-set(window qd_window qd_demo qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_terminalplugin Qt6::Quick)
+set(window qd_window qd_demo qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_itemsplugin qd_terminalplugin Qt6::Quick)
 qd_test(tst_window SOURCES tst_window.cpp desk.h LINKS ${window} PCH none LABEL gui TIMEOUT 240)
 qd_test(tst_workspaces SOURCES tst_workspaces.cpp desk.h LINKS ${window} PCH none LABEL gui TIMEOUT 240)
 qd_test(tst_store_window SOURCES tst_store_window.cpp desk.h LINKS ${window} PCH none LABEL gui TIMEOUT 240)

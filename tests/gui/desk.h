@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/demo/demo_connector.h"
-#include "console/window/accessible_text.h"
+#include "console/window/automation/accessible_text.h"
 #include "console/window/stage.h"
 #include "tests/support/proof.h"
 

@@ -15,7 +15,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 MAX_LINE, MAX_FUNCTION, MAX_FILE = 100, 70, 800
 
 # Decision code: no clock, timer, file, socket or random source of its own.
-PURE = ("agent/raft/", "agent/store/", "agent/units/engine/", "agent/fleet/engine/", "shared/unitfile/", "shared/codec/")
+PURE = ("agent/raft/", "agent/store/", "agent/units/engine/", "agent/fleet/engine/", "agent/scheduler/",
+        "shared/unitfile/", "shared/codec/")
 PURE_BANS = {
     r"\bQTimer\b": "take time as an input (qd::Clock)",
     r"\bQElapsedTimer\b": "take time as an input (qd::Clock)",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/diagnosis.h"
 
-#include "agent/fleet/engine/requirements.h"
+#include "agent/scheduler/requirements.h"
 #include "shared/unitfile/check.h"
 #include "shared/unitfile/fleet_section.h"
 #include "shared/unitfile/unit_name.h"

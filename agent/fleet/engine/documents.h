@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/engine/requirements.h"
+#include "agent/scheduler/requirements.h"
 #include "shared/model/fleet_task.h"
 
 #include <QByteArray>

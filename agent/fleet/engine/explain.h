@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/engine/scheduler.h"
+#include "agent/scheduler/scheduler.h"
 #include "shared/model/placement.h"
 
 namespace qd::fleet {

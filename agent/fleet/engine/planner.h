@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/engine/places.h"
 #include "agent/fleet/engine/reconcile.h"
+#include "agent/scheduler/places.h"
 
 #include <set>
 

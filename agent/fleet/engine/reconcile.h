@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/documents.h"
-#include "agent/fleet/engine/scheduler.h"
+#include "agent/scheduler/scheduler.h"
 #include "shared/model/unit.h"
 
 #include <set>

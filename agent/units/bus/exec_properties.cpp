@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/properties.h"
-#include "agent/units/driver/plan.h"
-#include "agent/units/engine/process_setters.h"
+#include "agent/units/driver/exec/plan.h"
+#include "agent/units/engine/options/process_setters.h"
 #include "shared/unitfile/cpu_bits.h"
 #include "shared/unitfile/process_flags.h"
 #include "shared/unitfile/time_span.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/properties.h"
-#include "agent/units/engine/resource_options.h"
+#include "agent/units/engine/options/resource_options.h"
 
 #include <QSysInfo>
 #include <algorithm>

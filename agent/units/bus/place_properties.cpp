@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Properties of automounts, swaps and scopes.
 #include "agent/units/bus/properties.h"
-#include "agent/units/engine/resource_options.h"
+#include "agent/units/engine/options/resource_options.h"
 
 #include <QMetaType>
 

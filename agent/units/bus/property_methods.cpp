@@ -4,7 +4,7 @@
 #include "agent/units/bus/methods.h"
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/resource_settings.h"
-#include "agent/units/engine/resource_options.h"
+#include "agent/units/engine/options/resource_options.h"
 #include "shared/unitfile/unit_name.h"
 
 #include <QDir>

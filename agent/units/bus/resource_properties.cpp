@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What a unit may use and what it uses (systemd1-dbus.md A.4).
 #include "agent/units/bus/properties.h"
-#include "agent/units/engine/resource_options.h"
+#include "agent/units/engine/options/resource_options.h"
 #include "shared/unitfile/cpu_bits.h"
 
 namespace qd::units::bus {

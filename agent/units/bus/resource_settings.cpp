@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/resource_settings.h"
 
-#include "agent/units/engine/resource_options.h"
+#include "agent/units/engine/options/resource_options.h"
 #include "shared/unitfile/cpu_bits.h"
 
 #include <limits>

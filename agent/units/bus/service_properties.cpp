@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/properties.h"
-#include "agent/units/engine/resource_options.h"
-#include "agent/units/engine/service_rules.h"
+#include "agent/units/engine/options/resource_options.h"
+#include "agent/units/engine/unit_types/service_rules.h"
 
 #include <QMetaType>
 #include <algorithm>

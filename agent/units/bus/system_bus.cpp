@@ -3,7 +3,7 @@
 
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/object_path.h"
-#include "agent/units/driver/path_watch.h"
+#include "agent/units/driver/activation/path_watch.h"
 #include "shared/base/log.h"
 #include "shared/base/unix_address.h"
 

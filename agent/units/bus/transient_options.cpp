@@ -3,7 +3,7 @@
 
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/resource_settings.h"
-#include "agent/units/engine/option_setters.h"
+#include "agent/units/engine/options/option_setters.h"
 #include "agent/units/engine/own_folders.h"
 #include "agent/units/engine/sandbox.h"
 #include "shared/unitfile/check.h"

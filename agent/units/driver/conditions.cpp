@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/conditions.h"
 
+#include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/machine_conditions.h"
-#include "agent/units/driver/users.h"
 #include "shared/unitfile/values.h"
 
 #include <QDateTime>

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/units/driver/cgroups/process_groups.h"
+#include "agent/units/driver/cgroups/resource_groups.h"
 #include "agent/units/driver/descriptor_store.h"
-#include "agent/units/driver/dynamic_users.h"
+#include "agent/units/driver/exec/dynamic_users.h"
+#include "agent/units/driver/exec/shared_spaces.h"
+#include "agent/units/driver/exec/syscall_programs.h"
+#include "agent/units/driver/exec/unit_places.h"
 #include "agent/units/driver/kept_streams.h"
-#include "agent/units/driver/process_groups.h"
-#include "agent/units/driver/resource_groups.h"
-#include "agent/units/driver/shared_spaces.h"
 #include "agent/units/driver/stored_files.h"
-#include "agent/units/driver/syscall_programs.h"
-#include "agent/units/driver/unit_places.h"
 #include "agent/units/engine/driver.h"
 #include "agent/units/engine/journal_sink.h"
 #include "shared/base/clock.h"

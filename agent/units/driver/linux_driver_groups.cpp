@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What control groups say of processes, and what processes may use because of theirs.
-#include "agent/units/driver/control_groups.h"
+#include "agent/units/driver/cgroups/control_groups.h"
+#include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/proc.h"
-#include "agent/units/driver/users.h"
 
 #include <QFile>
 #include <fcntl.h>

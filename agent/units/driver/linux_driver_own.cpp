@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What the processes of a unit get that is theirs alone: a user, secrets, something to read.
-#include "agent/units/driver/credentials.h"
+#include "agent/units/driver/exec/credentials.h"
+#include "agent/units/driver/exec/ipc.h"
+#include "agent/units/driver/exec/plan.h"
+#include "agent/units/driver/exec/terminal.h"
+#include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/exit_status.h"
 #include "agent/units/driver/folders.h"
-#include "agent/units/driver/ipc.h"
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/notify_socket.h"
-#include "agent/units/driver/plan.h"
-#include "agent/units/driver/terminal.h"
-#include "agent/units/driver/users.h"
 #include "agent/units/engine/own_folders.h"
 
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What outlives the engine, and taking over what an engine before this one has left.
-#include "agent/units/driver/autofs.h"
-#include "agent/units/driver/child.h"
+#include "agent/units/driver/activation/autofs.h"
+#include "agent/units/driver/activation/listen_sockets.h"
+#include "agent/units/driver/exec/child.h"
 #include "agent/units/driver/linux_driver.h"
-#include "agent/units/driver/listen_sockets.h"
 #include "agent/units/driver/output_stream.h"
 #include "agent/units/driver/proc.h"
 #include "agent/units/driver/process_end.h"

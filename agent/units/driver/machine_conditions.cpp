@@ -2,7 +2,7 @@
 #include "agent/units/driver/machine_conditions.h"
 
 #include "agent/units/driver/comparison.h"
-#include "agent/units/engine/loader.h"
+#include "agent/units/engine/options/loader.h"
 #include "shared/unitfile/environment.h"
 #include "shared/unitfile/resource_values.h"
 #include "shared/unitfile/values.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/output_stream.h"
 
-#include "agent/units/driver/plan.h"
+#include "agent/units/driver/exec/plan.h"
 #include "agent/units/driver/proc.h"
 #include "shared/base/log_line.h"
 

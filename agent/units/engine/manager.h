@@ -3,8 +3,8 @@
 
 #include "agent/units/engine/core.h"
 #include "agent/units/engine/driver.h"
+#include "agent/units/engine/options/unit_defaults.h"
 #include "agent/units/engine/unit.h"
-#include "agent/units/engine/unit_defaults.h"
 #include "shared/unitfile/specifier.h"
 
 #include <QCborMap>

@@ -5,9 +5,9 @@
 #include "agent/units/engine/job_queue.h"
 #include "agent/units/engine/manager.h"
 #include "agent/units/engine/messages.h"
-#include "agent/units/engine/mount_machine.h"
 #include "agent/units/engine/registry.h"
-#include "agent/units/engine/service_machine.h"
+#include "agent/units/engine/unit_types/mount_machine.h"
+#include "agent/units/engine/unit_types/service_machine.h"
 
 namespace qd::units {
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What the engine does when it is woken: jobs, units that nobody needs, news.
 #include "agent/units/engine/builtin_units.h"
-#include "agent/units/engine/device_machine.h"
 #include "agent/units/engine/job_queue.h"
 #include "agent/units/engine/manager.h"
 #include "agent/units/engine/messages.h"
 #include "agent/units/engine/registry.h"
-#include "agent/units/engine/service_machine.h"
 #include "agent/units/engine/unit_machine.h"
+#include "agent/units/engine/unit_types/device_machine.h"
+#include "agent/units/engine/unit_types/service_machine.h"
 
 namespace qd::units {
 

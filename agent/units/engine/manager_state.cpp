@@ -5,8 +5,8 @@
 #include "agent/units/engine/messages.h"
 #include "agent/units/engine/registry.h"
 #include "agent/units/engine/saved_state.h"
-#include "agent/units/engine/timer_machine.h"
 #include "agent/units/engine/unit_machine.h"
+#include "agent/units/engine/unit_types/timer_machine.h"
 #include "shared/unitfile/unit_name.h"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 #include "agent/units/engine/registry.h"
 
 #include "agent/units/engine/builtin_units.h"
-#include "agent/units/engine/mount_setters.h"
+#include "agent/units/engine/options/mount_setters.h"
 #include "agent/units/engine/saved_state.h"
 #include "shared/unitfile/unit_name.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/units/engine/driver.h"
-#include "agent/units/engine/loader.h"
+#include "agent/units/engine/options/loader.h"
 #include "agent/units/engine/unit.h"
 #include "agent/units/engine/unit_source.h"
 

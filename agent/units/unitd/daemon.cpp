@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/unitd/daemon.h"
 
-#include "agent/units/engine/timer_machine.h"
+#include "agent/units/engine/unit_types/timer_machine.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
 

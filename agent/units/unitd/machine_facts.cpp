@@ -2,7 +2,7 @@
 #include "agent/units/unitd/machine_facts.h"
 
 #include "agent/units/driver/conditions.h"
-#include "agent/units/driver/users.h"
+#include "agent/units/driver/exec/users.h"
 #include "shared/unitfile/environment.h"
 
 #include <QFile>

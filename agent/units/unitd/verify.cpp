@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/unitd/verify.h"
 
-#include "agent/units/driver/plan.h"
-#include "agent/units/driver/resource_groups.h"
+#include "agent/units/driver/cgroups/resource_groups.h"
+#include "agent/units/driver/exec/plan.h"
+#include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/unit_folders.h"
-#include "agent/units/driver/users.h"
 #include "agent/units/engine/builtin_units.h"
-#include "agent/units/engine/loader.h"
+#include "agent/units/engine/options/loader.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/unitfile/unit_name.h"
 

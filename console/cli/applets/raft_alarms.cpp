@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/session/raft_alarms.h"
+#include "console/api/raft_alarms.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/table.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/rolling_restart.h"
 #include "console/cli/applets.h"
 #include "console/cli/named_node.h"
-#include "console/session/rolling_restart.h"
 
 namespace qd::cli {
 namespace {

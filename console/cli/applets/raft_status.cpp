@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/raft_alarms.h"
+#include "console/api/raft_progress.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/table.h"
-#include "console/session/raft_alarms.h"
-#include "console/session/raft_progress.h"
 
 #include <QMetaEnum>
 #include <algorithm>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/store_file.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
-#include "console/session/store_file.h"
 
 #include <QSaveFile>
 

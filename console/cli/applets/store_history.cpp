@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/store_event_lines.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/store_answer.h"
 #include "console/cli/table.h"
-#include "console/session/store_event_lines.h"
 
 #include <QJsonArray>
 

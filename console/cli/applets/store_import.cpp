@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/session/store_import.h"
+#include "console/api/store_import.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/table.h"

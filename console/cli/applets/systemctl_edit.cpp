@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/unit_edit.h"
 #include "console/cli/applets.h"
 #include "console/cli/edit_frame.h"
 #include "console/cli/named_node.h"
 #include "console/cli/unit_progress.h"
-#include "console/session/unit_edit.h"
 
 #include <QFile>
 #include <QProcess>

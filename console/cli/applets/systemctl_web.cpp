@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // How a node's units hang together, and how it came up: the console's graph and chart as text.
+#include "console/api/startup_plan.h"
+#include "console/api/unit_web.h"
 #include "console/cli/applets.h"
 #include "console/cli/named_node.h"
 #include "console/cli/table.h"
 #include "console/cli/unit_progress.h"
 #include "console/cli/use_text.h"
-#include "console/session/startup_plan.h"
-#include "console/session/unit_web.h"
 
 #include <QSet>
 #include <algorithm>

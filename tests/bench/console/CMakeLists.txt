@@ -1,4 +1,4 @@
 qd_program(qd-bench-console SOURCES main.cpp fixture_agent.cpp fixture_agent.h frame_meter.cpp frame_meter.h
-    LINKS qd_window qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_terminalplugin Qt6::Test)
+    LINKS qd_window qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_itemsplugin qd_terminalplugin Qt6::Test)
 add_dependencies(qd-bench-console quarterdeckd)
 qd_add_test(NAME bench_console COMMAND qd-bench-console --check TIMEOUT 240 LABEL bench)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/charts/sheet_row.h"
+#include "console/items/sheet_row.h"
 
 #include <QPainter>
 #include <QSignalSpy>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/charts/table_row.h"
-#include "console/charts/table_rows.h"
+#include "console/items/table_row.h"
+#include "console/items/table_rows.h"
 
 #include <QAbstractListModel>
 #include <QAccessible>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // qdctl about one node's own units: what they use, their files, signals.
+#include "console/api/process_tree.h"
 #include "console/cli/control_view.h"
 #include "console/cli/edit_frame.h"
 #include "console/cli/use_text.h"
-#include "console/session/process_tree.h"
 #include "shared/model/journal_query.h"
 #include "shared/model/node_unit.h"
 #include "shared/model/unit_run.h"

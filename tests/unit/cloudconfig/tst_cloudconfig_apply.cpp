@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cloudconfig/apply.h"
 #include "agent/cloudconfig/schema.h"
-#include "agent/node/config.h"
+#include "agent/config/config.h"
 #include "tests/support/proof.h"
 
 #include <QDir>

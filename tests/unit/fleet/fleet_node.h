@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/lease_guard.h"
+#include "agent/fleet/leases/lease_guard.h"
 #include "agent/fleet/service.h"
 #include "tests/support/log_store.h"
 #include "tests/unit/fleet/fake_machine.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/engine/failover_plan.h"
-#include "agent/fleet/engine/relocation.h"
+#include "agent/fleet/engine/tasks/failover_plan.h"
+#include "agent/fleet/engine/tasks/relocation.h"
 
 /// Rebalancing the plain way: before each move every unit that might leave asks every machine. Too
 /// slow for a large cluster, and easy to see through. What rebalancePlan() finds must be the same.

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/cluster_state.h"
-#include "agent/fleet/engine/rollout_plan.h"
+#include "agent/fleet/engine/tasks/rollout_plan.h"
 
 namespace qd::test {
 

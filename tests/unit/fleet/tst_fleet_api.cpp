@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // unit.* and journal.read as a console calls them: over TLS, on any node.
 #include "agent/control/interfaces.h"
-#include "agent/control/journal_methods.h"
 #include "agent/control/node_links.h"
-#include "agent/fleet/api/task_methods.h"
-#include "agent/fleet/api/unit_methods.h"
+#include "agent/fleet/methods/task_methods.h"
+#include "agent/fleet/methods/unit_methods.h"
+#include "agent/journal/journal_methods.h"
 #include "agent/units/journal/journal_writer.h"
 #include "shared/codec/codec.h"
 #include "shared/journal/export_format.h"

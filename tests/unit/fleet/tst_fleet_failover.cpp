@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // A unit that fails where it is goes to another machine, when it asks for that.
 #include "agent/fleet/engine/diagnosis.h"
-#include "agent/fleet/engine/failover_plan.h"
-#include "agent/fleet/engine/rebalance_plan.h"
+#include "agent/fleet/engine/tasks/failover_plan.h"
+#include "agent/fleet/engine/tasks/rebalance_plan.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/tasked_fleet.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The planner finds by its indexes what a look at every machine for each unit would find.
-#include "agent/fleet/engine/kept_view.h"
 #include "agent/fleet/engine/planner.h"
-#include "agent/fleet/engine/rebalance_plan.h"
-#include "agent/fleet/engine/shift_search.h"
+#include "agent/fleet/engine/tasks/kept_view.h"
+#include "agent/fleet/engine/tasks/rebalance_plan.h"
+#include "agent/fleet/engine/tasks/shift_search.h"
 #include "shared/base/random.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/engine_cluster.h"

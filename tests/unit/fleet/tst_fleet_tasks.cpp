@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What an operator asks of the machines that run units, as the engine decides on it.
-#include "agent/fleet/engine/forecast.h"
-#include "agent/fleet/engine/rebalance_plan.h"
+#include "agent/fleet/engine/tasks/forecast.h"
+#include "agent/fleet/engine/tasks/rebalance_plan.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/tasked_fleet.h"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // fleetd's HTTP API, as fleetctl and the programs of its time ask it.
-#include "agent/fleet/v1/machine_patch.h"
-#include "agent/fleet/v1/page.h"
-#include "agent/fleet/v1/resources.h"
-#include "agent/fleet/v1/server.h"
-#include "agent/fleet/v1/unit_request.h"
+#include "agent/fleet/http/machine_patch.h"
+#include "agent/fleet/http/page.h"
+#include "agent/fleet/http/resources.h"
+#include "agent/fleet/http/server.h"
+#include "agent/fleet/http/unit_request.h"
 #include "shared/http/client.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/fleet_node.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The kernel ends what runs of a unit when its lease is over, also when everybody is stopped. The
 // processes are real.
-#include "agent/fleet/boot_clock.h"
-#include "agent/fleet/kill_timer.h"
+#include "agent/fleet/leases/boot_clock.h"
+#include "agent/fleet/leases/kill_timer.h"
 #include "tests/support/proof.h"
 
 #include <QFile>

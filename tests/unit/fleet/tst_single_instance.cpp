@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Units that state SingleInstance=true: whatever happens to machines, agents and the store, no two
 // copies run at the same time.
-#include "agent/fleet/guard_process.h"
-#include "agent/fleet/lease_ender.h"
-#include "agent/fleet/lease_file.h"
+#include "agent/fleet/leases/guard_process.h"
+#include "agent/fleet/leases/lease_ender.h"
+#include "agent/fleet/leases/lease_file.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/fleet_node.h"
 #include "tests/unit/fleet/lease_simulation.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/units/journal/journal_feed.h"
-#include "agent/units/journal/journal_reader.h"
+#include "agent/journal/journal_feed.h"
+#include "agent/journal/journal_reader.h"
 #include "agent/units/journal/journal_writer.h"
 #include "agent/units/journal/kernel_log.h"
 #include "agent/units/journal/limits.h"

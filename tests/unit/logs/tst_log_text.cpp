@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Entries as text: to the letter what journalctl prints of the same journal.
-#include "agent/units/journal/journal_reader.h"
+#include "agent/journal/journal_reader.h"
 #include "agent/units/journal/journal_writer.h"
 #include "console/logs/log_text.h"
 #include "shared/journal/export_format.h"

@@ -1,4 +1,4 @@
-set(models qd_models qd_demo qd_session qd_model Qt6::Qml)
+set(models qd_models qd_demo qd_console_api qd_model Qt6::Qml)
 qd_test(tst_live_table SOURCES tst_live_table.cpp model_watch.h LINKS ${models})
 qd_test(tst_store_tree SOURCES tst_store_tree.cpp model_watch.h LINKS ${models})
 qd_test(tst_histories SOURCES tst_histories.cpp model_watch.h LINKS ${models})

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/demo/demo_client.h"
 #include "console/demo/demo_connector.h"
-#include "console/models/log_window.h"
-#include "console/models/raft_history.h"
+#include "console/models/cluster/raft_history.h"
+#include "console/models/journal/log_window.h"
 #include "model_watch.h"
 #include "shared/codec/codec.h"
 #include "tests/support/proof.h"

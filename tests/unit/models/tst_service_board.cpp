@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/demo/demo_client.h"
 #include "console/demo/demo_connector.h"
-#include "console/models/service_board.h"
+#include "console/models/store/service_board.h"
 #include "model_watch.h"
 #include "tests/support/proof.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/demo/demo_client.h"
-#include "console/models/store_tree.h"
-#include "console/models/value_text.h"
+#include "console/models/common/value_text.h"
+#include "console/models/store/store_tree.h"
 #include "model_watch.h"
 #include "tests/support/proof.h"
 

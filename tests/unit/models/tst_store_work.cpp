@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/demo/demo_client.h"
 #include "console/demo/demo_connector.h"
-#include "console/models/store_draft.h"
-#include "console/models/store_events.h"
-#include "console/models/store_transfer.h"
-#include "console/models/store_tree.h"
+#include "console/models/store/store_draft.h"
+#include "console/models/store/store_events.h"
+#include "console/models/store/store_transfer.h"
+#include "console/models/store/store_tree.h"
 #include "model_watch.h"
 #include "tests/support/proof.h"
 

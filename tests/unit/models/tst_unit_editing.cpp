@@ -2,9 +2,9 @@
 // What an editor of unit files knows: what can be written where, what a line is for, what a change
 // is; and how it is written without losing what others wrote.
 #include "console/demo/demo_connector.h"
+#include "console/models/common/line_diff.h"
 #include "console/models/console_session.h"
-#include "console/models/line_diff.h"
-#include "console/models/unit_completion.h"
+#include "console/models/units/unit_completion.h"
 #include "tests/support/proof.h"
 
 using namespace qd;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What graphs and start-up charts are computed from: ties, columns, critical paths. No window.
+#include "console/api/startup_plan.h"
+#include "console/api/unit_web.h"
 #include "console/demo/demo_node_units.h"
-#include "console/models/layered_layout.h"
-#include "console/session/startup_plan.h"
-#include "console/session/unit_web.h"
+#include "console/models/units/layered_layout.h"
 #include "shared/base/random.h"
 #include "tests/support/proof.h"
 

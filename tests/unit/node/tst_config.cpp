@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/node/config.h"
+#include "agent/config/config.h"
 #include "shared/base/log.h"
 #include "tests/support/proof.h"
 

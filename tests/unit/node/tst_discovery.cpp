@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/etcd/discovery/token_pages.h"
 #include "agent/etcd/proxy/proxy.h"
-#include "agent/node/discovery.h"
-#include "agent/node/srv.h"
+#include "agent/membership/discovery.h"
+#include "agent/membership/srv.h"
 #include "shared/http/server.h"
 #include "tests/support/proof.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/etcd/cluster_info.h"
-#include "agent/node/founding.h"
-#include "agent/node/member_rules.h"
-#include "agent/node/recovery.h"
+#include "agent/membership/founding.h"
+#include "agent/membership/member_rules.h"
+#include "agent/membership/recovery.h"
 #include "agent/raft/membership.h"
 #include "tests/support/proof.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/node/member_rules.h"
-#include "agent/node/membership.h"
+#include "agent/membership/member_rules.h"
+#include "agent/membership/membership.h"
 #include "tests/unit/replica/member_cluster.h"
 
 using namespace qd;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/membership/setup.h"
 #include "agent/node/node.h"
-#include "agent/node/setup.h"
 #include "agent/raft/membership.h"
 #include "shared/security/join_token.h"
 #include "shared/security/pki_folder.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Which member may restart now, and when it is back; what an answer that is lost means.
+#include "console/api/rolling_restart.h"
 #include "console/demo/demo_client.h"
-#include "console/session/rolling_restart.h"
 #include "tests/support/proof.h"
 
 using namespace qd;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/session/cluster_api.h"
+#include "console/api/cluster_api.h"
+#include "console/api/snapshot.h"
 #include "console/session/pairing.h"
 #include "console/session/remote_client.h"
 #include "console/session/secret_store.h"
-#include "console/session/snapshot.h"
 #include "tests/support/proof.h"
 #include "tests/unit/rpc/small_cluster.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/session/store_file.h"
+#include "console/api/store_file.h"
 #include "tests/support/proof.h"
 
 using namespace qd;

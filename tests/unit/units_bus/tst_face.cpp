@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/fleet/systemd1_backend.h"
+#include "agent/systemd/systemd1_backend.h"
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/face.h"
 #include "agent/units/bus/object_path.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Who had no memory left, with version 2 of control groups as far as files can play them.
-#include "agent/units/driver/resource_groups.h"
+#include "agent/units/driver/cgroups/resource_groups.h"
 #include "tests/support/proof.h"
 
 #include <QDir>

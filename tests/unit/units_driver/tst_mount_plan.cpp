@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What a sandbox makes of the mounts that a process sees (systemd.exec(5)).
-#include "agent/units/driver/mount_plan.h"
+#include "agent/units/driver/exec/mount_plan.h"
 #include "tests/support/proof.h"
 
 #include <QRegularExpression>

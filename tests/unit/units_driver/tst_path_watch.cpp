@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/units/driver/path_watch.h"
+#include "agent/units/driver/activation/path_watch.h"
 #include "tests/support/proof.h"
 
 #include <QDir>

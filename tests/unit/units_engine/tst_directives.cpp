@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The catalogue of options says of each whether the engine acts on it: here it is held against the
 // engine.
-#include "agent/units/engine/option_setters.h"
+#include "agent/units/engine/options/option_setters.h"
 #include "shared/unitfile/known_keys.h"
 #include "tests/support/proof.h"
 

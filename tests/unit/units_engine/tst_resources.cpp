@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // How much a unit may use: lines of its file, and what they are as files of its control groups, of
 // both versions (systemd.resource-control(5)).
+#include "agent/units/engine/options/resource_options.h"
 #include "agent/units/engine/resource_attributes.h"
-#include "agent/units/engine/resource_options.h"
 #include "tests/support/proof.h"
 #include "tests/unit/units_engine/world.h"
 

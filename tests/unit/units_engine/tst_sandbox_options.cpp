@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The lines of a unit file that shut its processes in (systemd.exec(5)).
+#include "agent/units/engine/options/sandbox_setters.h"
 #include "agent/units/engine/own_folders.h"
-#include "agent/units/engine/sandbox_setters.h"
 #include "agent/units/engine/syscall_groups.h"
 #include "tests/support/proof.h"
 #include "tests/unit/units_engine/world.h"

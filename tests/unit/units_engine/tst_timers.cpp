@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Timers (ch3-systemd.md 9; U-47): what they start, when, and what they do in between.
 #include "agent/units/engine/errors.h"
-#include "agent/units/engine/timer_machine.h"
+#include "agent/units/engine/unit_types/timer_machine.h"
 #include "tests/support/proof.h"
 #include "tests/unit/units_engine/world.h"
 

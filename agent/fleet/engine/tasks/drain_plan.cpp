@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/fleet/engine/tasks/drain_plan.h"
+
+#include "agent/fleet/engine/tasks/relocation.h"
+#include "shared/unitfile/unit_name.h"
+
+#include <QSet>
+
+namespace qd::fleet {
+
+namespace {
+
+using Stage = FleetTask::Stage;
+using State = UnitMove::State;
+
+/// Units of one template stand in for each other; a plain one stands alone.
+QString kindOf(const QString &unit)
+{
+    const QString model = unitfile::templateOf(unit);
+    return model.isEmpty() ? unit : model;
+}
+
+bool isStillThere(const UnitMove &move)
+{
+    return move.state == State::Waiting || move.state == State::Blocked;
+}
+
+class Drains {
+public:
+    Drains(const ClusterView &view, const QDateTime &now)
+        : m_view(view)
+        , m_now(now)
+        , m_snapshot(snapshotOf(view))
+    {
+    }
+
+    TaskRound run(const QMap<QString, FleetTask> &tasks)
+    {
+        QList<FleetTask> now = tasks.values();
+        for (FleetTask &task : now) {
+            if (task.isCordon() && task.stage != Stage::Cancelled && hasLeft(task.id))
+                endTask(task, Stage::Cancelled, m_now);
+            if (isRunning(task))
+                follow(task);
+        }
+        for (FleetTask &task : now) {
+            if (isRunning(task))
+                goOn(task);
+            if (task != tasks.value(task.id))
+                m_out.tasks.append(task);
+        }
+        return std::move(m_out);
+    }
+
+private:
+    static bool isRunning(const FleetTask &task)
+    {
+        return task.kind == FleetTask::Kind::Drain && task.stage == Stage::Running;
+    }
+    bool hasLeft(const QString &machine) const
+    {
+        return !m_view.names.isEmpty() && !m_view.names.contains(machine) &&
+               !m_view.machines.contains(machine);
+    }
+
+    /// What has become of its units since the last round.
+    void follow(FleetTask &task)
+    {
+        task.moves.removeIf([this](const UnitMove &move) { return !isWanted(move.unit); });
+        QSet<QString> known;
+        for (UnitMove &move : task.moves) {
+            known.insert(move.unit);
+            move = followed(move, m_view.units.value(move.unit));
+            if (move.state == State::Moving || move.state == State::Failed)
+                m_underWay[kindOf(move.unit)].append(move.unit);
+        }
+        m_snapshot.on(task.id).each([&](const QString &unit, const Requirements &) {
+            if (isWanted(unit) && !known.contains(unit))
+                task.moves.append({unit, task.id, {}, State::Waiting, {}});
+        });
+    }
+    bool isWanted(const QString &unit) const
+    {
+        const auto it = m_view.units.constFind(unit);
+        return it != m_view.units.constEnd() && it->desired != Unit::Target::Inactive &&
+               !it->need.global && !it->need.isOver;
+    }
+
+    void goOn(FleetTask &task)
+    {
+        const auto isOpen = [](const UnitMove &move) {
+            return isStillThere(move) || move.state == State::Moving;
+        };
+        if (std::none_of(task.moves.begin(), task.moves.end(), isOpen))
+            return endTask(task, Stage::Done, m_now);
+        if (task.deadline.isValid() && m_now >= task.deadline)
+            return endTask(task, Stage::DeadlinePassed, m_now);
+        for (qsizetype i = 0; i < task.moves.size(); ++i) {
+            if (isStillThere(task.moves[i]))
+                letGo(task, task.moves[i]);
+        }
+    }
+
+    void letGo(FleetTask &task, UnitMove &move)
+    {
+        const QStringList group = boundTogether(move.unit, m_snapshot.on(task.id).units());
+        const QString first = whoIsBefore(group, task.atOnce);
+        if (!first.isEmpty()) {
+            move.reason = QStringLiteral("waits until %1 runs").arg(first);
+            return;
+        }
+        const Choice choice = relocate(group, task.id, m_snapshot);
+        if (choice.node.isEmpty()) {
+            move.state = State::Blocked;
+            move.reason = choice.sentence;
+            return;
+        }
+        reassign(group, task.id, choice.node, m_snapshot, m_out.moves.writes);
+        for (UnitMove &each : task.moves) {
+            if (group.contains(each.unit))
+                leaves(each, choice);
+        }
+    }
+    /// One of their templates' units that has to run first; empty: they may go.
+    QString whoIsBefore(const QStringList &units, int atOnce) const
+    {
+        for (const QString &unit : units) {
+            const QStringList underWay = m_underWay.value(kindOf(unit));
+            if (underWay.size() >= std::max(1, atOnce))
+                return underWay.first();
+        }
+        return {};
+    }
+    void leaves(UnitMove &move, const Choice &choice)
+    {
+        move = setOut(m_view.units.value(move.unit), choice.node);
+        if (move.state == State::Moving)
+            m_underWay[kindOf(move.unit)].append(move.unit);
+        m_out.moves.reasons.insert(
+            move.unit, QStringLiteral("Left %1, which is drained. %2")
+                           .arg(m_snapshot.nameOf(move.from), choice.sentence));
+    }
+
+    const ClusterView &m_view;
+    QDateTime m_now;
+    Snapshot m_snapshot;
+    QMap<QString, QStringList> m_underWay; ///< by template: who does not run again yet
+    TaskRound m_out;
+};
+
+} // namespace
+
+TaskRound
+drainPlan(const QMap<QString, FleetTask> &tasks, const ClusterView &view, const QDateTime &now)
+{
+    return Drains(view, now).run(tasks);
+}
+
+} // namespace qd::fleet

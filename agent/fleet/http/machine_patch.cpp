@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/fleet/http/machine_patch.h"
+
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QJsonObject>
+#include <QRegularExpression>
+
+namespace qd::fleet::v1 {
+
+namespace {
+
+Result<MetadataChange> readChange(const QJsonObject &object)
+{
+    // As names of keys: the store hides those with "_" before them, and dots lead elsewhere.
+    static const QRegularExpression form(
+        QStringLiteral("^/((?!_|\\.+/)[^/]+)/metadata/((?!_|\\.+$)[A-Za-z0-9_.-]+)$"));
+    const QString verb = object.value(QLatin1String("op")).toString();
+    const bool removes = verb == QLatin1String("remove");
+    if (!removes && verb != QLatin1String("add") && verb != QLatin1String("replace"))
+        return fail(code::badInput, QStringLiteral("invalid op: expect add, remove, or replace"));
+    const auto path = form.match(object.value(QLatin1String("path")).toString());
+    if (!path.hasMatch())
+        return fail(code::badInput, QStringLiteral("machine metadata path invalid"));
+    const QJsonValue given = object.value(QLatin1String("value"));
+    const QString value = given.isObject()
+                              ? given.toObject().value(QLatin1String("value")).toString()
+                              : given.toString();
+    if (!removes && value.isEmpty())
+        return fail(
+            code::badInput, QStringLiteral("invalid value: add and replace require a value"));
+    return MetadataChange{path.captured(1), path.captured(2), removes ? QString() : value};
+}
+
+} // namespace
+
+Result<QList<MetadataChange>> readMachinePatch(const QByteArray &json)
+{
+    const QJsonDocument document = QJsonDocument::fromJson(json);
+    if (!document.isArray())
+        return fail(code::badInput, QStringLiteral("unable to decode body: it is no JSON list"));
+    QList<MetadataChange> out;
+    const QJsonArray all = document.array();
+    for (const QJsonValue &each : all) {
+        const auto change = readChange(each.toObject());
+        if (!change)
+            return fail(change.error());
+        out.append(*change);
+    }
+    return out;
+}
+
+} // namespace qd::fleet::v1

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/fleet/http/api.h"
+#include "shared/http/server.h"
+#include "shared/http/site_guard.h"
+
+#include <QHostAddress>
+
+namespace qd::fleet::v1 {
+
+/// Where fleetctl finds the API: at a port, and at a socket of the machine.
+class Server {
+public:
+    struct Setup {
+        QHostAddress address;
+        quint16 port = 49153;
+        QString socket;         ///< path of the local one; empty: none
+        QStringList hosts = {}; ///< as http::SiteGuard's
+    };
+    /// `api` must outlive it.
+    Server(Setup setup, Api &api);
+
+    /// code::io: the port is taken. A socket that cannot be had is only said in the log.
+    Result<void> start();
+
+private:
+    Setup m_setup;
+    http::SiteGuard m_sites;
+    http::Server m_server;
+};
+
+} // namespace qd::fleet::v1

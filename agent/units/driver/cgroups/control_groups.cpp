@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/units/driver/cgroups/control_groups.h"
+
+#include "agent/units/driver/cgroups/process_groups.h"
+#include "agent/units/driver/proc.h"
+#include "shared/base/log.h"
+
+#include <QDir>
+#include <QFile>
+#include <QFileInfo>
+#include <QUuid>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace qd::units {
+
+namespace {
+
+constexpr int kMostKillRounds = 50;
+const QString kOwnBase = QStringLiteral("/quarterdeck-unitd-");
+
+/// "\040" -> " ", as mountinfo escapes.
+QString unescaped(const QByteArray &text)
+{
+    QByteArray out;
+    for (qsizetype i = 0; i < text.size(); ++i) {
+        bool isOctal = false;
+        const int byte = text.at(i) == '\\' ? text.mid(i + 1, 3).toInt(&isOctal, 8) : 0;
+        out.append(isOctal ? char(byte) : text.at(i));
+        i += isOctal ? 3 : 0;
+    }
+    return QFile::decodeName(out);
+}
+
+QString withoutSlash(const QString &path)
+{
+    return path == QLatin1String("/") ? QString() : path;
+}
+
+QList<qint32> numbersIn(const QString &path)
+{
+    QList<qint32> out;
+    for (const QByteArray &line : kernelFile(QFile::encodeName(path)).split('\n')) {
+        if (const qint32 pid = line.toInt(); pid > 0)
+            out.append(pid);
+    }
+    return out;
+}
+
+/// The kernel counts groups in the links of the folder above them: it rarely has to be read.
+QStringList groupsBelow(const QString &folder)
+{
+    constexpr nlink_t kNone = 2;
+    struct stat about {};
+    if (stat(QFile::encodeName(folder).constData(), &about) != 0 || about.st_nlink == kNone)
+        return {};
+    return QDir(folder).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+}
+
+bool enter(const QString &folder)
+{
+    QFile file(folder + QStringLiteral("/cgroup.procs"));
+    return file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) && file.write("0\n") == 2;
+}
+
+class ControlGroups final : public ProcessGroups {
+public:
+    ControlGroups(GroupPlace place, QString base, bool ownBase, bool wasHere)
+        : m_place(std::move(place))
+        , m_base(std::move(base))
+        , m_ownBase(ownBase)
+        , m_wasHere(wasHere)
+    {
+    }
+    ~ControlGroups() override
+    {
+        if (m_ownBase)
+            removeGroups(m_place.folderOf(m_base));
+    }
+    ControlGroups(const ControlGroups &) = delete;
+    ControlGroups &operator=(const ControlGroups &) = delete;
+
+    Result<std::vector<int>> prepare(const QString &group, Entrant who) override
+    {
+        const QString folder = folderOf(group);
+        QDir().mkpath(folder);
+        const int file = openEntrance(folder, m_place.unified, who);
+        if (file < 0)
+            return fail(
+                code::io, QStringLiteral("cannot make the control group %1: %2")
+                              .arg(folder, QString::fromLocal8Bit(strerror(errno))));
+        return std::vector<int>{file};
+    }
+
+    void started(const QString &, pid_t, const QString &) override {}
+    void ended(pid_t) override {}
+
+    QList<qint32> processes(const QString &group) const override
+    {
+        QList<qint32> out;
+        if (!group.isEmpty())
+            collectProcesses(folderOf(group), out);
+        return out;
+    }
+
+    QString groupOf(pid_t pid) const override
+    {
+        // The kernel shows a zombie's group in the unified hierarchy only.
+        const auto path = pathIn(procFile(pid, "cgroup"), m_place.unified);
+        const QString prefix = m_base + QLatin1Char('/');
+        return path && path->startsWith(prefix) ? path->mid(m_base.size()) : QString();
+    }
+
+    void release(const QString &group) override
+    {
+        if (!group.isEmpty())
+            removeGroups(folderOf(group));
+    }
+
+    QString unifiedFolder() const override
+    {
+        return m_place.unified ? m_place.folderOf(m_base) : QString();
+    }
+
+    bool isApart() const override { return m_ownBase; }
+
+    void give(const QString &group, uint user, uint owners) override
+    {
+        for (const char *file :
+             {"", "/cgroup.procs", "/cgroup.threads", "/cgroup.subtree_control", "/tasks"}) {
+            const QString path = folderOf(group) + QLatin1String(file);
+            (void)!chown(QFile::encodeName(path).constData(), user, owners);
+        }
+    }
+
+    QStringList oldGroups() const override
+    {
+        QStringList out;
+        if (m_wasHere)
+            collectUnits(QString(), out);
+        return out;
+    }
+
+    QString description() const override
+    {
+        return QStringLiteral("by control groups in %1").arg(m_place.folderOf(m_base));
+    }
+
+private:
+    QString folderOf(const QString &group) const { return m_place.folderOf(m_base) + group; }
+
+    /// Below slices; a group that is left empty goes.
+    void collectUnits(const QString &slice, QStringList &out) const
+    {
+        const QStringList below = groupsBelow(folderOf(slice));
+        for (const QString &name : below) {
+            const QString group = slice + QLatin1Char('/') + name;
+            if (name.endsWith(QLatin1String(".slice")))
+                collectUnits(group, out);
+            else if (!slice.isEmpty() && !processes(group).isEmpty())
+                out.append(group);
+            else if (!slice.isEmpty())
+                removeGroups(folderOf(group));
+        }
+    }
+
+    GroupPlace m_place;
+    QString m_base;
+    bool m_ownBase; ///< made for this engine alone
+    bool m_wasHere; ///< an engine before this one: what is there is ours
+};
+
+/// Whether a group is the top of the whole machine, however a namespace calls it. That one is not
+/// ours: its slices may be another service manager's.
+bool isTop(const QString &folder, bool unified)
+{
+    return unified ? !QFile::exists(folder + QStringLiteral("/cgroup.type"))
+                   : QFile::exists(folder + QStringLiteral("/release_agent"));
+}
+
+QString recordIn(const QString &runFolder)
+{
+    return runFolder + QStringLiteral("/unitd.groups");
+}
+
+/// Where an engine before this one had its groups; nothing when there was none.
+std::optional<QString> baseBefore(const QString &runFolder)
+{
+    QFile file(recordIn(runFolder));
+    if (runFolder.isEmpty() || !file.open(QIODevice::ReadOnly))
+        return std::nullopt;
+    return QFile::decodeName(file.readAll()).chopped(1);
+}
+
+void rememberBase(const QString &runFolder, const QString &base)
+{
+    QFile file(recordIn(runFolder));
+    const QByteArray text = QFile::encodeName(base) + '\n';
+    if (!file.open(QIODevice::WriteOnly | QIODevice::Truncate) || file.write(text) != text.size())
+        qCWarning(lcUnits).noquote() << "cannot write" << file.fileName();
+}
+
+/// What may be made and entered in a folder may be made and entered for units. `own`: where this
+/// process is, and stays.
+bool isUsable(const QString &folder, const QString &own)
+{
+    const QString probe = folder + QStringLiteral("/quarterdeck-probe");
+    QDir().mkpath(probe);
+    const bool out = enter(probe) && enter(own);
+    ::rmdir(QFile::encodeName(probe).constData());
+    return out;
+}
+
+/// Whether the place that is found now is the one of before: at the top of a machine it has a name
+/// of its own, and where the engine stood in the way it has gone below its groups.
+bool isSamePlace(const GroupPlace &place, bool isMachinesTop, const QString &before)
+{
+    if (isMachinesTop)
+        return before.startsWith(kOwnBase) && QFile::exists(place.folderOf(before));
+    return place.ownPath == before || place.ownPath == before + QStringLiteral("/init.scope");
+}
+
+} // namespace
+
+int openEntrance(const QString &folder, bool unified, Entrant who)
+{
+    const bool asThread = !unified && who == Entrant::Itself;
+    const QString path =
+        folder + (asThread ? QStringLiteral("/tasks") : QStringLiteral("/cgroup.procs"));
+    return open(QFile::encodeName(path).constData(), O_WRONLY | O_CLOEXEC);
+}
+
+void collectProcesses(const QString &folder, QList<qint32> &out)
+{
+    out += numbersIn(folder + QStringLiteral("/cgroup.procs"));
+    const QStringList below = groupsBelow(folder);
+    for (const QString &child : below)
+        collectProcesses(folder + QLatin1Char('/') + child, out);
+}
+
+void removeGroups(const QString &folder)
+{
+    const QStringList below = groupsBelow(folder);
+    for (const QString &child : below)
+        removeGroups(folder + QLatin1Char('/') + child);
+    ::rmdir(QFile::encodeName(folder).constData());
+}
+
+GroupOwner ownerOfGroup(const QString &group)
+{
+    GroupOwner out;
+    out.slice = QStringLiteral("-.slice");
+    for (const QString &part : group.split(QLatin1Char('/'), Qt::SkipEmptyParts)) {
+        out.group += QLatin1Char('/') + part;
+        if (!part.endsWith(QLatin1String(".slice"))) {
+            out.unit = part;
+            return out;
+        }
+        out.slice = part;
+    }
+    return {};
+}
+
+std::optional<QString> pathIn(const QByteArray &cgroups, bool unified)
+{
+    for (const QByteArray &line : cgroups.split('\n')) {
+        const qsizetype first = line.indexOf(':');
+        const qsizetype second = line.indexOf(':', first + 1);
+        if (first < 0 || second < 0)
+            continue;
+        const QByteArray controllers = line.mid(first + 1, second - first - 1);
+        if (unified ? controllers.isEmpty() : controllers == "name=systemd")
+            return withoutSlash(QFile::decodeName(line.mid(second + 1)));
+    }
+    return std::nullopt;
+}
+
+namespace {
+
+/// A line of mountinfo.
+struct MountLine {
+    QByteArray root, point, type;
+    QList<QByteArray> options; ///< of the file system
+};
+
+std::optional<MountLine> mountLine(const QByteArray &line)
+{
+    const QList<QByteArray> fields = line.split(' ');
+    const qsizetype dash = fields.indexOf("-");
+    if (dash < 6 || fields.size() < dash + 4)
+        return std::nullopt;
+    return MountLine{
+        fields.at(3), fields.at(4), fields.at(dash + 1), fields.at(dash + 3).split(',')};
+}
+
+/// Where a process with this path is in what is mounted; nothing when that is out of reach.
+std::optional<GroupPlace> placeIn(const MountLine &mount, const QString &path)
+{
+    GroupPlace place;
+    place.mountPoint = unescaped(mount.point);
+    place.mountRoot = withoutSlash(unescaped(mount.root));
+    place.ownPath = path;
+    place.unified = mount.type == "cgroup2";
+    const bool reachable = !path.startsWith(QStringLiteral("/..")) &&
+                           !place.mountRoot.startsWith(QStringLiteral("/.."));
+    return reachable && path.startsWith(place.mountRoot) ? std::optional(place) : std::nullopt;
+}
+
+} // namespace
+
+std::optional<GroupPlace> findGroupPlace(const QByteArray &cgroups, const QByteArray &mountInfo)
+{
+    std::optional<GroupPlace> out;
+    for (const QByteArray &line : mountInfo.split('\n')) {
+        const auto mount = mountLine(line);
+        if (!mount)
+            continue;
+        const bool unified = mount->type == "cgroup2";
+        const bool own = mount->type == "cgroup" && mount->options.contains("name=systemd");
+        const auto path = pathIn(cgroups, unified);
+        // Later mounts cover earlier ones; the unified hierarchy is the better one.
+        if ((!unified && !own) || !path || (out && out->unified && !unified))
+            continue;
+        if (const auto place = placeIn(*mount, *path))
+            out = place;
+    }
+    return out;
+}
+
+std::optional<GroupPlace>
+findHierarchy(const QByteArray &cgroups, const QByteArray &mountInfo, const QByteArray &controller)
+{
+    std::optional<QString> path;
+    for (const QByteArray &line : cgroups.split('\n')) {
+        const QList<QByteArray> parts = line.split(':');
+        if (parts.size() >= 3 && parts.at(1).split(',').contains(controller))
+            path = withoutSlash(QFile::decodeName(parts.mid(2).join(':')));
+    }
+    std::optional<GroupPlace> out;
+    for (const QByteArray &line : path ? mountInfo.split('\n') : QList<QByteArray>()) {
+        const auto mount = mountLine(line);
+        if (!mount || mount->type != "cgroup" || !mount->options.contains(controller))
+            continue;
+        if (const auto place = placeIn(*mount, *path))
+            out = place; // later mounts cover earlier ones
+    }
+    return out;
+}
+
+void ProcessGroups::endOldGroup(const QString &group)
+{
+    for (int round = 0; round < kMostKillRounds; ++round) {
+        const QList<qint32> pids = processes(group);
+        if (pids.isEmpty())
+            break;
+        for (const qint32 pid : pids)
+            ::kill(pid, SIGKILL);
+        usleep(2000);
+    }
+    release(group);
+}
+
+std::unique_ptr<ProcessGroups> openProcessGroups(const QString &runFolder)
+{
+    const auto place =
+        findGroupPlace(procFile(getpid(), "cgroup"), procFile(getpid(), "mountinfo"));
+    if (!place)
+        return openProcessTree(runFolder);
+    QString base = place->ownPath;
+    const bool isMachinesTop = isTop(place->folderOf(base), place->unified);
+    const auto before = baseBefore(runFolder);
+    const bool wasHere = before && isSamePlace(*place, isMachinesTop, *before);
+    if (wasHere)
+        base = *before;
+    else if (isMachinesTop) // not of the process id: that is one of many namespaces
+        base = kOwnBase + QUuid::createUuid().toString(QUuid::Id128);
+    const QString folder = place->folderOf(base);
+    if (!wasHere && !isUsable(folder, place->folderOf(place->ownPath))) {
+        ::rmdir(QFile::encodeName(folder).constData());
+        return openProcessTree(runFolder);
+    }
+    if (!runFolder.isEmpty() && !wasHere)
+        rememberBase(runFolder, base);
+    return std::make_unique<ControlGroups>(*place, base, isMachinesTop, wasHere);
+}
+
+} // namespace qd::units

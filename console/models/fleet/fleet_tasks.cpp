@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "fleet_tasks.h"
+
+#include "console/api/cluster_api.h"
+
+namespace qd::models {
+namespace {
+
+qint64 momentOf(const QDateTime &when)
+{
+    return when.isValid() ? when.toMSecsSinceEpoch() : 0;
+}
+
+bool isRunning(const FleetTask &task)
+{
+    return task.stage == FleetTask::Stage::Running;
+}
+
+} // namespace
+
+FleetTasks::FleetTasks(const NodesModel &nodes, QObject *parent)
+    : QObject(parent)
+    , m_nodes(nodes)
+{
+}
+
+void FleetTasks::setClient(session::Client *client)
+{
+    m_client = client;
+    m_source.reset();
+    m_tasks.clear();
+    m_currentId.clear();
+    Q_EMIT changed();
+    if (!client)
+        return;
+    m_source = client->subscribe(QStringLiteral("fleetTasks"));
+    connect(m_source.get(), &session::Subscription::reset, this, [this](const auto &rows) {
+        m_tasks.clear();
+        take(rows, {});
+    });
+    connect(m_source.get(), &session::Subscription::changed, this, &FleetTasks::take);
+}
+
+void FleetTasks::take(const QList<QCborMap> &rows, const QStringList &removed)
+{
+    for (const QString &id : removed)
+        m_tasks.remove(id);
+    for (const QCborMap &row : rows) {
+        if (const auto task = codec::fromCbor<FleetTask>(row))
+            m_tasks.insert(task->id, *task);
+    }
+    Q_EMIT changed();
+}
+
+QVariantMap FleetTasks::rowOf(const FleetTask &task) const
+{
+    return {
+        {QStringLiteral("id"), task.id},
+        {QStringLiteral("title"), titleOf(task, m_nodes)},
+        {QStringLiteral("stage"), stageOf(task)},
+        {QStringLiteral("tone"), int(toneOf(task))},
+        {QStringLiteral("running"), isRunning(task)},
+        {QStringLiteral("done"), doneOf(task)},
+        {QStringLiteral("all"), int(task.moves.size())},
+        {QStringLiteral("since"), momentOf(task.since)},
+        {QStringLiteral("deadline"), momentOf(task.deadline)},
+        {QStringLiteral("ended"), momentOf(task.ended)},
+        {QStringLiteral("ofCopies"), task.isOfCopies()},
+        {QStringLiteral("reason"), task.reason},
+        {QStringLiteral("cancels"), cancelledText(task)},
+        {QStringLiteral("keepsAway"),
+         task.isCordon() && task.stage != FleetTask::Stage::Cancelled}};
+}
+
+QVariantList FleetTasks::rows() const
+{
+    QList<FleetTask> all = m_tasks.values();
+    std::stable_sort(all.begin(), all.end(), [](const FleetTask &a, const FleetTask &b) {
+        return isRunning(a) != isRunning(b) ? isRunning(a) : a.since > b.since;
+    });
+    QVariantList out;
+    for (const FleetTask &task : std::as_const(all))
+        out.append(rowOf(task));
+    return out;
+}
+
+void FleetTasks::setCurrentId(const QString &id)
+{
+    if (m_currentId == id)
+        return;
+    m_currentId = id;
+    Q_EMIT changed();
+}
+
+void FleetTasks::cancel(const QString &id)
+{
+    if (!m_client)
+        return;
+    const QString title = titleOf(m_tasks.value(id), m_nodes);
+    session::ClusterApi(*m_client).fleetCancel(id).then(
+        this, [this, title](const Result<FleetTask> &task) {
+            if (!task)
+                Q_EMIT failed(QStringLiteral("%1 goes on").arg(title), task.error().text());
+        });
+}
+
+QVariantMap FleetTasks::current() const
+{
+    return m_tasks.contains(m_currentId) ? rowOf(m_tasks.value(m_currentId)) : QVariantMap();
+}
+
+QVariantList FleetTasks::moves() const
+{
+    return movesOf(m_tasks.value(m_currentId), m_nodes);
+}
+
+} // namespace qd::models

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "task_plan.h"
+
+#include "console/api/cluster_api.h"
+
+#include <QMetaEnum>
+
+namespace qd::models {
+namespace {
+
+using Kind = FleetTask::Kind;
+
+Kind kindOf(const QString &word)
+{
+    return word == QLatin1String("drain")     ? Kind::Drain
+           : word == QLatin1String("rollout") ? Kind::Rollout
+                                              : Kind::Rebalance;
+}
+
+QString counted(qsizetype count, const QString &what)
+{
+    return QStringLiteral("%1 %2%3").arg(count).arg(
+        what, count == 1 ? QString() : QStringLiteral("s"));
+}
+
+} // namespace
+
+TaskPlan::TaskPlan(const NodesModel &nodes, QObject *parent)
+    : QObject(parent)
+    , m_nodes(nodes)
+{
+}
+
+void TaskPlan::setClient(session::Client *client)
+{
+    m_client = client;
+    m_plan = {};
+    m_text.clear();
+    ++m_question;
+    setPhase(Idle);
+}
+
+void TaskPlan::setPhase(Phase phase, const QString &trouble)
+{
+    m_phase = phase;
+    m_trouble = trouble;
+    Q_EMIT changed();
+}
+
+QString TaskPlan::kind() const
+{
+    return QString::fromLatin1(QMetaEnum::fromType<Kind>().valueToKey(int(m_plan.kind))).toLower();
+}
+
+void TaskPlan::ask(const QString &kind, const QString &id, const QString &text)
+{
+    if (!m_client)
+        return;
+    m_plan = {};
+    m_plan.kind = kindOf(kind);
+    m_plan.id = m_plan.kind == Kind::Rebalance ? kRebalance : id;
+    m_text = text;
+    setPhase(Asking);
+    const int question = ++m_question;
+    session::ClusterApi(*m_client)
+        .fleetPlan(m_plan.id, m_text)
+        .then(this, [this, question](const Result<FleetTask> &plan) {
+            if (question == m_question)
+                take(plan);
+        });
+}
+
+void TaskPlan::take(const Result<FleetTask> &plan)
+{
+    if (!plan)
+        return setPhase(Failed, plan.error().text());
+    m_plan.moves = plan->moves;
+    setPhase(Known);
+}
+
+void TaskPlan::begin(int deadlineS, int atOnce, int pauseS)
+{
+    if (!m_client || m_phase != Known)
+        return;
+    setPhase(Beginning);
+    const session::ClusterApi api(*m_client);
+    auto asked =
+        m_plan.kind == Kind::Drain ? api.nodeDrain(m_plan.id, deadlineS, atOnce)
+        : m_plan.kind == Kind::Rollout
+            ? api.unitRollout(m_plan.id, {.atOnce = atOnce, .pauseS = pauseS, .text = m_text})
+            : api.fleetRebalance();
+    asked.then(this, [this, question = m_question](const Result<FleetTask> &task) {
+        if (question != m_question)
+            return;
+        // What was planned stands still, and may be begun once more.
+        setPhase(task ? Idle : Known, task ? QString() : task.error().text());
+        if (task)
+            Q_EMIT begun(m_plan.id);
+    });
+}
+
+QString TaskPlan::summary() const
+{
+    const auto blocked =
+        std::count_if(m_plan.moves.begin(), m_plan.moves.end(), [](const UnitMove &move) {
+            return move.state == UnitMove::State::Blocked;
+        });
+    const qsizetype others = m_plan.moves.size() - blocked;
+    if (isOfCopies())
+        return counted(others, QStringLiteral("node")) +
+               QStringLiteral(" would restart it with the new text");
+    const bool stays = m_plan.kind == Kind::Rollout;
+    QString out = counted(others, QStringLiteral("unit")) +
+                  (stays ? QStringLiteral(" would be restarted with the new text")
+                         : QStringLiteral(" would move"));
+    if (blocked > 0)
+        out += QStringLiteral(", %1 can run nowhere else").arg(blocked);
+    return out;
+}
+
+QVariantList TaskPlan::moves() const
+{
+    return movesOf(m_plan, m_nodes);
+}
+
+} // namespace qd::models
