@@ -5,4 +5,4 @@ foreach(room ${rooms})
     add_subdirectory(${folder})
 endforeach()
 
-qd_program(quarterdeckd SOURCES main.cpp LINKS qd_config qd_node qd_localcluster)
+qd_program(quarterdeckd COMPONENT agent SOURCES main.cpp LINKS qd_config qd_node qd_localcluster)

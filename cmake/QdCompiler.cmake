@@ -8,6 +8,9 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_CXX_FLAGS_DEBUG "-Og -g1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
+option(QD_WERROR "Treat warnings as errors" OFF)
+option(QD_UNITY "Compile several sources as one translation unit" ON)
+set(QD_UNITY_BATCH 16 CACHE STRING "Sources per translation unit")
 set(QD_SANITIZE "" CACHE STRING "Sanitizers, as the value of -fsanitize=")
 
 find_program(QD_CCACHE ccache)
@@ -22,7 +25,12 @@ if(QD_MOLD)
     add_link_options(-fuse-ld=mold)
 endif()
 
-add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wno-missing-field-initializers -fpch-preprocess)
+add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers -fpch-preprocess
+    -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+if(QD_WERROR)
+    # Newer Qt versions deprecate calls for which Qt 6.4 has no replacement.
+    add_compile_options(-Werror -Wno-error=deprecated-declarations)
+endif()
 add_compile_definitions(QT_NO_KEYWORDS QT_NO_CAST_TO_ASCII QT_NO_FOREACH QT_NO_URL_CAST_FROM_STRING
                         QD_VERSION="${PROJECT_VERSION}" BOOST_ALLOW_DEPRECATED_HEADERS)
 

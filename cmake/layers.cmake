@@ -5,6 +5,8 @@ set(QD_LAYERS_BELOW_agent shared)
 set(QD_LAYERS_BELOW_console shared)
 set(QD_LAYERS_BELOW_qml console shared)
 set(QD_LAYERS_BELOW_tests qml console agent shared)
+# console/window is the program that loads the QML module.
+set(QD_ALSO_LINKS_qd_window qd_qml)
 
 # The libraries below are restricted further, to the ones named.
 set(QD_MAY_LINK_qd_base "")
@@ -40,6 +42,7 @@ function(qd_check_layers)
         _qd_layer_of(${library} layer)
         get_target_property(links ${library} QD_LINKS)
         list(FILTER links INCLUDE REGEX "^qd_")
+        list(REMOVE_ITEM links "" ${QD_ALSO_LINKS_${library}})
         foreach(link ${links})
             _qd_layer_of(${link} other)
             if((NOT other STREQUAL layer AND NOT other IN_LIST QD_LAYERS_BELOW_${layer})

@@ -8,8 +8,8 @@ foreach(file ${files})
 endforeach()
 set_source_files_properties(theme/Theme.qml theme/IconPaths.qml theme/Format.qml PROPERTIES QT_QML_SINGLETON_TYPE TRUE)
 
-file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/module.cpp "// The module has QML files only; a library wants a source.\n")
-qd_library(qd_qml PCH none SOURCES ${CMAKE_CURRENT_BINARY_DIR}/module.cpp
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/module.cpp CONTENT "// The module has QML files only; a library wants a source.\n")
+qd_library(qd_qml ONLY_SOURCES SOURCES ${CMAKE_CURRENT_BINARY_DIR}/module.cpp
     LINKS qd_models qd_charts qd_items qd_terminal Qt6::Quick Qt6::QuickControls2)
 # Compiling each view ahead of time is for those who start the program often; a debug build takes minutes less
 # without it.
@@ -24,3 +24,4 @@ qt_add_qml_module(qd_qml URI Quarterdeck VERSION 1.0 RESOURCE_PREFIX /
                  QtQml.Models TARGET qd_models TARGET qd_charts TARGET qd_items TARGET qd_terminal
     ${ahead_of_time}
     QML_FILES ${files})
+qd_fast_qml_plugin(qd_qml)

@@ -1,4 +1,4 @@
-qd_library(qd_simulation
+qd_library(qd_simulation ONLY_SOURCES
     SOURCES clients.cpp clients.h cluster.cpp cluster.h counters.cpp counters.h damage.cpp damage.h
             faulty.cpp faulty.h figure_eight.cpp figure_eight.h history.cpp history.h linearizability.cpp linearizability.h
             mutants.cpp mutants.h reshaping.cpp reshaping.h run.cpp run.h scheduler.h sim_clock.h sim_disk.cpp
@@ -9,6 +9,7 @@ qd_library(qd_simulation
 add_executable(qd_simulate main.cpp)
 target_include_directories(qd_simulate PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(qd_simulate PRIVATE qd_simulation)
+qd_fast_build(qd_simulate)
 set_target_properties(qd_simulate PROPERTIES OUTPUT_NAME qd-simulate)
 
 qd_test(tst_simulation SOURCES tst_simulation.cpp stories.h LINKS qd_simulation TIMEOUT 420 LABEL simulation)

@@ -5,5 +5,4 @@ qd_test(tst_memory_shortage SOURCES tst_memory_shortage.cpp LINKS qd_units_drive
 qd_test(tst_path_watch SOURCES tst_path_watch.cpp LINKS qd_units_driver)
 qd_test(tst_mount_plan SOURCES tst_mount_plan.cpp LINKS qd_units_driver)
 # The same engine for somebody who is not root.
-add_test(NAME tst_units_driver_as_user COMMAND tst_units_driver --as-user)
-_qd_test_properties(tst_units_driver_as_user 60 unit)
+qd_add_test(NAME tst_units_driver_as_user COMMAND ${CMAKE_BINARY_DIR}/tests/tst_units_driver --as-user)

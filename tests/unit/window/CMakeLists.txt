@@ -1,1 +1,1 @@
-qd_test(tst_window_options PCH none SOURCES tst_window_options.cpp LINKS qd_window)
+qd_test(tst_window_options SOURCES tst_window_options.cpp LINKS qd_window)
