@@ -328,7 +328,7 @@ private Q_SLOTS:
         QCOMPARE(sync(std::chrono::milliseconds(0)), 1);
         QCOMPARE(threads.size(), size_t(3));
         QD_TIME_BOUND(threads[1] == std::this_thread::get_id()); // the first sync was quick
-        QVERIFY(threads[2] != std::this_thread::get_id()); // the one before was slow
+        QVERIFY(threads[2] != std::this_thread::get_id());       // the one before was slow
     }
 
     void whatNobodyWaitsForIsWrittenWithoutAnAnswer()
