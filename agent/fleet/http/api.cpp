@@ -86,7 +86,8 @@ Api::Api(
 void Api::handle(const Request &request, const Reply &reply)
 {
     // Who asks at the machine's own socket has no address.
-    if (m_isGuarded() && !request.client->address().isEmpty())
+    // A control protocol call has no HTTP client; its certificate and role were already checked.
+    if (m_isGuarded() && request.client && !request.client->address().isEmpty())
         return refuse(
             reply, 403,
             QStringLiteral("the store asks for a password, which fleet does not know: ask at the "
