@@ -1,0 +1,4 @@
+qd_python_test(compatibility_stored_state SCRIPT stored_state.py TIMEOUT 120 LABEL conformance AREA compatibility)
+# The first run compiles the old qdctl.
+qd_python_test(compatibility_old_qdctl SCRIPT old_qdctl.py TIMEOUT 900 COST 300 LABEL conformance AREA compatibility
+               FULL CPU_BOUND)
