@@ -31,6 +31,10 @@ if(QD_WERROR)
     # Newer Qt versions deprecate calls for which Qt 6.4 has no replacement.
     add_compile_options(-Werror -Wno-error=deprecated-declarations)
 endif()
+if(QD_UNITY)
+    # GCC takes the sources of a unity batch for headers.
+    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+endif()
 add_compile_definitions(QT_NO_KEYWORDS QT_NO_CAST_TO_ASCII QT_NO_FOREACH QT_NO_URL_CAST_FROM_STRING
                         QD_VERSION="${PROJECT_VERSION}" BOOST_ALLOW_DEPRECATED_HEADERS)
 
