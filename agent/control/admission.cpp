@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/control/admission.h"
 
+#include "shared/api/methods/cluster.h"
 #include "shared/base/log.h"
 #include "shared/security/join_token.h"
 #include "shared/security/verify.h"
@@ -12,7 +13,7 @@
 namespace qd::control {
 namespace {
 
-using rpc::CallPtr;
+using rpc::CallOf;
 using security::Identity;
 using security::Role;
 
@@ -33,19 +34,8 @@ Error unknownToken()
         nullptr};
 }
 
-QString text(const CallPtr &call, const char *key)
+quint16 port(qint64 number, quint16 standard)
 {
-    return call->params().value(QLatin1String(key)).toString();
-}
-
-QByteArray secretOf(const CallPtr &call)
-{
-    return QByteArray::fromHex(text(call, "secret").toLatin1());
-}
-
-quint16 port(const CallPtr &call, const char *key, quint16 standard)
-{
-    const qint64 number = call->params().value(QLatin1String(key)).toInteger(standard);
     return number > 0 && number <= 65'535 ? quint16(number) : standard;
 }
 
@@ -57,11 +47,12 @@ bool isMachineId(const QString &id)
     });
 }
 
-void refuse(const CallPtr &call, const Error &why)
+template <class Call>
+void refuse(const Call &call, const Error &why)
 {
     qCWarning(lcControl).noquote()
-        << "refused" << call->method() << "of" << text(call, "name") << why.text();
-    call->reply(fail(why));
+        << "refused" << call.raw()->method() << "of" << call->name << why.text();
+    call.reply(fail(why));
 }
 
 } // namespace
@@ -77,22 +68,17 @@ Admission::Admission(
 
 void Admission::addMethods(rpc::Methods &methods)
 {
-    methods.addForNewcomers(
-        QStringLiteral("cluster.join"), [this](const CallPtr &call) { join(call); });
-    methods.addForNewcomers(
-        QStringLiteral("cluster.pair"), [this](const CallPtr &call) { pair(call); });
-    methods.add(QStringLiteral("cluster.token"), Role::Admin, [this](const CallPtr &call) {
-        makeToken(text(call, "kind"), text(call, "role"), [call](const Result<QString> &token) {
-            if (!token) {
-                call->reply(fail(token.error()));
-                return;
-            }
-            qCInfo(lcControl).noquote() << call->caller().text() << "made a join token for a"
-                                        << text(call, "kind") << text(call, "role");
-            const auto expires = QDateTime::currentDateTimeUtc().addSecs(kTokenSeconds);
-            call->reply(QCborMap{
-                {QStringLiteral("token"), *token},
-                {QStringLiteral("expires"), expires.toMSecsSinceEpoch()}});
+    rpc::serve(methods, api::kClusterJoin, this, &Admission::join);
+    rpc::serve(methods, api::kClusterPair, this, &Admission::pair);
+    rpc::serve(methods, api::kClusterToken, [this](const CallOf<api::kClusterToken> &call) {
+        const QString role = call->role.value_or(QString());
+        makeToken(call->kind, role, [call, role](const Result<QString> &token) {
+            if (!token)
+                return call.reply(fail(token.error()));
+            qCInfo(lcControl).noquote()
+                << call.caller().text() << "made a join token for a" << call->kind << role;
+            call.reply(
+                api::IssuedToken{*token, QDateTime::currentDateTimeUtc().addSecs(kTokenSeconds)});
         });
     });
 }
@@ -166,16 +152,14 @@ void Admission::take(
         });
 }
 
-void Admission::join(const CallPtr &call)
+void Admission::join(const CallOf<api::kClusterJoin> &call)
 {
-    NewMember who{text(call, "machineId"), text(call, "name"), text(call, "address"), {}};
-    who.etcdAddress = call->params().value(QLatin1String("etcdAddress")).toString(who.address);
-    who.peerPort = port(call, "peerPort", who.peerPort);
-    who.etcdPort = port(call, "etcdPort", who.etcdPort);
-    who.controlPort = port(call, "controlPort", who.controlPort);
-    const QCborArray peerUrls = call->params().value(QLatin1String("peerUrls")).toArray();
-    for (const QCborValue &url : peerUrls)
-        who.peerUrls.append(url.toString());
+    NewMember who{call->machineId, call->name, call->address, {}};
+    who.etcdAddress = call->etcdAddress.value_or(who.address);
+    who.peerPort = port(call->peerPort, who.peerPort);
+    who.etcdPort = port(call->etcdPort, who.etcdPort);
+    who.controlPort = port(call->controlPort, who.controlPort);
+    who.peerUrls = call->peerUrls.value_or(QStringList());
     if (!isMachineId(who.nodeId) || who.name.isEmpty() || who.address.isEmpty()) {
         refuse(
             call, {code::badInput,
@@ -187,65 +171,66 @@ void Admission::join(const CallPtr &call)
     const security::Subject subject{
         {Identity::Kind::Node, who.nodeId, Role::None, who.name}, {who.address, who.name}};
     // Issued before the token is taken, so that a bad request does not cost the token.
-    const auto certificate = m_authority.issueForRequest(text(call, "csr").toLatin1(), subject);
+    const auto certificate = m_authority.issueForRequest(call->csr.toLatin1(), subject);
     if (!certificate) {
         refuse(call, certificate.error());
         return;
     }
-    take(secretOf(call), kNode, [this, call, who, pem = *certificate](const Result<Grant> &grant) {
-        if (!grant) {
-            refuse(call, grant.error());
-            return;
-        }
-        m_membership.admit(who, [this, call, who, pem](const Result<Admitted> &admitted) {
-            if (!admitted) {
-                refuse(call, admitted.error());
+    take(
+        QByteArray::fromHex(call->secret.toLatin1()), kNode,
+        [this, call, who, pem = *certificate](const Result<Grant> &grant) {
+            if (!grant) {
+                refuse(call, grant.error());
                 return;
             }
-            qCInfo(lcControl).noquote()
-                << "node" << who.nodeId << who.name << "joined from" << who.address;
-            call->reply(QCborMap{
-                {QStringLiteral("certificate"), QString::fromLatin1(pem)},
-                {QStringLiteral("ca"), QString::fromLatin1(m_authority.certificatePem())},
-                {QStringLiteral("caKey"), QString::fromLatin1(m_authority.keyPem())},
-                {QStringLiteral("clusterId"), m_about.clusterId},
-                {QStringLiteral("clusterName"), m_about.clusterName},
-                {QStringLiteral("raftId"), admitted->raftId},
-                {QStringLiteral("members"), admitted->members}});
+            m_membership.admit(who, [this, call, who, pem](const Result<Admitted> &admitted) {
+                if (!admitted) {
+                    refuse(call, admitted.error());
+                    return;
+                }
+                qCInfo(lcControl).noquote()
+                    << "node" << who.nodeId << who.name << "joined from" << who.address;
+                const auto members = api::fromCbor<QList<api::Member>>(admitted->members);
+                if (!members)
+                    return refuse(call, members.error());
+                call.reply(api::JoinReply{
+                    QString::fromLatin1(pem), QString::fromLatin1(m_authority.certificatePem()),
+                    QString::fromLatin1(m_authority.keyPem()), m_about.clusterId,
+                    m_about.clusterName, admitted->raftId, *members});
+            });
         });
-    });
 }
 
-void Admission::pair(const CallPtr &call)
+void Admission::pair(const CallOf<api::kClusterPair> &call)
 {
-    const QByteArray csr = text(call, "csr").toLatin1();
-    const QString name = text(call, "name");
+    const QByteArray csr = call->csr.toLatin1();
+    const QString name = call->name;
     // A dry run: a bad request must not cost the token.
     const security::Subject trial{{Identity::Kind::Person, {}, Role::Viewer, name}, {}};
     if (const auto ok = m_authority.issueForRequest(csr, trial); !ok) {
         refuse(call, ok.error());
         return;
     }
-    take(secretOf(call), kConsole, [this, call, csr, name](const Result<Grant> &grant) {
-        if (!grant) {
-            refuse(call, grant.error());
-            return;
-        }
-        const Role role = security::roleFromName(grant->role).value_or(Role::None);
-        const auto certificate =
-            m_authority.issueForRequest(csr, {{Identity::Kind::Person, {}, role, name}, {}});
-        if (!certificate) {
-            refuse(call, certificate.error());
-            return;
-        }
-        qCInfo(lcControl).noquote() << "paired" << name << "as" << grant->role;
-        call->reply(QCborMap{
-            {QStringLiteral("certificate"), QString::fromLatin1(*certificate)},
-            {QStringLiteral("ca"), QString::fromLatin1(m_authority.certificatePem())},
-            {QStringLiteral("clusterId"), m_about.clusterId},
-            {QStringLiteral("clusterName"), m_about.clusterName},
-            {QStringLiteral("role"), grant->role}});
-    });
+    take(
+        QByteArray::fromHex(call->secret.toLatin1()), kConsole,
+        [this, call, csr, name](const Result<Grant> &grant) {
+            if (!grant) {
+                refuse(call, grant.error());
+                return;
+            }
+            const Role role = security::roleFromName(grant->role).value_or(Role::None);
+            const auto certificate =
+                m_authority.issueForRequest(csr, {{Identity::Kind::Person, {}, role, name}, {}});
+            if (!certificate) {
+                refuse(call, certificate.error());
+                return;
+            }
+            qCInfo(lcControl).noquote() << "paired" << name << "as" << grant->role;
+            call.reply(api::PairReply{
+                QString::fromLatin1(*certificate),
+                QString::fromLatin1(m_authority.certificatePem()), m_about.clusterId,
+                m_about.clusterName, grant->role});
+        });
 }
 
 } // namespace qd::control

@@ -3,7 +3,8 @@
 
 #include "agent/control/interfaces.h"
 #include "agent/store/store_client.h"
-#include "shared/rpc/methods.h"
+#include "shared/api/methods/membership.h"
+#include "shared/rpc/serve.h"
 #include "shared/security/authority.h"
 
 namespace qd::control {
@@ -34,8 +35,8 @@ private:
     };
     void
     take(const QByteArray &secret, const QString &kind, std::function<void(Result<Grant>)> done);
-    void join(const rpc::CallPtr &call);
-    void pair(const rpc::CallPtr &call);
+    void join(const rpc::CallOf<api::kClusterJoin> &call);
+    void pair(const rpc::CallOf<api::kClusterPair> &call);
 
     security::Authority m_authority;
     About m_about;

@@ -3,7 +3,11 @@
 
 #include "agent/control/store_collection.h"
 #include "agent/control/store_methods.h"
+#include "shared/api/methods/cluster.h"
+#include "shared/api/methods/membership.h"
+#include "shared/api/methods/store.h"
 #include "shared/base/log.h"
+#include "shared/rpc/serve.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -15,24 +19,6 @@ namespace {
 
 const QString kMachines = QStringLiteral("/_coreos.com/fleet/machines");
 const QString kProxies = QStringLiteral("/_quarterdeck/proxies");
-const QString kItems = QStringLiteral("items");
-const QString kRevision = QStringLiteral("revision");
-const QString kRaftLocal = QStringLiteral("raft.local");
-const QString kNodeId = QStringLiteral("nodeId");
-
-QString nodeIdOf(const rpc::CallPtr &call)
-{
-    return call->params().value(kNodeId).toString();
-}
-
-template <class T>
-QCborMap listing(const rpc::Collection<T> &collection)
-{
-    QCborArray items;
-    for (const QByteArray &row : collection.rows())
-        items.append(QCborValue::fromCbor(row));
-    return {{kRevision, collection.revision()}, {kItems, items}};
-}
 
 /// Presence as fleet writes it: <id>/object is there while the machine renews it.
 struct Presence {
@@ -122,49 +108,40 @@ ControlService::~ControlService() = default;
 
 void ControlService::addMethods()
 {
-    using rpc::CallPtr;
-    using security::Role;
-    m_methods.add(QStringLiteral("node.list"), Role::Viewer, [this](const CallPtr &call) {
-        call->reply(listing(m_nodes));
+    rpc::serve(m_methods, api::kNodeList, [this](const auto &call) {
+        call.reply(rpc::listingOf(m_nodes));
     });
-    m_methods.add(QStringLiteral("raft.status"), Role::Viewer, [this](const CallPtr &call) {
+    rpc::serve(m_methods, api::kRaftStatus, [this](const auto &call) {
         m_raftRows.set(m_raftView.status()); // of itself a node tells what is, not what was
         m_raftRows.flush();
-        call->reply(listing(m_raftRows));
+        call.reply(rpc::listingOf(m_raftRows));
     });
-    m_methods.add(QStringLiteral("node.remove"), Role::Admin, [this](const CallPtr &call) {
-        m_membership.remove(nodeIdOf(call), [call](const Result<void> &removed) {
-            call->reply(removed ? Result<QCborMap>(QCborMap()) : fail(removed.error()));
+    rpc::serve(m_methods, api::kNodeRemove, [this](const auto &call) {
+        m_membership.remove(call->nodeId, call);
+    });
+    rpc::serve(m_methods, api::kRaftPromote, [this](const auto &call) {
+        m_membership.promote(call->nodeId, call);
+    });
+    rpc::serve(m_methods, api::kRaftTransfer, [this](const auto &call) {
+        m_membership.transferLeadership(call->nodeId, [call](const Result<QString> &leader) {
+            call.reply(leader.map([](const QString &id) { return api::NodeId{id}; }));
         });
     });
-    m_methods.add(QStringLiteral("raft.promote"), Role::Admin, [this](const CallPtr &call) {
-        m_membership.promote(nodeIdOf(call), [call](const Result<void> &votes) {
-            call->reply(votes ? Result<QCborMap>(QCborMap()) : fail(votes.error()));
-        });
-    });
-    m_methods.add(QStringLiteral("raft.transfer"), Role::Operator, [this](const CallPtr &call) {
-        m_membership.transferLeadership(nodeIdOf(call), [call](const Result<QString> &leader) {
-            call->reply(
-                leader ? Result<QCborMap>(QCborMap{{kNodeId, *leader}}) : fail(leader.error()));
-        });
-    });
-    m_methods.addForNodes(kRaftLocal, [this](const CallPtr &call) {
-        call->reply(codec::toCbor(m_raftView.status()));
-    });
+    rpc::serve(
+        m_methods, api::kRaftLocal, [this](const auto &call) { call.reply(m_raftView.status()); });
     addStoreMethods(m_methods, m_store);
     m_admission.addMethods(m_methods);
-    m_methods.addCollection(QStringLiteral("nodes"), m_nodes);
-    m_methods.addCollection(QStringLiteral("raft"), m_raftRows);
-    m_methods.addCollection(
-        QStringLiteral("store"), [this](const QCborMap &params) -> Result<rpc::CollectionPtr> {
-            const QString key =
-                canonicalKey(params.value(QLatin1String("key")).toString(QStringLiteral("/")));
-            if (key == QLatin1String("/_qd") || key.startsWith(QLatin1String("/_qd/")))
-                return fail(
-                    code::denied, QStringLiteral("Keys under /_qd cannot be subscribed to."));
-            return std::make_shared<StoreCollection>(m_store, key);
-        });
-    m_methods.setRouter(m_setup.about.nodeId, [this](const CallPtr &call) { m_links.route(call); });
+    rpc::serve(m_methods, api::kNodes, m_nodes);
+    rpc::serve(m_methods, api::kRaft, m_raftRows);
+    rpc::serveEach(m_methods, api::kStore, [this](const api::StoreKey &scope, const auto &done) {
+        const QString key = canonicalKey(scope.key);
+        if (key == QLatin1String("/_qd") || key.startsWith(QLatin1String("/_qd/")))
+            return done(
+                fail(code::denied, QStringLiteral("Keys under /_qd cannot be subscribed to.")));
+        done(std::make_shared<StoreCollection>(m_store, key));
+    });
+    m_methods.setRouter(
+        m_setup.about.nodeId, [this](const rpc::CallPtr &call) { m_links.route(call); });
 }
 
 Result<void> ControlService::start()
@@ -207,7 +184,8 @@ void ControlService::gatherRaft(const Member &member)
         return;
     m_asking.insert(id);
     m_links.call(
-        id, kRaftLocal, {}, m_setup.gatherMs, [this, member](const Result<QCborMap> &answer) {
+        id, api::kRaftLocal.name, {}, m_setup.gatherMs,
+        [this, member](const Result<QCborMap> &answer) {
             m_asking.remove(member.nodeId);
             const auto status =
                 answer ? codec::fromCbor<RaftStatus>(*answer) : fail(answer.error());

@@ -2,8 +2,9 @@
 #include "agent/control/store_methods.h"
 
 #include "agent/control/store_reading.h"
+#include "shared/api/methods/store.h"
 #include "shared/base/log.h"
-#include "shared/codec/codec.h"
+#include "shared/rpc/serve.h"
 
 #include <QJsonDocument>
 #include <algorithm>
@@ -11,13 +12,8 @@
 namespace qd::control {
 namespace {
 
-using rpc::CallPtr;
+using rpc::CallOf;
 using security::Role;
-
-QByteArray bytesOf(const QCborValue &value)
-{
-    return value.isString() ? value.toString().toUtf8() : value.toByteArray();
-}
 
 void flatten(const store::Node &node, QList<StoreEntry> *out)
 {
@@ -28,14 +24,15 @@ void flatten(const store::Node &node, QList<StoreEntry> *out)
 }
 
 /// The key of the call, or nothing after a refusal: /_qd holds what admits newcomers.
-std::optional<QString> keyOf(const CallPtr &call)
+template <class Call>
+std::optional<QString> keyOf(const Call &call)
 {
-    const QString key = canonicalKey(call->params().value(QLatin1String("key")).toString());
+    const QString key = canonicalKey(call->key);
     const bool own = key == QLatin1String("/_qd") || key.startsWith(QLatin1String("/_qd/"));
-    if (own && call->caller().role < Role::Admin) {
+    if (own && call.caller().role < Role::Admin) {
         const QString why = QStringLiteral("Keys under /_qd are for the role admin.");
-        qCWarning(lcControl).noquote() << "refused:" << call->caller().text() << why;
-        call->reply(fail(code::denied, why));
+        qCWarning(lcControl).noquote() << "refused:" << call.caller().text() << why;
+        call.reply(fail(code::denied, why));
         return std::nullopt;
     }
     return key;
@@ -51,14 +48,11 @@ StoreEntry shownEntry(const store::Node &node)
     return out;
 }
 
-QCborMap writeAnswer(const store::Event &event)
+api::StoreChange writeAnswer(const store::Event &event)
 {
-    QCborMap out{
-        {QStringLiteral("action"), event.action},
-        {QStringLiteral("entry"), codec::toCbor(shownEntry(event.node))},
-        {QStringLiteral("index"), qint64(event.node.modifiedIndex)}};
+    api::StoreChange out{event.action, shownEntry(event.node), qint64(event.node.modifiedIndex)};
     if (event.prevNode)
-        out.insert(QStringLiteral("previous"), codec::toCbor(shownEntry(*event.prevNode)));
+        out.previous = shownEntry(*event.prevNode);
     return out;
 }
 
@@ -68,7 +62,7 @@ constexpr qsizetype kPageRows = 5'000;
 constexpr qsizetype kPageBytes = 512 * 1024;
 
 /// The store has names in the order of their bytes, which is not QString's.
-QCborMap pageAnswer(const store::Event &event, const QString &after)
+api::StoreContents pageAnswer(const store::Event &event, const QString &after)
 {
     const std::vector<store::Node> &all = event.node.children;
     auto next = std::upper_bound(
@@ -81,103 +75,81 @@ QCborMap pageAnswer(const store::Event &event, const QString &after)
         bytes += 3 * entry.key.size() + entry.value.size() + 64;
         page.append(entry);
     }
-    return {
-        {QStringLiteral("entry"), codec::toCbor(shownEntry(event.node))},
-        {QStringLiteral("children"), codec::listToCbor(page)},
-        {QStringLiteral("more"), next != all.end()},
-        {QStringLiteral("index"), qint64(event.etcdIndex)}};
+    return {shownEntry(event.node), page, next != all.end(), qint64(event.etcdIndex)};
 }
 
-store::GetRequest requestOf(const QString &key, const QCborMap &params)
-{
-    store::GetRequest request;
-    request.key = key;
-    request.recursive = params.value(QLatin1String("recursive")).toBool();
-    request.sorted = params.value(QLatin1String("sorted")).toBool();
-    request.quorum = params.value(QLatin1String("quorum")).toBool();
-    return request;
-}
-
-void read(store::StoreClient &store, const CallPtr &call)
+void read(store::StoreClient &store, const CallOf<api::kStoreRead> &call)
 {
     const auto key = keyOf(call);
     if (!key)
         return;
-    store::GetRequest request = requestOf(*key, call->params());
+    store::GetRequest request;
+    request.key = *key;
+    request.recursive = call->recursive;
+    request.quorum = call->quorum;
     request.sorted = true;
     store.get(request, [call](const Result<store::Event> &event) {
         if (event)
-            streamEntries(call, *event);
+            streamEntries(call.raw(), *event);
         else
-            call->reply(fail(event.error()));
+            call.reply(fail(event.error()));
     });
 }
 
-void history(store::StoreClient &store, const CallPtr &call)
+void history(store::StoreClient &store, const CallOf<api::kStoreHistory> &call)
 {
     const auto key = keyOf(call);
     if (!key)
         return;
-    const bool recursive = call->params().value(QLatin1String("recursive")).toBool();
-    const auto found = store.history(*key, recursive);
+    const auto found = store.history(*key, call->recursive);
     if (found)
-        streamHistory(call, *found);
+        streamHistory(call.raw(), *found);
     else
-        call->reply(fail(found.error()));
+        call.reply(fail(found.error()));
 }
 
-void get(store::StoreClient &store, const CallPtr &call)
+void get(store::StoreClient &store, const CallOf<api::kStoreGet> &call)
 {
     const auto key = keyOf(call);
     if (!key)
         return;
-    const QCborMap params = call->params();
-    store::GetRequest request = requestOf(*key, params);
-    const QCborValue after = params.value(QLatin1String("after"));
-    if (after.isString()) {
-        request.sorted = true;
-        request.recursive = false;
-    }
-    store.get(request, [call, after](const Result<store::Event> &event) {
-        if (!event) {
-            call->reply(fail(event.error()));
-            return;
-        }
-        if (after.isString()) {
-            call->reply(pageAnswer(*event, after.toString()));
-            return;
-        }
-        call->reply(QCborMap{
-            {QStringLiteral("entry"), codec::toCbor(entryOf(event->node))},
-            {QStringLiteral("children"), codec::listToCbor(descendants(event->node))},
-            {QStringLiteral("index"), qint64(event->etcdIndex)}});
+    store::GetRequest request;
+    request.key = *key;
+    request.recursive = call->recursive && !call->after;
+    request.sorted = call->sorted || call->after;
+    request.quorum = call->quorum;
+    store.get(request, [call](const Result<store::Event> &event) {
+        if (!event)
+            return call.reply(fail(event.error()));
+        if (call->after)
+            return call.reply(pageAnswer(*event, *call->after));
+        call.reply(api::StoreContents{
+            entryOf(event->node), descendants(event->node), {}, qint64(event->etcdIndex)});
     });
 }
 
-void write(store::StoreClient &store, const CallPtr &call, store::WriteRequest::Kind kind)
+void write(
+    store::StoreClient &store, const CallOf<api::kStoreSet> &call, store::WriteRequest::Kind kind)
 {
     const auto key = keyOf(call);
     if (!key)
         return;
-    const QCborMap params = call->params();
     store::WriteRequest request;
     request.kind = kind;
     request.key = *key;
-    request.value = bytesOf(params.value(QLatin1String("value")));
-    request.dir = params.value(QLatin1String("dir")).toBool();
-    request.recursive = params.value(QLatin1String("recursive")).toBool();
-    if (const QCborValue ttl = params.value(QLatin1String("ttl")); ttl.isInteger()) {
-        request.ttl = ttl.toInteger();
+    request.value = call->value;
+    request.dir = call->dir;
+    request.recursive = call->recursive;
+    if (call->ttl) {
+        request.ttl = *call->ttl;
         request.ttlGiven = true;
     }
-    if (const QCborValue value = params.value(QLatin1String("prevValue")); !value.isUndefined())
-        request.prevValue = bytesOf(value);
-    if (const QCborValue exist = params.value(QLatin1String("prevExist")); exist.isBool())
-        request.prevExist = exist.toBool();
-    request.prevIndex = quint64(params.value(QLatin1String("prevIndex")).toInteger(0));
-    store.write(request, [call](const Result<store::Event> &event) {
-        call->reply(event ? Result<QCborMap>(writeAnswer(*event)) : fail(event.error()));
-    });
+    if (call->prevValue)
+        request.prevValue = *call->prevValue;
+    request.prevExist = call->prevExist;
+    request.prevIndex = quint64(call->prevIndex.value_or(0));
+    store.write(
+        request, [call](const Result<store::Event> &event) { call.reply(event.map(writeAnswer)); });
 }
 
 QByteArray eventLine(const store::Event &event)
@@ -207,20 +179,19 @@ void letGo(const std::shared_ptr<WatchStream> &both)
         Qt::QueuedConnection);
 }
 
-void watch(store::StoreClient &store, const CallPtr &call)
+void watch(store::StoreClient &store, const CallOf<api::kStoreWatch> &call)
 {
     const auto key = keyOf(call);
     if (!key)
         return;
-    const QCborMap params = call->params();
     store::WatchRequest request;
     request.key = *key;
-    request.recursive = params.value(QLatin1String("recursive")).toBool();
+    request.recursive = call->recursive;
     request.stream = true;
-    if (const QCborValue after = params.value(QLatin1String("after")); after.isInteger())
-        request.waitIndex = quint64(after.toInteger()) + 1;
+    if (call->after)
+        request.waitIndex = quint64(*call->after) + 1;
     auto both = std::make_shared<WatchStream>();
-    both->stream = call->stream();
+    both->stream = call.raw()->stream();
     if (!both->stream)
         return;
     rpc::Stream *const stream = both->stream.get();
@@ -288,24 +259,15 @@ QString canonicalKey(const QString &key)
 void addStoreMethods(rpc::Methods &methods, store::StoreClient &store)
 {
     using Kind = store::WriteRequest::Kind;
-    methods.add(QStringLiteral("store.get"), Role::Viewer, [&store](const CallPtr &call) {
-        get(store, call);
-    });
-    methods.add(QStringLiteral("store.read"), Role::Viewer, [&store](const CallPtr &call) {
-        read(store, call);
-    });
-    methods.add(QStringLiteral("store.set"), Role::Operator, [&store](const CallPtr &call) {
-        write(store, call, Kind::Put);
-    });
-    methods.add(QStringLiteral("store.delete"), Role::Operator, [&store](const CallPtr &call) {
+    rpc::serve(methods, api::kStoreGet, [&store](const auto &call) { get(store, call); });
+    rpc::serve(methods, api::kStoreRead, [&store](const auto &call) { read(store, call); });
+    rpc::serve(
+        methods, api::kStoreSet, [&store](const auto &call) { write(store, call, Kind::Put); });
+    rpc::serve(methods, api::kStoreDelete, [&store](const auto &call) {
         write(store, call, Kind::Delete);
     });
-    methods.add(QStringLiteral("store.history"), Role::Viewer, [&store](const CallPtr &call) {
-        history(store, call);
-    });
-    methods.add(QStringLiteral("store.watch"), Role::Viewer, [&store](const CallPtr &call) {
-        watch(store, call);
-    });
+    rpc::serve(methods, api::kStoreHistory, [&store](const auto &call) { history(store, call); });
+    rpc::serve(methods, api::kStoreWatch, [&store](const auto &call) { watch(store, call); });
 }
 
 } // namespace qd::control

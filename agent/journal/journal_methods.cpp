@@ -5,7 +5,6 @@
 #include "agent/journal/journal_lists.h"
 #include "agent/units/journal/journal_calls.h"
 #include "shared/base/clock.h"
-#include "shared/codec/codec.h"
 
 namespace qd::control {
 
@@ -90,72 +89,61 @@ JournalMethods::~JournalMethods()
     m_thread.wait();
 }
 
+template <class Request, class Reply, class Query>
+void JournalMethods::ask(const rpc::TypedCall<Request, Reply> &call, Query query)
+{
+    ask(call.raw(), [folder = m_folder, query]() -> Answer {
+        const Result<Reply> reply = query(folder);
+        return reply.map(api::toMap<Reply>);
+    });
+}
+
 void JournalMethods::addTo(rpc::Methods &methods)
 {
-    using security::Role;
-    methods.add(QStringLiteral("journal.read"), Role::Viewer, [this](const rpc::CallPtr &call) {
-        read(call);
-    });
-    methods.add(QStringLiteral("journal.boots"), Role::Viewer, [this](const rpc::CallPtr &call) {
-        ask(call, [folder = m_folder]() -> Answer {
-            const auto boots = journal::boots(folder);
-            if (!boots)
-                return fail(boots.error());
-            return QCborMap{{QStringLiteral("items"), codec::listToCbor(*boots)}};
+    rpc::serve(methods, api::kJournalRead, this, &JournalMethods::read);
+    rpc::serve(methods, api::kJournalVacuum, this, &JournalMethods::vacuum);
+    rpc::serve(methods, api::kJournalBoots, [this](const auto &call) {
+        ask(call, [](const QString &folder) {
+            return journal::boots(folder).map(
+                [](const auto &boots) { return api::Items<JournalBoot>{boots}; });
         });
     });
-    methods.add(QStringLiteral("journal.usage"), Role::Viewer, [this](const rpc::CallPtr &call) {
-        ask(call, [folder = m_folder]() -> Answer {
-            const auto bytes = journal::usage(folder);
-            if (!bytes)
-                return fail(bytes.error());
-            return QCborMap{{QStringLiteral("bytes"), qint64(*bytes)}};
+    rpc::serve(methods, api::kJournalUsage, [this](const auto &call) {
+        ask(call, [](const QString &folder) {
+            return journal::usage(folder).map(
+                [](auto bytes) { return api::JournalUsage{qint64(bytes)}; });
         });
     });
-    methods.add(QStringLiteral("journal.vacuum"), Role::Operator, [this](const rpc::CallPtr &call) {
-        vacuum(call);
-    });
-    methods.add(QStringLiteral("journal.values"), Role::Viewer, [this](const rpc::CallPtr &call) {
-        const QString field = call->params().value(QLatin1String("field")).toString();
-        ask(call, [folder = m_folder, field]() -> Answer {
-            const auto values = journal::values(folder, field.toLatin1());
-            if (!values)
-                return fail(values.error());
-            QCborArray items;
-            for (const QByteArray &value : values->items)
-                items.append(value);
-            return QCborMap{
-                {QStringLiteral("items"), items}, {QStringLiteral("more"), values->more}};
+    rpc::serve(methods, api::kJournalValues, [this](const auto &call) {
+        ask(call, [field = call->field.toLatin1()](const QString &folder) {
+            return journal::values(folder, field).map([](const auto &values) {
+                return api::JournalValues{values.items, values.more};
+            });
         });
     });
 }
 
-void JournalMethods::vacuum(const rpc::CallPtr &call)
+void JournalMethods::vacuum(const rpc::CallOf<api::kJournalVacuum> &call)
 {
-    const auto number = [&call](const char *name) {
-        return call->params().value(QLatin1String(name)).toInteger();
-    };
     journal::Keep keep;
-    if (const qint64 size = number("size"); size > 0)
+    if (const qint64 size = call->size; size > 0)
         keep.bytes = quint64(size);
-    keep.files = quint64(qMax(qint64(0), number("files")));
-    if (const qint64 age = number("age"); age > 0)
+    keep.files = quint64(qMax(qint64(0), call->files));
+    if (const qint64 age = call->age; age > 0)
         keep.newerThanUs = SystemClock().wallUs() - age;
     const auto clear = [this, call, keep] {
-        ask(call, [folder = m_folder, keep]() -> Answer {
+        ask(call, [keep](const QString &folder) {
             const journal::Vacuumed gone = journal::vacuum(folder, keep);
-            return QCborMap{
-                {QStringLiteral("files"), QCborArray::fromStringList(gone.files)},
-                {QStringLiteral("bytes"), qint64(gone.bytes)}};
+            return api::RemovedJournals{gone.files, qint64(gone.bytes)};
         });
     };
-    if (!call->params().value(QLatin1String("rotate")).toBool())
+    if (!call->rotate)
         return clear();
     askJournal(QStringLiteral("Rotate"), this, [call, clear](const Result<void> &rotated) {
         if (rotated)
             clear();
         else
-            call->reply(fail(rotated.error()));
+            call.reply(fail(rotated.error()));
     });
 }
 
@@ -174,18 +162,12 @@ void JournalMethods::ask(const rpc::CallPtr &call, const std::function<Answer()>
         Qt::QueuedConnection);
 }
 
-void JournalMethods::read(const rpc::CallPtr &call)
+void JournalMethods::read(const rpc::CallOf<api::kJournalRead> &call)
 {
-    const auto query =
-        codec::fromCbor<JournalQuery>(call->params().value(QLatin1String("query")).toMap());
-    if (!query) {
-        call->reply(fail(query.error()));
-        return;
-    }
-    auto *const feed = new JournalFeed(m_folder, *query);
+    auto *const feed = new JournalFeed(m_folder, call->query);
     feed->moveToThread(&m_thread);
     connect(&m_thread, &QThread::finished, feed, &QObject::deleteLater);
-    auto log = std::make_unique<Log>(call, feed);
+    auto log = std::make_unique<Log>(call.raw(), feed);
     log->whenOver = [this, it = log.get()] { forget(it); };
     m_open.push_back(std::move(log));
     QMetaObject::invokeMethod(feed, &JournalFeed::open, Qt::QueuedConnection);

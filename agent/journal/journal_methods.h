@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/api/methods/journal.h"
 #include "shared/model/journal_query.h"
-#include "shared/rpc/methods.h"
+#include "shared/rpc/serve.h"
 
 #include <QThread>
 
@@ -24,11 +25,13 @@ public:
 private:
     class Log;
     using Answer = Result<QCborMap>;
-    void read(const rpc::CallPtr &call);
+    void read(const rpc::CallOf<api::kJournalRead> &call);
     void forget(Log *log);
-    void vacuum(const rpc::CallPtr &call);
+    void vacuum(const rpc::CallOf<api::kJournalVacuum> &call);
     /// Runs it where journals are read, and answers with its result.
     void ask(const rpc::CallPtr &call, const std::function<Answer()> &question);
+    template <class Request, class Reply, class Query>
+    void ask(const rpc::TypedCall<Request, Reply> &call, Query query);
 
     const QString m_folder;
     QThread m_thread;

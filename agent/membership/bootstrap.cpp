@@ -3,6 +3,7 @@
 
 #include "agent/membership/founding.h"
 #include "agent/membership/setup.h"
+#include "shared/api/methods/membership.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/security/pki_folder.h"
@@ -272,7 +273,7 @@ void Bootstrap::welcomed(const rpc::Dialled &member)
         }
         settle(out);
     };
-    m_connection->call(QStringLiteral("member.admit"), params, kAskMs, entered);
+    m_connection->call(api::kMemberAdmit.name, params, kAskMs, entered);
 }
 
 } // namespace qd::node

@@ -3,7 +3,9 @@
 
 #include "agent/membership/member_rules.h"
 #include "agent/raft/membership.h"
+#include "shared/api/methods/membership.h"
 #include "shared/base/log.h"
+#include "shared/rpc/serve.h"
 
 #include <QCborArray>
 
@@ -20,13 +22,13 @@ constexpr raft::Index kNear = 100;
 /// So near that it may vote when somebody asks for it: seconds of writes.
 constexpr raft::Index kWithinReach = 10'000;
 
-const QString kAdmit = QStringLiteral("member.admit");
-const QString kUpdate = QStringLiteral("member.update");
-const QString kRemove = QStringLiteral("member.remove");
-const QString kTransfer = QStringLiteral("member.transfer");
-const QString kPromote = QStringLiteral("member.promote");
-const QString kReserve = QStringLiteral("member.reserve");
-const QString kMove = QStringLiteral("member.move");
+const QString kAdmit = api::kMemberAdmit.name;
+const QString kUpdate = api::kMemberUpdate.name;
+const QString kRemove = api::kMemberRemove.name;
+const QString kTransfer = api::kMemberTransfer.name;
+const QString kPromote = api::kMemberPromote.name;
+const QString kReserve = api::kMemberReserve.name;
+const QString kMove = api::kMemberMove.name;
 const QString kRaftId = QStringLiteral("raftId");
 const QString kPeerUrls = QStringLiteral("peerUrls");
 const QString kAnnounced = QStringLiteral("announced");
@@ -147,14 +149,20 @@ void ClusterMembership::again(std::function<void()> what)
 
 void ClusterMembership::addMethods(rpc::Methods &methods)
 {
-    for (const QString &method : {kAdmit, kUpdate, kRemove, kTransfer, kPromote, kReserve, kMove}) {
-        methods.addForNodes(method, [this, method](const rpc::CallPtr &call) {
-            const qint64 untilMs = m_clock.monotonicMs() + kAdmitMs;
-            askLeader(method, call->params(), untilMs, [call](const Result<QCborMap> &answer) {
-                call->reply(answer);
-            });
-        });
-    }
+    // The request and the reply pass through unchanged, because this member may not be the leader.
+    const auto forward = [this](const auto &typed) {
+        const rpc::CallPtr &call = typed.raw();
+        askLeader(
+            call->method(), call->params(), m_clock.monotonicMs() + kAdmitMs,
+            [call](const Result<QCborMap> &answer) { call->reply(answer); });
+    };
+    rpc::serve(methods, api::kMemberAdmit, forward);
+    rpc::serve(methods, api::kMemberUpdate, forward);
+    rpc::serve(methods, api::kMemberRemove, forward);
+    rpc::serve(methods, api::kMemberTransfer, forward);
+    rpc::serve(methods, api::kMemberPromote, forward);
+    rpc::serve(methods, api::kMemberReserve, forward);
+    rpc::serve(methods, api::kMemberMove, forward);
 }
 
 void ClusterMembership::admit(

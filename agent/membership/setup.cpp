@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/membership/setup.h"
 
+#include "shared/api/methods/cluster.h"
+#include "shared/api/methods/membership.h"
 #include "shared/base/random.h"
 #include "shared/security/pki_folder.h"
 #include "shared/security/verify.h"
@@ -111,7 +113,7 @@ void Joining::ask()
     QCborMap params = toMap(*machine);
     params.remove(QStringLiteral("raftId"));
     params.insert(QStringLiteral("csr"), QString::fromLatin1(*request));
-    m_client->ask(QStringLiteral("cluster.join"), params, [this](const Result<QCborMap> &answer) {
+    m_client->ask(api::kClusterJoin.name, params, [this](const Result<QCborMap> &answer) {
         m_done(answer ? accept(*answer) : Result<NodeIdentity>(fail(answer.error())));
     });
 }
@@ -172,13 +174,13 @@ void TokenRequest::start(const Config &config, const QString &kind, const QStrin
         if (!dialled)
             return done(fail(dialled.error()));
         m_connection = dialled->connection;
-        const QCborMap params{{QStringLiteral("kind"), kind}, {QStringLiteral("role"), role}};
+        const QCborMap params = api::toMap(api::TokenRequest{kind, role});
         // Whoever may read the node's key may admit others: the authority's key lies beside it.
         const QCborMap extra{
             {QStringLiteral("as"),
              QCborMap{{QStringLiteral("role"), security::roleName(security::Role::Admin)}}}};
         m_connection->call(
-            QStringLiteral("cluster.token"), params, kTokenMs,
+            api::kClusterToken.name, params, kTokenMs,
             [done](const Result<QCborMap> &answer) {
                 if (answer)
                     done(answer->value(QLatin1String("token")).toString());

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/services.h"
 
-#include "agent/control/collection_relay.h"
 #include "agent/control/fixture.h"
-#include "agent/fleet/http/control_methods.h"
 #include "agent/fleet/leases/guard_process.h"
 #include "agent/journal/journal_reader.h"
+#include "agent/node/features.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "agent/update/boot.h"
-#include "agent/update/lock_methods.h"
+#include "shared/api/methods/cluster.h"
+#include "shared/api/methods/units.h"
 #include "shared/base/log.h"
+#include "shared/rpc/serve.h"
 
 #include <QCoreApplication>
 #include <QHostInfo>
@@ -191,6 +192,7 @@ Services::Services(
     , m_startedUs(core.clock.wallUs())
     , m_machineId(identity.self.machineId)
     , m_etcdAddress(identity.self.etcdAddress)
+    , m_journalFolder(journalFolder(config, identity.self))
     , m_raftWindow(identity, core.replica, core.membership, core.syncs)
     , m_clusterView(identity, core.replica, core.keyspace, core.membership, core.syncs, core.clock)
     , m_control(
@@ -199,21 +201,6 @@ Services::Services(
     , m_fleet(
           fleetSetup(config, identity.self), core.store, unitBackend(config), m_fleetClock,
           namesOf(core.membership), leaseGuard(config))
-    , m_unitMethods(
-          {identity.self.machineId, journalFolder(config, identity.self)}, m_fleet,
-          [this](const rpc::CallPtr &call, const QString &nodeId) {
-              m_control.links().route(call, nodeId);
-          })
-    , m_taskMethods(m_fleet)
-    , m_journalMethods(journalFolder(config, identity.self))
-    , m_nodeUnitMethods(
-          {identity.self.machineId, journalFolder(config, identity.self), {engineSocket(config)}},
-          core.clock,
-          [this](
-              const QString &nodeId, const QString &collection, const QCborMap &params,
-              const QString &keyField, const rpc::CollectionDone &done) {
-              relay(nodeId, collection, params, keyField, done);
-          })
     , m_power(m_fleet.backend())
     , m_rebooter(identity.self.machineId, {core.store, m_power, core.clock})
     , m_publicStore(core.store)
@@ -246,12 +233,10 @@ Services::~Services()
 Result<void> Services::start()
 {
     m_core.membership.addMethods(m_control.methods());
-    m_unitMethods.addTo(m_control.methods());
-    m_taskMethods.addTo(m_control.methods());
-    m_journalMethods.addTo(m_control.methods());
-    m_nodeUnitMethods.addTo(m_control.methods());
-    update::addLockMethods(m_control.methods(), m_rebooter, m_machineId);
-    fleet::v1::addControlMethods(m_control.methods(), m_fleetApi);
+    m_features = startFeatures(
+        {m_control.methods(), m_core.store, m_control.links(), m_core.clock, m_machineId,
+         m_journalFolder, engineSocket(m_config)},
+        {m_fleet, m_fleetApi, m_rebooter});
     addAgentMethods();
     watchBoot();
     if (const auto used = useFixture(); !used)
@@ -275,35 +260,18 @@ void Services::startFleetServer()
         qCWarning(lcNode).noquote() << "fleet's API is left out:" << started.error().text();
 }
 
-void Services::relay(
-    const QString &nodeId, const QString &collection, const QCborMap &params,
-    const QString &keyField, const rpc::CollectionDone &done)
-{
-    const auto rows = std::make_shared<control::CollectionRelay>(
-        m_control.links(), nodeId, collection, params, keyField);
-    rows->start([rows, done](const Result<void> &agreed) {
-        done(agreed ? Result<rpc::CollectionPtr>(rows) : fail(agreed.error()));
-    });
-}
-
 void Services::addAgentMethods()
 {
-    using rpc::CallPtr;
-    rpc::Methods &methods = m_control.methods();
-    methods.add(QStringLiteral("agent.about"), security::Role::Viewer, [this](const CallPtr &call) {
-        call->reply(QCborMap{
-            {QStringLiteral("nodeId"), m_machineId},
-            {QStringLiteral("started"), m_startedUs / 1000},
-            {QStringLiteral("version"), QStringLiteral(QD_VERSION)}});
+    rpc::serve(m_control.methods(), api::kAgentAbout, [this](const auto &call) {
+        call.reply(api::AgentInfo{m_machineId, m_startedUs / 1000, QStringLiteral(QD_VERSION)});
     });
-    methods.add(
-        QStringLiteral("agent.restart"), security::Role::Admin, [this](const CallPtr &call) {
-            if (const auto may = mayRestart(); !may)
-                return call->reply(fail(may.error()));
-            qCInfo(lcNode).noquote() << "starts anew: asked by" << call->caller().text();
-            call->reply(QCborMap());
-            QTimer::singleShot(kLetAnswerGoMs, this, &Services::restartAsked);
-        });
+    rpc::serve(m_control.methods(), api::kAgentRestart, [this](const auto &call) {
+        if (const auto may = mayRestart(); !may)
+            return call.reply(may);
+        qCInfo(lcNode).noquote() << "starts anew: asked by" << call.caller().text();
+        call.reply({});
+        QTimer::singleShot(kLetAnswerGoMs, this, &Services::restartAsked);
+    });
 }
 
 /// What would be forgotten.
@@ -356,7 +324,7 @@ Result<void> Services::useFixture()
         return fail(source.error());
     m_fixture = std::make_unique<rpc::Collection<Unit>>(&Unit::name);
     source->fill(*m_fixture);
-    m_control.methods().addCollection(QStringLiteral("units"), *m_fixture);
+    rpc::serve(m_control.methods(), api::kUnits, *m_fixture);
     return {};
 }
 

@@ -3,18 +3,15 @@
 
 #include "agent/config/config.h"
 #include "agent/control/control_service.h"
+#include "agent/control/feature.h"
 #include "agent/etcd/discovery/token_pages.h"
 #include "agent/etcd/service.h"
 #include "agent/fleet/http/api.h"
 #include "agent/fleet/http/server.h"
 #include "agent/fleet/leases/boot_clock.h"
-#include "agent/fleet/methods/task_methods.h"
-#include "agent/fleet/methods/unit_methods.h"
 #include "agent/fleet/service.h"
-#include "agent/journal/journal_methods.h"
 #include "agent/node/cluster_view.h"
 #include "agent/node/raft_view.h"
-#include "agent/nodeunits/node_unit_methods.h"
 #include "agent/store/public_store.h"
 #include "agent/update/rebooter.h"
 
@@ -69,9 +66,6 @@ private:
     };
 
     void addAgentMethods();
-    void relay(
-        const QString &nodeId, const QString &collection, const QCborMap &params,
-        const QString &keyField, const rpc::CollectionDone &done);
     void watchBoot();
     Result<void> useFixture();
     Result<void> startDiscovery();
@@ -82,15 +76,13 @@ private:
     qint64 m_startedUs;
     QString m_machineId;
     QString m_etcdAddress;
+    QString m_journalFolder;
     RaftWindow m_raftWindow;
     ClusterView m_clusterView;
     control::ControlService m_control;
     fleet::BootClock m_fleetClock;
     fleet::Service m_fleet;
-    fleet::UnitMethods m_unitMethods;
-    fleet::TaskMethods m_taskMethods;
-    control::JournalMethods m_journalMethods;
-    nodeunits::NodeUnitMethods m_nodeUnitMethods;
+    std::vector<control::Feature> m_features;
     std::unique_ptr<rpc::Collection<Unit>> m_fixture;
     EnginePower m_power;
     update::Rebooter m_rebooter;

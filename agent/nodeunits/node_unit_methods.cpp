@@ -7,10 +7,8 @@
 #include "agent/nodeunits/unit_kill.h"
 #include "agent/nodeunits/unit_properties.h"
 #include "agent/nodeunits/unit_texts.h"
-#include "shared/codec/codec.h"
 #include "shared/unitfile/unit_name.h"
 
-#include <QCborArray>
 #include <QStandardPaths>
 #include <QUuid>
 
@@ -19,7 +17,6 @@ namespace qd::nodeunits {
 namespace {
 
 using rpc::CallPtr;
-using security::Role;
 
 constexpr int kStatusLines = 10;
 /// As many as an answer's frame holds for sure.
@@ -28,14 +25,9 @@ const QString kUnitInterface = QStringLiteral("org.freedesktop.systemd1.Unit");
 const QString kManagerInterface = QStringLiteral("org.freedesktop.systemd1.Manager");
 const QString kRoot = QStringLiteral("/org/freedesktop/systemd1");
 
-QString nameOf(const CallPtr &call)
+QMap<QString, QString> textsOf(const QVariantMap &properties)
 {
-    return call->params().value(QLatin1String("name")).toString();
-}
-
-QCborMap textsOf(const QVariantMap &properties)
-{
-    QCborMap out;
+    QMap<QString, QString> out;
     for (auto it = properties.begin(); it != properties.end(); ++it)
         out.insert(it.key(), propertyLine(it.value()));
     return out;
@@ -73,50 +65,41 @@ NodeUnitMethods::NodeUnitMethods(Setup setup, const Clock &clock, Relay relay, Q
 {
 }
 
-void NodeUnitMethods::addTo(rpc::Methods &methods)
+template <class Row>
+void NodeUnitMethods::addCollection(
+    rpc::Methods &methods, const api::Collection<Row, api::NodeUnitScope> &collection, Open open)
 {
-    const auto add = [&](const char *name, Role role,
-                         void (NodeUnitMethods::*run)(const CallPtr &)) {
-        methods.add(QString::fromLatin1(name), role, [this, run](const CallPtr &call) {
-            (this->*run)(call);
+    rpc::serveEach(
+        methods, collection, [this, collection, open](const auto &scope, const auto &done) {
+            if (scope.node.isEmpty() || scope.node == m_setup.machineId)
+                (this->*open)(collection.name, scope, done);
+            else
+                m_relay(scope.node, collection.name, api::toMap(scope), collection.keyField, done);
         });
-    };
-    add("nodeunit.status", Role::Viewer, &NodeUnitMethods::status);
-    add("nodeunit.links", Role::Viewer, &NodeUnitMethods::links);
-    add("nodeunit.act", Role::Operator, &NodeUnitMethods::act);
-    add("nodeunit.cancel", Role::Operator, &NodeUnitMethods::cancel);
-    add("nodeunit.kill", Role::Operator, &NodeUnitMethods::kill);
-    add("nodeunit.files", Role::Viewer, &NodeUnitMethods::files);
-    add("nodeunit.save", Role::Operator, &NodeUnitMethods::save);
-    add("nodeunit.set", Role::Operator, &NodeUnitMethods::set);
-    add("nodeunit.run", Role::Operator, &NodeUnitMethods::run);
-    const QString name = QStringLiteral("name");
-    const QString id = QStringLiteral("id");
-    addCollection(methods, QStringLiteral("nodeUnits"), name, &NodeUnitMethods::openUnits);
-    addCollection(methods, QStringLiteral("nodeJobs"), id, &NodeUnitMethods::openUnits);
-    addCollection(methods, QStringLiteral("nodeProcesses"), id, &NodeUnitMethods::openProcesses);
-    addCollection(methods, QStringLiteral("nodeUse"), name, &NodeUnitMethods::openProcesses);
 }
 
-void NodeUnitMethods::addCollection(
-    rpc::Methods &methods, const QString &name, const QString &keyField, Open open)
+void NodeUnitMethods::addTo(rpc::Methods &methods)
 {
-    methods.addAskedCollection(
-        name,
-        [this, name, keyField, open](const QCborMap &params, const rpc::CollectionDone &done) {
-            const QString node = params.value(QLatin1String("node")).toString();
-            if (node.isEmpty() || node == m_setup.machineId)
-                (this->*open)(name, params, done);
-            else
-                m_relay(node, name, params, keyField, done);
-        });
+    rpc::serve(methods, api::kNodeUnitStatus, this, &NodeUnitMethods::status);
+    rpc::serve(methods, api::kNodeUnitLinks, this, &NodeUnitMethods::links);
+    rpc::serve(methods, api::kNodeUnitAct, this, &NodeUnitMethods::act);
+    rpc::serve(methods, api::kNodeUnitCancel, this, &NodeUnitMethods::cancel);
+    rpc::serve(methods, api::kNodeUnitKill, this, &NodeUnitMethods::kill);
+    rpc::serve(methods, api::kNodeUnitFiles, this, &NodeUnitMethods::files);
+    rpc::serve(methods, api::kNodeUnitSave, this, &NodeUnitMethods::save);
+    rpc::serve(methods, api::kNodeUnitSet, this, &NodeUnitMethods::set);
+    rpc::serve(methods, api::kNodeUnitRun, this, &NodeUnitMethods::run);
+    addCollection(methods, api::kNodeUnits, &NodeUnitMethods::openUnits);
+    addCollection(methods, api::kNodeJobs, &NodeUnitMethods::openUnits);
+    addCollection(methods, api::kNodeProcesses, &NodeUnitMethods::openProcesses);
+    addCollection(methods, api::kNodeUse, &NodeUnitMethods::openProcesses);
 }
 
 void NodeUnitMethods::openProcesses(
-    const QString &collection, const QCborMap &params, const rpc::CollectionDone &done)
+    const QString &collection, const api::NodeUnitScope &scope, const rpc::CollectionDone &done)
 {
     m_processFeeds.removeIf([](const auto &feed) { return feed.value().expired(); });
-    const QString unit = params.value(QLatin1String("unit")).toString();
+    const QString unit = scope.unit.value_or(QString());
     auto feed = m_processFeeds.value(unit).lock();
     if (!feed) {
         feed = std::make_shared<ProcessFeed>(m_setup.engine, m_clock, unit);
@@ -126,14 +109,14 @@ void NodeUnitMethods::openProcesses(
         if (!ready)
             return done(fail(ready.error()));
         rpc::LiveCollection *rows = &feed->processes();
-        if (collection == QLatin1String("nodeUse"))
+        if (collection == api::kNodeUse.name)
             rows = &feed->use();
         done(rpc::CollectionPtr(feed, rows));
     });
 }
 
 void NodeUnitMethods::openUnits(
-    const QString &collection, const QCborMap &, const rpc::CollectionDone &done)
+    const QString &collection, const api::NodeUnitScope &, const rpc::CollectionDone &done)
 {
     auto feed = m_feed.lock();
     if (!feed) {
@@ -144,7 +127,7 @@ void NodeUnitMethods::openUnits(
         if (!ready)
             return done(fail(ready.error()));
         rpc::LiveCollection *rows = &feed->units();
-        if (collection == QLatin1String("nodeJobs"))
+        if (collection == api::kNodeJobs.name)
             rows = &feed->jobs();
         done(rpc::CollectionPtr(feed, rows)); // who watches the rows holds the feed
     });
@@ -161,10 +144,10 @@ std::shared_ptr<EngineBus> NodeUnitMethods::bus()
     return out;
 }
 
-void NodeUnitMethods::status(const CallPtr &call)
+void NodeUnitMethods::status(const rpc::CallOf<api::kNodeUnitStatus> &call)
 {
     const auto engine = bus();
-    const QString unit = nameOf(call);
+    const QString unit = call->name;
     const Moment now{m_clock.wallUs(), m_clock.monotonicMs() * 1000};
     const auto told = [folder = m_setup.journalFolder, unit, now,
                        call](const QVariantMap &properties, const Result<QVariantList> &processes) {
@@ -172,17 +155,13 @@ void NodeUnitMethods::status(const CallPtr &call)
         row.name = properties.value(QStringLiteral("Id"), unit).toString();
         apply(row, properties, now);
         const UseMeter::Rows use = useOf(row.name, properties, processes, now);
-        call->reply(QCborMap{
-            {QStringLiteral("unit"), codec::toCbor(row)},
-            {QStringLiteral("properties"), textsOf(properties)},
-            {QStringLiteral("processes"), codec::listToCbor(use.processes)},
-            {QStringLiteral("use"), codec::toCbor(use.units.first())},
-            {QStringLiteral("lines"),
-             codec::listToCbor(JournalReader::lastLines(folder, row.name, kStatusLines))}});
+        call.reply(api::NodeUnitDetails{
+            row, textsOf(properties), use.processes, use.units.first(),
+            JournalReader::lastLines(folder, row.name, kStatusLines)});
     };
     readProperties(engine, unit, [engine, unit, call, told](const Result<QVariantMap> &properties) {
         if (!properties)
-            return call->reply(fail(properties.error()));
+            return call.reply(fail(properties.error()));
         engine->manager(
             QStringLiteral("GetUnitProcesses"), {unit},
             [engine, told, all = *properties](const Result<QVariantList> &processes) {
@@ -191,70 +170,61 @@ void NodeUnitMethods::status(const CallPtr &call)
     });
 }
 
-void NodeUnitMethods::links(const CallPtr &call)
+void NodeUnitMethods::links(const rpc::CallOf<api::kNodeUnitLinks> &call)
 {
-    const QCborArray names = call->params().value(QLatin1String("names")).toArray();
+    const QStringList &names = call->names;
     if (names.size() > kMostLinks)
-        return call->reply(fail(
+        return call.reply(fail(
             code::limit, QStringLiteral("More than %1 units in one question.").arg(kMostLinks)));
     if (names.isEmpty())
-        return call->reply(QCborMap{{QStringLiteral("items"), QCborArray()}});
+        return call.reply(api::Items<UnitLinks>());
     const auto engine = bus();
     struct Gathered {
         qsizetype left;
         QList<UnitLinks> found;
     };
     const auto all = std::make_shared<Gathered>(Gathered{names.size(), {}});
-    for (const QCborValue &name : names) {
-        const QString unit = name.toString();
+    for (const QString &unit : names) {
         engine->properties(
             fleet::unitObjectPath(unit), kUnitInterface,
             [engine, all, unit, call](const Result<QVariantMap> &properties) {
                 if (properties)
                     all->found.append(linksOf(unit, *properties));
                 else if (properties.error().code == code::nodeUnreachable)
-                    call->reply(fail(properties.error()));
+                    call.reply(fail(properties.error()));
                 if (--all->left == 0)
-                    call->reply(QCborMap{{QStringLiteral("items"), codec::listToCbor(all->found)}});
+                    call.reply(api::Items<UnitLinks>{all->found});
             });
     }
 }
 
-void NodeUnitMethods::act(const CallPtr &call)
+void NodeUnitMethods::act(const rpc::CallOf<api::kNodeUnitAct> &call)
 {
-    const QString verb = call->params().value(QLatin1String("verb")).toString();
-    const bool wait = call->params().value(QLatin1String("wait")).toBool();
-    const QPointer<QObject> waits =
-        nodeunits::act(bus(), verb, nameOf(call), wait, [call](const Result<QCborMap> &result) {
-            call->reply(result);
+    const QPointer<QObject> waits = nodeunits::act(
+        bus(), call->verb, call->name, call->wait, [call](const Result<QCborMap> &result) {
+            call.reply(result.and_then(api::fromCbor<api::UnitActionResult>));
         });
-    call->onCancel([waits] {
+    call.raw()->onCancel([waits] {
         if (waits)
             waits->deleteLater();
     });
 }
 
-void NodeUnitMethods::cancel(const CallPtr &call)
+void NodeUnitMethods::cancel(const rpc::CallOf<api::kNodeUnitCancel> &call)
 {
     const auto engine = bus();
-    const quint32 job = call->params().value(QLatin1String("job")).toString().toUInt();
+    const quint32 job = call->job.toUInt();
     engine->manager(
         QStringLiteral("CancelJob"), {job}, [engine, call](const Result<QVariantList> &answer) {
-            call->reply(answer ? Result<QCborMap>(QCborMap()) : fail(answer.error()));
+            call.reply(answer ? Result<void>() : fail(answer.error()));
         });
 }
 
-void NodeUnitMethods::kill(const CallPtr &call)
+void NodeUnitMethods::kill(const rpc::CallOf<api::kNodeUnitKill> &call)
 {
-    const QCborMap &params = call->params();
-    const auto text = [&params](const char *name) {
-        return params.value(QLatin1String(name)).toString();
-    };
-    const auto pid = quint32(params.value(QLatin1String("pid")).toInteger());
     nodeunits::kill(
-        bus(), {nameOf(call), text("signal"), pid, text("whom")}, [call](const Result<void> &sent) {
-            call->reply(sent ? Result<QCborMap>(QCborMap()) : fail(sent.error()));
-        });
+        bus(), {call->name, call->signal, quint32(call->pid), call->whom.value_or(QString())},
+        call);
 }
 
 /// The folder where an administrator's unit files are; without one the call fails.
@@ -275,91 +245,77 @@ void NodeUnitMethods::withFolder(
         });
 }
 
-void NodeUnitMethods::files(const CallPtr &call)
+void NodeUnitMethods::files(const rpc::CallOf<api::kNodeUnitFiles> &call)
 {
     const auto engine = bus();
-    const QString unit = nameOf(call);
-    withFolder(engine, call, [engine, unit, call](const QString &folder) {
+    const QString unit = call->name;
+    withFolder(engine, call.raw(), [engine, unit, call](const QString &folder) {
         readProperties(engine, unit, [unit, call, folder](const Result<QVariantMap> &properties) {
             if (!properties && properties.error().code != code::notFound)
-                return call->reply(fail(properties.error()));
+                return call.reply(fail(properties.error()));
             if (!properties ||
                 properties->value(QStringLiteral("LoadState")) == QLatin1String("not-found"))
-                return call->reply(
+                return call.reply(
                     fail(code::notFound, QStringLiteral("No files found for %1.").arg(unit)));
             const auto all = readTexts(*properties);
             const QString name = properties->value(QStringLiteral("Id"), unit).toString();
             const auto own = readText(overridePath(folder, name));
             const auto full = readText(fullPath(folder, name));
             if (!all || !own || !full)
-                return call->reply(fail(!all ? all.error() : !own ? own.error() : full.error()));
-            call->reply(QCborMap{
-                {QStringLiteral("name"), name},
-                {QStringLiteral("files"), codec::listToCbor(*all)},
-                {QStringLiteral("override"), codec::toCbor(*own)},
-                {QStringLiteral("full"), codec::toCbor(*full)}});
+                return call.reply(fail(!all ? all.error() : !own ? own.error() : full.error()));
+            call.reply(api::UnitFiles{name, *all, *own, *full});
         });
     });
 }
 
-void NodeUnitMethods::save(const CallPtr &call)
+void NodeUnitMethods::save(const rpc::CallOf<api::kNodeUnitSave> &call)
 {
     const auto engine = bus();
-    const QString unit = nameOf(call);
+    const QString unit = call->name;
     if (!unitfile::isValidName(unit))
-        return call->reply(
+        return call.reply(
             fail(code::badInput, QStringLiteral("\"%1\" is no name of a unit.").arg(unit)));
-    withFolder(engine, call, [engine, unit, call](const QString &folder) {
-        const QCborMap &params = call->params();
-        const auto text = [&params](const char *name) {
-            return params.value(QLatin1String(name)).toString();
-        };
-        const bool isFull = params.value(QLatin1String("full")).toBool();
-        const QString path = isFull ? fullPath(folder, unit) : overridePath(folder, unit);
-        const auto written = writeText(path, text("text"), text("sum"));
+    withFolder(engine, call.raw(), [engine, unit, call](const QString &folder) {
+        const QString path = call->full ? fullPath(folder, unit) : overridePath(folder, unit);
+        const auto written = writeText(path, call->text, call->sum);
         if (!written)
-            return call->reply(fail(written.error()));
-        const QCborMap answer{{QStringLiteral("file"), codec::toCbor(*written)}};
-        if (!params.value(QLatin1String("reload")).toBool())
-            return call->reply(answer);
+            return call.reply(fail(written.error()));
+        const api::SavedFile answer{*written};
+        if (!call->reload)
+            return call.reply(answer);
         engine->manager(
             QStringLiteral("Reload"), {}, [engine, call, answer](const Result<QVariantList> &read) {
-                call->reply(read ? Result<QCborMap>(answer) : fail(read.error()));
+                call.reply(read ? Result<api::SavedFile>(answer) : fail(read.error()));
             });
     });
 }
 
-void NodeUnitMethods::set(const CallPtr &call)
+void NodeUnitMethods::set(const rpc::CallOf<api::kNodeUnitSet> &call)
 {
     const auto engine = bus();
-    const QString unit = nameOf(call);
-    const QCborArray lines = call->params().value(QLatin1String("settings")).toArray();
-    const auto settings = settingsOf(unit, QVariant(lines.toVariantList()).toStringList());
+    const QString unit = call->name;
+    const auto settings = settingsOf(unit, call->settings);
     if (!settings)
-        return call->reply(fail(settings.error()));
+        return call.reply(fail(settings.error()));
     engine->manager(
-        QStringLiteral("SetUnitProperties"),
-        {unit, call->params().value(QLatin1String("runtime")).toBool(),
-         QVariant::fromValue(*settings)},
+        QStringLiteral("SetUnitProperties"), {unit, call->runtime, QVariant::fromValue(*settings)},
         [engine, call](const Result<QVariantList> &done) {
-            call->reply(done ? Result<QCborMap>(QCborMap()) : fail(done.error()));
+            call.reply(done ? Result<void>() : fail(done.error()));
         });
 }
 
-void NodeUnitMethods::run(const CallPtr &call)
+void NodeUnitMethods::run(const rpc::CallOf<api::kNodeUnitRun> &call)
 {
-    const auto wish = codec::fromCbor<UnitRun>(call->params());
-    if (!wish)
-        return call->reply(fail(wish.error()));
-    const auto program = programOf(wish->command.value(0));
+    const auto program = programOf(call->command.value(0));
     if (!program)
-        return call->reply(fail(program.error()));
+        return call.reply(fail(program.error()));
     const QString spare = QStringLiteral("run-r") + QUuid::createUuid().toString(QUuid::Id128);
-    const auto plan = planOf(*wish, *program, spare);
+    const auto plan = planOf(call.request(), *program, spare);
     if (!plan)
-        return call->reply(fail(plan.error()));
-    if (auto stream = call->stream())
-        new CommandRun(m_setup.engine, *plan, *wish, std::move(stream), this); // ends itself
+        return call.reply(fail(plan.error()));
+    if (auto stream = call.raw()->stream())
+        new CommandRun(
+            m_setup.engine, *plan, call.request(), std::move(stream), this); // ends itself
 }
 
 } // namespace qd::nodeunits

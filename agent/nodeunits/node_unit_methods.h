@@ -3,7 +3,8 @@
 
 #include "agent/nodeunits/node_units_feed.h"
 #include "agent/nodeunits/process_feed.h"
-#include "shared/rpc/methods.h"
+#include "shared/api/methods/node_units.h"
+#include "shared/rpc/serve.h"
 
 namespace qd::nodeunits {
 
@@ -28,23 +29,28 @@ public:
 
 private:
     using Open = void (NodeUnitMethods::*)(
-        const QString &collection, const QCborMap &params, const rpc::CollectionDone &done);
-    void
-    addCollection(rpc::Methods &methods, const QString &name, const QString &keyField, Open open);
-    void
-    openUnits(const QString &collection, const QCborMap &params, const rpc::CollectionDone &done);
+        const QString &collection, const api::NodeUnitScope &scope,
+        const rpc::CollectionDone &done);
+    template <class Row>
+    void addCollection(
+        rpc::Methods &methods, const api::Collection<Row, api::NodeUnitScope> &collection,
+        Open open);
+    void openUnits(
+        const QString &collection, const api::NodeUnitScope &scope,
+        const rpc::CollectionDone &done);
     void openProcesses(
-        const QString &collection, const QCborMap &params, const rpc::CollectionDone &done);
+        const QString &collection, const api::NodeUnitScope &scope,
+        const rpc::CollectionDone &done);
     std::shared_ptr<EngineBus> bus();
-    void status(const rpc::CallPtr &call);
-    void links(const rpc::CallPtr &call);
-    void act(const rpc::CallPtr &call);
-    void cancel(const rpc::CallPtr &call);
-    void kill(const rpc::CallPtr &call);
-    void files(const rpc::CallPtr &call);
-    void save(const rpc::CallPtr &call);
-    void set(const rpc::CallPtr &call);
-    void run(const rpc::CallPtr &call);
+    void status(const rpc::CallOf<api::kNodeUnitStatus> &call);
+    void links(const rpc::CallOf<api::kNodeUnitLinks> &call);
+    void act(const rpc::CallOf<api::kNodeUnitAct> &call);
+    void cancel(const rpc::CallOf<api::kNodeUnitCancel> &call);
+    void kill(const rpc::CallOf<api::kNodeUnitKill> &call);
+    void files(const rpc::CallOf<api::kNodeUnitFiles> &call);
+    void save(const rpc::CallOf<api::kNodeUnitSave> &call);
+    void set(const rpc::CallOf<api::kNodeUnitSet> &call);
+    void run(const rpc::CallOf<api::kNodeUnitRun> &call);
     using Folder = std::function<void(const QString &folder)>;
     void withFolder(
         const std::shared_ptr<EngineBus> &engine, const rpc::CallPtr &call, const Folder &use);

@@ -1,30 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/lock_methods.h"
 
-#include "shared/codec/codec.h"
-#include "shared/model/reboot_slots.h"
+#include "shared/api/methods/reboot_lock.h"
+#include "shared/rpc/serve.h"
 
 namespace qd::update {
 
 namespace {
 
-using rpc::CallPtr;
-using security::Role;
+using rpc::CallOf;
 
 constexpr int kMostDelayS = 3'600;
 
-QString groupFrom(const CallPtr &call)
-{
-    return call->params().value(QLatin1String("group")).toString();
-}
-
-QString holderFrom(const CallPtr &call, const QString &self)
-{
-    const QString holder = call->params().value(QLatin1String("holder")).toString();
-    return holder.isEmpty() ? self : holder;
-}
-
-QCborMap rowOf(const QString &group, const RebootLock::State &state)
+RebootSlots rowOf(const QString &group, const RebootLock::State &state)
 {
     RebootSlots row;
     row.group = group;
@@ -33,45 +21,51 @@ QCborMap rowOf(const QString &group, const RebootLock::State &state)
     row.max = state.semaphore.max;
     row.holders = state.semaphore.holders.value_or(QStringList());
     row.index = qint64(state.index);
-    return codec::toCbor(row);
+    return row;
 }
 
-void reply(const CallPtr &call, const QString &doing, const Result<QCborMap> &answer)
+/// Replies with the lock's state, or with the error under the heading `doing`.
+template <class Call>
+auto replyWithState(const Call &call, const QString &doing)
 {
-    call->reply(answer ? answer : fail(answer.error().during(doing)));
+    return [call, doing](const Result<RebootLock::State> &state) {
+        if (state)
+            call.reply(rowOf(call->group, *state));
+        else
+            call.reply(fail(state.error().during(doing)));
+    };
 }
 
-void answer(const CallPtr &call, const QString &doing, const Result<RebootLock::State> &state)
+void take(RebootLock &lock, const QString &holder, const CallOf<api::kRebootLockLock> &call)
 {
-    const QString group = groupFrom(call);
-    reply(call, doing, state ? Result<QCborMap>(rowOf(group, *state)) : fail(state.error()));
-}
-
-void setMax(RebootLock &lock, const CallPtr &call)
-{
-    const QCborValue max = call->params().value(QLatin1String("max"));
-    if (!max.isInteger() || max.toInteger() < 0)
-        return call->reply(
-            fail(code::badInput, QStringLiteral("max must be a whole number, and not negative.")));
-    lock.setMax(groupFrom(call), max.toInteger(), [call](const Result<RebootLock::Change> &change) {
-        if (!change)
-            return reply(call, QStringLiteral("Error setting value"), fail(change.error()));
-        QCborMap row = rowOf(groupFrom(call), change->after);
-        call->reply(QCborMap{
-            {QStringLiteral("old"), change->before.semaphore.max}, {QStringLiteral("lock"), row}});
+    lock.take(call->group, holder, [call](const Result<Claim> &claim) {
+        if (claim)
+            call.reply(api::LockClaim{claim->holder, qint64(claim->fence)});
+        else
+            call.reply(fail(claim.error().during(QStringLiteral("Error locking"))));
     });
 }
 
-void reboot(Rebooter &rebooter, const CallPtr &call)
+void setMax(RebootLock &lock, const CallOf<api::kRebootLockSetMax> &call)
 {
-    const qint64 delay = call->params().value(QLatin1String("delay")).toInteger(0);
-    if (delay < 0 || delay > kMostDelayS)
-        return call->reply(fail(
+    if (call->max.value_or(-1) < 0)
+        return call.reply(
+            fail(code::badInput, QStringLiteral("max must be a whole number, and not negative.")));
+    lock.setMax(call->group, *call->max, [call](const Result<RebootLock::Change> &change) {
+        if (!change)
+            return call.reply(fail(change.error().during(QStringLiteral("Error setting value"))));
+        call.reply(
+            api::LockLimitChange{change->before.semaphore.max, rowOf(call->group, change->after)});
+    });
+}
+
+void reboot(Rebooter &rebooter, const CallOf<api::kRebootLockReboot> &call)
+{
+    if (call->delay < 0 || call->delay > kMostDelayS)
+        return call.reply(fail(
             code::badInput,
             QStringLiteral("delay must be from 0 to %1 seconds.").arg(kMostDelayS)));
-    rebooter.reboot(groupFrom(call), int(delay * 1000), [call](const Result<void> &under) {
-        call->reply(under ? Result<QCborMap>(QCborMap()) : fail(under.error()));
-    });
+    rebooter.reboot(call->group, int(call->delay * 1000), call);
 }
 
 } // namespace
@@ -79,40 +73,26 @@ void reboot(Rebooter &rebooter, const CallPtr &call)
 void addLockMethods(rpc::Methods &methods, Rebooter &rebooter, const QString &machineId)
 {
     RebootLock &lock = rebooter.lock();
-    methods.add(QStringLiteral("rebootlock.get"), Role::Viewer, [&lock](const CallPtr &call) {
-        const auto told = [call](const Result<RebootLock::State> &state) {
-            answer(call, QStringLiteral("Error getting semaphore"), state);
-        };
-        if (call->caller().role < Role::Operator)
-            lock.peek(groupFrom(call), told);
+    const auto holderOf = [machineId](const auto &call) {
+        return call->holder.isEmpty() ? machineId : call->holder;
+    };
+    rpc::serve(methods, api::kRebootLockGet, [&lock](const auto &call) {
+        const auto done = replyWithState(call, QStringLiteral("Error getting semaphore"));
+        if (call.caller().role < security::Role::Operator)
+            lock.peek(call->group, done);
         else
-            lock.read(groupFrom(call), told);
+            lock.read(call->group, done);
     });
-    methods.add(
-        QStringLiteral("rebootlock.lock"), Role::Operator, [&lock, machineId](const CallPtr &call) {
-            const QString holder = holderFrom(call, machineId);
-            lock.take(groupFrom(call), holder, [call](const Result<Claim> &claim) {
-                const auto taken = claim ? Result<QCborMap>(
-                                               {{QStringLiteral("holder"), claim->holder},
-                                                {QStringLiteral("fence"), qint64(claim->fence)}})
-                                         : fail(claim.error());
-                reply(call, QStringLiteral("Error locking"), taken);
-            });
-        });
-    methods.add(
-        QStringLiteral("rebootlock.unlock"), Role::Operator,
-        [&lock, machineId](const CallPtr &call) {
-            const QString holder = holderFrom(call, machineId);
-            lock.release(groupFrom(call), holder, [call](const Result<RebootLock::State> &state) {
-                answer(call, QStringLiteral("Error unlocking"), state);
-            });
-        });
-    methods.add(QStringLiteral("rebootlock.setMax"), Role::Operator, [&lock](const CallPtr &call) {
-        setMax(lock, call);
+    rpc::serve(methods, api::kRebootLockLock, [&lock, holderOf](const auto &call) {
+        take(lock, holderOf(call), call);
     });
-    methods.add(QStringLiteral("rebootlock.reboot"), Role::Admin, [&rebooter](const CallPtr &call) {
-        reboot(rebooter, call);
+    rpc::serve(methods, api::kRebootLockUnlock, [&lock, holderOf](const auto &call) {
+        lock.release(
+            call->group, holderOf(call), replyWithState(call, QStringLiteral("Error unlocking")));
     });
+    rpc::serve(methods, api::kRebootLockSetMax, [&lock](const auto &call) { setMax(lock, call); });
+    rpc::serve(
+        methods, api::kRebootLockReboot, [&rebooter](const auto &call) { reboot(rebooter, call); });
 }
 
 } // namespace qd::update

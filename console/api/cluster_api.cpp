@@ -3,234 +3,118 @@
 
 #include "console/api/snapshot.h"
 #include "console/api/store_reading.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/fleet.h"
+#include "shared/api/methods/reboot_lock.h"
 #include "shared/codec/codec.h"
 
 namespace qd::session {
 namespace {
 
-const QString kItems = QStringLiteral("items");
-const QString kName = QStringLiteral("name");
-const QString kKey = QStringLiteral("key");
-const QString kNodeId = QStringLiteral("nodeId");
-const QString kGroup = QStringLiteral("group");
-const QString kHolder = QStringLiteral("holder");
-
-/// The answer turned into T by `read`, which gives a Result<T>.
-template <class T, class Read>
-QFuture<Result<T>> typed(Client &client, const QString &method, const QCborMap &params, Read read)
+std::optional<QString> unlessEmpty(const QString &text)
 {
-    return client.call(method, params).then([read](const Result<QCborMap> &answer) -> Result<T> {
-        if (!answer)
-            return fail(answer.error());
-        return read(*answer);
-    });
+    return text.isEmpty() ? std::nullopt : std::optional(text);
 }
 
-template <class T>
-QFuture<Result<Listing<T>>> listOf(Client &client, const QString &method)
+StoreAnswer answerOf(const api::StoreChange &change)
 {
-    return typed<Listing<T>>(client, method, {}, [](const QCborMap &answer) -> Result<Listing<T>> {
-        const auto items = codec::listFromCbor<T>(answer, kItems);
-        if (!items)
-            return fail(items.error());
-        return Listing<T>{answer.value(QLatin1String("revision")).toInteger(), *items};
-    });
+    return {change.action, change.entry, {}, change.previous, false, change.index};
 }
 
-Result<StoreAnswer> readStore(const QCborMap &answer)
+QFuture<Result<Unit>> unitOf(const QFuture<Result<api::UnitReply>> &reply)
 {
-    StoreAnswer out;
-    out.action = answer.value(QLatin1String("action")).toString();
-    out.index = answer.value(QLatin1String("index")).toInteger();
-    out.more = answer.value(QLatin1String("more")).toBool();
-    auto entry = codec::fromCbor<StoreEntry>(answer.value(QLatin1String("entry")).toMap());
-    if (!entry)
-        return fail(entry.error());
-    out.entry = *entry;
-    if (answer.contains(QLatin1String("children"))) {
-        const auto children = codec::listFromCbor<StoreEntry>(answer, QStringLiteral("children"));
-        if (!children)
-            return fail(children.error());
-        out.children = *children;
-    }
-    if (const QCborValue previous = answer.value(QLatin1String("previous")); previous.isMap()) {
-        const auto read = codec::fromCbor<StoreEntry>(previous.toMap());
-        if (!read)
-            return fail(read.error());
-        out.previous = *read;
-    }
-    return out;
-}
-
-QCborMap readParams(const StoreGet &request)
-{
-    return {
-        {kKey, request.key},
-        {QStringLiteral("recursive"), request.recursive},
-        {QStringLiteral("sorted"), request.sorted},
-        {QStringLiteral("quorum"), request.quorum}};
-}
-
-QCborMap writeParams(const StoreWrite &request)
-{
-    QCborMap out{{kKey, request.key}};
-    if (request.dir)
-        out.insert(QStringLiteral("dir"), true);
-    if (request.recursive)
-        out.insert(QStringLiteral("recursive"), true);
-    if (request.ttl)
-        out.insert(QStringLiteral("ttl"), *request.ttl);
-    if (request.prevValue)
-        out.insert(QStringLiteral("prevValue"), *request.prevValue);
-    if (request.prevIndex)
-        out.insert(QStringLiteral("prevIndex"), *request.prevIndex);
-    if (request.prevExist)
-        out.insert(QStringLiteral("prevExist"), *request.prevExist);
-    return out;
-}
-
-Result<UnitDetails> readDetails(const QCborMap &answer)
-{
-    const auto unit = codec::fromCbor<Unit>(answer.value(QLatin1String("unit")).toMap());
-    if (!unit)
-        return fail(unit.error());
-    const auto lines = codec::listFromCbor<JournalLine>(answer, QStringLiteral("lines"));
-    if (!lines)
-        return fail(lines.error());
-    UnitDetails out{*unit, {}, *lines};
-    const QCborMap properties = answer.value(QLatin1String("properties")).toMap();
-    for (const auto &pair : properties)
-        out.properties.insert(pair.first.toString(), pair.second.toString());
-    return out;
+    return mapResult(reply, &api::UnitReply::unit);
 }
 
 } // namespace
 
 QFuture<Result<Listing<Node>>> ClusterApi::nodes() const
 {
-    return listOf<Node>(m_client, QStringLiteral("node.list"));
+    return call(m_client, api::kNodeList);
 }
 
 QFuture<Result<Listing<RaftStatus>>> ClusterApi::raftStatus() const
 {
-    return listOf<RaftStatus>(m_client, QStringLiteral("raft.status"));
+    return call(m_client, api::kRaftStatus);
 }
 
 QFuture<Result<void>> ClusterApi::nodeRemove(const QString &nodeId) const
 {
-    return typed<void>(
-        m_client, QStringLiteral("node.remove"), {{kNodeId, nodeId}},
-        [](const QCborMap &) { return Result<void>(); });
+    return call(m_client, api::kNodeRemove, {nodeId});
 }
 
 QFuture<Result<FleetTask>> ClusterApi::nodeCordon(const QString &nodeId) const
 {
-    return typed<FleetTask>(
-        m_client, QStringLiteral("node.cordon"), {{kNodeId, nodeId}}, codec::fromCbor<FleetTask>);
+    return call(m_client, api::kNodeCordon, {nodeId});
 }
 
 QFuture<Result<FleetTask>> ClusterApi::nodeUncordon(const QString &nodeId) const
 {
-    return typed<FleetTask>(
-        m_client, QStringLiteral("node.uncordon"), {{kNodeId, nodeId}}, codec::fromCbor<FleetTask>);
+    return call(m_client, api::kNodeUncordon, {nodeId});
 }
 
 QFuture<Result<FleetTask>>
 ClusterApi::nodeDrain(const QString &nodeId, qint64 deadlineS, int atOnce) const
 {
-    const QCborMap params{
-        {kNodeId, nodeId},
-        {QStringLiteral("deadline"), deadlineS},
-        {QStringLiteral("atOnce"), atOnce}};
-    return typed<FleetTask>(
-        m_client, QStringLiteral("node.drain"), params, codec::fromCbor<FleetTask>);
+    return call(m_client, api::kNodeDrain, {nodeId, deadlineS, atOnce});
 }
 
 QFuture<Result<FleetTask>> ClusterApi::fleetPlan(const QString &id, const QString &text) const
 {
-    QCborMap params{{QStringLiteral("id"), id}};
-    if (!text.isEmpty())
-        params.insert(QStringLiteral("text"), text);
-    return typed<FleetTask>(
-        m_client, QStringLiteral("fleet.plan"), params, codec::fromCbor<FleetTask>);
+    return call(m_client, api::kFleetPlan, {id, unlessEmpty(text)});
 }
 
 QFuture<Result<void>> ClusterApi::fleetRebalancePolicy(qint64 threshold, qint64 pauseS) const
 {
-    const QCborMap params{
-        {QStringLiteral("act"), QStringLiteral("policy")},
-        {QStringLiteral("threshold"), threshold},
-        {QStringLiteral("pause"), pauseS}};
-    return typed<void>(m_client, QStringLiteral("fleet.rebalance"), params, [](const QCborMap &) {
-        return Result<void>();
-    });
+    return mapResult(
+        call(m_client, api::kFleetRebalance, {QStringLiteral("policy"), threshold, pauseS}),
+        [](const auto &) {});
 }
 
 QFuture<Result<FleetTask>> ClusterApi::fleetRebalance() const
 {
-    return typed<FleetTask>(
-        m_client, QStringLiteral("fleet.rebalance"),
-        {{QStringLiteral("act"), QStringLiteral("begin")}}, codec::fromCbor<FleetTask>);
+    return mapResult(
+        call(m_client, api::kFleetRebalance, {QStringLiteral("begin")}),
+        [](const auto &task) { return task.value_or(FleetTask()); });
 }
 
 QFuture<Result<FleetTask>> ClusterApi::fleetCancel(const QString &taskId) const
 {
-    return typed<FleetTask>(
-        m_client, QStringLiteral("fleet.cancel"), {{QStringLiteral("id"), taskId}},
-        codec::fromCbor<FleetTask>);
+    return call(m_client, api::kFleetCancel, {taskId});
 }
 
 QFuture<Result<void>> ClusterApi::raftPromote(const QString &nodeId) const
 {
-    return typed<void>(
-        m_client, QStringLiteral("raft.promote"), {{kNodeId, nodeId}},
-        [](const QCborMap &) { return Result<void>(); });
+    return call(m_client, api::kRaftPromote, {nodeId});
 }
 
 QFuture<Result<QString>> ClusterApi::raftTransfer(const QString &nodeId) const
 {
-    return typed<QString>(
-        m_client, QStringLiteral("raft.transfer"), {{kNodeId, nodeId}},
-        [](const QCborMap &answer) { return Result<QString>(answer.value(kNodeId).toString()); });
+    return mapResult(call(m_client, api::kRaftTransfer, {nodeId}), &api::NodeId::nodeId);
 }
 
 QFuture<Result<RebootSlots>> ClusterApi::rebootLock(const QString &group) const
 {
-    return typed<RebootSlots>(
-        m_client, QStringLiteral("rebootlock.get"), {{kGroup, group}},
-        codec::fromCbor<RebootSlots>);
+    return call(m_client, api::kRebootLockGet, {group});
 }
 
 QFuture<Result<qint64>>
 ClusterApi::rebootLockTake(const QString &holder, const QString &group) const
 {
-    return typed<qint64>(
-        m_client, QStringLiteral("rebootlock.lock"), {{kGroup, group}, {kHolder, holder}},
-        [](const QCborMap &answer) -> Result<qint64> {
-            return answer.value(QLatin1String("fence")).toInteger();
-        });
+    return mapResult(call(m_client, api::kRebootLockLock, {group, holder}), &api::LockClaim::fence);
 }
 
 QFuture<Result<RebootSlots>>
 ClusterApi::rebootLockRelease(const QString &holder, const QString &group) const
 {
-    return typed<RebootSlots>(
-        m_client, QStringLiteral("rebootlock.unlock"), {{kGroup, group}, {kHolder, holder}},
-        codec::fromCbor<RebootSlots>);
+    return call(m_client, api::kRebootLockUnlock, {group, holder});
 }
 
 QFuture<Result<RebootMaximum>> ClusterApi::rebootLockSetMax(qint64 max, const QString &group) const
 {
-    return typed<RebootMaximum>(
-        m_client, QStringLiteral("rebootlock.setMax"),
-        {{kGroup, group}, {QStringLiteral("max"), max}},
-        [](const QCborMap &answer) -> Result<RebootMaximum> {
-            const auto now =
-                codec::fromCbor<RebootSlots>(answer.value(QLatin1String("lock")).toMap());
-            if (!now)
-                return fail(now.error());
-            return RebootMaximum{answer.value(QLatin1String("old")).toInteger(), *now};
-        });
+    return mapResult(call(m_client, api::kRebootLockSetMax, {group, max}), [](const auto &change) {
+        return RebootMaximum{change.old, change.lock};
+    });
 }
 
 QFuture<Result<void>>
@@ -239,44 +123,41 @@ ClusterApi::rebootUnderLock(const QString &nodeId, int delayS, const QString &gr
     CallOptions options;
     options.node = nodeId;
     options.deadlineMs += delayS * 1000;
-    const QCborMap params{{kGroup, group}, {QStringLiteral("delay"), delayS}};
-    return m_client.call(QStringLiteral("rebootlock.reboot"), params, options)
-        .then([](const Result<QCborMap> &answer) -> Result<void> {
-            return answer ? Result<void>() : fail(answer.error());
-        });
+    return call(m_client, api::kRebootLockReboot, {group, delayS}, options);
 }
 
 QFuture<Result<StoreAnswer>> ClusterApi::storeRead(const StoreGet &request) const
 {
-    return readEntries(m_client, readParams(request));
+    return readEntries(
+        m_client, api::toMap(api::StoreRead{request.key, request.recursive, request.quorum}));
 }
 
 QFuture<Result<StoreAnswer>> ClusterApi::storeGet(const StoreGet &request) const
 {
-    QCborMap params = readParams(request);
-    if (request.after)
-        params.insert(QStringLiteral("after"), *request.after);
-    return typed<StoreAnswer>(m_client, QStringLiteral("store.get"), params, readStore);
+    return mapResult(
+        call(
+            m_client, api::kStoreGet,
+            {request.key, request.recursive, request.sorted, request.quorum, request.after}),
+        [](const api::StoreContents &got) {
+            return StoreAnswer{{},       got.entry, got.children, {}, got.more.value_or(false),
+                               got.index};
+        });
 }
 
 QFuture<Result<StoreAnswer>> ClusterApi::storeSet(const StoreWrite &request) const
 {
-    QCborMap params = writeParams(request);
-    params.insert(QStringLiteral("value"), request.value);
-    return typed<StoreAnswer>(
-        m_client, QStringLiteral("store.set"), params,
-        [value = request.value](const QCborMap &answer) {
-            auto out = readStore(answer);
-            if (out && !out->entry.dir)
-                out->entry.value = value; // the answer has only its beginning
+    return mapResult(
+        call(m_client, api::kStoreSet, request), [value = request.value](const auto &change) {
+            StoreAnswer out = answerOf(change);
+            if (!out.entry.dir)
+                out.entry.value = value; // the answer has only its beginning
             return out;
         });
 }
 
 QFuture<Result<StoreAnswer>> ClusterApi::storeDelete(const StoreWrite &request) const
 {
-    return typed<StoreAnswer>(
-        m_client, QStringLiteral("store.delete"), writeParams(request), readStore);
+    return mapResult(call(m_client, api::kStoreDelete, request), answerOf);
 }
 
 QFuture<Result<StoreHistory>> ClusterApi::storeHistory(const QString &key, bool recursive) const
@@ -287,15 +168,12 @@ QFuture<Result<StoreHistory>> ClusterApi::storeHistory(const QString &key, bool 
 std::unique_ptr<ByteStream>
 ClusterApi::storeWatch(const QString &key, bool recursive, std::optional<qint64> after) const
 {
-    QCborMap params{{kKey, key}, {QStringLiteral("recursive"), recursive}};
-    if (after)
-        params.insert(QStringLiteral("after"), *after);
-    return m_client.open(QStringLiteral("store.watch"), params);
+    return openStream(m_client, api::kStoreWatch, {key, recursive, after});
 }
 
 QFuture<Result<Listing<Unit>>> ClusterApi::units() const
 {
-    return snapshot(m_client, QStringLiteral("units"))
+    return snapshot(m_client, api::kUnits.name)
         .then([](const Result<Snapshot> &all) -> Result<Listing<Unit>> {
             if (!all)
                 return fail(all.error());
@@ -310,110 +188,72 @@ QFuture<Result<Listing<Unit>>> ClusterApi::units() const
         });
 }
 
-QFuture<Result<Unit>> ClusterApi::unitVerb(const QString &method, const QCborMap &params) const
-{
-    return typed<Unit>(m_client, method, params, [](const QCborMap &answer) {
-        return codec::fromCbor<Unit>(answer.value(QLatin1String("unit")).toMap());
-    });
-}
-
 QFuture<Result<Unit>> ClusterApi::unitSubmit(
     const QString &name, const QString &text, bool replace,
     const std::optional<QString> &known) const
 {
-    QCborMap params{
-        {kName, name}, {QStringLiteral("text"), text}, {QStringLiteral("replace"), replace}};
-    if (known)
-        params.insert(QStringLiteral("known"), *known);
-    return unitVerb(QStringLiteral("unit.submit"), params);
+    return unitOf(call(m_client, api::kUnitSubmit, {name, text, replace, known}));
 }
 
 QFuture<Result<Unit>> ClusterApi::unitLoad(const QString &name) const
 {
-    return unitVerb(QStringLiteral("unit.load"), {{kName, name}});
+    return unitOf(call(m_client, api::kUnitLoad, {name}));
 }
 
 QFuture<Result<Unit>> ClusterApi::unitStart(const QString &name) const
 {
-    return unitVerb(QStringLiteral("unit.start"), {{kName, name}});
+    return unitOf(call(m_client, api::kUnitStart, {name}));
 }
 
 QFuture<Result<Unit>> ClusterApi::unitStop(const QString &name) const
 {
-    return unitVerb(QStringLiteral("unit.stop"), {{kName, name}});
+    return unitOf(call(m_client, api::kUnitStop, {name}));
 }
 
 QFuture<Result<Unit>> ClusterApi::unitUnload(const QString &name) const
 {
-    return unitVerb(QStringLiteral("unit.unload"), {{kName, name}});
+    return unitOf(call(m_client, api::kUnitUnload, {name}));
 }
 
 QFuture<Result<void>> ClusterApi::unitDestroy(const QString &name) const
 {
-    return typed<void>(
-        m_client, QStringLiteral("unit.destroy"), {{kName, name}},
-        [](const QCborMap &) { return Result<void>(); });
+    return call(m_client, api::kUnitDestroy, {name});
 }
 
 QFuture<Result<FleetTask>>
 ClusterApi::unitRollout(const QString &name, const UnitRollout &how) const
 {
-    QCborMap params{
-        {kName, name},
-        {QStringLiteral("atOnce"), how.atOnce},
-        {QStringLiteral("pause"), how.pauseS},
-        {QStringLiteral("rollback"), how.rollback}};
-    if (!how.text.isEmpty())
-        params.insert(QStringLiteral("text"), how.text);
-    return typed<FleetTask>(
-        m_client, QStringLiteral("unit.rollout"), params, codec::fromCbor<FleetTask>);
+    return call(
+        m_client, api::kUnitRollout,
+        {name, how.atOnce, how.pauseS, how.rollback, unlessEmpty(how.text)});
 }
 
 QFuture<Result<UnitSource>> ClusterApi::unitCat(const QString &name) const
 {
-    return typed<UnitSource>(
-        m_client, QStringLiteral("unit.cat"), {{kName, name}}, [](const QCborMap &answer) {
-            return Result<UnitSource>(UnitSource{
-                answer.value(QLatin1String("text")).toString(),
-                answer.value(QLatin1String("hash")).toString()});
-        });
+    return call(m_client, api::kUnitCat, {name});
 }
 
 QFuture<Result<UnitDetails>> ClusterApi::unitStatus(const QString &name) const
 {
-    return typed<UnitDetails>(
-        m_client, QStringLiteral("unit.status"), {{kName, name}}, readDetails);
+    return call(m_client, api::kUnitStatus, {name});
 }
 
 QFuture<Result<Placement>> ClusterApi::unitExplain(const QString &name) const
 {
-    return typed<Placement>(
-        m_client, QStringLiteral("unit.explain"), {{kName, name}}, codec::fromCbor<Placement>);
+    return call(m_client, api::kUnitExplain, {name});
 }
 
 QFuture<Result<QList<UnitDiagnostic>>>
 ClusterApi::unitCheck(const QString &name, const QString &text) const
 {
-    return typed<QList<UnitDiagnostic>>(
-        m_client, QStringLiteral("unit.check"), {{kName, name}, {QStringLiteral("text"), text}},
-        [](const QCborMap &answer) {
-            return codec::listFromCbor<UnitDiagnostic>(answer, QStringLiteral("diagnostics"));
-        });
+    return mapResult(
+        call(m_client, api::kUnitCheck, {name, text}), &api::UnitDiagnostics::diagnostics);
 }
 
 QFuture<Result<IssuedToken>>
 ClusterApi::clusterToken(const QString &kind, const QString &role) const
 {
-    QCborMap params{{QStringLiteral("kind"), kind}};
-    if (!role.isEmpty())
-        params.insert(QStringLiteral("role"), role);
-    return typed<IssuedToken>(
-        m_client, QStringLiteral("cluster.token"), params, [](const QCborMap &answer) {
-            return Result<IssuedToken>(IssuedToken{
-                answer.value(QLatin1String("token")).toString(),
-                QDateTime::fromMSecsSinceEpoch(
-                    answer.value(QLatin1String("expires")).toInteger())});
-        });
+    return call(m_client, api::kClusterToken, {kind, unlessEmpty(role)});
 }
 
 } // namespace qd::session

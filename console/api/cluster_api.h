@@ -3,6 +3,9 @@
 
 #include "console/api/store_events.h"
 #include "console/session/client.h"
+#include "shared/api/methods/cluster.h"
+#include "shared/api/methods/store.h"
+#include "shared/api/methods/units.h"
 #include "shared/model/fleet_task.h"
 #include "shared/model/journal_line.h"
 #include "shared/model/node.h"
@@ -16,11 +19,11 @@
 
 namespace qd::session {
 
-template <class T>
-struct Listing {
-    qint64 revision = 0;
-    QList<T> items;
-};
+using api::IssuedToken;
+using api::Listing;
+using api::StoreWrite;
+using api::UnitDetails;
+using api::UnitSource;
 
 struct StoreAnswer {
     QString action; ///< of a write
@@ -40,30 +43,6 @@ struct StoreGet {
     std::optional<QString> after = {};
 };
 
-/// What a write may ask for; fields as in docs/protocol.md.
-struct StoreWrite {
-    QString key;
-    QByteArray value;
-    std::optional<qint64> ttl; ///< seconds
-    bool dir = false;
-    bool recursive = false;
-    std::optional<QByteArray> prevValue;
-    std::optional<qint64> prevIndex;
-    std::optional<bool> prevExist;
-};
-
-/// A unit file as the cluster keeps it.
-struct UnitSource {
-    QString text;
-    QString hash;
-};
-
-struct UnitDetails {
-    Unit unit;
-    QMap<QString, QString> properties;
-    QList<JournalLine> lines;
-};
-
 struct UnitRollout {
     int atOnce = 1;
     qint64 pauseS = 0;    ///< between two steps
@@ -74,11 +53,6 @@ struct UnitRollout {
 struct RebootMaximum {
     qint64 old = 0;
     RebootSlots now;
-};
-
-struct IssuedToken {
-    QString token;
-    QDateTime expires;
 };
 
 /// The control protocol's methods as typed functions, a function a method. Every future finishes;
@@ -165,7 +139,6 @@ public:
     Future<IssuedToken> clusterToken(const QString &kind, const QString &role = {}) const;
 
 private:
-    Future<Unit> unitVerb(const QString &method, const QCborMap &params) const;
     Client &m_client;
 };
 

@@ -3,9 +3,8 @@
 
 #include "console/api/snapshot.h"
 #include "console/api/unit_web.h"
+#include "console/session/calls.h"
 #include "shared/codec/codec.h"
-
-#include <QCborArray>
 
 namespace qd::session {
 namespace {
@@ -57,42 +56,23 @@ QFuture<Result<QList<T>>> rowsOf(Client &client, const QString &collection, cons
         });
 }
 
-Result<NodeUnitDetails> readDetails(const QCborMap &answer)
+template <class T>
+QFuture<Result<T>> explained(QFuture<Result<T>> reply)
 {
-    const auto unit = codec::fromCbor<NodeUnit>(answer.value(QLatin1String("unit")).toMap());
-    if (!unit)
-        return fail(unit.error());
-    const auto lines = codec::listFromCbor<JournalLine>(answer, QStringLiteral("lines"));
-    if (!lines)
-        return fail(lines.error());
-    NodeUnitDetails out{*unit, {}, {}, {}, *lines};
-    const QCborMap properties = answer.value(QLatin1String("properties")).toMap();
-    for (const auto &pair : properties)
-        out.properties.insert(pair.first.toString(), pair.second.toString());
-    const auto processes = codec::listFromCbor<NodeProcess>(answer, QStringLiteral("processes"));
-    if (!processes)
-        return fail(processes.error());
-    out.processes = *processes;
-    // An agent that is a little older does not tell it.
-    if (const auto use = codec::fromCbor<UnitUse>(answer.value(QLatin1String("use")).toMap()))
-        out.use = *use;
-    return out;
+    return reply.then([](const Result<T> &result) -> Result<T> {
+        return result ? result : fail(explained(result.error()));
+    });
 }
 
-UnitActed readActed(const QCborMap &answer)
+UnitActed readActed(const api::UnitActionResult &acted)
 {
     UnitActed out;
-    out.job = answer.value(QLatin1String("job")).toString();
-    out.result = answer.value(QLatin1String("result")).toString();
-    out.hasInstall = answer.value(QLatin1String("hasInstall")).toBool(true);
-    for (const QCborValue &row : answer.value(QLatin1String("changes")).toArray()) {
-        const QCborMap change = row.toMap();
-        const auto text = [&change](const char *name) {
-            return change.value(QLatin1String(name)).toString();
-        };
+    out.job = acted.job.value_or(QString());
+    out.result = acted.result.value_or(QString());
+    out.hasInstall = acted.hasInstall.value_or(true);
+    for (const api::UnitFileChange &change : acted.changes.value_or(QList<api::UnitFileChange>()))
         out.changes.append(
-            QStringList{text("type"), text("path"), text("target")}.join(u' ').trimmed());
-    }
+            QStringList{change.type, change.path, change.target}.join(u' ').trimmed());
     return out;
 }
 
@@ -115,10 +95,8 @@ readLinks(const NodeUnitsApi &api, const QStringList &left, const QList<UnitLink
 
 QCborMap NodeUnitsApi::params(const QString &unit) const
 {
-    QCborMap out{{QStringLiteral("node"), m_nodeId}};
-    if (!unit.isEmpty())
-        out.insert(QStringLiteral("unit"), unit);
-    return out;
+    return api::toMap(
+        api::NodeUnitScope{m_nodeId, unit.isEmpty() ? std::nullopt : std::optional(unit)});
 }
 
 std::unique_ptr<Subscription>
@@ -129,34 +107,24 @@ NodeUnitsApi::watch(const QString &collection, const QString &unit) const
 
 QFuture<Result<QList<NodeUnit>>> NodeUnitsApi::units() const
 {
-    return rowsOf<NodeUnit>(m_client, QStringLiteral("nodeUnits"), params());
+    return rowsOf<NodeUnit>(m_client, api::kNodeUnits.name, params());
 }
 
 QFuture<Result<QList<NodeJob>>> NodeUnitsApi::jobs() const
 {
-    return rowsOf<NodeJob>(m_client, QStringLiteral("nodeJobs"), params());
+    return rowsOf<NodeJob>(m_client, api::kNodeJobs.name, params());
 }
 
 QFuture<Result<NodeUnitDetails>> NodeUnitsApi::status(const QString &unit) const
 {
-    return m_client
-        .call(QStringLiteral("nodeunit.status"), {{QStringLiteral("name"), unit}}, options())
-        .then([](const Result<QCborMap> &answer) -> Result<NodeUnitDetails> {
-            return answer ? readDetails(*answer) : fail(explained(answer.error()));
-        });
+    return explained(call(m_client, api::kNodeUnitStatus, {unit}, options()));
 }
 
 QFuture<Result<QList<UnitLinks>>> NodeUnitsApi::links(const QStringList &units) const
 {
-    return m_client
-        .call(
-            QStringLiteral("nodeunit.links"),
-            {{QStringLiteral("names"), QCborArray::fromStringList(units)}}, options())
-        .then([](const Result<QCborMap> &answer) -> Result<QList<UnitLinks>> {
-            if (!answer)
-                return fail(explained(answer.error()));
-            return codec::listFromCbor<UnitLinks>(*answer, QStringLiteral("items"));
-        });
+    return mapResult(
+        explained(call(m_client, api::kNodeUnitLinks, {units}, options())),
+        &api::Items<UnitLinks>::items);
 }
 
 QFuture<Result<QList<UnitLinks>>> NodeUnitsApi::allLinks(const QString &also) const
@@ -187,90 +155,50 @@ QFuture<Result<QList<UnitLinks>>> NodeUnitsApi::allLinks(const QString &also) co
 QFuture<Result<UnitActed>>
 NodeUnitsApi::act(const QString &verb, const QString &unit, bool wait) const
 {
-    const QCborMap params{
-        {QStringLiteral("verb"), verb},
-        {QStringLiteral("name"), unit},
-        {QStringLiteral("wait"), wait}};
-    return m_client.call(QStringLiteral("nodeunit.act"), params, wait ? options(0) : options())
-        .then([](const Result<QCborMap> &answer) -> Result<UnitActed> {
-            return answer ? Result<UnitActed>(readActed(*answer)) : fail(explained(answer.error()));
-        });
+    return mapResult(
+        explained(
+            call(m_client, api::kNodeUnitAct, {verb, unit, wait}, wait ? options(0) : options())),
+        readActed);
 }
 
 QFuture<Result<void>> NodeUnitsApi::cancel(const QString &job) const
 {
-    return m_client
-        .call(QStringLiteral("nodeunit.cancel"), {{QStringLiteral("job"), job}}, options())
-        .then([](const Result<QCborMap> &answer) -> Result<void> {
-            return answer ? Result<void>() : fail(explained(answer.error()));
-        });
+    return explained(call(m_client, api::kNodeUnitCancel, {job}, options()));
 }
 
 QFuture<Result<void>>
 NodeUnitsApi::kill(const QString &unit, const QString &signal, qint32 pid) const
 {
-    const QCborMap params{
-        {QStringLiteral("name"), unit},
-        {QStringLiteral("signal"), signal},
-        {QStringLiteral("pid"), pid}};
-    return m_client.call(QStringLiteral("nodeunit.kill"), params, options())
-        .then([](const Result<QCborMap> &answer) -> Result<void> {
-            return answer ? Result<void>() : fail(explained(answer.error()));
-        });
+    return explained(call(m_client, api::kNodeUnitKill, {unit, signal, pid}, options()));
 }
 
 QFuture<Result<void>>
 NodeUnitsApi::set(const QString &unit, const QStringList &settings, bool runtime) const
 {
-    const QCborMap params{
-        {QStringLiteral("name"), unit},
-        {QStringLiteral("settings"), QCborArray::fromStringList(settings)},
-        {QStringLiteral("runtime"), runtime}};
-    return m_client.call(QStringLiteral("nodeunit.set"), params, options())
-        .then([](const Result<QCborMap> &answer) -> Result<void> {
-            return answer ? Result<void>() : fail(explained(answer.error()));
-        });
+    return explained(call(m_client, api::kNodeUnitSet, {unit, settings, runtime}, options()));
 }
 
 std::unique_ptr<ByteStream> NodeUnitsApi::run(const UnitRun &what) const
 {
-    return m_client.open(QStringLiteral("nodeunit.run"), codec::toCbor(what), options());
+    return openStream(m_client, api::kNodeUnitRun, what, options());
 }
 
 QFuture<Result<NodeUnitFiles>> NodeUnitsApi::files(const QString &unit) const
 {
-    return m_client
-        .call(QStringLiteral("nodeunit.files"), {{QStringLiteral("name"), unit}}, options())
-        .then([](const Result<QCborMap> &answer) -> Result<NodeUnitFiles> {
-            if (!answer)
-                return fail(explained(answer.error()));
-            const auto files = codec::listFromCbor<UnitText>(*answer, QStringLiteral("files"));
-            const auto text = [&answer](const char *name) {
-                return codec::fromCbor<UnitText>(answer->value(QLatin1String(name)).toMap());
-            };
-            const auto dropIn = text("override");
-            const auto full = text("full");
-            if (!files || !dropIn || !full)
-                return fail(!files ? files.error() : !dropIn ? dropIn.error() : full.error());
-            return NodeUnitFiles{
-                answer->value(QLatin1String("name")).toString(), *files, *dropIn, *full};
+    return mapResult(
+        explained(call(m_client, api::kNodeUnitFiles, {unit}, options())),
+        [](const api::UnitFiles &all) {
+            return NodeUnitFiles{all.name, all.files, all.override, all.full};
         });
 }
 
 QFuture<Result<UnitText>> NodeUnitsApi::save(const Save &what) const
 {
-    const QCborMap params{
-        {QStringLiteral("name"), what.unit},
-        {QStringLiteral("full"), what.full},
-        {QStringLiteral("text"), what.text},
-        {QStringLiteral("sum"), what.sum},
-        {QStringLiteral("reload"), what.reload}};
-    return m_client.call(QStringLiteral("nodeunit.save"), params, options())
-        .then([](const Result<QCborMap> &answer) -> Result<UnitText> {
-            if (!answer)
-                return fail(explained(answer.error()));
-            return codec::fromCbor<UnitText>(answer->value(QLatin1String("file")).toMap());
-        });
+    return mapResult(
+        explained(call(
+            m_client, api::kNodeUnitSave, {what.unit, what.full, what.text, what.sum, what.reload},
+            options())),
+        &api::SavedFile::file);
 }
 
 } // namespace qd::session

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/api/cluster_api.h"
+#include "shared/api/methods/node_units.h"
 #include "shared/model/node_process.h"
 #include "shared/model/node_unit.h"
 #include "shared/model/unit_run.h"
@@ -9,13 +10,7 @@
 
 namespace qd::session {
 
-struct NodeUnitDetails {
-    NodeUnit unit;
-    QMap<QString, QString> properties; ///< what the engine tells, by systemd's names
-    QList<NodeProcess> processes;
-    UnitUse use;
-    QList<JournalLine> lines; ///< the last ones
-};
+using api::NodeUnitDetails;
 
 /// What a unit is made of, and what an edit of it writes.
 struct NodeUnitFiles {

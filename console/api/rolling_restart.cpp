@@ -3,6 +3,8 @@
 
 #include "console/api/cluster_api.h"
 #include "console/api/raft_progress.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/cluster.h"
 #include "shared/codec/codec.h"
 
 #include <QElapsedTimer>
@@ -74,17 +76,15 @@ private:
         CallOptions options;
         options.node = m_rows.at(at).nodeId;
         options.deadlineMs = kAskMs;
-        m_client.call(QStringLiteral("raft.status"), {}, options)
-            .then(this, [this, at](const Result<QCborMap> &answer) { take(at, answer); });
+        call(m_client, api::kRaftStatus, {}, options)
+            .then(
+                this, [this, at](const Result<Listing<RaftStatus>> &answer) { take(at, answer); });
     }
-    void take(qsizetype at, const Result<QCborMap> &answer)
+    void take(qsizetype at, const Result<Listing<RaftStatus>> &answer)
     {
         RaftStatus &row = m_rows[at];
         row.reachable = false;
-        const auto theirs = answer
-                                ? codec::listFromCbor<RaftStatus>(*answer, QStringLiteral("items"))
-                                : fail(answer.error());
-        if (const RaftStatus *own = theirs ? find(*theirs, row.nodeId) : nullptr) {
+        if (const RaftStatus *own = answer ? find(answer->items, row.nodeId) : nullptr) {
             row = *own;
             row.reachable = true;
         }
@@ -173,8 +173,8 @@ private:
     }
     void restart()
     {
-        m_client.call(QStringLiteral("agent.restart"), {}, toIt())
-            .then(this, [this](const Result<QCborMap> &answer) {
+        call(m_client, api::kAgentRestart, {}, toIt())
+            .then(this, [this](const Result<void> &answer) {
                 if (!answer && !mayBeUnderWay(answer.error()))
                     return finish(fail(notRestarted(answer.error())));
                 await();
@@ -224,12 +224,8 @@ private:
     }
     void whenStarted(const std::function<void(const Result<qint64> &)> &done)
     {
-        m_client.call(QStringLiteral("agent.about"), {}, toIt())
-            .then(this, [done](const Result<QCborMap> &answer) {
-                done(
-                    answer ? Result<qint64>(answer->value(QLatin1String("started")).toInteger())
-                           : fail(answer.error()));
-            });
+        mapResult(call(m_client, api::kAgentAbout, {}, toIt()), &api::AgentInfo::started)
+            .then(this, done);
     }
     Error notRestarted(const Error &why) const
     {

@@ -126,14 +126,14 @@ QFuture<Result<T>> read(Reading *reading, Result<T> (*turn)(const Lines &))
 
 QFuture<Result<StoreAnswer>> readEntries(Client &client, const QCborMap &params, int silenceMs)
 {
-    return read(new Reading(client, QStringLiteral("store.read"), params, silenceMs), entriesOf);
+    return read(new Reading(client, api::kStoreRead.name, params, silenceMs), entriesOf);
 }
 
 QFuture<Result<StoreHistory>>
 readHistory(Client &client, const QString &key, bool recursive, int silenceMs)
 {
-    const QCborMap params{{QStringLiteral("key"), key}, {QStringLiteral("recursive"), recursive}};
-    return read(new Reading(client, QStringLiteral("store.history"), params, silenceMs), historyOf);
+    const QCborMap params = api::toMap(api::StoreHistory{key, recursive});
+    return read(new Reading(client, api::kStoreHistory.name, params, silenceMs), historyOf);
 }
 
 } // namespace qd::session

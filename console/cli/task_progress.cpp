@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/task_progress.h"
 
+#include "shared/api/methods/fleet.h"
 #include "shared/unitfile/time_span.h"
 
 namespace qd::cli {
@@ -112,7 +113,7 @@ public:
         : m_run(run)
         , m_task(std::move(task))
         , m_names(std::move(names))
-        , m_live(run.client().subscribe(QStringLiteral("fleetTasks")))
+        , m_live(run.client().subscribe(api::kFleetTasks.name))
     {
         using session::Subscription;
         connect(m_live.get(), &Subscription::reset, this, &TaskWatch::take);

@@ -2,6 +2,8 @@
 #include "console/fleetctl/control_fleetd.h"
 
 #include "console/fleetctl/wait.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/fleet.h"
 
 #include <QTimer>
 
@@ -38,19 +40,14 @@ ControlFleetd::ask(const QByteArray &method, const QString &path, const QByteArr
     if (const auto there = awaitConnection(); !there)
         return fail(there.error());
     const QString target = QStringLiteral("/fleet/v1") + path;
-    QCborMap params{{QStringLiteral("path"), target}};
-    const bool reads = method == "GET";
-    if (!reads) {
-        params.insert(QStringLiteral("method"), QString::fromLatin1(method));
-        params.insert(QStringLiteral("body"), body);
-    }
-    const Result<QCborMap> answer = await(m_client->call(
-        reads ? QStringLiteral("fleet.read") : QStringLiteral("fleet.write"), params));
+    const auto answer = await(
+        method == "GET"
+            ? session::call(*m_client, api::kFleetRead, {target})
+            : session::call(
+                  *m_client, api::kFleetWrite, {target, QString::fromLatin1(method), body}));
     if (!answer)
         return fail(answer.error());
-    return Reply{
-        int(answer->value(QLatin1String("status")).toInteger()),
-        answer->value(QLatin1String("body")).toByteArray()};
+    return Reply{answer->status, answer->body};
 }
 
 } // namespace qd::fleetctl

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/logs/cluster_log.h"
 
+#include "shared/api/methods/cluster.h"
 #include "shared/codec/codec.h"
 
 #include <algorithm>
@@ -20,7 +21,7 @@ ClusterLog::~ClusterLog() = default;
 
 void ClusterLog::start()
 {
-    m_watch = m_client.subscribe(QStringLiteral("nodes"));
+    m_watch = m_client.subscribe(api::kNodes.name);
     const auto take = [this](const QList<QCborMap> &rows) {
         QList<Node> nodes;
         for (const QCborMap &row : rows) {

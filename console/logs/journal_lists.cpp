@@ -4,6 +4,8 @@
 #include "console/api/cluster_api.h"
 #include "console/logs/cluster_log.h"
 #include "console/logs/log_text.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/journal.h"
 #include "shared/codec/codec.h"
 
 #include <QPointer>
@@ -35,10 +37,10 @@ Result<QList<Node>> chosen(const QList<Node> &all, const QStringList &names)
 }
 
 /// Asks each node the same, and answers when all have, or have failed.
-template <class T>
+template <class T, class Request, class Reply, class Read>
 QFuture<Result<PerNode<T>>> askEach(
-    session::Client &client, const QStringList &names, const QString &method,
-    const QCborMap &params, const std::function<Result<T>(const QCborMap &)> &read)
+    session::Client &client, const QStringList &names, const api::Method<Request, Reply> &method,
+    const Request &request, Read read)
 {
     struct Round {
         QPromise<Result<PerNode<T>>> promise;
@@ -64,9 +66,9 @@ QFuture<Result<PerNode<T>>> askEach(
             round->answers.append({meant->at(i), Result<T>()});
             session::CallOptions options;
             options.node = meant->at(i).id;
-            to->call(method, params, options)
-                .then(to.data(), [round, read, i](const Result<QCborMap> &answer) {
-                    round->answers[i].second = answer ? read(*answer) : fail(answer.error());
+            session::mapResult(session::call(*to, method, request, options), read)
+                .then(to.data(), [round, i](const Result<T> &answer) {
+                    round->answers[i].second = answer;
                     if (--round->left == 0)
                         round->finish(round->answers);
                 });
@@ -82,44 +84,29 @@ QFuture<Result<PerNode<QList<JournalBoot>>>>
 journalBoots(session::Client &client, const QStringList &nodes)
 {
     return askEach<QList<JournalBoot>>(
-        client, nodes, QStringLiteral("journal.boots"), {}, [](const QCborMap &answer) {
-            return codec::listFromCbor<JournalBoot>(answer, QStringLiteral("items"));
-        });
+        client, nodes, api::kJournalBoots, {}, &api::Items<JournalBoot>::items);
 }
 
 QFuture<Result<PerNode<FieldValues>>>
 journalValues(session::Client &client, const QStringList &nodes, const QString &field)
 {
     return askEach<FieldValues>(
-        client, nodes, QStringLiteral("journal.values"), {{QStringLiteral("field"), field}},
-        [](const QCborMap &answer) -> Result<FieldValues> {
-            FieldValues out;
-            out.more = answer.value(QLatin1String("more")).toBool();
-            for (const QCborValue &value : answer.value(QLatin1String("items")).toArray())
-                out.items.append(value.toByteArray());
-            return out;
+        client, nodes, api::kJournalValues, {field}, [](const auto &values) {
+            return FieldValues{values.items, values.more};
         });
-}
-
-static Result<qint64> bytesOf(const QCborMap &answer)
-{
-    return answer.value(QLatin1String("bytes")).toInteger();
 }
 
 QFuture<Result<PerNode<qint64>>>
 journalVacuum(session::Client &client, const QStringList &nodes, const Vacuum &what)
 {
-    const QCborMap params{
-        {QStringLiteral("rotate"), what.rotate},
-        {QStringLiteral("size"), what.size},
-        {QStringLiteral("files"), what.files},
-        {QStringLiteral("age"), what.ageUs}};
-    return askEach<qint64>(client, nodes, QStringLiteral("journal.vacuum"), params, bytesOf);
+    return askEach<qint64>(
+        client, nodes, api::kJournalVacuum, {what.rotate, what.size, what.files, what.ageUs},
+        &api::RemovedJournals::bytes);
 }
 
 QFuture<Result<PerNode<qint64>>> journalUsage(session::Client &client, const QStringList &nodes)
 {
-    return askEach<qint64>(client, nodes, QStringLiteral("journal.usage"), {}, bytesOf);
+    return askEach<qint64>(client, nodes, api::kJournalUsage, {}, &api::JournalUsage::bytes);
 }
 
 QByteArray bootTable(const QList<JournalBoot> &boots, bool utc)

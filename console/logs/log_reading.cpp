@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/logs/log_reading.h"
 
+#include "console/session/calls.h"
+#include "shared/api/methods/journal.h"
 #include "shared/codec/codec.h"
 
 namespace qd::logs {
@@ -102,9 +104,7 @@ void LogReading::open(int source)
     stream.unused = 0;
     stream.heard = false;
     stream.sinceMs = m_clock.monotonicMs();
-    stream.bytes = m_client.open(
-        QStringLiteral("journal.read"), {{QStringLiteral("query"), codec::toCbor(queryFor(id))}},
-        {10'000, id});
+    stream.bytes = session::openStream(m_client, api::kJournalRead, {queryFor(id)}, {10'000, id});
     stream.bytes->setPaced();
     connect(
         stream.bytes.get(), &session::ByteStream::received, this,

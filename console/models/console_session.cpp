@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console_session.h"
 
+#include "shared/api/methods/cluster.h"
+#include "shared/api/methods/units.h"
+
 namespace qd::models {
 namespace {
 
@@ -120,9 +123,9 @@ void ConsoleSession::connectTo(const QString &profile)
 
 void ConsoleSession::attachModels()
 {
-    m_nodes.attach(m_client->subscribe(QStringLiteral("nodes")));
-    m_units.attach(m_client->subscribe(QStringLiteral("units")));
-    m_raft.attach(m_client->subscribe(QStringLiteral("raft")));
+    m_nodes.attach(m_client->subscribe(api::kNodes.name));
+    m_units.attach(m_client->subscribe(api::kUnits.name));
+    m_raft.attach(m_client->subscribe(api::kRaft.name));
     m_fleet.setClient(m_client.get());
     m_store.setClient(m_client.get());
     m_storeDraft.setClient(m_client.get());

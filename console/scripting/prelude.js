@@ -263,7 +263,8 @@
             cancel: function (job) { call("nodeunit.cancel", { job: String(job) }, id); },
             /** A signal ("TERM" unless told) to a unit's processes, or to one of them. */
             kill: function (unit, signal, pid) {
-                call("nodeunit.kill", { name: unit, signal: signal || "", pid: pid || 0 }, id);
+                call("nodeunit.kill",
+                    { name: unit, signal: String(signal || ""), pid: pid || 0 }, id);
             },
             /** Lines of a unit file, such as "MemoryMax=200M", that hold at once and from then on;
                 with `runtime` until the next boot. */
@@ -320,7 +321,23 @@
         return Object.freeze(engine);
     }
 
+    /** A function for each declared control method: cluster.api.unit.start({name: "a.service"}). */
+    function bindMethods() {
+        const api = {};
+        JSON.parse(__host.methods()).forEach(function (method) {
+            const path = method.name.split(".");
+            api[path[0]] = api[path[0]] || {};
+            api[path[0]][path[1]] = method.streams
+                ? function (request, onLine, node) {
+                    return follow(method.name, Object.assign({ node: node }, request), onLine);
+                }
+                : function (request, node) { return call(method.name, request, node); };
+        });
+        return freeze(api);
+    }
+
     Object.assign(cluster, {
+        api: bindMethods(),
         /** Any control method by its name. */
         call: call,
         nodes: function () { return call("node.list").items; },

@@ -11,6 +11,7 @@
 #include "console/logs/log_lines.h"
 #include "console/scripting/handover.h"
 #include "console/session/error_text.h"
+#include "shared/api/catalog.h"
 #include "shared/base/clock.h"
 #include "shared/codec/codec.h"
 
@@ -115,6 +116,18 @@ void ScriptBridge::print(const QString &line)
 void ScriptBridge::alert(const QString &line)
 {
     m_engine.say(line, OutputKind::Alert);
+}
+
+QString ScriptBridge::methods() const
+{
+    QJsonArray list;
+    for (const api::MethodInfo &method : api::catalog().methods) {
+        if (method.isForScripts())
+            list.append(QJsonObject{
+                {QStringLiteral("name"), method.name},
+                {QStringLiteral("streams"), method.returns != api::MethodInfo::Returns::Value}});
+    }
+    return textOf(list);
 }
 
 QCborMap ScriptBridge::parsed(const QString &params)

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/http/control_methods.h"
 
+#include "shared/api/methods/fleet.h"
+#include "shared/rpc/serve.h"
+
 namespace qd::fleet::v1 {
 
 namespace {
 
 using http::Method;
-using rpc::CallPtr;
 
 Method methodOf(const QString &word)
 {
@@ -17,10 +19,10 @@ Method methodOf(const QString &word)
     return word == QLatin1String("PATCH") ? Method::Patch : Method::Other;
 }
 
-void pass(Api &api, Method method, const CallPtr &call)
+template <class Call>
+void pass(Api &api, Method method, const QByteArray &body, const Call &call)
 {
-    const QByteArray target = call->params().value(QLatin1String("path")).toString().toUtf8();
-    const QByteArray body = call->params().value(QLatin1String("body")).toByteArray();
+    const QByteArray target = call->path.toUtf8();
     const qsizetype mark = target.indexOf('?');
     http::Request request;
     request.method = method;
@@ -29,8 +31,7 @@ void pass(Api &api, Method method, const CallPtr &call)
     request.body = body;
     request.fields.push_back({"Content-Type", "application/json"});
     api.handle(request, [call](const http::Response &response) {
-        call->reply(QCborMap{
-            {QStringLiteral("status"), response.status}, {QStringLiteral("body"), response.body}});
+        call.reply(qd::api::HttpReply{response.status, response.body});
     });
 }
 
@@ -38,18 +39,16 @@ void pass(Api &api, Method method, const CallPtr &call)
 
 void addControlMethods(rpc::Methods &methods, Api &api)
 {
-    methods.add(QStringLiteral("fleet.read"), security::Role::Viewer, [&api](const CallPtr &call) {
-        pass(api, Method::Get, call);
+    rpc::serve(methods, qd::api::kFleetRead, [&api](const auto &call) {
+        pass(api, Method::Get, {}, call);
     });
-    methods.add(
-        QStringLiteral("fleet.write"), security::Role::Operator, [&api](const CallPtr &call) {
-            const Method method =
-                methodOf(call->params().value(QLatin1String("method")).toString());
-            if (method == Method::Other)
-                return call->reply(
-                    fail(code::badInput, QStringLiteral("\"method\" is PUT, DELETE or PATCH.")));
-            pass(api, method, call);
-        });
+    rpc::serve(methods, qd::api::kFleetWrite, [&api](const auto &call) {
+        const Method method = methodOf(call->method);
+        if (method == Method::Other)
+            return call.reply(
+                fail(code::badInput, QStringLiteral("\"method\" is PUT, DELETE or PATCH.")));
+        pass(api, method, call->body, call);
+    });
 }
 
 } // namespace qd::fleet::v1

@@ -8,27 +8,16 @@ namespace qd::fleet {
 
 namespace {
 
-using rpc::CallPtr;
-using security::Role;
-
 constexpr qint64 kMostSeconds = 30 * 24 * 3'600;
 constexpr qint64 kMostAtOnce = 1'000;
 
-TaskRegistry::Done answer(const CallPtr &call)
+/// Fails the call if the number is out of range.
+template <class Call>
+std::optional<qint64> numberOf(const Call &call, const char *name, qint64 number, qint64 most)
 {
-    return [call](const Result<FleetTask> &task) {
-        call->reply(task ? Result<QCborMap>(codec::toCbor(*task)) : fail(task.error()));
-    };
-}
-
-/// A parameter that may be left out; answers the call when it is no such number.
-std::optional<qint64> numberOf(const CallPtr &call, const char *name, qint64 otherwise, qint64 most)
-{
-    const QCborValue value = call->params().value(QLatin1String(name));
-    const qint64 number = value.isUndefined() ? otherwise : value.toInteger(-1);
     if (number >= 0 && number <= most)
         return number;
-    call->reply(fail(
+    call.reply(fail(
         code::badInput, QStringLiteral("\"%1\" must be a whole number, at most %2.")
                             .arg(QLatin1String(name))
                             .arg(most)));
@@ -51,20 +40,22 @@ void TaskMethods::changed()
     m_tasks.assign(m_service.state().tasks().values());
 }
 
-std::optional<QString> TaskMethods::machineOf(const CallPtr &call) const
+template <class Call>
+std::optional<QString> TaskMethods::machineOf(const Call &call) const
 {
-    const QString id = call->params().value(QLatin1String("nodeId")).toString();
+    const QString id = call->nodeId;
     if (m_service.knows(id))
         return id;
-    call->reply(
+    call.reply(
         fail(code::notFound, QStringLiteral("There is no machine %1 that runs units.").arg(id)));
     return std::nullopt;
 }
 
-void TaskMethods::drain(const CallPtr &call)
+void TaskMethods::drain(const rpc::CallOf<api::kNodeDrain> &call)
 {
-    const auto deadline = numberOf(call, "deadline", 0, kMostSeconds);
-    const auto atOnce = deadline ? numberOf(call, "atOnce", 1, kMostAtOnce) : std::nullopt;
+    const auto deadline = numberOf(call, "deadline", call->deadline, kMostSeconds);
+    const auto atOnce =
+        deadline ? numberOf(call, "atOnce", call->atOnce, kMostAtOnce) : std::nullopt;
     const auto machine = atOnce ? machineOf(call) : std::nullopt;
     if (!machine)
         return;
@@ -72,50 +63,51 @@ void TaskMethods::drain(const CallPtr &call)
     task.id = *machine;
     task.kind = FleetTask::Kind::Drain;
     task.atOnce = int(*atOnce);
-    m_service.tasks().begin(task, *deadline, answer(call));
+    m_service.tasks().begin(task, *deadline, call);
 }
 
-void TaskMethods::rebalance(const CallPtr &call)
+void TaskMethods::rebalance(const rpc::CallOf<api::kFleetRebalance> &call)
 {
-    const QString act = call->params().value(QLatin1String("act")).toString();
+    const QString act = call->act;
     FleetTask task;
     task.id = kRebalance;
     task.kind = FleetTask::Kind::Rebalance;
     if (act == QLatin1String("begin"))
-        return m_service.tasks().begin(task, 0, answer(call));
+        return m_service.tasks().begin(task, 0, call);
     if (act == QLatin1String("policy"))
         return setRebalancePolicy(call);
-    call->reply(fail(code::badInput, QStringLiteral("\"act\" is begin or policy.")));
+    call.reply(fail(code::badInput, QStringLiteral("\"act\" is begin or policy.")));
 }
 
-void TaskMethods::setRebalancePolicy(const CallPtr &call)
+void TaskMethods::setRebalancePolicy(const rpc::CallOf<api::kFleetRebalance> &call)
 {
     constexpr qint64 kMostThreshold = 1'000'000;
     constexpr qint64 kLongestPause = 24 * 3'600;
     RebalancePolicy policy;
-    const auto threshold = numberOf(call, "threshold", 0, kMostThreshold);
+    const auto threshold = numberOf(call, "threshold", call->threshold.value_or(0), kMostThreshold);
     const auto pause =
-        threshold ? numberOf(call, "pause", policy.pause, kLongestPause) : std::nullopt;
+        threshold ? numberOf(call, "pause", call->pause.value_or(policy.pause), kLongestPause)
+                  : std::nullopt;
     if (!pause)
         return;
     policy = {*threshold, *pause};
     m_service.tasks().setRebalancePolicy(policy, [call](const Result<void> &done) {
-        call->reply(done ? Result<QCborMap>(QCborMap()) : fail(done.error()));
+        call.reply(done.map([] { return std::optional<FleetTask>(); }));
     });
 }
 
-void TaskMethods::rollout(const CallPtr &call)
+void TaskMethods::rollout(const rpc::CallOf<api::kUnitRollout> &call)
 {
-    const QString name = call->params().value(QLatin1String("name")).toString();
+    const QString name = call->name;
     const ClusterState::Job *job = m_service.state().job(name);
     if (job == nullptr || (!isTemplate(name) && !job->need.global))
-        return call->reply(fail(
+        return call.reply(fail(
             code::notFound, QStringLiteral("There is no template or global unit %1.").arg(name)));
-    if (isTemplate(name) && call->params().contains(QLatin1String("text")))
-        return call->reply(fail(
+    if (isTemplate(name) && call->text)
+        return call.reply(fail(
             code::badInput, QStringLiteral("%1 is a template: submit its new text.").arg(name)));
-    const auto pause = numberOf(call, "pause", 0, kMostSeconds);
-    const auto atOnce = pause ? numberOf(call, "atOnce", 1, kMostAtOnce) : std::nullopt;
+    const auto pause = numberOf(call, "pause", call->pause, kMostSeconds);
+    const auto atOnce = pause ? numberOf(call, "atOnce", call->atOnce, kMostAtOnce) : std::nullopt;
     if (!atOnce)
         return;
     FleetTask task;
@@ -124,24 +116,25 @@ void TaskMethods::rollout(const CallPtr &call)
     task.hash = job->hash;
     task.pause = int(*pause);
     task.atOnce = int(*atOnce);
-    task.rollback = call->params().value(QLatin1String("rollback")).toBool(true);
+    task.rollback = call->rollback;
     if (isTemplate(name))
-        m_service.tasks().begin(task, 0, answer(call));
+        m_service.tasks().begin(task, 0, call);
     else
         rolloutOfCopies(call, task);
 }
 
-std::optional<QString> TaskMethods::newTextOf(const CallPtr &call, const QString &unit) const
+template <class Call>
+std::optional<QString> TaskMethods::newTextOf(const Call &call, const QString &unit) const
 {
     const auto refuse = [&call, &unit](const QString &kind, const char *why) {
-        call->reply(fail(kind, QString::fromLatin1(why).arg(unit)));
+        call.reply(fail(kind, QString::fromLatin1(why).arg(unit)));
         return std::nullopt;
     };
-    const QString text = call->params().value(QLatin1String("text")).toString();
+    const QString text = call->text.value_or(QString());
     if (text.isEmpty())
         return refuse(code::badInput, "%1 is a global unit: say which text it is to get.");
     if (const auto ok = acceptable(unit, text); !ok) {
-        call->reply(fail(ok.error()));
+        call.reply(fail(ok.error()));
         return std::nullopt;
     }
     if (!readRequirements(unit, unitfile::parse(text.toUtf8())).global)
@@ -153,10 +146,10 @@ std::optional<QString> TaskMethods::newTextOf(const CallPtr &call, const QString
 }
 
 /// The unit keeps its text until all machines have the new one.
-void TaskMethods::rolloutOfCopies(const CallPtr &call, FleetTask task)
+void TaskMethods::rolloutOfCopies(const rpc::CallOf<api::kUnitRollout> &call, FleetTask task)
 {
     if (!task.rollback)
-        return call->reply(fail(
+        return call.reply(fail(
             code::badInput,
             QStringLiteral("%1 is a global unit: it has one text, so it goes back.").arg(task.id)));
     const auto text = newTextOf(call, task.id);
@@ -165,17 +158,17 @@ void TaskMethods::rolloutOfCopies(const CallPtr &call, FleetTask task)
     m_service.registry().keepText(
         task.id, *text, [&service = m_service, call, task](const Result<QString> &hash) {
             if (!hash)
-                return call->reply(fail(hash.error()));
+                return call.reply(fail(hash.error()));
             FleetTask full = task;
             full.hash = *hash;
-            service.tasks().begin(full, 0, answer(call));
+            service.tasks().begin(full, 0, call);
         });
 }
 
-void TaskMethods::plan(const CallPtr &call) const
+void TaskMethods::plan(const rpc::CallOf<api::kFleetPlan> &call) const
 {
     FleetTask task;
-    task.id = call->params().value(QLatin1String("id")).toString();
+    task.id = call->id;
     const ClusterState::Job *job = m_service.state().job(task.id);
     if (m_service.knows(task.id)) {
         task.kind = FleetTask::Kind::Drain;
@@ -188,42 +181,35 @@ void TaskMethods::plan(const CallPtr &call) const
             return;
         task.hash = text->isEmpty() ? job->hash : unitfile::fleetHash(text->toUtf8());
     } else {
-        return call->reply(fail(
+        return call.reply(fail(
             code::notFound,
             QStringLiteral("%1 is no machine, no template and no global unit.").arg(task.id)));
     }
     task.moves = forecast(task, m_service.view(), m_service.state().tasks());
-    call->reply(codec::toCbor(task));
+    call.reply(task);
 }
 
 void TaskMethods::addTo(rpc::Methods &methods)
 {
-    methods.add(QStringLiteral("node.cordon"), Role::Operator, [this](const CallPtr &call) {
+    rpc::serve(methods, api::kNodeDrain, this, &TaskMethods::drain);
+    rpc::serve(methods, api::kFleetRebalance, this, &TaskMethods::rebalance);
+    rpc::serve(methods, api::kUnitRollout, this, &TaskMethods::rollout);
+    rpc::serve(methods, api::kFleetPlan, this, &TaskMethods::plan);
+    rpc::serve(methods, api::kNodeCordon, [this](const auto &call) {
         if (const auto machine = machineOf(call))
-            m_service.tasks().cordon(*machine, answer(call));
+            m_service.tasks().cordon(*machine, call);
     });
-    methods.add(QStringLiteral("node.uncordon"), Role::Operator, [this](const CallPtr &call) {
+    rpc::serve(methods, api::kNodeUncordon, [this](const auto &call) {
         if (const auto machine = machineOf(call))
-            m_service.tasks().cancel(*machine, answer(call));
+            m_service.tasks().cancel(*machine, call);
     });
-    methods.add(
-        QStringLiteral("node.drain"), Role::Operator, [this](const CallPtr &call) { drain(call); });
-    methods.add(QStringLiteral("fleet.rebalance"), Role::Operator, [this](const CallPtr &call) {
-        rebalance(call);
-    });
-    methods.add(QStringLiteral("unit.rollout"), Role::Operator, [this](const CallPtr &call) {
-        rollout(call);
-    });
-    methods.add(
-        QStringLiteral("fleet.plan"), Role::Viewer, [this](const CallPtr &call) { plan(call); });
-    methods.add(QStringLiteral("fleet.cancel"), Role::Operator, [this](const CallPtr &call) {
-        const QString id = call->params().value(QLatin1String("id")).toString();
-        if (m_tasks.contains(id))
-            m_service.tasks().cancel(id, answer(call));
+    rpc::serve(methods, api::kFleetCancel, [this](const auto &call) {
+        if (m_tasks.contains(call->id))
+            m_service.tasks().cancel(call->id, call);
         else
-            call->reply(fail(code::notFound, QStringLiteral("There is nothing to cancel.")));
+            call.reply(fail(code::notFound, QStringLiteral("There is nothing to cancel.")));
     });
-    methods.addCollection(QStringLiteral("fleetTasks"), m_tasks);
+    rpc::serve(methods, api::kFleetTasks, m_tasks);
 }
 
 } // namespace qd::fleet

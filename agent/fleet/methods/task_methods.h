@@ -2,7 +2,8 @@
 #pragma once
 
 #include "agent/fleet/service.h"
-#include "shared/rpc/methods.h"
+#include "shared/api/methods/fleet.h"
+#include "shared/rpc/serve.h"
 
 namespace qd::fleet {
 
@@ -19,16 +20,18 @@ public:
 
 private:
     void changed();
-    void drain(const rpc::CallPtr &call);
-    void rebalance(const rpc::CallPtr &call);
-    void setRebalancePolicy(const rpc::CallPtr &call);
-    void rollout(const rpc::CallPtr &call);
-    void rolloutOfCopies(const rpc::CallPtr &call, FleetTask task);
+    void drain(const rpc::CallOf<api::kNodeDrain> &call);
+    void rebalance(const rpc::CallOf<api::kFleetRebalance> &call);
+    void setRebalancePolicy(const rpc::CallOf<api::kFleetRebalance> &call);
+    void rollout(const rpc::CallOf<api::kUnitRollout> &call);
+    void rolloutOfCopies(const rpc::CallOf<api::kUnitRollout> &call, FleetTask task);
     /// What a global unit is to get, which comes with the call; answers it when that cannot be.
-    std::optional<QString> newTextOf(const rpc::CallPtr &call, const QString &unit) const;
-    void plan(const rpc::CallPtr &call) const;
+    template <class Call>
+    std::optional<QString> newTextOf(const Call &call, const QString &unit) const;
+    void plan(const rpc::CallOf<api::kFleetPlan> &call) const;
     /// The machine that the call names; answers it when there is none.
-    std::optional<QString> machineOf(const rpc::CallPtr &call) const;
+    template <class Call>
+    std::optional<QString> machineOf(const Call &call) const;
 
     Service &m_service;
     rpc::Collection<FleetTask> m_tasks;

@@ -3,27 +3,12 @@
 
 #include "agent/fleet/engine/diagnosis.h"
 #include "agent/journal/journal_reader.h"
-#include "shared/codec/codec.h"
 
 namespace qd::fleet {
 
 namespace {
 
-using rpc::CallPtr;
-using security::Role;
-
 constexpr int kStatusLines = 10;
-const QString kUnit = QStringLiteral("unit");
-
-QString textParam(const CallPtr &call, const char *name)
-{
-    return call->params().value(QLatin1String(name)).toString();
-}
-
-QString nameOf(const CallPtr &call)
-{
-    return textParam(call, "name");
-}
 
 tl::unexpected<Error> noUnit(const QString &unit)
 {
@@ -54,144 +39,114 @@ void UnitMethods::changed(const QSet<QString> &units)
     }
 }
 
-void UnitMethods::add(rpc::Methods &methods, const char *name, Role role, Handler handler)
+template <class Call>
+UnitRegistry::Done UnitMethods::answerWithUnit(const Call &call)
 {
-    methods.add(QString::fromLatin1(name), role, [this, handler](const CallPtr &call) {
-        (this->*handler)(call);
-    });
+    return [this, call](const Result<void> &result) {
+        if (!result)
+            return call.reply(fail(result.error()));
+        if (const auto row = m_service.unit(call->name))
+            call.reply(api::UnitReply{*row});
+        else
+            call.reply(noUnit(call->name)); // destroyed at this very moment
+    };
 }
 
 void UnitMethods::addTo(rpc::Methods &methods)
 {
-    add(methods, "unit.list", Role::Viewer, &UnitMethods::list);
-    add(methods, "unit.submit", Role::Operator, &UnitMethods::submit);
-    add(methods, "unit.destroy", Role::Operator, &UnitMethods::destroy);
-    add(methods, "unit.cat", Role::Viewer, &UnitMethods::cat);
-    add(methods, "unit.check", Role::Viewer, &UnitMethods::check);
-    add(methods, "unit.explain", Role::Viewer, &UnitMethods::explain);
-    add(methods, "unit.status", Role::Viewer, &UnitMethods::status);
-    const QMap<QString, Verb> verbs{
-        {QStringLiteral("unit.load"), Verb::Load},
-        {QStringLiteral("unit.start"), Verb::Start},
-        {QStringLiteral("unit.stop"), Verb::Stop},
-        {QStringLiteral("unit.unload"), Verb::Unload}};
-    for (auto it = verbs.begin(); it != verbs.end(); ++it)
-        methods.add(it.key(), Role::Operator, [this, verb = it.value()](const CallPtr &call) {
-            apply(verb, call);
-        });
-    methods.addCollection(QStringLiteral("units"), m_units);
-}
-
-void UnitMethods::list(const CallPtr &call)
-{
-    QCborArray items;
-    const QCborValue names = call->params().value(QLatin1String("names"));
-    for (const QCborValue &name : names.toArray()) {
-        if (const auto row = m_units.value(name.toString()))
-            items.append(codec::toCbor(*row));
-    }
-    if (!names.isArray()) {
-        for (const QByteArray &row : m_units.rows())
-            items.append(QCborValue::fromCbor(row));
-    }
-    call->reply(QCborMap{
-        {QStringLiteral("revision"), m_units.revision()}, {QStringLiteral("items"), items}});
-}
-
-UnitRegistry::Done UnitMethods::answerWithUnit(const CallPtr &call, const QString &unit)
-{
-    return [this, call, unit](const Result<void> &result) {
-        if (!result) {
-            call->reply(fail(result.error()));
-            return;
-        }
-        const auto row = m_service.unit(unit);
-        if (row)
-            call->reply(QCborMap{{kUnit, codec::toCbor(*row)}});
-        else
-            call->reply(noUnit(unit)); // destroyed at this very moment
+    rpc::serve(methods, api::kUnitList, this, &UnitMethods::list);
+    rpc::serve(methods, api::kUnitSubmit, this, &UnitMethods::submit);
+    rpc::serve(methods, api::kUnitDestroy, this, &UnitMethods::destroy);
+    rpc::serve(methods, api::kUnitCat, this, &UnitMethods::cat);
+    rpc::serve(methods, api::kUnitCheck, this, &UnitMethods::check);
+    rpc::serve(methods, api::kUnitExplain, this, &UnitMethods::explain);
+    rpc::serve(methods, api::kUnitStatus, this, &UnitMethods::status);
+    const auto apply = [this](Verb verb) {
+        return [this, verb](const auto &call) {
+            m_service.registry().apply(verb, call->name, answerWithUnit(call));
+        };
     };
+    rpc::serve(methods, api::kUnitLoad, apply(Verb::Load));
+    rpc::serve(methods, api::kUnitStart, apply(Verb::Start));
+    rpc::serve(methods, api::kUnitStop, apply(Verb::Stop));
+    rpc::serve(methods, api::kUnitUnload, apply(Verb::Unload));
+    rpc::serve(methods, api::kUnits, m_units);
 }
 
-void UnitMethods::submit(const CallPtr &call)
+void UnitMethods::list(const rpc::CallOf<api::kUnitList> &call)
 {
-    const QString unit = nameOf(call);
-    UnitRegistry::Replaces replaces{
-        call->params().value(QLatin1String("replace")).toBool(), std::nullopt};
-    if (call->params().contains(QLatin1String("known")))
-        replaces.known = textParam(call, "known");
+    if (!call->names)
+        return call.reply(rpc::listingOf(m_units));
+    api::Listing<Unit> listing{m_units.revision(), {}};
+    for (const QString &name : *call->names) {
+        if (const auto row = m_units.value(name))
+            listing.items.append(*row);
+    }
+    call.reply(listing);
+}
+
+void UnitMethods::submit(const rpc::CallOf<api::kUnitSubmit> &call)
+{
     m_service.registry().submit(
-        unit, textParam(call, "text"), replaces, answerWithUnit(call, unit));
+        call->name, call->text, {call->replace, call->known}, answerWithUnit(call));
 }
 
-void UnitMethods::apply(Verb verb, const CallPtr &call)
+void UnitMethods::destroy(const rpc::CallOf<api::kUnitDestroy> &call)
 {
-    const QString unit = nameOf(call);
-    m_service.registry().apply(verb, unit, answerWithUnit(call, unit));
+    m_service.registry().destroy(call->name, call);
 }
 
-void UnitMethods::destroy(const CallPtr &call)
+void UnitMethods::cat(const rpc::CallOf<api::kUnitCat> &call)
 {
-    m_service.registry().destroy(nameOf(call), [call](const Result<void> &result) {
-        call->reply(result ? Result<QCborMap>(QCborMap()) : fail(result.error()));
-    });
-}
-
-void UnitMethods::cat(const CallPtr &call)
-{
-    const auto text = m_service.text(nameOf(call));
-    const auto row = m_service.unit(nameOf(call));
+    const auto text = m_service.text(call->name);
+    const auto row = m_service.unit(call->name);
     if (text && row)
-        call->reply(QCborMap{{QStringLiteral("text"), *text}, {QStringLiteral("hash"), row->hash}});
+        call.reply(api::UnitSource{*text, row->hash});
     else
-        call->reply(noUnit(nameOf(call)));
+        call.reply(noUnit(call->name));
 }
 
-void UnitMethods::check(const CallPtr &call)
+void UnitMethods::check(const rpc::CallOf<api::kUnitCheck> &call)
 {
-    const QString text = textParam(call, "text");
+    const QString text = call->text;
     if (text.size() > kMostText) {
-        call->reply(fail(acceptable(nameOf(call), text).error()));
+        call.reply(fail(acceptable(call->name, text).error()));
         return;
     }
-    const auto found = diagnose(nameOf(call), text);
-    call->reply(QCborMap{{QStringLiteral("diagnostics"), codec::listToCbor(found)}});
+    const auto found = diagnose(call->name, text);
+    call.reply(api::UnitDiagnostics{found});
 }
 
-void UnitMethods::explain(const CallPtr &call)
+void UnitMethods::explain(const rpc::CallOf<api::kUnitExplain> &call)
 {
-    const auto placement = m_service.explain(nameOf(call));
-    call->reply(placement ? Result<QCborMap>(codec::toCbor(*placement)) : fail(placement.error()));
+    call.reply(m_service.explain(call->name));
 }
 
-void UnitMethods::status(const CallPtr &call)
+void UnitMethods::status(const rpc::CallOf<api::kUnitStatus> &call)
 {
-    const QString unit = nameOf(call);
+    const QString unit = call->name;
     const auto row = m_service.unit(unit);
     // Another agent that asks knows where the unit is; so does one who names this node.
-    const bool here = call->caller().identity.kind == security::Identity::Kind::Node ||
-                      call->node() == m_setup.machineId;
+    const bool here = call.caller().identity.kind == security::Identity::Kind::Node ||
+                      call.raw()->node() == m_setup.machineId;
     if (!row) {
-        call->reply(noUnit(unit));
+        call.reply(noUnit(unit));
         return;
     }
     if (row->machineId.isEmpty() && !row->global && !here) {
-        call->reply(QCborMap{
-            {kUnit, codec::toCbor(*row)},
-            {QStringLiteral("properties"), QCborMap()},
-            {QStringLiteral("lines"), QCborArray()}});
+        call.reply(api::UnitDetails{*row});
         return;
     }
     const auto place = m_service.placeOf(unit);
     if (!here && !place)
-        call->reply(fail(place.error()));
+        call.reply(fail(place.error()));
     else if (!here && *place != m_setup.machineId)
-        m_route(call, *place);
+        m_route(call.raw(), *place);
     else
         statusHere(call, unit);
 }
 
-void UnitMethods::statusHere(const CallPtr &call, const QString &unit)
+void UnitMethods::statusHere(const rpc::CallOf<api::kUnitStatus> &call, const QString &unit)
 {
     const QPointer<UnitMethods> self(this);
     m_service.backend().properties(
@@ -202,19 +157,13 @@ void UnitMethods::statusHere(const CallPtr &call, const QString &unit)
                 Error why = properties.error();
                 if (why.code == code::unreachable)
                     why.code = code::nodeUnreachable; // this agent is there, its engine is not
-                call->reply(fail(why));
+                call.reply(fail(why));
                 return;
             }
-            QCborMap map;
-            for (auto it = properties->begin(); it != properties->end(); ++it)
-                map.insert(it.key(), it.value());
             const auto row = self->m_service.unit(unit);
             const auto lines =
                 JournalReader::lastLines(self->m_setup.journalFolder, unit, kStatusLines);
-            call->reply(QCborMap{
-                {kUnit, codec::toCbor(row.value_or(Unit{}))},
-                {QStringLiteral("properties"), map},
-                {QStringLiteral("lines"), codec::listToCbor(lines)}});
+            call.reply(api::UnitDetails{row.value_or(Unit{}), *properties, lines});
         });
 }
 

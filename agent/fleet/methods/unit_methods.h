@@ -2,8 +2,9 @@
 #pragma once
 
 #include "agent/fleet/service.h"
+#include "shared/api/methods/units.h"
 #include "shared/model/journal_line.h"
-#include "shared/rpc/methods.h"
+#include "shared/rpc/serve.h"
 
 namespace qd::fleet {
 
@@ -24,19 +25,17 @@ public:
     rpc::Collection<Unit> &units() { return m_units; }
 
 private:
-    using Handler = void (UnitMethods::*)(const rpc::CallPtr &);
-    void add(rpc::Methods &methods, const char *name, security::Role role, Handler handler);
     void changed(const QSet<QString> &units);
-    void list(const rpc::CallPtr &call);
-    void submit(const rpc::CallPtr &call);
-    void apply(Verb verb, const rpc::CallPtr &call);
-    void destroy(const rpc::CallPtr &call);
-    void cat(const rpc::CallPtr &call);
-    void check(const rpc::CallPtr &call);
-    void explain(const rpc::CallPtr &call);
-    void status(const rpc::CallPtr &call);
-    void statusHere(const rpc::CallPtr &call, const QString &unit);
-    UnitRegistry::Done answerWithUnit(const rpc::CallPtr &call, const QString &unit);
+    void list(const rpc::CallOf<api::kUnitList> &call);
+    void submit(const rpc::CallOf<api::kUnitSubmit> &call);
+    void destroy(const rpc::CallOf<api::kUnitDestroy> &call);
+    void cat(const rpc::CallOf<api::kUnitCat> &call);
+    void check(const rpc::CallOf<api::kUnitCheck> &call);
+    void explain(const rpc::CallOf<api::kUnitExplain> &call);
+    void status(const rpc::CallOf<api::kUnitStatus> &call);
+    void statusHere(const rpc::CallOf<api::kUnitStatus> &call, const QString &unit);
+    template <class Call>
+    UnitRegistry::Done answerWithUnit(const Call &call);
 
     Setup m_setup;
     Service &m_service;

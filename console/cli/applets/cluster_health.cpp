@@ -2,6 +2,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/health.h"
 #include "console/cli/invocation.h"
+#include "shared/api/methods/cluster.h"
 
 #include <QMap>
 #include <QTimer>
@@ -51,8 +52,8 @@ class HealthWatch : public QObject {
 public:
     explicit HealthWatch(Invocation &run)
         : m_run(run)
-        , m_nodes(run.client().subscribe(QStringLiteral("nodes")), &Node::id)
-        , m_raft(run.client().subscribe(QStringLiteral("raft")), &RaftStatus::nodeId)
+        , m_nodes(run.client().subscribe(api::kNodes.name), &Node::id)
+        , m_raft(run.client().subscribe(api::kRaft.name), &RaftStatus::nodeId)
         , m_wanted(int(run.values().number(QStringLiteral("nodes"), 0)))
         , m_waits(run.values().has(QStringLiteral("wait")))
     {

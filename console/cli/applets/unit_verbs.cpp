@@ -2,6 +2,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/unit_progress.h"
+#include "shared/api/methods/units.h"
 
 #include <QTimer>
 
@@ -41,7 +42,7 @@ private:
     /// What was before the wish tells what has come of it.
     void followThenAsk()
     {
-        m_live = m_run.client().subscribe(QStringLiteral("units"));
+        m_live = m_run.client().subscribe(api::kUnits.name);
         using session::Subscription;
         connect(m_live.get(), &Subscription::reset, this, [this](const QList<QCborMap> &rows) {
             m_now.clear();

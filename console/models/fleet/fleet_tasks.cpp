@@ -2,6 +2,7 @@
 #include "fleet_tasks.h"
 
 #include "console/api/cluster_api.h"
+#include "shared/api/methods/fleet.h"
 
 namespace qd::models {
 namespace {
@@ -33,7 +34,7 @@ void FleetTasks::setClient(session::Client *client)
     Q_EMIT changed();
     if (!client)
         return;
-    m_source = client->subscribe(QStringLiteral("fleetTasks"));
+    m_source = client->subscribe(api::kFleetTasks.name);
     connect(m_source.get(), &session::Subscription::reset, this, [this](const auto &rows) {
         m_tasks.clear();
         take(rows, {});

@@ -3,6 +3,7 @@
 
 #include "console/logs/log_lines.h"
 #include "console/logs/log_times.h"
+#include "shared/api/methods/cluster.h"
 #include "shared/codec/codec.h"
 #include "shared/model/node.h"
 
@@ -64,7 +65,7 @@ void JournalModel::open()
     m_wanted = true;
     if (!m_client || m_watch)
         return;
-    m_watch = m_client->subscribe(QStringLiteral("nodes"));
+    m_watch = m_client->subscribe(api::kNodes.name);
     connect(m_watch.get(), &session::Subscription::reset, this, &JournalModel::takeNodes);
     connect(m_watch.get(), &session::Subscription::changed, this, &JournalModel::takeNodes);
     connect(m_watch.get(), &session::Subscription::failed, this, &JournalModel::fail);

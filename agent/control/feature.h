@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/store/store_client.h"
+#include "shared/base/clock.h"
+#include "shared/rpc/methods.h"
+
+namespace qd::control {
+
+class NodeLinks;
+
+/// What a feature may use of the agent. The objects outlive the feature; this struct does not.
+struct FeatureContext {
+    rpc::Methods &methods;
+    store::StoreClient &store;
+    NodeLinks &links; ///< calls to other nodes
+    const Clock &clock;
+    QString machineId;
+    QString journalDirectory; ///< empty: journald's
+    QString engineSocket;     ///< the unit engine's; empty: the system bus
+};
+
+/// Owns a feature's state until the agent stops. Null if the feature has none.
+using Feature = std::unique_ptr<QObject>;
+
+} // namespace qd::control

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/api/method.h"
+#include "shared/model/node.h"
+#include "shared/model/raft_status.h"
+
+namespace qd::api {
+
+struct AgentInfo {
+    QString nodeId;
+    qint64 started = 0; ///< milliseconds since 1970
+    QString version;
+    QD_FIELDS(nodeId, started, version)
+};
+
+struct TokenRequest {
+    QString kind;                ///< "node" or "console"
+    std::optional<QString> role; ///< of a console
+    QD_FIELDS(kind, role)
+};
+
+struct IssuedToken {
+    QString token;
+    QDateTime expires;
+    QD_FIELDS(token, expires)
+};
+
+inline constexpr Method<NoParameters, Listing<Node>> kNodeList{
+    "node.list", Access::Viewer, "List the nodes."};
+inline constexpr Method<NodeId, void> kNodeRemove{
+    "node.remove", Access::Admin, "Remove a node from the cluster."};
+inline constexpr Method<NoParameters, Listing<RaftStatus>> kRaftStatus{
+    "raft.status", Access::Viewer, "Get every member's Raft status."};
+inline constexpr Method<NodeId, void> kRaftPromote{
+    "raft.promote", Access::Admin, "Promote a learner to voter."};
+inline constexpr Method<NodeId, NodeId> kRaftTransfer{
+    "raft.transfer", Access::Operator, "Transfer leadership."};
+inline constexpr Method<NoParameters, AgentInfo> kAgentAbout{
+    "agent.about", Access::Viewer, "Get the agent's version and start time."};
+inline constexpr Method<NoParameters, void> kAgentRestart{
+    "agent.restart", Access::Admin, "Restart the agent."};
+inline constexpr Method<TokenRequest, IssuedToken> kClusterToken{
+    "cluster.token", Access::Admin, "Create a single-use join token."};
+inline constexpr Collection<Node> kNodes{"nodes", "id", "The nodes of the cluster."};
+inline constexpr Collection<RaftStatus> kRaft{"raft", "nodeId", "The Raft status of each member."};
+
+} // namespace qd::api
