@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """usage: unity_groups.py BATCH_SIZE SOURCE...
 
-Prints the number of each source's unity batch, as a CMake list. Sources that declare the same name in an unnamed
-namespace never share a batch, so file-local names stay local and do not become overloads of each other.
+Prints the number of each source's unity batch, as a CMake list. A source that declares a name in an unnamed namespace
+never shares a batch with one that declares or calls that name too, so file-local names do not clash, hide or overload.
 """
 import re
 import sys
+from typing import NamedTuple
 
 UNNAMED_NAMESPACE = re.compile(r"^namespace \{\n(.*?)^\} // namespace$", re.DOTALL | re.MULTILINE)
 # The sources are formatted, so a declaration at namespace scope starts in the first column.
@@ -14,6 +15,16 @@ DECLARATION = re.compile(r"^(?!template|using namespace|using [\w:]+;|static_ass
 TYPE_NAME = re.compile(r"(?:struct|class|enum class|enum|using) (\w+)")
 VALUE_NAME = re.compile(r"(?<![\w:])(\w+) ?[(={\[;]")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
+# An unqualified call, or a constant.
+REFERENCE = re.compile(r"(?<![\w.>:])(\w+(?=\()|k[A-Z]\w*)")
+
+
+class Source(NamedTuple):
+    declared: set[str]
+    referenced: set[str]
+
+    def conflicts_with(self, other: "Source") -> bool:
+        return bool(self.declared & (other.declared | other.referenced) or other.declared & self.referenced)
 
 
 def local_names(text: str) -> set[str]:
@@ -28,17 +39,17 @@ def local_names(text: str) -> set[str]:
     return names
 
 
-def assign_batches(sources: list[set[str]], batch_size: int) -> list[int]:
-    """Puts each source, given by its local names, into the first batch that has space and none of those names."""
-    batches: list[list[set[str]]] = []
+def assign_batches(sources: list[Source], batch_size: int) -> list[int]:
+    """Puts each source into the first batch that has space and no conflict with it."""
+    batches: list[list[Source]] = []
     numbers = []
-    for names in sources:
+    for source in sources:
         fitting = (number for number, batch in enumerate(batches)
-                   if len(batch) < batch_size and all(names.isdisjoint(other) for other in batch))
+                   if len(batch) < batch_size and not any(map(source.conflicts_with, batch)))
         number = next(fitting, len(batches))
         if number == len(batches):
             batches.append([])
-        batches[number].append(names)
+        batches[number].append(source)
         numbers.append(number)
     return numbers
 
@@ -47,7 +58,8 @@ def main() -> None:
     sources = []
     for path in sys.argv[2:]:
         with open(path, encoding="utf-8") as file:
-            sources.append(local_names(file.read()))
+            text = file.read()
+        sources.append(Source(local_names(text), set(REFERENCE.findall(text))))
     print(";".join(map(str, assign_batches(sources, int(sys.argv[1])))), end="")
 
 
