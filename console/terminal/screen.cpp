@@ -60,6 +60,22 @@ struct Screen::Hooks {
             isOld[size_t(row)] = true;
         return 1;
     }
+    /// libvterm 0.1 passes the whole title, later versions pass it in fragments.
+    template <class Title>
+    static void setTitle(Screen &screen, const Title &title)
+    {
+        if constexpr (std::is_pointer_v<Title>) {
+            screen.m_titleBytes = title;
+        } else {
+            if (title.initial)
+                screen.m_titleBytes.clear();
+            screen.m_titleBytes.append(title.str, qsizetype(title.len));
+            screen.m_titleBytes.truncate(4 * kLongestTitle); // UTF-8 bytes
+            if (!title.final)
+                return;
+        }
+        screen.m_title = QString::fromUtf8(screen.m_titleBytes).left(kLongestTitle);
+    }
     static int setProperty(VTermProp what, VTermValue *value, void *user)
     {
         Screen &screen = of(user);
@@ -80,7 +96,7 @@ struct Screen::Hooks {
             screen.m_isWhole = value->boolean != 0;
             return 1;
         case VTERM_PROP_TITLE:
-            screen.m_title = QString::fromUtf8(value->string).left(kLongestTitle);
+            setTitle(screen, value->string);
             return 1;
         case VTERM_PROP_MOUSE:
             screen.m_mouse = value->number;

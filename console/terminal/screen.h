@@ -90,6 +90,7 @@ private:
     mutable std::vector<bool> m_isOld; ///< by row: it has to be read again
     Cursor m_cursor;
     QString m_title;
+    QByteArray m_titleBytes; ///< the fragments received so far
     bool m_isWhole = false;
     int m_mouse = 0;
     QByteArray m_output;

@@ -159,6 +159,7 @@ private Q_SLOTS:
     void aRemovalThatCostsTheMajorityIsRefused();
     void aMemberThatMovedSaysSo();
     void aFixtureStandsInForTheUnits();
+    void servesExactlyTheDeclaredMethods();
     void onlyALearnerThatHasCaughtUpIsPromoted();
     void whoAsksForALearnersVoteIsToldHowFarItIs();
 };
@@ -482,6 +483,18 @@ void TestNode::aMemberThatMovedSaysSo()
     QTRY_COMPARE(two.get(QStringLiteral("/a")), QByteArray("1"));
 }
 
+void TestNode::servesExactlyTheDeclaredMethods()
+{
+    Machine one(1);
+    QVERIFY(initCluster(one.config).has_value());
+    QVERIFY(one.up().has_value());
+    QStringList declared;
+    for (const api::MethodInfo &method : api::catalog().methods)
+        declared.append(method.name);
+    declared.sort();
+    QCOMPARE(one.node->services().control().methods().names(), declared);
+}
+
 void TestNode::aFixtureStandsInForTheUnits()
 {
     Machine one(1);
@@ -547,4 +560,5 @@ void TestNode::whoAsksForALearnersVoteIsToldHowFarItIs()
 }
 
 QD_TEST_MAIN(TestNode)
+#include "shared/api/catalog.h"
 #include "tst_node.moc"
