@@ -1,0 +1,916 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Typings for the scripting API, which console/scripting/prelude.js defines.
+// See docs/guide/scripts.md. Do not edit the generated part at the end of this file.
+
+// --- Global functions ---------------------------------------------------------------------------
+
+/** The command-line arguments after the script's file name. */
+declare const args: string[];
+/** The cluster that the script is connected to. */
+declare const cluster: Cluster;
+/** Aliases of `print`. */
+declare const console: Readonly<Record<"log" | "info" | "debug" | "warn" | "error", typeof print>>;
+
+/** Prints the values on one line; objects are printed as JSON. */
+declare function print(...values: unknown[]): void;
+/** Prints aligned columns; by default, all fields of the first row. */
+declare function table(rows: readonly object[], columns?: readonly string[]): void;
+/** Shows a notification in the console; `qdctl` prints it to stderr. */
+declare function alert(text: unknown): void;
+/** Blocks the script, including its tasks and callbacks. */
+declare function sleep(milliseconds: number): void;
+/** Returns a promise that resolves after the given time: `yield delay(500)`. */
+declare function delay(milliseconds: number): Promise<void>;
+/** Polls until `condition` returns a truthy value and returns it; throws after `seconds` (30). */
+declare function waitUntil<T>(condition: () => T, seconds?: number, what?: string): Truthy<T>;
+/** Starts a generator function as a task, in which `yield` waits for a promise. */
+declare function task<T>(body: () => Generator<unknown, T, any>): Promise<T>;
+/** Ends the script immediately with a status from 0 (the default) to 255. */
+declare function exit(status?: number): never;
+
+// --- Additions to ECMAScript 2016 ---------------------------------------------------------------
+
+interface Error {
+    /** The error code of a failed call, such as "not_found", "denied" or "etcd.100". */
+    code?: string;
+}
+
+interface String {
+    /** Pads the start of the string to the given length. */
+    padStart(length: number, fill?: string): string;
+    /** Pads the end of the string to the given length. */
+    padEnd(length: number, fill?: string): string;
+}
+
+interface ObjectConstructor {
+    /** Returns an object's own enumerable properties as [key, value] pairs. */
+    entries<T = any>(object: Record<string, T> | object): [string, T][];
+}
+
+// --- Common types -------------------------------------------------------------------------------
+
+/** Milliseconds since 1970-01-01 UTC, or null if the time is not set. */
+type Time = number | null;
+/** A type without its falsy values. */
+type Truthy<T> = Exclude<T, false | 0 | "" | null | undefined>;
+/** A string or a list of strings. */
+type Strings = string | readonly string[];
+
+/** A stream or subscription. It keeps the script running until it ends or is stopped. */
+interface Stoppable {
+    /** Ends the stream or subscription. */
+    stop(): void;
+}
+
+/** An update of a subscribed collection. */
+interface CollectionChange<Row> {
+    /** Whether `rows` is a full snapshot that replaces all earlier rows. */
+    readonly reset: boolean;
+    /** The added and changed rows. */
+    readonly rows: readonly Row[];
+    /** The keys of the removed rows. */
+    readonly removed: readonly string[];
+}
+
+// --- Cluster ------------------------------------------------------------------------------------
+
+/** The root of the API. Calls are synchronous, return frozen objects and throw on failure. */
+interface Cluster {
+    /** One function per control method: `cluster.api.unit.start({name: "a.service"})`. */
+    readonly api: Api;
+    /** The replicated key-value store. */
+    readonly store: Store;
+    /** The lock that limits how many nodes reboot at once. */
+    readonly rebootLock: RebootLock;
+
+    /** Returns all nodes. */
+    nodes(): readonly Node[];
+    /** Returns a node by name or ID; throws if there is none. */
+    node(name: string): Node;
+    /** Returns the unit engine of a node, given by name or ID. */
+    engine(node: string): UnitEngine;
+    /** Returns each node's Raft status. */
+    raft(): readonly RaftStatus[];
+    /** Returns the alarms that the reachable members report. */
+    alarms(): readonly Alarm[];
+    /** Returns each node's watcher count and store operation counters. */
+    storeStatistics(): readonly StoreStatistics[];
+    /** Transfers leadership, by default to the most up-to-date voter; returns the new leader. */
+    transferLeadership(name?: string): Node;
+    /** Creates a one-time join token for a node. Role: admin. */
+    joinToken(): {token: string, expires: Date};
+    /** Makes a learner a voter. Role: admin. */
+    promote(name: string): void;
+    /** Restarts the agents of the named members, or of all, one at a time. Role: admin. */
+    restartMembers(names?: readonly string[], options?: RestartOptions): readonly RestartStep[];
+    /** Removes a node permanently; its agent stops its units and exits. Role: admin. */
+    removeNode(name: string): void;
+
+    /** Returns all cluster units. */
+    units(): ClusterUnit[];
+    /** Returns a cluster unit by name; throws if there is none. */
+    unit(name: string): ClusterUnit;
+    /** Submits a unit file and returns the unit. */
+    submit(name: string, text: string, options?: SubmitOptions): ClusterUnit;
+
+    /** Returns the last `lines` (10) journal entries of a unit or query, in time order. */
+    journal(what?: string | JournalOptions, lines?: number): JournalEntry[];
+    /** Follows the journal of a unit or query, starting with the last 10 entries. */
+    journal(what: string | JournalOptions, onLine: (line: JournalEntry) => void): Stoppable;
+    /** Follows the journal of a unit or query, starting with the last `lines` entries. */
+    journal(
+        what: string | JournalOptions, lines: number | undefined,
+        onLine: (line: JournalEntry) => void): Stoppable;
+
+    /** Subscribes to a collection. The callback receives a snapshot, then each change. */
+    on<Name extends keyof Collections>(
+        collection: Name, onChange: (change: CollectionChange<Collections[Name]["row"]>) => void,
+        parameters?: Collections[Name]["parameters"]): Stoppable;
+    /** Calls a control method by name, optionally on another node. `api` is the typed form. */
+    call(method: string, request?: object, node?: string): any;
+    /** Like `call`, but returns a promise for use in tasks. */
+    async(method: string, request?: object, node?: string): Promise<any>;
+}
+
+/** The options of `cluster.restartMembers`. */
+interface RestartOptions {
+    /** Returns the steps without restarting anything. */
+    plan?: boolean;
+    /** The timeout for each member; 60 by default. */
+    seconds?: number;
+}
+
+/** One member of a rolling restart. */
+interface RestartStep {
+    readonly nodeId: string;
+    readonly name: string;
+    /** Whether the member is the leader. */
+    readonly leads: boolean;
+}
+
+/** The reboot lock. `machine` is a node name or machine ID; by default, the connected node. */
+interface RebootLock {
+    /** Returns the slots and their holders. */
+    get(group?: string): RebootSlots;
+    /** Takes a slot and returns its fencing index. */
+    lock(machine?: string, group?: string): number;
+    /** Releases a slot. */
+    unlock(machine?: string, group?: string): RebootSlots;
+    /** Sets how many nodes may reboot at once. */
+    setMax(max: number, group?: string): RebootSlots;
+    /** Takes a slot, waits `delay` seconds and reboots the node. Role: admin. */
+    reboot(name: string, delay?: number, group?: string): void;
+}
+
+// --- Cluster units ------------------------------------------------------------------------------
+
+/** A snapshot of a cluster unit. Methods that set the desired state do not wait for the change. */
+interface ClusterUnit extends Unit {
+    /** Schedules the unit without starting it. */
+    load(): ClusterUnit;
+    /** Schedules and starts the unit. */
+    start(): ClusterUnit;
+    /** Stops the unit. */
+    stop(): ClusterUnit;
+    /** Stops and unschedules the unit. */
+    unload(): ClusterUnit;
+    /** Removes the unit from the cluster. */
+    destroy(): void;
+    /** Returns the unit file. */
+    cat(): string;
+    /** Returns the unit's state, properties and last journal entries. */
+    status(): ReturnType<Api["unit"]["status"]>;
+    /** Explains the unit's placement. */
+    explain(): Placement;
+    /** Returns the unit with its current state. */
+    refresh(): ClusterUnit;
+    /** Returns the unit's last `lines` (10) journal entries. */
+    journal(lines?: number): JournalEntry[];
+    /** Follows the unit's journal. */
+    journal(onLine: (line: JournalEntry) => void): Stoppable;
+}
+
+/** The options of `cluster.submit`. */
+interface SubmitOptions {
+    /** Replaces the unit file even if the unit is launched. */
+    replace?: boolean;
+    /** The hash of the version to replace; if empty, the unit must be new. */
+    known?: string;
+}
+
+// --- Node units ---------------------------------------------------------------------------------
+
+/** The result of a `systemctl` verb: the finished job, or the changes to unit files. */
+type UnitActionResult = ReturnType<Api["nodeunit"]["act"]>;
+
+/** One node's units, as `systemctl` sees them. A method that queues a job waits for it. */
+interface UnitEngine {
+    /** Returns the node's units. */
+    units(): readonly NodeUnit[];
+    /** Returns the job queue. */
+    jobs(): readonly NodeJob[];
+    /** Returns a unit's status, with processes and resource usage. */
+    status(unit: string): ReturnType<Api["nodeunit"]["status"]>;
+    /** Returns the units' dependencies and start times. */
+    links(units: readonly string[]): readonly UnitLinks[];
+    /** Returns each unit's start time, what it waited for, and the critical path. */
+    startup(): Startup;
+    /** Returns the shortest dependency path from `default.target` to a unit. */
+    why(unit: string): readonly Dependency[];
+
+    /** Starts a unit. */
+    start(unit: string): UnitActionResult;
+    /** Stops a unit. */
+    stop(unit: string): UnitActionResult;
+    /** Restarts a unit. */
+    restart(unit: string): UnitActionResult;
+    /** Tells a unit to reload its configuration. */
+    reload(unit: string): UnitActionResult;
+    /** Starts a unit and its dependencies, and stops all other units. */
+    isolate(unit: string): UnitActionResult;
+    /** Creates a snapshot unit that records the active units. */
+    snapshot(unit?: string): UnitActionResult;
+    /** Clears the failed state of a unit. */
+    resetFailed(unit?: string): UnitActionResult;
+    /** Creates the symlinks that a unit's [Install] section specifies. */
+    enable(unit: string): UnitActionResult;
+    /** Removes the symlinks that enable a unit. */
+    disable(unit: string): UnitActionResult;
+    /** Disables a unit, then enables it. */
+    reenable(unit: string): UnitActionResult;
+    /** Enables or disables a unit according to the preset files. */
+    preset(unit: string): UnitActionResult;
+    /** Prevents a unit from being started. */
+    mask(unit: string): UnitActionResult;
+    /** Reverses `mask`. */
+    unmask(unit: string): UnitActionResult;
+    /** Discards all edits of a unit. */
+    revert(unit: string): UnitActionResult;
+    /** Sets the default target. */
+    setDefault(unit: string): UnitActionResult;
+
+    /** Cancels a job. */
+    cancel(job: string | number): void;
+    /** Sends a signal, TERM by default, to a unit's processes or to one of them. */
+    kill(unit: string, signal?: string | number, pid?: number): void;
+    /** Sets properties such as "MemoryMax=200M"; with `runtime`, only until the next boot. */
+    set(unit: string, settings: Strings, runtime?: boolean): void;
+    /** Runs a command as a transient unit and waits for it to exit, unless `timer` is set. */
+    run(command: readonly string[], options?: RunOptions): RunResult;
+    /** Returns the unit file and its drop-ins. */
+    files(unit: string): ReturnType<Api["nodeunit"]["files"]>;
+    /** Writes the drop-in; with `full`, the whole unit file, which may be new. */
+    edit(unit: string, text: string, full?: boolean): UnitText;
+    /** Validates an edit without writing it. */
+    check(unit: string, text: string, full?: boolean): readonly UnitDiagnostic[];
+    /** Reloads the unit files. */
+    daemonReload(): void;
+    /** Requests a change of the node's power state and does not wait for it. */
+    power(verb: "poweroff" | "reboot" | "halt" | "suspend" | "hibernate"): void;
+    /** Subscribes to a collection of the node; `unit` filters nodeProcesses and nodeUse. */
+    on<Name extends "nodeUnits" | "nodeJobs" | "nodeProcesses" | "nodeUse">(
+        collection: Name, onChange: (change: CollectionChange<Collections[Name]["row"]>) => void,
+        unit?: string): Stoppable;
+}
+
+/** A node's startup timeline, in microseconds. */
+interface Startup {
+    /** The target that the node booted into. */
+    readonly goal: string;
+    readonly totalUs: number;
+    readonly items: readonly StartupItem[];
+}
+
+/** One unit of a startup timeline. */
+interface StartupItem {
+    readonly unit: string;
+    readonly beginUs: number;
+    readonly tookUs: number;
+    /** The unit that this unit waited for. */
+    readonly waitedFor: string;
+    /** Whether the unit is on the critical path. */
+    readonly critical: boolean;
+}
+
+/** A dependency of one unit on another. */
+interface Dependency {
+    readonly from: string;
+    readonly kind: string;
+    readonly to: string;
+}
+
+/** The options of `UnitEngine.run`. */
+interface RunOptions {
+    /** The name of the transient unit; generated by default. */
+    unit?: string;
+    /** Unit file settings, such as "User=nobody". */
+    settings?: Strings;
+    /** Timer settings, such as "OnCalendar=daily". Only `unit` of the result is then meaningful. */
+    timer?: Strings;
+}
+
+/** The outcome of a command that ran as a transient unit. */
+interface RunResult {
+    /** The name of the transient unit. */
+    readonly unit: string;
+    /** Standard output. */
+    readonly out: string;
+    /** Standard error. */
+    readonly err: string;
+    /** The unit's result, such as "success", "exit-code", "signal" or "timeout". */
+    readonly result: string;
+    /** The exit status or signal number. */
+    readonly status: number;
+    /** The run time in microseconds. */
+    readonly ranUs: number;
+    /** The CPU time in microseconds; 0 if unknown. */
+    readonly cpuUs: number;
+}
+
+// --- Journal ------------------------------------------------------------------------------------
+
+/** The query fields that also accept a single string. */
+type JournalListField = "nodes" | "units" | "identifiers" | "matches" | "fields";
+
+/** A journal query. An entry must match every option that is set. */
+interface JournalOptions extends Partial<Omit<JournalQuery, JournalListField | "follow">> {
+    /** Node names or IDs; all nodes by default. */
+    nodes?: Strings;
+    /** Unit names or patterns. */
+    units?: Strings;
+    /** Syslog identifiers. */
+    identifiers?: Strings;
+    /** Field matches of the form "FIELD=value". */
+    matches?: Strings;
+    /** The journal fields to read. */
+    fields?: Strings;
+    /** A level or range, such as "err" or "4..5". */
+    priority?: string | number;
+    /** The earliest time, such as "-1h" or "yesterday". */
+    since?: string;
+    /** The latest time, in the same format as `since`. */
+    until?: string;
+    /** Adds `fields` to each entry. */
+    allFields?: boolean;
+}
+
+/** A journal entry as `cluster.journal` returns it. */
+interface JournalEntry extends JournalLine {
+    /** The raw journal fields; present only with the option `allFields`. */
+    readonly fields?: Readonly<Record<string, string>>;
+}
+
+// --- Store --------------------------------------------------------------------------------------
+
+/** The replicated key-value store. Reads return a binary value as `{base64: "..."}`. */
+interface Store {
+    /** Returns the entry of a key or directory; throws "etcd.100" if there is none. */
+    get(key?: string, options?: StoreReadOptions): StoreEntry;
+    /** Returns the entries in a directory. */
+    ls(key?: string, options?: StoreReadOptions): StoreEntry[];
+    /** Sets a key, or creates a directory, and returns the entry. */
+    set(key: string, value: string | number | boolean, options?: StoreSetOptions): StoreEntry;
+    /** Deletes a key or directory and returns the entry. */
+    rm(key: string, options?: StoreRemoveOptions): StoreEntry;
+    /** Returns the retained events of a key. */
+    history(key?: string, options?: {recursive?: boolean}): StoreHistory;
+    /** Returns a subtree as a JSON string for `import`. */
+    export(key?: string): string;
+    /** Writes an export, given as a JSON string or as the parsed object. */
+    import(text: string | object, options?: ImportOptions): ImportResult;
+    /** Passes each event of a key to the callback. */
+    watch(key: string, onEvent: (event: StoreEvent) => void, options?: WatchOptions): Stoppable;
+}
+
+/** The options of `Store.get` and `Store.ls`. */
+interface StoreReadOptions {
+    /** Includes subdirectories. */
+    recursive?: boolean;
+    /** Performs a quorum read. */
+    quorum?: boolean;
+}
+
+/** The options that `Store.set` and `Store.rm` share. */
+interface StoreWriteOptions {
+    /** Operates on a directory. */
+    dir?: boolean;
+    /** Fails unless the key has this value. */
+    prevValue?: string;
+    /** Fails unless the key has this `modifiedIndex`. */
+    prevIndex?: number;
+}
+
+/** The options of `Store.set`. */
+interface StoreSetOptions extends StoreWriteOptions {
+    /** The time to live in seconds. */
+    ttl?: number;
+    /** If true, the key must exist; if false, it must not. */
+    prevExist?: boolean;
+}
+
+/** The options of `Store.rm`. */
+interface StoreRemoveOptions extends StoreWriteOptions {
+    /** Deletes a directory with its contents. */
+    recursive?: boolean;
+}
+
+/** The options of `Store.watch`. */
+interface WatchOptions {
+    /** Includes the keys below `key`. */
+    recursive?: boolean;
+    /** Starts after this index. */
+    after?: number;
+}
+
+/** A change to the store. */
+interface StoreEvent {
+    /** The etcd action, such as "set", "delete", "expire" or "compareAndSwap". */
+    readonly action: string;
+    readonly entry: StoreEntry;
+    /** The entry before the change, if there was one. */
+    readonly previous?: StoreEntry;
+    readonly index: number;
+}
+
+/** The retained events between the indexes `from` and `to`, oldest first. */
+interface StoreHistory {
+    readonly from: number;
+    readonly to: number;
+    readonly events: readonly StoreEvent[];
+}
+
+/** The options of `Store.import`. */
+interface ImportOptions {
+    /** The destination key; by default, the key that was exported. */
+    to?: string;
+    /** Returns the steps without writing anything. */
+    plan?: boolean;
+}
+
+/** The outcome of `Store.import`. */
+interface ImportResult {
+    readonly steps: readonly ImportStep[];
+    /** The number of keys written. */
+    readonly written: number;
+    /** The keys that could not be written, each with the reason. */
+    readonly failed: readonly {readonly key: string, readonly why: string}[];
+}
+
+/** The planned change to one key of an import. */
+interface ImportStep {
+    readonly key: string;
+    readonly state: "new" | "changed" | "same" | "blocked";
+    /** The reason why the key is blocked. */
+    readonly why?: string;
+}
+
+/** One node's store counters. */
+interface StoreStatistics {
+    /** The node's name. */
+    readonly name: string;
+    readonly watchers: number;
+    readonly operations: readonly StoreOperation[];
+}
+
+// BEGIN GENERATED: ./qd generate
+interface Alarm {
+    readonly kind: ("Corrupt" | "Diverged" | "NoSpace" | "Split");
+    readonly member: string;
+    readonly name: string;
+    readonly since: Time;
+    readonly sentence: string;
+}
+
+interface FleetTask {
+    readonly id: string;
+    readonly kind: ("Cordon" | "Drain" | "Failover" | "Rebalance" | "Rollout");
+    readonly stage: ("Cancelled" | "DeadlinePassed" | "Done" | "Running" | "Stopped");
+    readonly since: Time;
+    readonly deadline: Time;
+    readonly ended: Time;
+    readonly atOnce: number;
+    readonly moves: UnitMove[];
+    readonly hash: string;
+    readonly pause: number;
+    readonly next: Time;
+    readonly rollback: boolean;
+    readonly goesBack: boolean;
+    readonly reason: string;
+}
+
+interface JournalBoot {
+    readonly id: string;
+    readonly firstUs: number;
+    readonly lastUs: number;
+}
+
+interface JournalLine {
+    readonly time: Time;
+    readonly cursor: string;
+    readonly unit: string;
+    readonly identifier: string;
+    readonly pid: number;
+    readonly priority: number;
+    readonly message: string;
+    readonly nodeName: string;
+}
+
+interface JournalQuery {
+    readonly nodes: string[];
+    readonly units: string[];
+    readonly identifiers: string[];
+    readonly facilities: string[];
+    readonly matches: string[];
+    readonly invocationId: string;
+    readonly boot: string;
+    readonly kernel: boolean;
+    readonly system: boolean;
+    readonly priorityFrom: number;
+    readonly priorityTo: number;
+    readonly pattern: string;
+    readonly ignoreCase: boolean;
+    readonly sinceUs: number;
+    readonly untilUs: number;
+    readonly cursor: string;
+    readonly afterCursor: boolean;
+    readonly newestFirst: boolean;
+    readonly lines: number;
+    readonly follow: boolean;
+    readonly fields: string[];
+    readonly catalog: boolean;
+}
+
+interface MachineVerdict {
+    readonly machineId: string;
+    readonly machineName: string;
+    readonly refusal: string;
+    readonly units: number;
+    readonly load: number;
+    readonly memory: number;
+    readonly memoryFree: number;
+    readonly cpu: number;
+    readonly cpuFree: number;
+}
+
+interface Node {
+    readonly id: string;
+    readonly name: string;
+    readonly address: string;
+    readonly state: ("Joining" | "Lost" | "Ready");
+    readonly role: ("Candidate" | "Follower" | "Leader" | "Learner" | "None" | "Proxy");
+    readonly cordon: ("Cordoned" | "Drained" | "Draining" | "None");
+    readonly metadata: Record<string, string>;
+    readonly unitCount: number;
+    readonly raftId: string;
+    readonly version: string;
+    readonly lastSeen: Time;
+    readonly presence: number;
+}
+
+interface NodeJob {
+    readonly id: string;
+    readonly unit: string;
+    readonly type: string;
+    readonly state: string;
+    readonly waitsFor: string[];
+}
+
+interface NodeProcess {
+    readonly id: string;
+    readonly pid: number;
+    readonly parent: number;
+    readonly unit: string;
+    readonly name: string;
+    readonly command: string;
+    readonly user: string;
+    readonly state: string;
+    readonly threads: number;
+    readonly cpuPercent: number;
+    readonly cpuMs: number;
+    readonly memory: number;
+}
+
+interface NodeUnit {
+    readonly name: string;
+    readonly description: string;
+    readonly loadState: string;
+    readonly activeState: string;
+    readonly subState: string;
+    readonly fileState: string;
+    readonly job: string;
+    readonly since: Time;
+    readonly mainPid: number;
+    readonly invocationId: string;
+    readonly triggers: string[];
+    readonly nextElapse: Time;
+    readonly lastTrigger: Time;
+    readonly listens: string[];
+    readonly connections: number;
+    readonly accepted: number;
+    readonly what: string;
+    readonly where: string;
+    readonly fileSystem: string;
+    readonly size: number;
+    readonly used: number;
+}
+
+interface Placement {
+    readonly unit: string;
+    readonly machineId: string;
+    readonly reason: string;
+    readonly bestId: string;
+    readonly sentence: string;
+    readonly able: number;
+    readonly refused: number;
+    readonly machines: MachineVerdict[];
+}
+
+interface RaftPeer {
+    readonly raftId: string;
+    readonly name: string;
+    readonly state: string;
+    readonly matchIndex: number;
+    readonly nextIndex: number;
+    readonly learner: boolean;
+    readonly active: boolean;
+    readonly inflight: number;
+    readonly inflightBytes: number;
+    readonly snapshotSent: number;
+    readonly snapshotBytes: number;
+}
+
+interface RaftStatus {
+    readonly nodeId: string;
+    readonly nodeName: string;
+    readonly raftId: string;
+    readonly role: ("Candidate" | "Follower" | "Leader" | "Learner" | "None" | "Proxy");
+    readonly leader: string;
+    readonly vote: string;
+    readonly term: number;
+    readonly firstIndex: number;
+    readonly lastIndex: number;
+    readonly commitIndex: number;
+    readonly appliedIndex: number;
+    readonly proposalsPerSecond: number;
+    readonly syncMs: number;
+    readonly commitMs: number;
+    readonly peers: RaftPeer[];
+    readonly operations: StoreOperation[];
+    readonly watchers: number;
+    readonly alarms: Alarm[];
+    readonly reachable: boolean;
+}
+
+interface RebootSlots {
+    readonly group: string;
+    readonly key: string;
+    readonly available: number;
+    readonly max: number;
+    readonly holders: string[];
+    readonly index: number;
+}
+
+interface StoreEntry {
+    readonly key: string;
+    readonly value: string;
+    readonly dir: boolean;
+    readonly createdIndex: number;
+    readonly modifiedIndex: number;
+    readonly expiration: Time;
+    readonly ttl: number;
+}
+
+interface StoreOperation {
+    readonly name: string;
+    readonly success: number;
+    readonly fail: number;
+    readonly perSecond: number;
+}
+
+interface Unit {
+    readonly name: string;
+    readonly description: string;
+    readonly hash: string;
+    readonly desired: ("Inactive" | "Launched" | "Loaded");
+    readonly current: ("Inactive" | "Launched" | "Loaded");
+    readonly machineId: string;
+    readonly machineName: string;
+    readonly reason: string;
+    readonly loadState: string;
+    readonly activeState: string;
+    readonly subState: string;
+    readonly invocationId: string;
+    readonly mainPid: number;
+    readonly since: Time;
+    readonly startResult: string;
+    readonly startError: string;
+    readonly startEnded: Time;
+    readonly global: boolean;
+}
+
+interface UnitDiagnostic {
+    readonly line: number;
+    readonly severity: ("Error" | "Warning");
+    readonly message: string;
+}
+
+interface UnitLinks {
+    readonly name: string;
+    readonly description: string;
+    readonly loadState: string;
+    readonly activeState: string;
+    readonly subState: string;
+    readonly links: Record<string, string>;
+    readonly activatingUs: number;
+    readonly activeUs: number;
+    readonly deactivatingUs: number;
+    readonly inactiveUs: number;
+}
+
+interface UnitMove {
+    readonly unit: string;
+    readonly from: string;
+    readonly to: string;
+    readonly state: ("Blocked" | "Failed" | "Moved" | "Moving" | "Waiting");
+    readonly reason: string;
+    readonly hash: string;
+    readonly invocationId: string;
+}
+
+interface UnitRun {
+    readonly unit: string;
+    readonly command: string[];
+    readonly settings: string[];
+    readonly timer: string[];
+    readonly wait: boolean;
+    readonly pipe: boolean;
+    readonly input: boolean;
+    readonly terminal: boolean;
+}
+
+interface UnitText {
+    readonly path: string;
+    readonly text: string;
+    readonly sum: string;
+}
+
+interface UnitUse {
+    readonly name: string;
+    readonly at: Time;
+    readonly cpuPercent: number;
+    readonly cpuMs: number;
+    readonly memory: number;
+    readonly tasks: number;
+    readonly readRate: number;
+    readonly writeRate: number;
+    readonly byGroup: boolean;
+}
+
+interface Collections {
+    /** The nodes of the cluster. */
+    nodes: {row: Node, parameters: {}};
+    /** The Raft status of each member. */
+    raft: {row: RaftStatus, parameters: {}};
+    /** Cordons, drains, rollouts and rebalances. */
+    fleetTasks: {row: FleetTask, parameters: {}};
+    /** One node's units. */
+    nodeUnits: {row: NodeUnit, parameters: {node?: string, unit?: string}};
+    /** One node's queued jobs. */
+    nodeJobs: {row: NodeJob, parameters: {node?: string, unit?: string}};
+    /** The processes of one node's units. */
+    nodeProcesses: {row: NodeProcess, parameters: {node?: string, unit?: string}};
+    /** The resource usage of one node's units. */
+    nodeUse: {row: UnitUse, parameters: {node?: string, unit?: string}};
+    /** The entries below a key. */
+    store: {row: StoreEntry, parameters: {key?: string}};
+    /** The fleet units. */
+    units: {row: Unit, parameters: {}};
+}
+
+interface Api {
+    readonly agent: {
+        /** Get the agent's version and start time. Role: viewer. */
+        about(request?: {}, node?: string): {nodeId: string, started: number, version: string};
+        /** Restart the agent. Role: admin. */
+        restart(request?: {}, node?: string): {};
+    };
+    readonly cluster: {
+        /** Create a single-use join token. Role: admin. */
+        token(request?: {kind?: string, role?: string}, node?: string): {token: string, expires: Time};
+    };
+    readonly fleet: {
+        /** Rebalance now, or set the policy. Role: operator. */
+        rebalance(request?: {act?: string, threshold?: number, pause?: number}, node?: string): Partial<FleetTask>;
+        /** Preview a drain, rollout or rebalance. Role: viewer. */
+        plan(request?: {id?: string, text?: string}, node?: string): FleetTask;
+        /** Cancel a task. Role: operator. */
+        cancel(request?: {id?: string}, node?: string): FleetTask;
+        /** Send a GET to fleet's HTTP API. Role: viewer. */
+        read(request?: {path?: string}, node?: string): {status: number, body: string};
+        /** Send a change to fleet's HTTP API. Role: operator. */
+        write(request?: {path?: string, method?: string, body?: string}, node?: string): {status: number, body: string};
+    };
+    readonly journal: {
+        /** List the boots, oldest first. Role: viewer. */
+        boots(request?: {}, node?: string): {items: JournalBoot[]};
+        /** Get the journal's disk usage. Role: viewer. */
+        usage(request?: {}, node?: string): {bytes: number};
+        /** Remove archived journal files. Role: operator. */
+        vacuum(request?: {rotate?: boolean, size?: number, files?: number, age?: number}, node?: string): {files: string[], bytes: number};
+        /** List the distinct values of a field. Role: viewer. */
+        values(request?: {field?: string}, node?: string): {items: string[], more: boolean};
+    };
+    readonly node: {
+        /** List the nodes. Role: viewer. */
+        list(request?: {}, node?: string): {revision: number, items: Node[]};
+        /** Remove a node from the cluster. Role: admin. */
+        remove(request?: {nodeId?: string}, node?: string): {};
+        /** Mark a node unschedulable. Role: operator. */
+        cordon(request?: {nodeId?: string}, node?: string): FleetTask;
+        /** Mark a node schedulable. Role: operator. */
+        uncordon(request?: {nodeId?: string}, node?: string): FleetTask;
+        /** Cordon a node and move its units. Role: operator. */
+        drain(request?: {nodeId?: string, deadline?: number, atOnce?: number}, node?: string): FleetTask;
+    };
+    readonly nodeunit: {
+        /** Get a unit's state and processes. Role: viewer. */
+        status(request?: {name?: string}, node?: string): {unit: NodeUnit, properties: Record<string, string>, processes: NodeProcess[], use: UnitUse, lines: JournalLine[]};
+        /** Get dependencies and start times. Role: viewer. */
+        links(request?: {names?: string[]}, node?: string): {items: UnitLinks[]};
+        /** Run a verb of systemctl. Role: operator. */
+        act(request?: {verb?: string, name?: string, wait?: boolean}, node?: string): {job?: string, result?: string, changes?: {type: string, path: string, target: string}[], hasInstall?: boolean};
+        /** Cancel a job. Role: operator. */
+        cancel(request?: {job?: string}, node?: string): {};
+        /** Signal a unit's processes. Role: operator. */
+        kill(request?: {name?: string, signal?: string, pid?: number, whom?: string}, node?: string): {};
+        /** Get a unit's file and drop-ins. Role: viewer. */
+        files(request?: {name?: string}, node?: string): {name: string, files: UnitText[], override: UnitText, full: UnitText};
+        /** Write a unit file or drop-in. Role: operator. */
+        save(request?: {name?: string, full?: boolean, text?: string, sum?: string, reload?: boolean}, node?: string): {file: UnitText};
+        /** Set properties of a unit. Role: operator. */
+        set(request?: {name?: string, settings?: string[], runtime?: boolean}, node?: string): {};
+        /** Run a command as a transient unit. Role: operator. */
+        run(request: Partial<UnitRun>, onLine: (line: any) => void, node?: string): Stoppable;
+    };
+    readonly raft: {
+        /** Get every member's Raft status. Role: viewer. */
+        status(request?: {}, node?: string): {revision: number, items: RaftStatus[]};
+        /** Promote a learner to voter. Role: admin. */
+        promote(request?: {nodeId?: string}, node?: string): {};
+        /** Transfer leadership. Role: operator. */
+        transfer(request?: {nodeId?: string}, node?: string): {nodeId: string};
+    };
+    readonly rebootlock: {
+        /** Get the reboot lock. Role: viewer. */
+        get(request?: {group?: string}, node?: string): RebootSlots;
+        /** Acquire a reboot slot. Role: operator. */
+        lock(request?: {group?: string, holder?: string}, node?: string): {holder: string, fence: number};
+        /** Release a reboot slot. Role: operator. */
+        unlock(request?: {group?: string, holder?: string}, node?: string): RebootSlots;
+        /** Set the number of reboot slots. Role: operator. */
+        setMax(request?: {group?: string, max?: number}, node?: string): {old: number, lock: RebootSlots};
+        /** Acquire a slot, then reboot the node. Role: admin. */
+        reboot(request?: {group?: string, delay?: number}, node?: string): {};
+    };
+    readonly store: {
+        /** Get a key or one page of a directory. Role: viewer. */
+        get(request?: {key?: string, recursive?: boolean, sorted?: boolean, quorum?: boolean, after?: string}, node?: string): {entry: StoreEntry, children: StoreEntry[], more?: boolean, index: number};
+        /** Stream a key or directory of any size. Role: viewer. */
+        read(request: {key?: string, recursive?: boolean, quorum?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Set a key or create a directory. Role: operator. */
+        set(request?: {key?: string, value?: string, ttl?: number, dir?: boolean, recursive?: boolean, prevValue?: string, prevIndex?: number, prevExist?: boolean}, node?: string): {action: string, entry: StoreEntry, index: number, previous?: StoreEntry};
+        /** Delete a key or directory. Role: operator. */
+        delete(request?: {key?: string, value?: string, ttl?: number, dir?: boolean, recursive?: boolean, prevValue?: string, prevIndex?: number, prevExist?: boolean}, node?: string): {action: string, entry: StoreEntry, index: number, previous?: StoreEntry};
+        /** Stream the recent events of a key. Role: viewer. */
+        history(request: {key?: string, recursive?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Stream the events of a key. Role: viewer. */
+        watch(request: {key?: string, recursive?: boolean, after?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+    };
+    readonly unit: {
+        /** Roll out a template or global unit. Role: operator. */
+        rollout(request?: {name?: string, atOnce?: number, pause?: number, rollback?: boolean, text?: string}, node?: string): FleetTask;
+        /** List fleet units. Role: viewer. */
+        list(request?: {names?: string[]}, node?: string): {revision: number, items: Unit[]};
+        /** Store a unit file in the cluster. Role: operator. */
+        submit(request?: {name?: string, text?: string, replace?: boolean, known?: string}, node?: string): {unit: Unit};
+        /** Schedule a unit without starting it. Role: operator. */
+        load(request?: {name?: string}, node?: string): {unit: Unit};
+        /** Schedule and start a unit. Role: operator. */
+        start(request?: {name?: string}, node?: string): {unit: Unit};
+        /** Stop a unit. Role: operator. */
+        stop(request?: {name?: string}, node?: string): {unit: Unit};
+        /** Stop and unschedule a unit. Role: operator. */
+        unload(request?: {name?: string}, node?: string): {unit: Unit};
+        /** Remove a unit from the cluster. Role: operator. */
+        destroy(request?: {name?: string}, node?: string): {};
+        /** Get a unit file. Role: viewer. */
+        cat(request?: {name?: string}, node?: string): {text: string, hash: string};
+        /** Get a unit's state and last log lines. Role: viewer. */
+        status(request?: {name?: string}, node?: string): {unit: Unit, properties: Record<string, string>, lines: JournalLine[]};
+        /** Validate a unit file. Role: viewer. */
+        check(request?: {name?: string, text?: string}, node?: string): {diagnostics: UnitDiagnostic[]};
+        /** Explain a unit's placement. Role: viewer. */
+        explain(request?: {name?: string}, node?: string): Placement;
+    };
+}
+// END GENERATED
