@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/journal/log_messages.h"
 
+#include "agent/units/journal/journal_file.h"
 #include "shared/base/log_line.h"
 
 #include <QtEndian>
@@ -16,7 +17,6 @@ constexpr int kLevelMask = 7;
 constexpr int kFacilityBits = 3;
 constexpr int kDefaultPriority = 14; ///< user.info, as journald has it
 constexpr qsizetype kMostName = 64;
-constexpr qsizetype kMostFields = 1024;
 constexpr qsizetype kLengthBytes = 8;
 constexpr int kHeadLines = 7;
 
