@@ -1,25 +1,36 @@
-# What is installed beside the programs. The services name the programs where `cmake --install`
-# puts them, which its --prefix may say as late as then.
+# Files installed with the programs. Each component is one Debian package (packaging/build.sh).
+
+# `cmake --install --prefix` can change the prefix, so the directories are resolved at install time.
+set(install_paths "
+    get_filename_component(QD_BINDIR \"${CMAKE_INSTALL_BINDIR}\" ABSOLUTE BASE_DIR \"\${CMAKE_INSTALL_PREFIX}\")
+    set(QD_UNITDIR \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system\")")
+
+# `directory` is QD_BINDIR or QD_UNITDIR.
+function(qd_install_link component directory link target)
+    install(CODE "${install_paths}
+        file(MAKE_DIRECTORY \"\$ENV{DESTDIR}\${${directory}}\")
+        file(CREATE_LINK ${target} \"\$ENV{DESTDIR}\${${directory}}/${link}\" SYMBOLIC)
+        list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${${directory}}/${link}\")"
+        COMPONENT ${component})
+endfunction()
+
 foreach(unit quarterdeckd quarterdeck-unitd etcd2 coreos-cloudinit)
-    install(CODE "
-        get_filename_component(
-            QD_BINDIR \"${CMAKE_INSTALL_BINDIR}\" ABSOLUTE BASE_DIR \"\${CMAKE_INSTALL_PREFIX}\")
-        configure_file(
-            \"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${unit}.service\"
-            \"${CMAKE_CURRENT_BINARY_DIR}/${unit}.service\" @ONLY)")
-    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${unit}.service DESTINATION lib/systemd/system)
+    install(CODE "${install_paths}
+        configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${unit}.service\"
+                       \"\$ENV{DESTDIR}\${QD_UNITDIR}/${unit}.service\" @ONLY NO_SOURCE_PERMISSIONS)
+        list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${QD_UNITDIR}/${unit}.service\")"
+        COMPONENT agent)
 endforeach()
-install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d)
-install(CODE "file(CREATE_LINK etcd2.service
-    \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/systemd/system/etcd.service\" SYMBOLIC)")
-# Names by which the programs are known elsewhere.
-foreach(names etcd2:quarterdeckd coreos-cloudinit:quarterdeck-cloudinit fleetctl:qdctl)
-    string(REPLACE ":" ";" pair ${names})
-    list(GET pair 0 link)
-    list(GET pair 1 program)
-    install(CODE "
-        get_filename_component(
-            QD_BINDIR \"${CMAKE_INSTALL_BINDIR}\" ABSOLUTE BASE_DIR \"\${CMAKE_INSTALL_PREFIX}\")
-        file(MAKE_DIRECTORY \"\$ENV{DESTDIR}\${QD_BINDIR}\")
-        file(CREATE_LINK ${program} \"\$ENV{DESTDIR}\${QD_BINDIR}/${link}\" SYMBOLIC)")
-endforeach()
+install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d COMPONENT agent)
+qd_install_link(agent QD_BINDIR etcd2 quarterdeckd)
+qd_install_link(agent QD_BINDIR coreos-cloudinit quarterdeck-cloudinit)
+# Not packaged: Debian's etcd-server owns a unit of this name.
+qd_install_link(etcd-alias QD_UNITDIR etcd.service etcd2.service)
+
+qd_install_link(cli QD_BINDIR fleetctl qdctl)
+install(FILES units/hello.service DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
+install(DIRECTORY scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
+
+install(FILES desktop/quarterdeck.desktop DESTINATION ${CMAKE_INSTALL_DATADIR}/applications COMPONENT console)
+install(FILES desktop/quarterdeck.svg DESTINATION ${CMAKE_INSTALL_DATADIR}/icons/hicolor/scalable/apps
+        COMPONENT console)

@@ -16,7 +16,7 @@ mount -t tmpfs tmpfs "$QD_DIR"
 mkdir "$QD_DIR/upper" "$QD_DIR/work" "$QD_DIR/root"
 mkdir -p /run/systemd/nspawn
 mount -t tmpfs tmpfs /run/systemd/nspawn
-mount -t overlay overlay -o "lowerdir=/,upperdir=$QD_DIR/upper,workdir=$QD_DIR/work" "$QD_DIR/root"
+mount -t overlay overlay -o "lowerdir=$QD_ROOT,upperdir=$QD_DIR/upper,workdir=$QD_DIR/work" "$QD_DIR/root"
 rm -f "$QD_DIR/root/etc/machine-id"
 exec systemd-nspawn --register=no --keep-unit -D "$QD_DIR/root" --boot --console=read-only "$@"
 """
@@ -32,7 +32,7 @@ class SystemdMachine:
     """Services that the host has enabled stay away: it boots to basic.target. `words` are further ones of systemd-nspawn's
     command line, by which it may be another machine than that."""
 
-    def __init__(self, words=None):
+    def __init__(self, words=None, root="/"):
         self.dir = tempfile.mkdtemp(prefix="qd-systemd-")
         self.console = tempfile.TemporaryFile(mode="w+")
         self.groups = control_groups.new()
@@ -42,7 +42,7 @@ class SystemdMachine:
         self.process = subprocess.Popen(
             ["unshare", "--mount", "--propagation", "private", "sh", "-c", _SETUP, "sh", *words], stdout=self.console,
             stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, preexec_fn=lambda: control_groups.enter(self.groups),
-            env={**os.environ, "QD_DIR": self.dir})
+            env={**os.environ, "QD_DIR": self.dir, "QD_ROOT": root})
         self.first = wait_for(self._first_process, 30, "systemd's process: " + self.told())
 
     def boot(self):

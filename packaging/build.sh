@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Writes one Debian package per CMake install component, replacing earlier versions in OUT_DIR.
+# packaging/quarterdeck-COMPONENT holds each package's control fields and maintainer scripts.
+set -euo pipefail
+umask 022
+
+die() { printf 'build.sh: %s\n' "$*" >&2; exit 1; }
+
+[ $# -eq 2 ] || { echo "usage: packaging/build.sh BUILD_DIR OUT_DIR" >&2; exit 2; }
+[ -f "$1/CMakeCache.txt" ] || die "$1 is not a CMake build directory. Run ./qd build."
+command -v dpkg-shlibdeps >/dev/null || die "dpkg-shlibdeps is not installed. Install the dpkg-dev package."
+
+packaging=$(dirname "$(readlink -f "$0")")
+build=$(realpath "$1")
+out=$(realpath -m "$2")
+architecture=$(dpkg --print-architecture)
+maintainer="${DEBFULLNAME:-Quarterdeck maintainers} <${DEBEMAIL:-maintainers@quarterdeck.invalid}>"
+version=$(sed -n 's/^CMAKE_PROJECT_VERSION:[A-Z]*=//p' "$build/CMakeCache.txt")
+# The commit time makes apt treat a later build of the same release as an upgrade.
+if committed=$(git -C "$packaging" log -1 --format=%ct 2>/dev/null); then
+    version+="+git$(date --utc --date="@$committed" +%Y%m%d.%H%M%S)"
+    export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$committed}
+fi
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir "$work/debian" "$work/packages"
+touch "$work/debian/control" # dpkg-shlibdeps requires the file
+cd "$work"
+
+build_package() {
+    local name=quarterdeck-$1
+    local root=$work/debian/$name programs libraries script
+    DESTDIR=$root cmake --install "$build" --prefix /usr --component "$1" --strip >/dev/null
+    install -D -m 644 "$packaging/copyright" "$root/usr/share/doc/$name/copyright"
+    mapfile -t programs < <(find "$root/usr/bin" -type f)
+    [ ${#programs[@]} -gt 0 ] || die "$build installs no program in the component $1"
+
+    mkdir "$root/DEBIAN"
+    libraries=$(dpkg-shlibdeps -O "${programs[@]}" | sed -n 's/^shlibs:Depends=//p')
+    cat >"$root/DEBIAN/control" <<CONTROL
+Package: $name
+Version: $version
+Architecture: $architecture
+Maintainer: $maintainer
+Section: admin
+Priority: optional
+Installed-Size: $(du -sk --apparent-size "$root/usr" | cut -f1)
+CONTROL
+    sed "s/@LIBRARIES@/$libraries/; s/@VERSION@/$version/" "$packaging/$name/control" >>"$root/DEBIAN/control"
+    for script in postinst prerm postrm; do
+        [ ! -f "$packaging/$name/$script" ] || install -m 755 "$packaging/$name/$script" "$root/DEBIAN"
+    done
+    (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+    dpkg-deb --root-owner-group -Zxz -z3 --build "$root" "$work/packages" >/dev/null
+}
+
+for component in agent cli console; do
+    build_package "$component"
+done
+
+mkdir -p "$out"
+for package in "$work"/packages/*.deb; do
+    file=${package##*/}
+    rm -f "$out/${file%%_*}"_*_"$architecture".deb
+    mv "$package" "$out"
+    echo "$out/$file"
+done

@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Installs the Debian packages on clean machines that boot systemd, and follows docs/guide/install.md.
+
+The machines see neither the checkout nor the host's network. The tests build on each other and run in name order.
+"""
+import ctypes
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import debian_root
+from qdtest import BUILD, SOURCE, Case, main, wait_for
+from systemd_machine import SystemdMachine
+
+CLONE_NEWNET = 0x40000000
+HELLO = "/usr/share/quarterdeck/examples/hello.service"
+
+
+def ip(arguments, prefix=()):
+    subprocess.run([*prefix, "ip", *arguments.split()], check=True)
+
+
+def enter_private_network():
+    """Moves this process into a new network namespace that has only a bridge for the machines."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "Cannot create a network namespace")
+    ip("link add name cluster up type bridge")
+
+
+def external_dependencies(packages):
+    fields = [subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], text=True) for package in packages]
+    return sorted({item.strip() for item in ",".join(fields).split(",") if "quarterdeck" not in item})
+
+
+class Node:
+    """A booted machine on the bridge."""
+
+    def __init__(self, number, root):
+        self.name = f"node-{number}"
+        self.address = f"10.0.0.{10 + number}"
+        self.machine = SystemdMachine(["--machine", self.name, "--private-network"], root=str(root))
+        unittest.addModuleCleanup(self.machine.remove)
+        unittest.addModuleCleanup(self.machine.stop)
+        self.machine.boot()
+        inside = ["nsenter", "--target", str(self.machine.first), "--net"]
+        ip(f"link add name {self.name} up master cluster type veth peer name eth0 netns {self.machine.first}")
+        ip(f"address add {self.address}/24 dev eth0", inside)
+        ip("link set eth0 up", inside)
+
+    def run(self, *command, check=True):
+        result = self.machine.run("env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", "LANG=C.UTF-8",
+                                  "DEBIAN_FRONTEND=noninteractive", *command, timeout=900)
+        assert result.returncode == 0 or not check, (
+            f"{self.name}: {command} exited with status {result.returncode}: {result.stdout[-3000:]}{result.stderr}")
+        return result.stdout.strip()
+
+    def apt(self, *arguments):
+        self.run("apt-get", "--yes", "--no-install-recommends", *arguments)
+
+    def install(self, *components, options=()):
+        files = self.run("sh", "-c", "echo " + " ".join(f"/srv/quarterdeck-{name}_*.deb" for name in components))
+        self.apt("install", *options, *files.split())
+
+    def units(self):
+        return {unit["name"]: unit for unit in json.loads(self.run("qdctl", "unit", "list", "--json"))["items"]}
+
+    def await_greeting(self, sender):
+        wait_for(lambda: f"hello from {sender.name}" in self.run("qdctl", "journal", "hello.service", check=False), 60,
+                 f"the output of hello.service on {sender.name}")
+
+
+class Install(Case):
+    @classmethod
+    def setUpClass(cls):
+        scratch = Path(tempfile.mkdtemp(prefix="qd-packages-"))
+        unittest.addModuleCleanup(shutil.rmtree, scratch)
+        subprocess.run([f"{SOURCE}/packaging/build.sh", BUILD, scratch], check=True)
+        packages = sorted(scratch.glob("*.deb"))
+        archive = debian_root.archive([*external_dependencies(packages), "etcd-server", "desktop-file-utils"])
+        cls.root = scratch / "root"
+        cls.root.mkdir()
+        subprocess.run(["tar", "--extract", "--numeric-owner", "--file", archive], cwd=cls.root, check=True)
+        (cls.root / "etc/hostname").unlink(missing_ok=True)
+        for package in packages:
+            shutil.copy(package, cls.root / "srv")
+        enter_private_network()
+        cls.first = Node(1, cls.root)
+        cls.nodes = [cls.first]
+
+    def test_1_the_agent_installs_without_gui_libraries_and_starts_nothing(self):
+        self.assertFalse(os.path.exists(f"/proc/{self.first.machine.first}/root{SOURCE}/CMakeLists.txt"))
+        self.first.install("agent")
+        installed = self.first.run("dpkg-query", "--show", "--showformat=${Package}\n")
+        self.assertNotRegex(installed, r"libqt6(gui|qml|quick)|libx11|libxcb|libgl1|libegl|fontconfig")
+        self.assertEqual(self.first.run("systemctl", "is-active", "quarterdeckd", check=False), "inactive")
+        self.first.run("getent", "passwd", "etcd")
+        self.first.run("etcd2", "--version")
+        self.first.run("coreos-cloudinit", "--version")
+
+    def test_2_one_node_runs_a_unit(self):
+        node = self.first
+        node.install("cli")
+        node.run("quarterdeckd", "init", "--address", node.address, "--cluster-name", "lab")
+        node.run("systemctl", "enable", "--now", "quarterdeckd")
+        token = node.run("quarterdeckd", "token", "--kind", "console", "--role", "admin")
+        node.run("qdctl", "pair", token, "--address", node.address)
+        node.run("qdctl", "cluster", "health", "--wait", "120", "--nodes", "1")
+        node.run("qdctl", "unit", "submit", HELLO)
+        node.run("qdctl", "unit", "start", "hello.service")
+        node.await_greeting(node)
+        self.assertRegex(node.run("fleetctl", "list-units"), r"hello\.service.*active\s+running")
+
+    def test_3_reinstalling_and_restarting_the_agent_leave_the_unit_running(self):
+        def main_pid():
+            lines = self.first.run("qdctl", "systemctl", "show", "hello.service", check=False).splitlines()
+            return next((int(line.split("=")[1]) for line in lines if line.startswith("MainPID=")), 0)
+        before = main_pid()
+        self.first.install("agent", options=["--reinstall"])
+        self.first.run("systemctl", "restart", "quarterdeckd")
+        self.assertEqual(wait_for(main_pid, 60, "the agent"), before)
+
+    def test_4_three_nodes_form_a_cluster_and_move_the_unit(self):
+        for number in (2, 3):
+            node = Node(number, self.root)
+            self.nodes.append(node)
+            node.install("agent")
+            token = self.first.run("quarterdeckd", "token")
+            node.run("quarterdeckd", "join", token, "--peer", self.first.address, "--address", node.address)
+            node.run("systemctl", "enable", "--now", "quarterdeckd")
+            self.first.run("qdctl", "cluster", "health", "--wait", "120", "--nodes", str(number))
+        self.first.run("qdctl", "node", "drain", self.first.name, "--deadline", "2m")
+        others = {node.name: node for node in self.nodes[1:]}
+        host = self.first.units()["hello.service"]["machineName"]
+        self.assertIn(host, others)
+        self.first.await_greeting(others[host])
+
+    def test_5_the_console_renders_with_its_declared_dependencies(self):
+        self.first.install("console")
+        self.first.run("env", "QT_QPA_PLATFORM=offscreen", "quarterdeck", "--demo", "--screenshot", "/tmp/screenshots",
+                       "--theme", "dark", "--size", "1280x800")
+        self.assertIn(".png", self.first.run("ls", "/tmp/screenshots"))
+        self.first.run("test", "-s", "/usr/share/icons/hicolor/scalable/apps/quarterdeck.svg")
+        self.first.apt("install", "desktop-file-utils")
+        self.assertEqual(self.first.run("desktop-file-validate", "/usr/share/applications/quarterdeck.desktop"), "")
+
+    def test_6_purging_stops_the_services_and_keeps_the_state(self):
+        self.first.apt("purge", "quarterdeck-agent", "quarterdeck-cli", "quarterdeck-console")
+        self.assertEqual(self.first.run("systemctl", "is-active", "quarterdeckd", "quarterdeck-unitd",
+                                        check=False).split(), ["inactive", "inactive"])
+        self.assertEqual(self.first.run("find", "/usr", "/etc", "-name", "*quarterdeck*"), "")
+        self.first.run("test", "-f", "/var/lib/quarterdeck/identity.json")
+
+    def test_7_the_agent_package_does_not_disturb_debians_etcd(self):
+        self.first.apt("install", "etcd-server")
+        self.first.run("systemctl", "start", "etcd")
+        self.first.install("agent")
+        self.assertRegex(self.first.run("systemctl", "cat", "etcd"), r"ExecStart=/usr/bin/etcd\s")
+        self.first.apt("purge", "quarterdeck-agent")
+        self.assertEqual(self.first.run("systemctl", "is-active", "etcd"), "active")
+        self.assertEqual(self.first.run("systemctl", "is-enabled", "etcd"), "enabled")
+
+
+if __name__ == "__main__":
+    main()
