@@ -24,6 +24,12 @@ class Command:
     directory: Path
     flags: tuple[str, ...]
 
+    def without_precompiled_header(self) -> "Command":
+        if "-include" not in self.flags:
+            return self
+        start = self.flags.index("-include")
+        return Command(self.directory, self.flags[:start] + self.flags[start + 2:])
+
     def clang_tidy(self, program: str, file: Path, *options: str) -> list[str]:
         """The clang-tidy command line for `file`. Run it in `directory`."""
         language = "c++-header" if file.suffix == ".h" else "c++"

@@ -26,6 +26,9 @@ from compile_commands import Command
 BASELINE = "bd92175"
 MAX_LINE_LENGTH = 120
 MAX_CACHE_AGE_SECONDS = 60 * 24 * 3600
+# Paths that the static analyzer explores per function. Its default of 225,000 nodes can triple the time of a file.
+ANALYZER_LIMIT = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
+COMPILE_ERROR = "[clang-diagnostic-error]"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(?:warning|error|fatal error): ", re.MULTILINE)
 
@@ -43,6 +46,8 @@ class Job:
     inputs: Sequence[Path]
     # For clang-tidy: report findings in these files only.
     reported: Optional[frozenset[Path]] = None
+    # For clang-tidy: a faster command to try first. Its result counts unless the file fails to compile.
+    shortcut: Optional[Sequence[str]] = None
 
 
 def git(root: Path, *arguments: str, environment: Optional[Mapping[str, str]] = None) -> str:
@@ -136,7 +141,9 @@ def command_for(file: Path, commands: Mapping[Path, Command]) -> Command:
     """A file that is not compiled itself borrows the command of the nearest source, preferably one that includes it."""
     if file in commands:
         return commands[file]
-    nearest = sorted(commands, key=lambda source: (-len(Path(os.path.commonpath([source, file])).parts), source))
+    # Among equally near sources, the one with the most flags is the likeliest to find the file's includes.
+    nearest = sorted(commands, key=lambda source: (
+        -len(Path(os.path.commonpath([source, file])).parts), -len(commands[source].flags), source))
     if not nearest:
         raise SetupError("compile_commands.json lists no source files. Run `./qd build`.")
     return commands[next((source for source in nearest if file in with_includes(source, commands[source])), nearest[0])]
@@ -153,6 +160,7 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Itera
     except OSError as error:
         raise SetupError(f"Cannot read the compile commands: {error}. Run `./qd build`.") from error
     config = root / ".clang-tidy"
+    options = [f"--config-file={config}", "--header-filter=.*", *ANALYZER_LIMIT]
     covered: set[Path] = set()
     for file in sources + headers:
         if file in covered:
@@ -161,8 +169,10 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Itera
         inputs = with_includes(file, command)
         reported = frozenset({file} | inputs.intersection(headers))
         covered |= reported
-        line = command.clang_tidy(find_tool("clang-tidy"), file, f"--config-file={config}", "--header-filter=.*")
-        yield Job(line, command.directory, [config, *inputs], reported)
+        # Most files compile without the precompiled header's text, which is slow to check.
+        full, shortcut = (variant.clang_tidy(find_tool("clang-tidy"), file, *options)
+                          for variant in (command, command.without_precompiled_header()))
+        yield Job(full, command.directory, [config, *inputs], reported, shortcut)
 
 
 def python_jobs(root: Path, files: Sequence[Path]) -> Iterator[Job]:
@@ -214,8 +224,11 @@ class Cache:
 
 def run(job: Job) -> list[str]:
     """Returns the findings; a linter that fails without any is a finding too."""
-    result = subprocess.run(job.command, cwd=job.directory, capture_output=True, text=True, errors="replace",
-                            check=False)
+    for command in filter(None, (job.shortcut, job.command)):
+        result = subprocess.run(command, cwd=job.directory, capture_output=True, text=True, errors="replace",
+                                check=False)
+        if COMPILE_ERROR not in result.stdout:
+            break
     if result.returncode == 0 and job.reported is None:
         return []
     matches = list(DIAGNOSTIC.finditer(result.stdout))
@@ -225,8 +238,7 @@ def run(job: Job) -> list[str]:
     for match, end in zip(matches, [*(match.start() for match in matches[1:]), len(result.stdout)]):
         text = result.stdout[match.start():end].rstrip()
         # A compile error counts wherever it is, because it leaves the new file unchecked.
-        if not match[1] or "[clang-diagnostic-error]" in text or (
-                (job.directory / match[1]).resolve() in (job.reported or ())):
+        if not match[1] or COMPILE_ERROR in text or (job.directory / match[1]).resolve() in (job.reported or ()):
             findings.append(text)
     return findings
 
