@@ -55,7 +55,8 @@ class Node:
         result = self.machine.run("env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", "LANG=C.UTF-8",
                                   "DEBIAN_FRONTEND=noninteractive", *command, timeout=900)
         assert result.returncode == 0 or not check, (
-            f"{self.name}: {command} exited with status {result.returncode}: {result.stdout[-3000:]}{result.stderr}")
+            f"{self.name}: {command} exited with status {result.returncode}: {result.stdout[-3000:]}{result.stderr}"
+            + self.machine.run("journalctl", "--lines=30", "--no-pager").stdout)
         return result.stdout.strip()
 
     def apt(self, *arguments):
@@ -85,6 +86,7 @@ class Install(Case):
         cls.root.mkdir()
         subprocess.run(["tar", "--extract", "--numeric-owner", "--file", archive], cwd=cls.root, check=True)
         (cls.root / "etc/hostname").unlink(missing_ok=True)
+        (cls.root / "etc/hosts").write_text("127.0.0.1 localhost\n")  # as Debian's installer does
         # A first boot enables systemd-networkd, which would delay network-online.target for a link it does not manage.
         (cls.root / "etc/systemd/system/systemd-networkd-wait-online.service").symlink_to("/dev/null")
         for package in packages:
