@@ -6,6 +6,9 @@ qd_library(qd_simulation ONLY_SOURCES
             witness.cpp witness.h
     LINKS qd_base qd_peer qd_raft qd_wal qd_store qd_replica Qt6::Core)
 
+# Its sources declare conflicting aliases at namespace scope.
+set_target_properties(qd_simulation PROPERTIES UNITY_BUILD OFF)
+
 add_executable(qd_simulate main.cpp)
 target_include_directories(qd_simulate PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(qd_simulate PRIVATE qd_simulation)
