@@ -6,7 +6,7 @@ set(QD_TESTS_PER_UNIT 6)
 
 # qd_test(name SOURCES tst_name.cpp [helper.cpp...] LINKS library... [ALONE] [options of qd_add_test])
 # The test is build/PRESET/tests/NAME, a link to the merged program. With ALONE it is a program of its own: a test needs
-# that if it declares anything in the namespace qd or specializes a template.
+# that if it declares anything in the namespace qd, specializes a template or refers to its own names with "::".
 function(qd_test name)
     cmake_parse_arguments(A "ALONE" "TIMEOUT;LABEL" "SOURCES;LINKS;ARGS" ${ARGN})
     set(source ${A_SOURCES})

@@ -1,7 +1,7 @@
 # The replica is declared from agent/store, together with the store that it drives.
 if(TARGET qd_replica)
     qd_test(tst_replica SOURCES tst_replica.cpp member_cluster.h LINKS qd_replica)
-    qd_test(tst_first_start SOURCES tst_first_start.cpp member_cluster.h LINKS qd_replica)
+    qd_test(tst_first_start ALONE SOURCES tst_first_start.cpp member_cluster.h LINKS qd_replica)
 endif()
 qd_test(tst_commit_times SOURCES tst_commit_times.cpp LINKS qd_replica)
 qd_test(tst_peer_traffic SOURCES tst_peer_traffic.cpp LINKS qd_replica)
