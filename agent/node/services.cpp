@@ -219,7 +219,7 @@ Services::Services(
     });
     m_raftWindow.setStatistics([this] { return m_etcd.statistics(); });
     m_fleetApi.setGuard([this] { return m_etcd.asksForPassword(); });
-    m_control.setFleetFacts([this](Node &node) {
+    m_control.setFleetFacts([this](qd::Node &node) {
         node.unitCount = m_fleet.unitCount(node.id);
         node.cordon = m_fleet.state().cordonOf(node.id);
     });

@@ -30,3 +30,4 @@ endforeach()
 qd_python_test(fuzz_sanitizers SCRIPT sanitizers.py ARGS ${all_targets}
     TIMEOUT 900 LABEL fuzz AREA store units cloudconfig FULL CPU_BOUND)
 qd_fast_build(qd_fuzz)
+set_target_properties(qd_fuzz PROPERTIES UNITY_BUILD OFF) # the targets have conflicting using-directives
