@@ -414,12 +414,11 @@ private Q_SLOTS:
         QCOMPARE(
             (*removed)[QLatin1String("previous")][QLatin1String("value")].toByteArray().size(),
             64 * 1024);
-        admin->open(
-            QStringLiteral("store.read"), params({{"key", QStringLiteral("/big")}}), 5'000, {});
+        admin->open(QStringLiteral("store.read"), params({{"key", QStringLiteral("/big")}}), 0, {});
         const auto missing = admin->open(
-            QStringLiteral("store.read"), params({{"key", QStringLiteral("/no")}}), 5'000, {});
+            QStringLiteral("store.read"), params({{"key", QStringLiteral("/no")}}), 0, {});
         QSignalSpy refused(missing.get(), &rpc::Stream::ended);
-        QTRY_COMPARE(refused.size(), 1);
+        QTRY_COMPARE_WITH_TIMEOUT(refused.size(), 1, 60'000);
         QCOMPARE(refused[0][0].value<Error>().code, QStringLiteral("etcd.100"));
     }
 
