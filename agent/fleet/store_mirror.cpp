@@ -5,26 +5,19 @@
 
 namespace qd::fleet {
 
-namespace {
-
-constexpr int kReloadMs = 200;
-constexpr int kKeyNotFound = 100;
-
-bool isRemoval(const QString &action)
-{
-    return action == QLatin1String("delete") || action == QLatin1String("expire") ||
-           action == QLatin1String("compareAndDelete");
-}
-
-} // namespace
-
 StoreMirror::StoreMirror(store::StoreClient &store, const Keys &keys, QObject *parent)
     : QObject(parent)
     , m_store(store)
     , m_state(keys)
+    , m_mirror(
+          store, {.key = keys.prefix()},
+          {.reset = [this](const store::Node *root) { reset(root); },
+           .changed = [this](const store::Event &event) { onEvent(event); },
+           .interrupted =
+               [](const Error &error) {
+                   qCInfo(lcFleet).noquote() << "fleet's watch ended:" << error.message;
+               }})
 {
-    m_reload.setSingleShot(true);
-    connect(&m_reload, &QTimer::timeout, this, &StoreMirror::load);
     m_announce.setSingleShot(true);
     connect(&m_announce, &QTimer::timeout, this, [this] {
         Q_EMIT changed(std::exchange(m_decisive, false));
@@ -36,30 +29,15 @@ StoreMirror::~StoreMirror() = default;
 
 void StoreMirror::start()
 {
-    load();
+    // Callers read the state as soon as this returns, so the first listing is synchronous.
+    m_mirror.startFrom(m_store.getLocal(m_mirror.listRequest()));
 }
 
-void StoreMirror::load()
+void StoreMirror::reset(const store::Node *root)
 {
-    store::GetRequest request;
-    request.key = m_state.keys().prefix();
-    request.recursive = true;
-    const auto all = m_store.getLocal(request);
-    if (!all && !isEtcdError(all.error(), kKeyNotFound)) {
-        m_reload.start(kReloadMs);
-        return;
-    }
     m_state.clear();
-    if (all)
-        take(all->node);
-    m_index =
-        all ? all->etcdIndex : all.error().detail.value(QStringLiteral("index")).toULongLong();
-    store::WatchRequest watch;
-    watch.key = m_state.keys().prefix();
-    watch.recursive = true;
-    watch.stream = true;
-    watch.waitIndex = m_index + 1;
-    m_watch = m_store.watch(watch, [this](const Result<store::Event> &event) { onEvent(event); });
+    if (root)
+        take(*root);
     announce(true);
 }
 
@@ -71,19 +49,12 @@ void StoreMirror::take(const store::Node &node)
         take(child);
 }
 
-void StoreMirror::onEvent(const Result<store::Event> &event)
+void StoreMirror::onEvent(const store::Event &event)
 {
-    if (!event) {
-        // The watch is over, perhaps because its window has passed: all anew, outside its call.
-        qCInfo(lcFleet).noquote() << "fleet's watch ended:" << event.error().message;
-        m_reload.start(0);
-        return;
-    }
-    m_index = std::max(m_index, event->node.modifiedIndex);
-    if (isRemoval(event->action))
-        announce(m_state.apply(event->node.key, std::nullopt));
-    else if (!event->node.dir)
-        announce(m_state.apply(event->node.key, event->node.value));
+    if (store::isRemoval(event))
+        announce(m_state.apply(event.node.key, std::nullopt));
+    else if (!event.node.dir)
+        announce(m_state.apply(event.node.key, event.node.value));
 }
 
 void StoreMirror::announce(bool decisive)
@@ -115,7 +86,7 @@ void StoreMirror::settle()
 {
     std::vector<Waiter> ready;
     std::erase_if(m_waiters, [&](Waiter &waiter) {
-        if (waiter.index > m_index)
+        if (waiter.index > index())
             return false;
         ready.push_back(std::move(waiter));
         return true;

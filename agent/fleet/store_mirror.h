@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/cluster_state.h"
-#include "agent/store/store_client.h"
+#include "agent/store/mirror.h"
 
 #include <QObject>
 #include <QPointer>
@@ -19,12 +19,12 @@ public:
     ~StoreMirror() override;
 
     void start();
-    bool isReady() const { return m_watch != nullptr; }
+    bool isReady() const { return m_mirror.isReady(); }
     const ClusterState &state() const { return m_state; }
     QSet<QString> takeChanged() { return m_state.takeChanged(); }
     ClusterState::PlanChanges takePlanChanges() { return m_state.takePlanChanges(); }
     /// The store's index up to which `state` has everything.
-    quint64 index() const { return m_index; }
+    quint64 index() const { return m_mirror.index(); }
     /// Calls `then` once the mirror has seen the index, at the latest after `patienceMs` (0: no
     /// limit); not at all when `context` is gone by then.
     void whenSeen(
@@ -36,9 +36,9 @@ Q_SIGNALS:
     void changed(bool decisive);
 
 private:
-    void load();
+    void reset(const store::Node *root);
     void take(const store::Node &node);
-    void onEvent(const Result<store::Event> &event);
+    void onEvent(const store::Event &event);
     void announce(bool decisive);
     void settle();
 
@@ -50,10 +50,8 @@ private:
     };
     store::StoreClient &m_store;
     ClusterState m_state;
-    quint64 m_index = 0;
-    std::unique_ptr<store::Watch> m_watch;
+    store::Mirror m_mirror;
     std::vector<Waiter> m_waiters;
-    QTimer m_reload;
     QTimer m_announce;
     bool m_decisive = false;
 };
