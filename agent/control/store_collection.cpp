@@ -3,8 +3,6 @@
 
 #include "agent/control/store_methods.h"
 
-#include <QPointer>
-
 namespace qd::control {
 namespace {
 
@@ -22,54 +20,34 @@ bool isHidden(const QString &key, const QString &below)
 
 StoreCollection::StoreCollection(store::StoreClient &store, const QString &key)
     : Collection(&StoreEntry::key)
-    , m_store(store)
     , m_key(canonicalKey(key))
+    , m_mirror(
+          store, {.key = m_key, .relistDelayMs = kAgainMs, .emptyOnError = true},
+          {.reset = [this](const store::Node *root) { reset(root); },
+           .changed = [this](const store::Event &event) { apply(event); }})
 {
-    read();
+    // The first subscriber's snapshot must already hold the rows.
+    m_mirror.startFrom(store.getLocal(m_mirror.listRequest()));
 }
 
-void StoreCollection::read()
+void StoreCollection::reset(const store::Node *root)
 {
-    m_watch.reset();
-    store::GetRequest request;
-    request.key = m_key;
-    request.recursive = true;
-    const auto event = m_store.getLocal(request);
-    quint64 index = 0;
-    if (event) {
-        index = event->etcdIndex;
-        QList<StoreEntry> all = descendants(event->node);
-        if (!event->node.dir)
-            all.append(entryOf(event->node));
+    if (root) {
+        QList<StoreEntry> all = descendants(*root);
+        if (!root->dir)
+            all.append(entryOf(*root));
         for (StoreEntry &entry : all)
             entry.value.truncate(kShownBytes);
         assign(all);
     } else {
-        index = event.error().detail.value(QStringLiteral("index")).toULongLong();
         clear();
     }
     flush();
-    store::WatchRequest watch;
-    watch.key = m_key;
-    watch.recursive = true;
-    watch.stream = true;
-    watch.waitIndex = index + 1;
-    m_watch = m_store.watch(
-        watch, [self = QPointer<StoreCollection>(this)](const Result<store::Event> &change) {
-            if (!self)
-                return;
-            if (change)
-                self->apply(*change);
-            else
-                QTimer::singleShot(kAgainMs, self, [self] { self->read(); });
-        });
 }
 
 void StoreCollection::apply(const store::Event &event)
 {
-    static const QStringList gone = {
-        QStringLiteral("delete"), QStringLiteral("expire"), QStringLiteral("compareAndDelete")};
-    if (gone.contains(event.action))
+    if (store::isRemoval(event))
         removeBelow(event.node.key);
     else
         put(entryOf(event.node));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/store/store_client.h"
+#include "agent/store/mirror.h"
 #include "shared/model/store_entry.h"
 #include "shared/rpc/collection.h"
 
@@ -16,14 +16,13 @@ public:
     StoreCollection(store::StoreClient &store, const QString &key);
 
 private:
-    void read();
+    void reset(const store::Node *root);
     void apply(const store::Event &event);
     void put(StoreEntry entry);
     void removeBelow(const QString &key);
 
-    store::StoreClient &m_store;
     QString m_key;
-    std::unique_ptr<store::Watch> m_watch;
+    store::Mirror m_mirror;
 };
 
 } // namespace qd::control
