@@ -3,16 +3,22 @@
 
 #include "agent/cloudconfig/apply.h"
 
+#include <QVariantList>
 #include <memory>
+#include <optional>
+
+namespace qd::systemd {
+class BlockingClient;
+}
 
 namespace qd::cloudconfig {
 
 /// The unit engine of this node by org.freedesktop.systemd1: on its private socket, else on the
-/// system bus. Ours and systemd alike. Connects at the first call. By sd-bus, for a program that
-/// does one thing after the other waits in place.
+/// system bus. Ours and systemd alike. Connects at the first call. Every call blocks.
 class EngineBus final : public UnitEngine {
 public:
-    EngineBus();
+    /// `socket` overrides the choice of connection.
+    explicit EngineBus(std::optional<QString> socket = std::nullopt);
     ~EngineBus() override;
     Result<void> reload() override;
     Result<void> enable(const QString &unit, bool runtime) override;
@@ -21,13 +27,11 @@ public:
     Result<QString> run(const QString &verb, const QString &unit) override;
 
 private:
-    class Connection;
-    Result<Connection *> connection();
-    struct Call;
-    Result<Call> newCall(const char *method);
-    Result<void> files(const char *method, const QString &unit, bool runtime, bool takesForce);
+    Result<void> ensureConnected();
+    Result<void> call(const QString &method, const QVariantList &arguments);
 
-    std::unique_ptr<Connection> m_connection;
+    std::optional<QString> m_socket;
+    std::unique_ptr<systemd::BlockingClient> m_client;
 };
 
 } // namespace qd::cloudconfig

@@ -5,39 +5,17 @@
 #include "shared/base/log.h"
 #include "shared/unitfile/unit_file.h"
 
-#include <QDBusAbstractInterface>
-#include <QDBusPendingCallWatcher>
-#include <QDBusPendingReply>
 #include <QDir>
-#include <QPointer>
 #include <QSaveFile>
-#include <QUrl>
-#include <QUuid>
 #include <csignal>
 
 namespace qd::fleet {
 
 namespace {
 
-const QString kService = QStringLiteral("org.freedesktop.systemd1");
-const QString kRoot = QStringLiteral("/org/freedesktop/systemd1");
-const QString kManager = QStringLiteral("org.freedesktop.systemd1.Manager");
-const QString kProperties = QStringLiteral("org.freedesktop.DBus.Properties");
 /// So many units get a fresh look at their details each time although nothing seems to have
 /// changed: a service that was restarted between two looks shows only there.
 constexpr qsizetype kDetailsEachTime = 50;
-
-Error errorOf(const QDBusMessage &reply)
-{
-    const QString name = reply.errorName();
-    QString errorCode = code::io;
-    if (name.endsWith(QLatin1String(".NoSuchUnit")))
-        errorCode = code::notFound;
-    else if (
-        name.endsWith(QLatin1String(".NoReply")) || name.endsWith(QLatin1String(".Disconnected")))
-        errorCode = code::unreachable;
-    return Error{errorCode, reply.errorMessage(), {{QStringLiteral("dbus"), name}}, nullptr};
-}
 
 void fillDetails(BackendState &state, const QVariantMap &properties)
 {
@@ -70,59 +48,35 @@ bool hasInstallSection(const QByteArray &text)
 Systemd1Backend::Systemd1Backend(Setup setup, QObject *parent)
     : UnitBackend(parent)
     , m_setup(std::move(setup))
+    , m_client(
+          {m_setup.socket, m_setup.retryMs, m_setup.callMs},
+          systemd::Client::Subscription::JobResults)
 {
-    registerClientTypes();
-    connect(&m_retry, &QTimer::timeout, this, &Systemd1Backend::tryConnect);
+    connect(&m_client, &systemd::Client::connected, this, &Systemd1Backend::introduce);
+    connect(&m_client, &systemd::Client::lost, this, &Systemd1Backend::resetState);
+    connect(&m_client, &systemd::Client::jobRemoved, this, [this](quint32, const QString &unit) {
+        m_touched.insert(unit);
+        Q_EMIT stirred();
+    });
 }
 
 Systemd1Backend::~Systemd1Backend()
 {
-    dropConnection();
+    m_client.close();
 }
 
 void Systemd1Backend::open()
 {
-    m_retry.start(m_setup.retryMs);
-    tryConnect();
-}
-
-void Systemd1Backend::tryConnect()
-{
-    if (m_bus && m_bus->isConnected())
-        return;
-    dropConnection();
-    m_connectionName = QStringLiteral("qd-fleet-") + QUuid::createUuid().toString(QUuid::Id128);
-    const QString address = QStringLiteral("unix:path=") +
-                            QString::fromLatin1(QUrl::toPercentEncoding(m_setup.socket, "/"));
-    const QDBusConnection bus =
-        m_setup.socket.isEmpty()
-            ? QDBusConnection::connectToBus(QDBusConnection::SystemBus, m_connectionName)
-            : QDBusConnection::connectToPeer(address, m_connectionName);
-    m_bus = std::make_unique<QDBusConnection>(bus);
-    if (!bus.isConnected())
-        return;
-    m_calls = std::make_unique<QObject>();
-    m_signals = std::make_unique<ManagerSignals>(
-        m_setup.socket.isEmpty() ? kService : QString(), kRoot, bus);
-    connect(
-        m_signals.get(), &ManagerSignals::JobRemoved, this,
-        [this](uint id, const QDBusObjectPath &, const QString &unit, const QString &result) {
-            jobRemoved(id, unit, result);
-        });
-    introduce();
+    m_client.keepOpen();
 }
 
 /// The engine counts as connected when it has answered.
 void Systemd1Backend::introduce()
 {
-    if (m_setup.socket.isEmpty())
-        manager(QStringLiteral("Subscribe"), {}, [](const Result<QDBusMessage> &) {});
-    QDBusMessage message =
-        QDBusMessage::createMethodCall(kService, kRoot, kProperties, QStringLiteral("Get"));
-    message.setArguments({kManager, QStringLiteral("Version")});
-    call(message, [this](const Result<QDBusMessage> &answer) {
+    resetState(); // calls made while disconnected have left entries
+    m_client.managerProperty(QStringLiteral("Version"), [this](const Result<QVariantList> &answer) {
         if (!answer) {
-            dropConnection();
+            m_client.close();
             return;
         }
         m_connected = true;
@@ -131,60 +85,38 @@ void Systemd1Backend::introduce()
     });
 }
 
-void Systemd1Backend::dropConnection()
+void Systemd1Backend::resetState()
 {
-    m_signals.reset();
-    m_calls.reset();
     m_known.clear();
     m_touched.clear();
     m_kept.clear();
     m_starts.clear();
-    m_results.clear();
-    if (m_bus) {
-        m_bus.reset();
-        if (m_setup.socket.isEmpty())
-            QDBusConnection::disconnectFromBus(m_connectionName);
-        else
-            QDBusConnection::disconnectFromPeer(m_connectionName);
-    }
     if (std::exchange(m_connected, false)) {
         qCWarning(lcFleet) << "the unit engine is gone";
         Q_EMIT connectionChanged(false);
     }
 }
 
-void Systemd1Backend::call(const QDBusMessage &message, Answer done)
+/// Wraps a callback so that a call which fails in flight reports a lost connection at once, without
+/// waiting for the client's next check.
+template <class Callback>
+auto Systemd1Backend::guarded(Callback done)
 {
-    if (!m_bus || !m_bus->isConnected()) {
-        QTimer::singleShot(0, this, [done = std::move(done)] {
-            done(fail(code::unreachable, QStringLiteral("The unit engine cannot be reached.")));
-        });
-        return;
-    }
-    auto *watcher = new QDBusPendingCallWatcher(
-        m_bus->asyncCall(message, m_setup.callMs), this); // deletes itself below
-    const QPointer<QObject> connection(m_calls.get());
-    connect(
-        watcher, &QDBusPendingCallWatcher::finished, this,
-        [this, connection, done = std::move(done)](QDBusPendingCallWatcher *finished) {
-            finished->deleteLater();
-            const QDBusMessage reply = finished->reply();
-            if (reply.type() != QDBusMessage::ErrorMessage) {
-                done(reply);
-                return;
-            }
-            const Error error = errorOf(reply);
-            done(fail(error));
-            if (connection && m_bus && !m_bus->isConnected())
-                dropConnection();
-        });
+    return [this, wasOpen = m_client.isOpen(), done = std::move(done)](const auto &result) {
+        done(result);
+        if (!result && wasOpen && !m_client.isOpen())
+            m_client.close();
+    };
 }
 
 void Systemd1Backend::manager(const QString &method, const QVariantList &arguments, Answer done)
 {
-    QDBusMessage message = QDBusMessage::createMethodCall(kService, kRoot, kManager, method);
-    message.setArguments(arguments);
-    call(message, std::move(done));
+    m_client.manager(method, arguments, guarded(std::move(done)));
+}
+
+void Systemd1Backend::unitProperties(const QString &unit, systemd::Client::PropertiesHandler done)
+{
+    m_client.properties(unitObjectPath(unit), QString(), guarded(std::move(done)));
 }
 
 QMap<QString, QByteArray> Systemd1Backend::files() const
@@ -212,14 +144,14 @@ void Systemd1Backend::load(const QString &unit, const QByteArray &text, Done don
     const bool install = hasInstallSection(text);
     manager(
         QStringLiteral("LinkUnitFiles"), {QStringList{path}, true, true},
-        [this, unit, install, done](const Result<QDBusMessage> &linked) {
+        [this, unit, install, done](const Result<QVariantList> &linked) {
             if (!linked || !install) {
                 done(linked ? Result<void>{} : fail(linked.error()));
                 return;
             }
             manager(
                 QStringLiteral("EnableUnitFiles"), {QStringList{unit}, true, true},
-                [this, unit, done](const Result<QDBusMessage> &enabled) {
+                [this, unit, done](const Result<QVariantList> &enabled) {
                     if (enabled)
                         done({});
                     else
@@ -234,7 +166,7 @@ void Systemd1Backend::unlink(const QString &unit, Done done)
 {
     manager(
         QStringLiteral("DisableUnitFiles"), {QStringList{unit}, true},
-        [this, unit, done = std::move(done)](const Result<QDBusMessage> &disabled) {
+        [this, unit, done = std::move(done)](const Result<QVariantList> &disabled) {
             if (!disabled && disabled.error().code == code::unreachable) {
                 done(fail(disabled.error()));
                 return;
@@ -247,11 +179,11 @@ void Systemd1Backend::unlink(const QString &unit, Done done)
 void Systemd1Backend::unload(const QString &unit, Done done)
 {
     m_kept.remove(unit);
-    manager(QStringLiteral("UnrefUnit"), {unit}, [](const Result<QDBusMessage> &) {});
+    manager(QStringLiteral("UnrefUnit"), {unit}, [](const Result<QVariantList> &) {});
     // Before its file goes: afterwards the engine may have forgotten the unit.
     manager(
         QStringLiteral("ResetFailedUnit"), {unit},
-        [this, unit, done = std::move(done)](const Result<QDBusMessage> &) {
+        [this, unit, done = std::move(done)](const Result<QVariantList> &) {
             m_known.remove(unit);
             unlink(unit, done);
         });
@@ -260,44 +192,27 @@ void Systemd1Backend::unload(const QString &unit, Done done)
 void Systemd1Backend::reload(Done done)
 {
     manager(
-        QStringLiteral("Reload"), {}, [done = std::move(done)](const Result<QDBusMessage> &answer) {
+        QStringLiteral("Reload"), {}, [done = std::move(done)](const Result<QVariantList> &answer) {
             done(answer ? Result<void>{} : fail(answer.error()));
-        });
-}
-
-void Systemd1Backend::job(
-    const QString &method, const QString &unit, std::function<void(const Result<quint32> &)> done)
-{
-    manager(
-        method, {unit, QStringLiteral("replace")},
-        [done = std::move(done)](const Result<QDBusMessage> &answer) {
-            if (!answer) {
-                done(fail(answer.error()));
-                return;
-            }
-            const auto path = qvariant_cast<QDBusObjectPath>(answer->arguments().value(0)).path();
-            done(path.section(u'/', -1).toUInt());
         });
 }
 
 void Systemd1Backend::start(const QString &unit, Done done)
 {
     keep(unit);
-    ++m_asking;
-    job(QStringLiteral("StartUnit"), unit,
-        [this, unit, done = std::move(done)](const Result<quint32> &id) {
-            --m_asking;
-            const auto early = id ? m_results.constFind(*id) : m_results.constEnd();
-            const auto result =
-                early != m_results.constEnd() ? std::optional(*early) : std::nullopt;
-            if (m_asking == 0)
-                m_results.clear();
+    m_client.runJob(
+        QStringLiteral("StartUnit"), {unit, QStringLiteral("replace")},
+        guarded([this, unit, done = std::move(done)](const Result<quint32> &id) {
             if (id)
                 m_starts.insert(*id, unit);
             m_touched.insert(unit);
             done(id ? Result<void>{} : fail(id.error()));
-            if (result)
-                tellStart(*id, *result);
+        }),
+        [this, unit](quint32 id, const Result<QString> &result) {
+            if (!result)
+                return;
+            m_touched.insert(unit);
+            tellStart(id, *result);
         });
 }
 
@@ -308,35 +223,27 @@ void Systemd1Backend::keep(const QString &unit)
     if (m_kept.contains(unit))
         return;
     m_kept.insert(unit);
-    const auto whatever = [](const Result<QDBusMessage> &) {}; // it works without, but tells less
+    const auto whatever = [](const Result<QVariantList> &) {}; // it works without, but tells less
     manager(QStringLiteral("UnrefUnit"), {unit}, whatever);    // of an agent before this one
     manager(QStringLiteral("RefUnit"), {unit}, whatever);
 }
 
 void Systemd1Backend::stop(const QString &unit, Done done)
 {
-    job(QStringLiteral("StopUnit"), unit, [done = std::move(done)](const Result<quint32> &id) {
-        done(id ? Result<void>{} : fail(id.error()));
-    });
+    manager(
+        QStringLiteral("StopUnit"), {unit, QStringLiteral("replace")},
+        [done = std::move(done)](const Result<QVariantList> &answer) {
+            done(answer ? Result<void>{} : fail(answer.error()));
+        });
 }
 
 void Systemd1Backend::kill(const QString &unit, Done done)
 {
     manager(
         QStringLiteral("KillUnit"), {unit, QStringLiteral("all"), SIGKILL},
-        [done = std::move(done)](const Result<QDBusMessage> &answer) {
+        [done = std::move(done)](const Result<QVariantList> &answer) {
             done(answer ? Result<void>{} : fail(answer.error()));
         });
-}
-
-void Systemd1Backend::jobRemoved(quint32 id, const QString &unit, const QString &result)
-{
-    m_touched.insert(unit);
-    // The engine's order is answer, then signal; the bus may bring them the other way round.
-    if (m_asking > 0 && !m_starts.contains(id))
-        m_results.insert(id, result);
-    tellStart(id, result);
-    Q_EMIT stirred();
 }
 
 void Systemd1Backend::tellStart(quint32 id, const QString &result)
@@ -348,14 +255,14 @@ void Systemd1Backend::tellStart(quint32 id, const QString &result)
 
 void Systemd1Backend::query(const QStringList &units, States done)
 {
-    const auto take = [this, units, done](const Result<QDBusMessage> &answer) {
+    const auto take = [this, units, done](const Result<QVariantList> &answer) {
         if (!answer) {
             done(fail(answer.error()));
             return;
         }
         auto states = std::make_shared<QMap<QString, BackendState>>();
         QStringList fresh;
-        const auto rows = qdbus_cast<QList<UnitListRow>>(answer->arguments().value(0));
+        const auto rows = qdbus_cast<QList<UnitListRow>>(answer->value(0));
         for (const UnitListRow &row : rows) {
             if (!units.contains(row.name))
                 continue;
@@ -383,10 +290,10 @@ void Systemd1Backend::query(const QStringList &units, States done)
     };
     manager(
         QStringLiteral("ListUnitsByNames"), {units},
-        [this, take](const Result<QDBusMessage> &answer) {
-            const bool unknown = !answer && answer.error()
-                                                .detail.value(QStringLiteral("dbus"))
-                                                .endsWith(QLatin1String(".UnknownMethod"));
+        [this, take](const Result<QVariantList> &answer) {
+            const bool unknown =
+                !answer &&
+                systemd::errorName(answer.error()).endsWith(QLatin1String(".UnknownMethod"));
             if (unknown)
                 manager(QStringLiteral("ListUnits"), {}, take);
             else
@@ -404,12 +311,9 @@ void Systemd1Backend::details(
     }
     const auto left = std::make_shared<qsizetype>(units.size());
     for (const QString &unit : units) {
-        QDBusMessage message = QDBusMessage::createMethodCall(
-            kService, unitObjectPath(unit), kProperties, QStringLiteral("GetAll"));
-        message.setArguments({QString()});
-        call(message, [this, states, unit, left, done](const Result<QDBusMessage> &answer) {
+        unitProperties(unit, [this, states, unit, left, done](const Result<QVariantMap> &answer) {
             if (answer)
-                fillDetails((*states)[unit], qdbus_cast<QVariantMap>(answer->arguments().value(0)));
+                fillDetails((*states)[unit], *answer);
             if (--*left > 0)
                 return;
             m_known = *states;
@@ -420,16 +324,13 @@ void Systemd1Backend::details(
 
 void Systemd1Backend::properties(const QString &unit, Properties done)
 {
-    QDBusMessage message = QDBusMessage::createMethodCall(
-        kService, unitObjectPath(unit), kProperties, QStringLiteral("GetAll"));
-    message.setArguments({QString()});
-    call(message, [done = std::move(done)](const Result<QDBusMessage> &answer) {
+    unitProperties(unit, [done = std::move(done)](const Result<QVariantMap> &answer) {
         if (!answer) {
             done(fail(answer.error()));
             return;
         }
         QMap<QString, QString> out;
-        const auto all = qdbus_cast<QVariantMap>(answer->arguments().value(0));
+        const QVariantMap &all = *answer;
         for (auto it = all.begin(); it != all.end(); ++it) {
             if (const auto text = propertyText(it.value()))
                 out.insert(it.key(), *text);
@@ -442,13 +343,13 @@ void Systemd1Backend::processes(const QString &unit, Processes done)
 {
     manager(
         QStringLiteral("GetUnitProcesses"), {unit},
-        [done = std::move(done)](const Result<QDBusMessage> &answer) {
+        [done = std::move(done)](const Result<QVariantList> &answer) {
             if (!answer) {
                 done(fail(answer.error()));
                 return;
             }
             QList<qint32> out;
-            const auto rows = answer->arguments().value(0).value<QDBusArgument>();
+            const auto rows = answer->value(0).value<QDBusArgument>();
             rows.beginArray();
             while (!rows.atEnd()) {
                 QString group;

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/systemd/client.h"
 #include "agent/systemd/unit_backend.h"
 
-#include <QDBusConnection>
-#include <QDBusMessage>
-#include <QTimer>
+#include <QSet>
 #include <memory>
 
 namespace qd::fleet {
-
-class ManagerSignals;
 
 /// The engine behind org.freedesktop.systemd1 (systemd1-dbus.md 2 to 7): our quarterdeck-unitd on
 /// its socket, or systemd on the system bus. Connects again when it comes back.
@@ -40,16 +37,13 @@ public:
     void processes(const QString &unit, Processes done) override;
 
 private:
-    using Answer = std::function<void(const Result<QDBusMessage> &)>;
-    void tryConnect();
+    using Answer = systemd::Client::ReplyHandler;
     void introduce();
-    void dropConnection();
-    void call(const QDBusMessage &message, Answer done);
+    void resetState();
+    template <class Callback>
+    auto guarded(Callback done);
     void manager(const QString &method, const QVariantList &arguments, Answer done);
-    void
-    job(const QString &method, const QString &unit,
-        std::function<void(const Result<quint32> &)> done);
-    void jobRemoved(quint32 id, const QString &unit, const QString &result);
+    void unitProperties(const QString &unit, systemd::Client::PropertiesHandler done);
     void keep(const QString &unit);
     void tellStart(quint32 id, const QString &result);
     void details(
@@ -58,18 +52,12 @@ private:
     void unlink(const QString &unit, Done done);
 
     Setup m_setup;
-    QString m_connectionName;
-    std::unique_ptr<QDBusConnection> m_bus;
-    std::unique_ptr<ManagerSignals> m_signals;
-    std::unique_ptr<QObject> m_calls; ///< the context of this connection's calls
-    QTimer m_retry;
+    systemd::Client m_client;
     bool m_connected = false;
     QMap<QString, BackendState> m_known; ///< of the last query
     QSet<QString> m_kept;                ///< that the engine does not forget although they rest
     QSet<QString> m_touched;             ///< a job of theirs has ended: their details come next
     QMap<quint32, QString> m_starts;     ///< by job: units whose start runs
-    QMap<quint32, QString> m_results;    ///< of jobs that ended while a start was being asked for
-    int m_asking = 0;                    ///< starts that are not answered yet
     qsizetype m_turn = 0;                ///< whose details come next although nothing changed
 };
 

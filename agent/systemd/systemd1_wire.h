@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QDBusAbstractInterface>
 #include <QDBusArgument>
 #include <QDBusObjectPath>
 #include <QString>
@@ -34,23 +33,6 @@ std::optional<QString> propertyText(const QVariant &value);
 /// Since when a unit has been in that active state, by its properties: microseconds of the wall
 /// clock.
 quint64 sinceUs(const QVariantMap &properties, const QString &activeState);
-
-/// The manager's signals, to connect to by member. UnitNew is none of them: an engine forgets a
-/// unit that rests, and each look at it makes it a new one.
-class ManagerSignals : public QDBusAbstractInterface {
-    Q_OBJECT
-public:
-    /// `service` is empty on a private socket.
-    ManagerSignals(const QString &service, const QString &path, const QDBusConnection &bus)
-        : QDBusAbstractInterface(service, path, "org.freedesktop.systemd1.Manager", bus, nullptr)
-    {
-    }
-
-Q_SIGNALS:
-    // D-Bus gives the name.
-    void
-    JobRemoved(uint id, const QDBusObjectPath &job, const QString &unit, const QString &result);
-};
 
 } // namespace qd::fleet
 

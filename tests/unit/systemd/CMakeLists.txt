@@ -1,0 +1,1 @@
+qd_test(tst_systemd_client SOURCES tst_systemd_client.cpp LINKS qd_systemd qd_cloudconfig qd_units_bus)
