@@ -141,25 +141,30 @@ void Systemd1Backend::load(const QString &unit, const QByteArray &text, Done don
         QTimer::singleShot(0, this, [done, why] { done(fail(code::io, why)); });
         return;
     }
-    const bool install = hasInstallSection(text);
-    manager(
-        QStringLiteral("LinkUnitFiles"), {QStringList{path}, true, true},
-        [this, unit, install, done](const Result<QVariantList> &linked) {
-            if (!linked || !install) {
-                done(linked ? Result<void>{} : fail(linked.error()));
-                return;
-            }
-            manager(
-                QStringLiteral("EnableUnitFiles"), {QStringList{unit}, true, true},
-                [this, unit, done](const Result<QVariantList> &enabled) {
-                    if (enabled)
-                        done({});
-                    else
-                        unlink(unit, [done, why = enabled.error()](const Result<void> &) {
-                            done(fail(why));
-                        });
-                });
+    link(unit, path, hasInstallSection(text)).spawn(this, std::move(done));
+}
+
+/// Links the unit file and optionally enables it. If enabling fails, the unit is removed again.
+Task<> Systemd1Backend::link(QString unit, QString path, bool enable)
+{
+    const auto addFile = [this](const QString &method, const QString &file) {
+        return fromCallback<QVariantList>([this, method, file](const Answer &done) {
+            manager(method, {QStringList{file}, true, true}, done);
         });
+    };
+    auto linking = addFile(QStringLiteral("LinkUnitFiles"), path);
+    const auto linked = co_await linking;
+    if (!linked)
+        co_return fail(linked.error());
+    if (!enable)
+        co_return {};
+    auto enabling = addFile(QStringLiteral("EnableUnitFiles"), unit);
+    const auto enabled = co_await enabling;
+    if (enabled)
+        co_return {};
+    auto rollback = fromCallback<void>([&](const Done &done) { unlink(unit, done); });
+    co_await rollback;
+    co_return fail(enabled.error());
 }
 
 void Systemd1Backend::unlink(const QString &unit, Done done)

@@ -3,6 +3,7 @@
 
 #include "agent/systemd/client.h"
 #include "agent/systemd/unit_backend.h"
+#include "shared/base/task.h"
 
 #include <QSet>
 #include <memory>
@@ -49,6 +50,7 @@ private:
     void details(
         const std::shared_ptr<QMap<QString, BackendState>> &states, const QStringList &units,
         const States &done);
+    Task<> link(QString unit, QString path, bool enable);
     void unlink(const QString &unit, Done done);
 
     Setup m_setup;
