@@ -34,19 +34,19 @@ const QMap<QString, Flag> &flags()
     using Options = CloudinitOptions;
     static const QMap<QString, Flag> all{
         {QStringLiteral("validate"),
-         {nullptr, "check the user-data, apply nothing",
+         {nullptr, "validate the user-data without applying it",
           [](Options &o, const QString &v) { return setSwitch(o.validateOnly, v); }}},
         {QStringLiteral("from-file"),
-         {"PATH", "read the user-data from a file",
+         {"PATH", "read user-data from a file",
           [](Options &o, const QString &v) { return setText(o.source.file, v); }}},
         {QStringLiteral("from-url"),
-         {"URL", "read it from a server",
+         {"URL", "download user-data from a URL",
           [](Options &o, const QString &v) { return setText(o.source.url, v); }}},
         {QStringLiteral("ignore-failure"),
-         {nullptr, "exit 0 although the user-data is bad",
+         {nullptr, "exit with status 0 even if the user-data is invalid",
           [](Options &o, const QString &v) { return setSwitch(o.ignoreFailure, v); }}},
         {QStringLiteral("patience"),
-         {"SECONDS", "how long a source may take to appear (300)",
+         {"SECONDS", "time to wait for the source to become available (default: 300)",
           [](Options &o, const QString &v) {
               bool good = false;
               o.patienceMs = qint64(v.toUInt(&good)) * 1000;
@@ -54,11 +54,12 @@ const QMap<QString, Flag> &flags()
                           : fail(code::badInput, QStringLiteral("\"%1\" is no number").arg(v));
           }}},
         {QStringLiteral("root"),
-         {"DIR", "write files below this folder, for a look at them",
+         {"DIR", "write files under this directory, for inspection",
           [](Options &o, const QString &v) { return setText(o.root, v); }}},
         {QStringLiteral("help"),
-         {nullptr, "this text", [](Options &o, const QString &v) { return setSwitch(o.help, v); }}},
-        {QStringLiteral("version"), {nullptr, "the version", [](Options &o, const QString &v) {
+         {nullptr, "show this help",
+          [](Options &o, const QString &v) { return setSwitch(o.help, v); }}},
+        {QStringLiteral("version"), {nullptr, "show the version", [](Options &o, const QString &v) {
                                          return setSwitch(o.version, v);
                                      }}}};
     return all;

@@ -240,17 +240,19 @@ QList<Setting> beginningSettings()
 {
     return {
         {QStringLiteral("authority"), own("QD_AUTHORITY"),
-         QStringLiteral("folder that `quarterdeckd authority` made, for members that start\n"
-                        "                     together"),
+         QStringLiteral(
+             "CA directory from `quarterdeckd authority`, for members that bootstrap together"),
          [](Config &c, const QString &v) { return text(c.authority, v); }},
         {QStringLiteral("dns-server"), own("QD_DNS_SERVER"),
-         QStringLiteral("IP address of the server that --discovery-srv asks (the system's)"),
+         QStringLiteral(
+             "IP address of the DNS server for --discovery-srv (default: the system resolver)"),
          [](Config &c, const QString &v) { return address(c.dnsServer, v); }},
         {QStringLiteral("discovery-port"), own("QD_DISCOVERY_PORT"),
-         QStringLiteral("a discovery service for new clusters, usually 8087 (0: none)"),
+         QStringLiteral(
+             "port of the discovery service for new clusters, usually 8087 (default: 0, disabled)"),
          [](Config &c, const QString &v) { return wholeNumber(c.discoveryPort, v, 0, 65535); }},
         {QStringLiteral("discovery-host"), own("QD_DISCOVERY_HOST") << QStringLiteral("DISC_HOST"),
-         QStringLiteral("URL that its tokens begin with (http://ADDRESS:PORT)"),
+         QStringLiteral("base URL of discovery tokens (default: http://ADDRESS:PORT)"),
          [](Config &c, const QString &v) { return text(c.discoveryBase, v); }},
     };
 }
@@ -260,22 +262,26 @@ QList<Setting> portSettings()
 {
     return {
         {QStringLiteral("etcd-address"), own("QD_ETCD_ADDRESS"),
-         QStringLiteral("where etcd's HTTP API listens without TLS (127.0.0.1)"),
+         QStringLiteral("listen address of the etcd HTTP API, without TLS (default: 127.0.0.1)"),
          [](Config &c, const QString &v) { return address(c.etcdAddress, v); }},
-        {QStringLiteral("etcd-port"), own("QD_ETCD_PORT"), QStringLiteral("etcd's HTTP API (2379)"),
+        {QStringLiteral("etcd-port"), own("QD_ETCD_PORT"),
+         QStringLiteral("port of the etcd HTTP API (default: 2379)"),
          [](Config &c, const QString &v) { return wholeNumber(c.etcdPort, v, 1, 65535); }},
         {QStringLiteral("etcd-old-port"), own("QD_ETCD_OLD_PORT"),
-         QStringLiteral("the same for clients from before etcd 2.0 (4001; 0: none)"),
+         QStringLiteral("legacy client port, used before etcd 2.0 (default: 4001; 0 disables)"),
          [](Config &c, const QString &v) { return wholeNumber(c.etcdOldPort, v, 0, 65535); }},
-        {QStringLiteral("peer-port"), own("QD_PEER_PORT"), QStringLiteral("raft (2380)"),
+        {QStringLiteral("peer-port"), own("QD_PEER_PORT"),
+         QStringLiteral("port for Raft peer traffic (default: 2380)"),
          [](Config &c, const QString &v) { return wholeNumber(c.peerPort, v, 1, 65535); }},
         {QStringLiteral("peer-old-port"), own("QD_PEER_OLD_PORT"),
-         QStringLiteral("where members were found before etcd 2.0 (7001; 0: none)"),
+         QStringLiteral("legacy peer port, used before etcd 2.0 (default: 7001; 0 disables)"),
          [](Config &c, const QString &v) { return wholeNumber(c.peerOldPort, v, 0, 65535); }},
-        {QStringLiteral("control-port"), own("QD_CONTROL_PORT"), QStringLiteral("control (7443)"),
+        {QStringLiteral("control-port"), own("QD_CONTROL_PORT"),
+         QStringLiteral("port of the control API (default: 7443)"),
          [](Config &c, const QString &v) { return wholeNumber(c.controlPort, v, 1, 65535); }},
         {QStringLiteral("fleet-port"), own("QD_FLEET_PORT"),
-         QStringLiteral("fleet's HTTP API (49153; 0: none, nor /run/fleet.sock)"),
+         QStringLiteral(
+             "port of the fleet HTTP API (default: 49153; 0 disables it and /run/fleet.sock)"),
          [](Config &c, const QString &v) { return wholeNumber(c.fleetPort, v, 0, 65535); }}};
 }
 
@@ -289,7 +295,7 @@ QList<Setting> withEtcds(QList<Setting> all)
     for (const auto &[etcds, own] : names) {
         const auto same = std::find_if(
             all.begin(), all.end(), [own = own](const Setting &each) { return each.key == own; });
-        all.append({etcds, {}, QStringLiteral("etcd's name of --") + own, same->apply});
+        all.append({etcds, {}, QStringLiteral("etcd: alias for --") + own, same->apply});
     }
     return all + portSettings() + beginningSettings() + etcdSettings();
 }
@@ -300,55 +306,55 @@ const QList<Setting> &settings()
 {
     static const QList<Setting> all = withEtcds({
         {QStringLiteral("state"), own("QD_STATE") << QStringLiteral("ETCD_DATA_DIR"),
-         QStringLiteral("folder of the node's state (/var/lib/quarterdeck)"),
+         QStringLiteral("state directory (default: /var/lib/quarterdeck)"),
          [](Config &c, const QString &v) { return text(c.paths.state, v); }},
         {QStringLiteral("run"), own("QD_RUN"),
-         QStringLiteral("folder of runtime files (/run/quarterdeck)"),
+         QStringLiteral("runtime directory (default: /run/quarterdeck)"),
          [](Config &c, const QString &v) { return text(c.paths.run, v); }},
         {QStringLiteral("log"), own("QD_LOG"),
-         QStringLiteral("folder that holds journal/ of quarterdeck-unitd (/var/log)"),
+         QStringLiteral("directory that contains quarterdeck-unitd's journal/ (default: /var/log)"),
          [](Config &c, const QString &v) { return text(c.paths.log, v); }},
         {QStringLiteral("name"), own("QD_NAME") << QStringLiteral("ETCD_NAME"),
-         QStringLiteral("the node's name (host name)"),
+         QStringLiteral("node name (default: the host name)"),
          [](Config &c, const QString &v) { return text(c.name, v); }},
         {QStringLiteral("address"), own("QD_ADDRESS") << QStringLiteral("FLEET_PUBLIC_IP"),
-         QStringLiteral(
-             "IP address that the node listens on and is reached at\n"
-             "                     (127.0.0.1 at init and join, then what was said last)"),
+         QStringLiteral("IP address to listen on and advertise\n(default: 127.0.0.1 for init and "
+                        "join, afterwards the last address given)"),
          [](Config &c, const QString &v) { return address(c.address, v); }},
         {QStringLiteral("machine-id"), own("QD_MACHINE_ID"),
-         QStringLiteral("32 hex digits (/etc/machine-id)"),
+         QStringLiteral("machine ID, 32 hexadecimal digits (default: from /etc/machine-id)"),
          [](Config &c, const QString &v) { return machineId(c.machineId, v); }},
         {QStringLiteral("unit-engine"), own("QD_UNIT_ENGINE"),
-         QStringLiteral("what runs units: unitd, systemd, or the path of systemd's private\n"
-                        "                     socket (unitd)"),
+         QStringLiteral("unit engine: unitd, systemd, or the path of systemd's private socket "
+                        "(default: unitd)"),
          [](Config &c, const QString &v) { return unitEngine(c.unitEngine, v); }},
         {QStringLiteral("cluster-name"), own("QD_CLUSTER_NAME"),
-         QStringLiteral("the cluster's name, at init (quarterdeck)"),
+         QStringLiteral("cluster name, used by init (default: quarterdeck)"),
          [](Config &c, const QString &v) { return text(c.clusterName, v); }},
         {QStringLiteral("heartbeat-ms"),
          own("QD_HEARTBEAT_MS") << QStringLiteral("ETCD_HEARTBEAT_INTERVAL"),
-         QStringLiteral("raft heartbeat (100)"),
+         QStringLiteral("Raft heartbeat interval in milliseconds (default: 100)"),
          [](Config &c, const QString &v) { return wholeNumber(c.heartbeatMs, v, 5, 10'000); }},
         {QStringLiteral("election-ms"),
          own("QD_ELECTION_MS") << QStringLiteral("ETCD_ELECTION_TIMEOUT"),
-         QStringLiteral("least raft election time-out (1000)"),
+         QStringLiteral("minimum Raft election timeout in milliseconds (default: 1000)"),
          [](Config &c, const QString &v) { return wholeNumber(c.electionMs, v, 50, 50'000); }},
         {QStringLiteral("snapshot-count"),
          own("QD_SNAPSHOT_COUNT") << QStringLiteral("ETCD_SNAPSHOT_COUNT"),
-         QStringLiteral("log entries between snapshots (10000)"),
+         QStringLiteral("number of log entries between snapshots (default: 10000)"),
          [](Config &c, const QString &v) {
              return wholeNumber(c.snapshotCount, v, 10, 10'000'000);
          }},
         {QStringLiteral("presence-ttl"),
          own("QD_PRESENCE_TTL") << QStringLiteral("FLEET_AGENT_TTL"),
-         QStringLiteral("seconds after which a silent machine is lost (30)"),
+         QStringLiteral(
+             "seconds without a heartbeat before a node is considered lost (default: 30)"),
          [](Config &c, const QString &v) { return seconds(c.presenceTtl, v); }},
         {QStringLiteral("metadata"), own("QD_METADATA") << QStringLiteral("FLEET_METADATA"),
-         QStringLiteral("the machine's metadata, k=v,k=v"),
+         QStringLiteral("machine metadata, as key=value,key=value"),
          [](Config &c, const QString &v) { return metadata(c.metadata, v); }},
         {QStringLiteral("fixture"), own("QD_FIXTURE"),
-         QStringLiteral("units:N serves N generated units, for tests of a console"),
+         QStringLiteral("test data for the console: units:N serves N generated units"),
          [](Config &c, const QString &v) { return text(c.fixture, v); }},
     });
     return all;
@@ -425,10 +431,16 @@ QString etcdAddress(const Config &config, const QString &address)
 QString settingsHelp()
 {
     QString out;
-    for (const Setting &setting : settings())
-        out += QStringLiteral("  --%1 %2 [%3]\n")
-                   .arg(setting.key, -16)
-                   .arg(setting.help, setting.variables.join(QStringLiteral(", ")));
+    for (const Setting &setting : settings()) {
+        out += QStringLiteral("  --") + setting.key;
+        if (!setting.isSwitch)
+            out += QStringLiteral(" VALUE");
+        if (!setting.variables.isEmpty())
+            out += QStringLiteral(" [%1]").arg(setting.variables.join(QStringLiteral(", ")));
+        for (const QString &line : setting.help.split(u'\n'))
+            out += QStringLiteral("\n        ") + line;
+        out += u'\n';
+    }
     return out;
 }
 

@@ -218,19 +218,20 @@ Setting row(const char *key, const char *help, Apply apply, bool isSwitch = fals
 QList<Setting> clusterRows()
 {
     return {
-        row("listen-client-urls", "etcd's: where its API listens; the first one is the node's",
+        row("listen-client-urls",
+            "etcd: URLs to listen on for client traffic; the first is the node's primary URL",
             [](Config &c, const QString &v) { return listeners(c.etcd.listenClient, v); }),
-        row("advertise-client-urls", "etcd's: where clients are sent",
+        row("advertise-client-urls", "etcd: client URLs to advertise",
             [](Config &c, const QString &v) { return endpoints(c.etcd.advertiseClient, v); }),
-        row("listen-metrics-urls", "etcd's: where /metrics and /health are, too, and nothing else",
+        row("listen-metrics-urls", "etcd: additional URLs that serve only /metrics and /health",
             [](Config &c, const QString &v) { return listeners(c.etcd.listenMetrics, v); }),
-        row("listen-peer-urls", "etcd's: where members listen for each other",
+        row("listen-peer-urls", "etcd: URLs to listen on for peer traffic",
             [](Config &c, const QString &v) { return listeners(c.etcd.listenPeer, v); }),
-        row("initial-advertise-peer-urls", "etcd's: where the other members find this one",
+        row("initial-advertise-peer-urls", "etcd: peer URLs to advertise to the other members",
             [](Config &c, const QString &v) { return endpoints(c.etcd.advertisePeer, v); }),
-        row("initial-cluster", "etcd's: name=URL,... of the first members",
+        row("initial-cluster", "etcd: initial cluster members, as name=URL,...",
             [](Config &c, const QString &v) { return firstMembers(c.etcd.initialCluster, v); }),
-        row("initial-cluster-state", "etcd's: new or existing",
+        row("initial-cluster-state", "etcd: initial cluster state, new or existing",
             [](Config &c, const QString &v) {
                 int which = 0;
                 const auto good =
@@ -238,19 +239,21 @@ QList<Setting> clusterRows()
                 c.etcd.existing = which == 1;
                 return good;
             }),
-        row("initial-cluster-token", "etcd's: the new cluster's label (etcd-cluster)",
+        row("initial-cluster-token",
+            "etcd: token that identifies the cluster during bootstrap (default: etcd-cluster)",
             [](Config &c, const QString &v) {
                 c.etcd.token = v;
                 return Result<void>();
             }),
-        row("discovery", "etcd's: URL of a token of a discovery service",
+        row("discovery", "etcd: discovery token URL used to bootstrap the cluster",
             [](Config &c, const QString &v) { return webUrl(c.etcd.discovery, v); }),
-        row("discovery-srv", "etcd's: DNS domain whose SRV records name the first members",
+        row("discovery-srv", "etcd: DNS domain whose SRV records list the initial members",
             [](Config &c, const QString &v) { return asGiven(c.etcd.discoverySrv, v); }),
         row("discovery-srv-name",
-            "etcd's: _etcd-server-NAME instead of _etcd-server in that domain",
+            "etcd: look up _etcd-server-NAME instead of _etcd-server in the SRV domain",
             [](Config &c, const QString &v) { return asGiven(c.etcd.discoveryName, v); }),
-        row("discovery-fallback", "etcd's: when the discovered cluster is full: proxy or exit",
+        row("discovery-fallback",
+            "etcd: behavior when the discovered cluster is full, proxy or exit",
             [](Config &c, const QString &v) {
                 int which = 0;
                 const auto good =
@@ -258,7 +261,7 @@ QList<Setting> clusterRows()
                 c.etcd.fallsBackToProxy = which == 0;
                 return good;
             }),
-        row("discovery-proxy", "etcd's: HTTP proxy before the discovery service",
+        row("discovery-proxy", "etcd: HTTP proxy for requests to the discovery service",
             [](Config &c, const QString &v) { return webUrl(c.etcd.discoveryProxy, v); }),
     };
 }
@@ -266,7 +269,8 @@ QList<Setting> clusterRows()
 QList<Setting> proxyRows()
 {
     return {
-        row("proxy", "etcd's: off, on or readonly: no member, only a way to them",
+        row("proxy",
+            "etcd: proxy mode, off, on or readonly; a proxy forwards requests and is not a member",
             [](Config &c, const QString &v) {
                 int which = 0;
                 const auto good = oneOf(
@@ -275,33 +279,37 @@ QList<Setting> proxyRows()
                 c.etcd.proxy = EtcdOptions::Proxy(which);
                 return good;
             }),
-        row("proxy-failure-wait", "etcd's: ms that a member which failed is not asked (5000)",
+        row("proxy-failure-wait",
+            "etcd: milliseconds for which a proxy avoids a failed member (default: 5000)",
             [](Config &c, const QString &v) { return milliseconds(c.etcd.proxyFailureMs, v); }),
         row("proxy-refresh-interval",
-            "etcd's: ms between two looks at the members (30000; so for 0)",
+            "etcd: milliseconds between a proxy's member list refreshes (default, or if 0: 30000)",
             [](Config &c, const QString &v) {
                 const auto good = milliseconds(c.etcd.proxyRefreshMs, v);
                 if (c.etcd.proxyRefreshMs == 0) // it would ask without a pause
                     c.etcd.proxyRefreshMs = EtcdOptions().proxyRefreshMs;
                 return good;
             }),
-        row("proxy-dial-timeout", "etcd's: ms for a proxy's call to be taken (1000; 0: for ever)",
+        row("proxy-dial-timeout",
+            "etcd: proxy connection timeout in milliseconds (default: 1000; 0 disables)",
             [](Config &c, const QString &v) { return milliseconds(c.etcd.proxyDialMs, v); }),
-        row("proxy-write-timeout", "etcd's: ms for a proxy to send a request (5000; 0: for ever)",
+        row("proxy-write-timeout",
+            "etcd: proxy write timeout in milliseconds (default: 5000; 0 disables)",
             [](Config &c, const QString &v) { return milliseconds(c.etcd.proxyWriteMs, v); }),
-        row("proxy-read-timeout", "etcd's: ms for a member to answer a proxy (0: for ever)",
+        row("proxy-read-timeout", "etcd: proxy read timeout in milliseconds (default: 0, disabled)",
             [](Config &c, const QString &v) { return milliseconds(c.etcd.proxyReadMs, v); }),
         row(
-            "force-new-cluster", "etcd's: this member alone is the cluster from now on",
+            "force-new-cluster", "etcd: force a new cluster with this node as its only member",
             [](Config &c, const QString &v) { return flag(c.etcd.forceNewCluster, v); }, true),
-        row("cors", "etcd's: origins of web pages that may read the store",
+        row("cors", "etcd: web origins that are allowed to read the store (CORS)",
             [](Config &c, const QString &v) { return origins(c.etcd.cors, v); }),
-        row("wal-dir", "etcd's: folder of the store's log, on a disk of its own (STATE/wal)",
+        row("wal-dir",
+            "etcd: write-ahead log directory, e.g. on a dedicated disk (default: STATE/wal)",
             [](Config &c, const QString &v) { return asGiven(c.paths.walFolder, v); }),
-        row("log-level", "etcd's: what is logged: debug, info, warn, error",
+        row("log-level", "etcd: log level, debug, info, warn or error",
             [](Config &c, const QString &v) { return logLevel(c.etcd.logLevel, v); }),
         row(
-            "debug", "etcd's: as --log-level debug",
+            "debug", "etcd: same as --log-level debug",
             [](Config &c, const QString &v) {
                 bool isOn = false;
                 const auto good = flag(isOn, v);
@@ -316,23 +324,26 @@ QList<Setting> proxyRows()
 QList<Setting> tlsRows()
 {
     return {
-        row("cert-file", "etcd's: PEM of the certificate for https:// in --listen-client-urls",
+        row("cert-file", "etcd: PEM certificate file for https:// URLs in --listen-client-urls",
             [](Config &c, const QString &v) { return asGiven(c.etcd.clientTls.certificate, v); }),
-        row("key-file", "etcd's: PEM of its key",
+        row("key-file", "etcd: PEM private key file for --cert-file",
             [](Config &c, const QString &v) { return asGiven(c.etcd.clientTls.key, v); }),
-        row("trusted-ca-file", "etcd's: PEM of authorities that clients must be certified by",
+        row("trusted-ca-file",
+            "etcd: PEM file of CAs; clients must present a certificate signed by one of them",
             [](Config &c, const QString &v) { return asGiven(c.etcd.clientTls.trusted, v); }),
-        row("ca-file", "etcd's old name of --trusted-ca-file",
+        row("ca-file", "etcd: legacy alias for --trusted-ca-file",
             [](Config &c, const QString &v) { return asGiven(c.etcd.clientTls.trusted, v); }),
         row(
-            "client-cert-auth", "etcd's: a client is the user that its certificate names",
+            "client-cert-auth",
+            "etcd: authenticate each client as the user named in its certificate",
             [](Config &c, const QString &v) { return flag(c.etcd.clientTls.clientCertAuth, v); },
             true),
         row(
-            "auto-tls", "etcd's: https:// with a certificate of the cluster's own authority",
+            "auto-tls", "etcd: serve https:// URLs with a certificate issued by the cluster CA",
             [](Config &c, const QString &v) { return flag(c.etcd.clientTls.isAutomatic, v); },
             true),
-        row("host-whitelist", "etcd's: further names of this machine in URLs of plain HTTP",
+        row("host-whitelist",
+            "etcd: additional host names of this node to accept in plain HTTP requests",
             [](Config &c, const QString &v) {
                 c.etcd.hosts = v.split(QLatin1Char(','), Qt::SkipEmptyParts);
                 return Result<void>();
@@ -366,23 +377,22 @@ QList<Setting> oldRows()
     };
     return {
         row("addr",
-            "etcd's old name of --advertise-client-urls, and where it listens if nothing "
-            "says that",
+            "etcd: legacy alias for --advertise-client-urls; also the default client listen URL",
             [](Config &c, const QString &v) {
                 return oldAddress(c.etcd.listenClient, c.etcd.advertiseClient, v);
             }),
-        row("bind-addr", "etcd's old name of --listen-client-urls",
+        row("bind-addr", "etcd: legacy alias for --listen-client-urls",
             [](Config &c, const QString &v) { return listeners(c.etcd.listenClient, urlOf(v)); }),
         row("peer-addr",
-            "etcd's old name of --initial-advertise-peer-urls, and where members are "
-            "heard if nothing says that",
+            "etcd: legacy alias for --initial-advertise-peer-urls; also the default peer listen "
+            "URL",
             [](Config &c, const QString &v) {
                 return oldAddress(c.etcd.listenPeer, c.etcd.advertisePeer, v);
             }),
-        row("peer-bind-addr", "etcd's old name of --listen-peer-urls",
+        row("peer-bind-addr", "etcd: legacy alias for --listen-peer-urls",
             [](Config &c, const QString &v) { return listeners(c.etcd.listenPeer, urlOf(v)); }),
-        row("peers", "etcd's, until 0.4: refused", refuse),
-        row("peers-file", "etcd's, until 0.4: refused", refuse),
+        row("peers", "etcd: removed after 0.4; rejected with an error", refuse),
+        row("peers-file", "etcd: removed after 0.4; rejected with an error", refuse),
     };
 }
 
@@ -407,13 +417,13 @@ QList<Setting> otherRows()
     QList<Setting> out;
     for (const char *key : kGone) {
         out.append(row(
-            key, "etcd's, until 0.4: changes nothing, with a warning",
+            key, "etcd: removed after 0.4; ignored with a warning",
             [](Config &, const QString &) { return Result<void>(); }, true));
         out.last().idle = QStringLiteral("it went with etcd 0.4");
     }
     for (const auto &[key, why] : kIdle) {
         out.append(row(
-            key, "etcd's: changes nothing here, with a warning that says why",
+            key, "etcd: ignored, with a warning that explains why",
             [](Config &, const QString &) { return Result<void>(); },
             kIdleSwitches.contains(QString::fromLatin1(key))));
         out.last().idle = QString::fromLatin1(why);

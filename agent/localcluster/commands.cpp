@@ -21,13 +21,18 @@ const QLatin1String kDefaultBase("127.0.0.11");
 int usage()
 {
     fputs(
-        "usage: quarterdeckd local up --dir DIR [--nodes N (3)] [--base ADDR (127.0.0.11)] "
-        "[--fresh]\n"
-        "                             [--host PROGRAM (stands for a node's machine)]\n"
-        "                             [--presence-ttl SECONDS (5)]\n"
+        "usage: quarterdeckd local up --dir DIR [--nodes N] [--base ADDR] [--fresh]\n"
+        "                             [--host PROGRAM] [--presence-ttl SECONDS]\n"
         "       quarterdeckd local down --dir DIR\n"
         "       quarterdeckd local crash|start|restart-agent|wake --dir DIR --node N\n"
-        "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n",
+        "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n"
+        "\n"
+        "options for up:\n"
+        "  --nodes N               number of nodes (default: 3)\n"
+        "  --base ADDR             address of the first node (default: 127.0.0.11)\n"
+        "  --fresh                 delete the cluster in DIR and create a new one\n"
+        "  --host PROGRAM          program that runs each node instead of quarterdeckd host\n"
+        "  --presence-ttl SECONDS  time before a silent node is considered lost (default: 5)\n",
         stderr);
     return kUsage;
 }

@@ -374,7 +374,8 @@ int leaseCommand(const QStringList &words)
 int walDumpCommand(const QStringList &words)
 {
     if (words.size() != 1 || !QDir(words.first()).exists())
-        return usage(QStringLiteral("usage: quarterdeckd wal-dump DIR (a log's folder)"));
+        return usage(
+            QStringLiteral("usage: quarterdeckd wal-dump DIR (a write-ahead log directory)"));
     const auto disk = wal::PosixDisk::open(words.first());
     if (!disk)
         return complain(disk.error());

@@ -238,11 +238,12 @@ private:
 const QList<Option> &commonOptions()
 {
     static const QList<Option> options{
-        {"config", "DIR", "where profiles and keys lie (QD_CONFIG_DIR, ~/.config/quarterdeck)"},
-        {"profile", "NAME", "which cluster to talk to (the only one there is)"},
-        {kJson, {}, "print JSON"},
-        {kHelp, {}, "print this", QLatin1Char('h')},
-        {kVersion, {}, "print the version"}};
+        {"config", "DIR",
+         "directory of profiles and keys (default: $QD_CONFIG_DIR or ~/.config/quarterdeck)"},
+        {"profile", "NAME", "cluster profile to use (optional if there is only one)"},
+        {kJson, {}, "print output as JSON"},
+        {kHelp, {}, "show this help", QLatin1Char('h')},
+        {kVersion, {}, "show the version"}};
     return options;
 }
 

@@ -77,10 +77,10 @@ QString usageOf(const Applet &applet)
 QString exitsOf(const QStringList &own)
 {
     QList<Pair> rows{
-        {QStringLiteral("0"), QStringLiteral("done")},
-        {QStringLiteral("1"), QStringLiteral("the cluster refused, or it failed")},
-        {QStringLiteral("2"), QStringLiteral("the command line is wrong")},
-        {QStringLiteral("3"), QStringLiteral("the cluster cannot be reached, or did not answer")}};
+        {QStringLiteral("0"), QStringLiteral("success")},
+        {QStringLiteral("1"), QStringLiteral("the request was rejected or failed")},
+        {QStringLiteral("2"), QStringLiteral("invalid command line")},
+        {QStringLiteral("3"), QStringLiteral("the cluster is unreachable or did not respond")}};
     for (const QString &line : own) {
         const QString status = line.section(QLatin1Char(' '), 0, 0);
         const QString text = line.section(QLatin1Char(' '), 1);
@@ -126,9 +126,9 @@ QString helpOfGroup(const QList<Applet> &applets, const QStringList &group)
     const QString words = (QStringList{QStringLiteral("qdctl")} + group).join(QLatin1Char(' '));
     QString out = QStringLiteral("usage: %1 COMMAND [OPTIONS]\n\n").arg(words);
     if (group.isEmpty())
-        out += QStringLiteral("Operates a Quarterdeck cluster from the shell.\n\n");
-    out += QStringLiteral("commands (qdctl COMMAND --help tells more):\n") + columns(rows);
-    out += QStringLiteral("\noptions, anywhere:\n") + columns(options);
+        out += QStringLiteral("Manage a Quarterdeck cluster from the command line.\n\n");
+    out += QStringLiteral("commands (see qdctl COMMAND --help for details):\n") + columns(rows);
+    out += QStringLiteral("\nglobal options (allowed in any position):\n") + columns(options);
     out += QStringLiteral("\nexit status:\n") + exitsOf({});
     return out;
 }

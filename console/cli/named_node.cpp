@@ -24,7 +24,7 @@ void withNode(
 
 Option nodeOption()
 {
-    return {"node", "NAME", "name or id of the node; without it the one connected to"};
+    return {"node", "NAME", "node name or ID (default: the connected node)"};
 }
 
 void withEngine(Invocation &run, const std::function<void(const session::NodeUnitsApi &)> &use)

@@ -15,8 +15,8 @@ const QString kIfIndex = QStringLiteral("if-index");
 QList<Option> conditionOptions()
 {
     return {
-        {kIfValue, "VALUE", "only if the value is this one"},
-        {kIfIndex, "INDEX", "only if the key was last changed at this index", {}, {}, true}};
+        {kIfValue, "VALUE", "only if the current value is VALUE"},
+        {kIfIndex, "INDEX", "only if the key's modified index is INDEX", {}, {}, true}};
 }
 
 session::StoreWrite conditionsOf(const Values &values)

@@ -28,13 +28,16 @@ QString flagLines(const QList<Flag> &flags)
 
 QString help()
 {
-    QString out =
-        QStringLiteral("fleetctl runs and watches units across the machines of a cluster.\n\n"
-                       "usage: fleetctl [FLAGS] COMMAND [FLAGS] [ARGUMENTS]\n\ncommands:\n");
+    QString out = QStringLiteral(
+        "fleetctl runs and monitors units across the machines of a cluster.\n\nusage: fleetctl "
+        "[FLAGS] COMMAND [FLAGS] [ARGUMENTS]\n\ncommands:\n");
     for (const Command &command : commands())
         out += QStringLiteral("  %1  %2\n").arg(command.name, -16).arg(command.summary);
-    return out + QStringLiteral("\nflags (or FLEETCTL_NAME in the environment):\n") +
-           flagLines(globalFlags()) + QStringLiteral("\nfleetctl help COMMAND tells more.");
+    return out +
+           QStringLiteral(
+               "\nglobal flags (also read from FLEETCTL_<NAME> environment variables):\n") +
+           flagLines(globalFlags()) +
+           QStringLiteral("\nRun \"fleetctl help COMMAND\" for details on a command.");
 }
 
 QString helpOf(const Command &command)
@@ -107,9 +110,9 @@ const QList<Command> &commands()
             statusCommand(),
             journalCommand(),
             sshCommand(),
-            withoutCluster("help", "This text, or more about a command."),
+            withoutCluster("help", "Show a list of commands or help for one command."),
             withoutCluster("verify", "Deprecated."),
-            withoutCluster("version", "Prints the version.")};
+            withoutCluster("version", "Print the version and exit.")};
     return all;
 }
 
@@ -117,21 +120,20 @@ const QList<Flag> &globalFlags()
 {
     static const QList<Flag> fleets{
         {QStringLiteral("endpoint"),
-         QStringLiteral("where fleetd answers: unix:///path, http://host:port, https://host:port"),
+         QStringLiteral("fleet API endpoint: unix:///path, http://host:port or https://host:port"),
          QStringLiteral("unix:///var/run/fleet.sock")},
-        {QStringLiteral("driver"),
-         QStringLiteral("API or etcd: either way it is fleetd that is asked"),
+        {QStringLiteral("driver"), QStringLiteral("API or etcd; both use the fleet API"),
          QStringLiteral("API")},
-        {QStringLiteral("etcd-key-prefix"), QStringLiteral("not needed: fleetd knows it"),
+        {QStringLiteral("etcd-key-prefix"), QStringLiteral("ignored: the server knows the prefix"),
          QStringLiteral("/_coreos.com/fleet/")},
-        {QStringLiteral("request-timeout"), QStringLiteral("seconds to wait for an answer"),
+        {QStringLiteral("request-timeout"), QStringLiteral("request timeout in seconds"),
          QStringLiteral("3")},
-        {QStringLiteral("ca-file"), QStringLiteral("authority that https must have")},
-        {QStringLiteral("cert-file"), QStringLiteral("certificate to show")},
-        {QStringLiteral("key-file"), QStringLiteral("its key")},
-        {QStringLiteral("debug"), QStringLiteral("say more"), {}, true},
-        {QStringLiteral("version"), QStringLiteral("print the version"), {}, true},
-        {QStringLiteral("help"), QStringLiteral("print this text"), {}, true, QLatin1Char('h')}};
+        {QStringLiteral("ca-file"), QStringLiteral("CA file used to verify an HTTPS endpoint")},
+        {QStringLiteral("cert-file"), QStringLiteral("TLS client certificate file")},
+        {QStringLiteral("key-file"), QStringLiteral("TLS client key file")},
+        {QStringLiteral("debug"), QStringLiteral("print debug information"), {}, true},
+        {QStringLiteral("version"), QStringLiteral("print the version and exit"), {}, true},
+        {QStringLiteral("help"), QStringLiteral("show this help"), {}, true, QLatin1Char('h')}};
     static const QList<Flag> all = fleets + sshFlags();
     return all;
 }

@@ -86,7 +86,7 @@ Command statusCommand()
     return {
         QStringLiteral("status"),
         QStringLiteral("UNIT..."),
-        QStringLiteral("How units fare on their machines."),
+        QStringLiteral("Output the status of one or more units in the cluster."),
         {sshPortFlag()},
         status};
 }
@@ -96,16 +96,19 @@ Command journalCommand()
     return {
         QStringLiteral("journal"),
         QStringLiteral("UNIT"),
-        QStringLiteral("What a unit has said on its machine."),
-        {{QStringLiteral("lines"), QStringLiteral("so many of the newest lines"),
+        QStringLiteral("Print the journal of a unit in the cluster to stdout."),
+        {{QStringLiteral("lines"), QStringLiteral("number of recent log lines to return"),
           QStringLiteral("10")},
          {QStringLiteral("follow"),
-          QStringLiteral("go on with what comes"),
+          QStringLiteral("continuously print new entries as they are appended to the journal"),
           {},
           true,
           QLatin1Char('f')},
-         {QStringLiteral("output"), QStringLiteral("a form of journalctl, such as cat or json")},
-         {QStringLiteral("sudo"), QStringLiteral("read it as root, where it takes SSH"), {}, true},
+         {QStringLiteral("output"), QStringLiteral("journalctl output format, e.g. cat or json")},
+         {QStringLiteral("sudo"),
+          QStringLiteral("read the journal as root when connecting over SSH"),
+          {},
+          true},
          sshPortFlag()},
         journal};
 }

@@ -273,7 +273,10 @@ int cat(Job &job)
 const Flag &noBlock()
 {
     static const Flag flag{
-        QStringLiteral("no-block"), QStringLiteral("do not wait until it is so"), {}, true};
+        QStringLiteral("no-block"),
+        QStringLiteral("do not wait for the units to reach the desired state"),
+        {},
+        true};
     return flag;
 }
 
@@ -281,7 +284,8 @@ const Flag &blockAttempts()
 {
     static const Flag flag{
         QStringLiteral("block-attempts"),
-        QStringLiteral("look so many times, twice a second, then give up (0: never)"),
+        QStringLiteral(
+            "check the state up to N times, twice a second, before giving up (0: no limit)"),
         QStringLiteral("0")};
     return flag;
 }
@@ -304,25 +308,27 @@ QList<Command> lifeCycleCommands()
 {
     const QList<Flag> replaces{
         {QStringLiteral("replace"),
-         QStringLiteral("a local file takes the place of what the cluster keeps"),
+         QStringLiteral("replace the unit in the cluster with the local file"),
          {},
          true}};
     const QList<Flag> waits{noBlock(), blockAttempts()};
     return {
-        step("submit", "Hands units to the cluster; nothing runs yet.", submit, replaces),
         step(
-            "load", "Places units on machines, without starting them.",
+            "submit", "Upload one or more units to the cluster without starting them.", submit,
+            replaces),
+        step(
+            "load", "Schedule one or more units in the cluster without starting them.",
             [](Job &job) { return bring(job, kLoaded, QStringLiteral("load")); }, replaces + waits),
         step(
-            "start", "Starts units, on the machines that the cluster chooses.",
+            "start", "Start one or more units on machines chosen by the scheduler.",
             [](Job &job) { return bring(job, kLaunched, QStringLiteral("start")); },
             replaces + waits),
-        step("stop", "Stops units; they stay on their machines.", stop, waits),
+        step("stop", "Stop one or more units but keep them on their machines.", stop, waits),
+        step("restart", "Restart one or more units, one at a time.", restart, {blockAttempts()}),
+        step("unload", "Unschedule one or more units in the cluster.", unload, waits),
         step(
-            "restart", "Stops units and starts them, one after the other.", restart,
-            {blockAttempts()}),
-        step("unload", "Takes units from their machines.", unload, waits),
-        step("destroy", "Forgets units; what runs is stopped.", destroy, waits)};
+            "destroy", "Destroy one or more units in the cluster, stopping them if necessary.",
+            destroy, waits)};
 }
 
 Command catCommand()
@@ -330,7 +336,7 @@ Command catCommand()
     return {
         QStringLiteral("cat"),
         QStringLiteral("UNIT"),
-        QStringLiteral("Prints a unit as the cluster keeps it."),
+        QStringLiteral("Output the contents of a submitted unit."),
         {},
         cat};
 }

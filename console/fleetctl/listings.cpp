@@ -233,15 +233,12 @@ Command listing(const char *name, const char *summary, const char *fields, int (
         {},
         QLatin1String(summary),
         {{QStringLiteral("full"),
-          QStringLiteral("whole ids and hashes"),
+          QStringLiteral("do not truncate IDs and hashes"),
           {},
           true,
           QLatin1Char('l')},
-         {QStringLiteral("no-legend"),
-          QStringLiteral("without the heads of the columns"),
-          {},
-          true},
-         {QStringLiteral("fields"), QStringLiteral("the columns, separated by commas"),
+         {QStringLiteral("no-legend"), QStringLiteral("do not print column headers"), {}, true},
+         {QStringLiteral("fields"), QStringLiteral("columns to print (comma-separated)"),
           QLatin1String(fields)}},
         run};
 }
@@ -259,20 +256,21 @@ QString legendOf(const QMap<QString, Machine> &machines, const QString &id, bool
 Command listMachinesCommand()
 {
     return listing(
-        "list-machines", "The machines that are there.", "machine,ip,metadata", listMachines);
+        "list-machines", "Enumerate the current hosts in the cluster.", "machine,ip,metadata",
+        listMachines);
 }
 
 Command listUnitsCommand()
 {
     return listing(
-        "list-units", "The units that machines have, and how they are.", "unit,machine,active,sub",
+        "list-units", "List the current state of units in the cluster.", "unit,machine,active,sub",
         listUnits);
 }
 
 Command explainCommand()
 {
     Command out = listing(
-        "explain", "Why a unit is where it is, and what each machine says to it.",
+        "explain", "Explain a unit's placement and whether each machine can run it.",
         "name,load,memory,cpu,verdict", explain);
     out.arguments = QStringLiteral("UNIT");
     return out;
@@ -281,8 +279,8 @@ Command explainCommand()
 Command listUnitFilesCommand()
 {
     return listing(
-        "list-unit-files", "The units that the cluster keeps.", "unit,hash,dstate,state,target",
-        listUnitFiles);
+        "list-unit-files", "List the units that exist in the cluster.",
+        "unit,hash,dstate,state,target", listUnitFiles);
 }
 
 } // namespace qd::fleetctl

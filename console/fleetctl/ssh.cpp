@@ -51,16 +51,16 @@ Result<void> checkAgent()
 const QList<Flag> &sshFlags()
 {
     static const QList<Flag> all{
-        {kTunnel, QStringLiteral("HOST[:PORT] of an SSH server that leads to the cluster")},
-        {QStringLiteral("ssh-username"), QStringLiteral("who one is on the machines"),
+        {kTunnel, QStringLiteral("reach the cluster through an SSH tunnel to HOST[:PORT]")},
+        {QStringLiteral("ssh-username"), QStringLiteral("user name for SSH connections"),
          QStringLiteral("core")},
-        {QStringLiteral("ssh-timeout"), QStringLiteral("seconds to wait for a connection"),
+        {QStringLiteral("ssh-timeout"), QStringLiteral("SSH connection timeout in seconds"),
          QStringLiteral("10")},
         {QStringLiteral("ssh-key-file"),
-         QStringLiteral("a private key to show instead of those that ssh-agent has")},
-        {kStrict, QStringLiteral("ask about new host keys, refuse changed ones"),
+         QStringLiteral("private key file to use instead of ssh-agent")},
+        {kStrict, QStringLiteral("prompt for unknown host keys and reject changed ones"),
          QStringLiteral("true"), true},
-        {QStringLiteral("known-hosts-file"), QStringLiteral("the host keys that are known"),
+        {QStringLiteral("known-hosts-file"), QStringLiteral("file that stores known host keys"),
          QStringLiteral("~/.fleetctl/known_hosts")}};
     return all;
 }

@@ -112,7 +112,7 @@ int ssh(Job &job)
 Flag sshPortFlag()
 {
     return {
-        QStringLiteral("ssh-port"), QStringLiteral("where the machine's SSH server listens"),
+        QStringLiteral("ssh-port"), QStringLiteral("SSH port of the remote machine"),
         QStringLiteral("22")};
 }
 
@@ -121,11 +121,11 @@ Command sshCommand()
     Command out{
         QStringLiteral("ssh"),
         QStringLiteral("{MACHINE|UNIT} [COMMAND...]"),
-        QStringLiteral("A shell on a machine, or where a unit is; or a command there."),
-        {{QStringLiteral("machine"), QStringLiteral("to this machine")},
-         {QStringLiteral("unit"), QStringLiteral("to the machine of this unit")},
+        QStringLiteral("Open a shell or run a command on a machine, or on the machine of a unit."),
+        {{QStringLiteral("machine"), QStringLiteral("connect to this machine")},
+         {QStringLiteral("unit"), QStringLiteral("connect to the machine that runs this unit")},
          {QStringLiteral("forward-agent"),
-          QStringLiteral("the keys of ssh-agent may be used there"),
+          QStringLiteral("forward the local ssh-agent to the remote machine"),
           {},
           true,
           QLatin1Char('A')},

@@ -12,27 +12,32 @@ namespace {
 
 void describe(QCommandLineParser &parser)
 {
-    parser.setApplicationDescription(QStringLiteral("The console of a Quarterdeck cluster."));
+    parser.setApplicationDescription(
+        QStringLiteral("Graphical console for a Quarterdeck cluster."));
     const auto add = [&parser](const char *name, const char *what, const char *value = "") {
         parser.addOption(
             {QString::fromLatin1(name), QString::fromLatin1(what), QString::fromLatin1(value)});
     };
-    add("config", "Folder of profiles and keys (~/.config/quarterdeck).", "DIR");
-    add("profile", "Open this cluster at once.", "NAME");
-    add("local", "Host a local cluster in this window's care, and open it.");
-    add("nodes", "With --local: how many nodes (3).", "N");
-    add("dir", "With --local: where the nodes keep their state (.qd/local).", "DIR");
-    add("base", "With --local: the first node's loopback address (127.0.0.11).", "ADDR");
-    add("demo", "Show an invented cluster.");
+    add("config", "Directory of profiles and keys (default: ~/.config/quarterdeck).", "DIR");
+    add("profile", "Connect to this profile on startup.", "NAME");
+    add("local",
+        "Start a local cluster and connect to it. The cluster stops when the window closes.");
+    add("nodes", "With --local: number of nodes (default: 3).", "N");
+    add("dir", "With --local: state directory of the nodes (default: .qd/local).", "DIR");
+    add("base", "With --local: loopback address of the first node (default: 127.0.0.11).", "ADDR");
+    add("demo", "Show a demo cluster with sample data.");
     add("demo-kind",
-        "normal, hostile, empty, loading, failing, a number of units, or keys: or fleet: and a "
-        "number.",
+        "Demo data set: normal, hostile, empty, loading, failing, N (units), keys:N or fleet:N "
+        "(machines).",
         "KIND");
-    add("theme", "dark or light (as last chosen; dark).", "THEME");
-    add("size", "Size of the window (1280x800).", "WxH");
-    add("screenshot", "Write pictures of every view, with their accessible text, and end.", "DIR");
-    add("scene", "With --screenshot: only views whose name contains this.", "TEXT");
-    add("drive", "Play the keys, clicks and pictures of a file, and end.", "FILE");
+    add("theme", "Color theme: dark or light (default: the last one used, initially dark).",
+        "THEME");
+    add("size", "Window size (default: 1280x800).", "WxH");
+    add("screenshot", "Save a screenshot and the accessible text of every view to DIR, then exit.",
+        "DIR");
+    add("scene", "With --screenshot: only views whose name contains TEXT.", "TEXT");
+    add("drive", "Replay the key presses, clicks and screenshot commands in FILE, then exit.",
+        "FILE");
     parser.addHelpOption();
     parser.addVersionOption();
 }

@@ -18,19 +18,23 @@ int main(int argc, char **argv)
         names.append(QString::fromLatin1(target.name));
     QCommandLineParser parser;
     parser.setApplicationDescription(
-        QStringLiteral("Hostile bytes against our readers: ") + names.join(QStringLiteral(", ")));
+        QStringLiteral("Fuzzes Quarterdeck's parsers and decoders. Targets: ") +
+        names.join(QStringLiteral(", ")));
     parser.addHelpOption();
     parser.addOptions(
-        {{QStringLiteral("target"), QStringLiteral("which reader"), QStringLiteral("NAME")},
-         {QStringLiteral("seconds"), QStringLiteral("how long (10)"), QStringLiteral("N"),
-          QStringLiteral("10")},
-         {QStringLiteral("seed"), QStringLiteral("of the changes (1)"), QStringLiteral("S"),
-          QStringLiteral("1")},
-         {QStringLiteral("input"), QStringLiteral("try this file alone"), QStringLiteral("FILE")},
-         {QStringLiteral("corpus"), QStringLiteral("folder with a folder for each target"),
+        {{QStringLiteral("target"), QStringLiteral("Fuzz target to run."), QStringLiteral("NAME")},
+         {QStringLiteral("seconds"), QStringLiteral("Duration in seconds (default: 10)."),
+          QStringLiteral("N"), QStringLiteral("10")},
+         {QStringLiteral("seed"), QStringLiteral("Seed for the mutations (default: 1)."),
+          QStringLiteral("S"), QStringLiteral("1")},
+         {QStringLiteral("input"), QStringLiteral("Run only this input file."),
+          QStringLiteral("FILE")},
+         {QStringLiteral("corpus"),
+          QStringLiteral("Corpus directory, with one subdirectory per target."),
           QStringLiteral("DIR")},
-         {QStringLiteral("keep"), QStringLiteral("where bad inputs go (.)"), QStringLiteral("DIR"),
-          QStringLiteral(".")}});
+         {QStringLiteral("keep"),
+          QStringLiteral("Directory for failing inputs (default: the current directory)."),
+          QStringLiteral("DIR"), QStringLiteral(".")}});
     parser.process(app);
     const QByteArray name = parser.value(QStringLiteral("target")).toLatin1();
     const auto target =

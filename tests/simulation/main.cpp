@@ -263,34 +263,35 @@ int main(int argc, char **argv)
     QLoggingCategory::setFilterRules(QStringLiteral("*=false")); // it is all as it should be
     QCoreApplication app(argc, argv);
     QCommandLineParser parser;
-    parser.setApplicationDescription(QStringLiteral(
-        "Runs the deterministic simulator of consensus, log and store. Exit status: 0 all "
-        "held, 1 a seed failed, or the run proves less than it seems, 2 usage."));
+    parser.setApplicationDescription(
+        QStringLiteral("Runs the deterministic simulation of Raft, the write-ahead log and the "
+                       "store.\nExit status: 0 all invariants held; 1 a seed failed, or the run "
+                       "was inconclusive or too slow; 2 invalid command line."));
     parser.addHelpOption();
     const QCommandLineOption seeds(
-        QStringLiteral("seeds"), QStringLiteral("How many (200)."), QStringLiteral("N"),
-        QStringLiteral("200"));
+        QStringLiteral("seeds"), QStringLiteral("Number of seeds (default: 200)."),
+        QStringLiteral("N"), QStringLiteral("200"));
     const QCommandLineOption first(
         QStringLiteral("first"),
-        QStringLiteral("The first seed (1); \"new\": one that was never tried; \"of:TREE\": one "
-                       "that follows from the code that is in it."),
+        QStringLiteral("First seed (default: 1). \"new\" picks an untried seed; \"of:TREE\" "
+                       "derives it from the source code in TREE."),
         QStringLiteral("S"), QStringLiteral("1"));
     const QCommandLineOption jobs(
-        QStringLiteral("jobs"), QStringLiteral("How many processes (1)."), QStringLiteral("J"),
-        QStringLiteral("1"));
+        QStringLiteral("jobs"), QStringLiteral("Number of parallel processes (default: 1)."),
+        QStringLiteral("J"), QStringLiteral("1"));
     const QCommandLineOption seconds(
         QStringLiteral("seconds"),
-        QStringLiteral("Stop after this time; without --seeds as many as fit."),
+        QStringLiteral("Stop after T seconds. Without --seeds, run as many seeds as fit."),
         QStringLiteral("T"), QStringLiteral("0"));
     const QCommandLineOption leastRate(
         QStringLiteral("least-rate"),
-        QStringLiteral("Fail with fewer events a second of the processor's time."),
+        QStringLiteral("Fail if fewer than N events are simulated per CPU second."),
         QStringLiteral("N"), QStringLiteral("0"));
     const QCommandLineOption one(
-        QStringLiteral("seed"), QStringLiteral("This one seed, told in full."),
+        QStringLiteral("seed"), QStringLiteral("Run only this seed and print a full report."),
         QStringLiteral("S"));
     const QCommandLineOption mutant(
-        QStringLiteral("mutant"), QStringLiteral("With a defect built in: %1.").arg(mutantNames()),
+        QStringLiteral("mutant"), QStringLiteral("Inject a known defect: %1.").arg(mutantNames()),
         QStringLiteral("NAME"));
     parser.addOptions({seeds, first, seconds, jobs, leastRate, one, mutant});
     parser.process(app);

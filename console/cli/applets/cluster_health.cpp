@@ -195,18 +195,13 @@ Applet clusterHealthApplet()
 {
     Applet applet;
     applet.words = QStringList{"cluster", "health"};
-    applet.summary = "Tells whether the cluster is healthy.";
+    applet.summary = "Check whether the cluster is healthy.";
     applet.details =
-        "Healthy: every node is Ready, votes and knows the same leader, there is no alarm\n"
-        "(see qdctl raft alarms), and a majority answers a read.";
+        "A cluster is healthy if every node is Ready, is a voter and reports the same leader,\n"
+        "no alarm is active (see `qdctl raft alarms`), and a quorum read succeeds.";
     applet.options = {
-        {"wait", "SECONDS", "wait until it is healthy, at most so long", {}, {}, true},
-        {"nodes",
-         "N",
-         "how many nodes there must be at least (those that there are)",
-         {},
-         {},
-         true}};
+        {"wait", "SECONDS", "wait up to SECONDS for the cluster to become healthy", {}, {}, true},
+        {"nodes", "N", "minimum number of nodes (default: the current number)", {}, {}, true}};
     applet.examples =
         QStringList{"qdctl cluster health", "qdctl cluster health --wait 60 --nodes 3"};
     applet.exits = QStringList{"0 healthy", "1 not healthy"};

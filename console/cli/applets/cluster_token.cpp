@@ -38,13 +38,13 @@ Applet clusterTokenApplet()
 {
     Applet applet;
     applet.words = QStringList{"cluster", "token"};
-    applet.summary = "Issues a one-time token, by which a node joins or a console pairs.";
-    applet.details = "It is valid for 15 minutes. Needs the role admin.";
+    applet.summary = "Create a one-time token for joining a node or pairing a console.";
+    applet.details = "The token is valid for 15 minutes. Requires the admin role.";
     applet.options = {
-        {"kind", "KIND", "node or console", {}, QStringList{"node", "console"}},
+        {"kind", "KIND", "token type: node or console", {}, QStringList{"node", "console"}},
         {"role",
          "ROLE",
-         "of a console: viewer, operator or admin (the agent's choice)",
+         "role for a console token: viewer, operator or admin (default: chosen by the agent)",
          {},
          QStringList{"viewer", "operator", "admin"}}};
     applet.examples = QStringList{

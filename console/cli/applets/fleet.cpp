@@ -84,16 +84,16 @@ Applet fleetApplet()
 {
     Applet applet;
     applet.words = QStringList{"fleet"};
-    applet.summary = "fleetctl: the commands, columns and messages of the original.";
+    applet.summary = "Run a fleetctl command, with fleetctl's columns and messages.";
     applet.details =
-        "Also when the program is called by the name fleetctl. \"qdctl fleet help\" lists the\n"
-        "commands. It asks the endpoint that --endpoint names, or else the profile's cluster. On\n"
-        "a node it asks the node itself, unless --profile stands before \"fleet\".";
-    applet.arguments = {{"ARGS", "as for fleetctl", Argument::Count::Rest}};
+        "This command also runs when the program is invoked as fleetctl. \"qdctl fleet help\"\n"
+        "lists its commands. It connects to --endpoint if given, otherwise to the profile's\n"
+        "cluster. On a node, it connects to that node unless --profile precedes \"fleet\".";
+    applet.arguments = {{"ARGS", "fleetctl command, flags and arguments", Argument::Count::Rest}};
     applet.examples = QStringList{
         "qdctl fleet list-machines", "qdctl fleet start hello.service",
         "qdctl fleet --endpoint http://10.0.2.15:49153 list-units"};
-    applet.exits = QStringList{"1 it failed, as with fleetctl"};
+    applet.exits = QStringList{"1 the command failed, as in fleetctl"};
     applet.needsCluster = false;
     applet.json = false;
     applet.run = start;

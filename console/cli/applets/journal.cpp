@@ -245,20 +245,22 @@ Applet journalApplet()
 {
     Applet applet;
     applet.words = QStringList{"journal"};
-    applet.summary = "Prints the journals of all nodes as one log, with journalctl's options.";
+    applet.summary = "Print the merged journal of all nodes, using journalctl's options.";
     applet.details =
-        "Entries stand in order of time, whatever node they come from. A word is a unit, a match\n"
-        "(FIELD=value; the same field twice: either; \"+\" between matches: or) or the path of a\n"
-        "program. What a node does not tell is said on standard error. With -f a node that is "
-        "lost\n"
-        "is waited for, and one that joins comes in.";
-    applet.arguments = {{"MATCH", "hello.service, _PID=1, /usr/bin/etcd", Argument::Count::Any}};
+        "Entries from all nodes are sorted by time. Each MATCH is a unit, the path of an\n"
+        "executable, or FIELD=value. Matches on the same field are alternatives, and \"+\"\n"
+        "between matches means OR. If a node's entries cannot be read, this is reported on\n"
+        "standard error. With -f, the command waits for lost nodes to return and includes nodes\n"
+        "that join.";
+    applet.arguments = {
+        {"MATCH", "unit, field match or executable, e.g. hello.service, _PID=1, /usr/bin/etcd",
+         Argument::Count::Any}};
     applet.options = journalOptions();
     applet.examples = QStringList{
         "qdctl journal hello.service", "qdctl journal -f -u 'web-*' -p warning",
         "qdctl journal --node node-1 --node node-2 --since -1h -g 'time ?out'",
         "qdctl journal -b -o json _TRANSPORT=kernel + SYSLOG_IDENTIFIER=sshd"};
-    applet.exits = QStringList{"0 done, or ended by Ctrl+C", "3 none of the nodes has answered"};
+    applet.exits = QStringList{"0 success, or interrupted by Ctrl+C", "3 no node responded"};
     applet.run = open;
     return applet;
 }

@@ -111,7 +111,7 @@ Applet applet(const char *verb, const char *summary, void (*act)(Invocation &))
     Applet out;
     out.words = QStringList{"locksmith", QString::fromLatin1(verb)};
     out.summary = QString::fromLatin1(summary);
-    out.options = {{"group", "GROUP", "the machines that share a lock of their own"}};
+    out.options = {{"group", "GROUP", "lock group; each group of machines has its own lock"}};
     out.examples = QStringList{QStringLiteral("qdctl locksmith ") + QLatin1String(verb)};
     out.run = act;
     return out;
@@ -120,22 +120,22 @@ Applet applet(const char *verb, const char *summary, void (*act)(Invocation &))
 Argument machine()
 {
     return {
-        kMachine, "its id, or a node's name; left out: the node that answers",
+        kMachine, "machine ID or node name (default: the connected node)",
         Argument::Count::Optional};
 }
 
 Applet rebootApplet()
 {
-    Applet out = applet("reboot", "Reboots a node once it holds the reboot lock.", reboot);
+    Applet out = applet("reboot", "Acquire the reboot lock and reboot a node.", reboot);
     out.details =
-        "One attempt: when no slot is free, nothing happens. The node gives its slot back once\n"
-        "it is up again. With --delay it holds the slot for so long before it reboots; it looks\n"
-        "again then, and does not reboot when the slot has been taken from it in the meantime.";
-    out.arguments = {{"NODE", "its name or id, as `qdctl node list` shows them"}};
-    out.options.append({"delay", "SECONDS", "wait with the slot taken"});
+        "Makes one attempt and does nothing if no slot is free. The node releases its slot\n"
+        "after it has booted. With --delay, the node holds the slot for that time, then checks\n"
+        "it again and does not reboot if the slot was released in the meantime.";
+    out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
+    out.options.append({"delay", "SECONDS", "time to hold the slot before rebooting"});
     out.options.last().number = true;
     out.examples = QStringList{"qdctl locksmith reboot node-2"};
-    out.exits = QStringList{"1 no slot was free, or it was taken away while the node waited"};
+    out.exits = QStringList{"1 no slot was free, or the slot was released during the delay"};
     return out;
 }
 
@@ -143,24 +143,24 @@ Applet rebootApplet()
 
 QList<Applet> locksmithApplets()
 {
-    Applet show = applet("status", "Shows who holds the reboot lock.", status);
+    Applet show = applet("status", "Show the holders of the reboot lock.", status);
     show.details =
-        "As many machines of a group as the maximum allows hold a slot, and only they may\n"
-        "reboot. The lock is locksmith's: the key coreos.com/updateengine/rebootlock/semaphore,\n"
-        "which is made when it is missing.";
-    Applet take = applet("lock", "Takes a slot of the reboot lock for a machine.", lock);
+        "Only machines that hold a slot may reboot, and each group has a maximum number of\n"
+        "slots. The lock uses locksmith's key, coreos.com/updateengine/rebootlock/semaphore,\n"
+        "which is created if it does not exist.";
+    Applet take = applet("lock", "Acquire a reboot lock slot for a machine.", lock);
     take.arguments = {machine()};
-    take.exits = QStringList{"1 no slot is free, or the machine holds one already"};
-    Applet give = applet("unlock", "Frees a machine's slot of the reboot lock.", unlock);
+    take.exits = QStringList{"1 no slot is free, or the machine already holds one"};
+    Applet give = applet("unlock", "Release a machine's reboot lock slot.", unlock);
     give.details =
-        "For a machine that will not come back: a slot does not expire. A machine that comes\n"
-        "back after all does not reboot with a slot that was taken from it.";
+        "Slots do not expire, so use this for a machine that will not return. If the machine\n"
+        "does return, it does not reboot on the released slot.";
     give.arguments = {machine()};
     give.examples = QStringList{"qdctl locksmith unlock 010a2e41e747415ba51212fa995801dd"};
-    give.exits = QStringList{"1 the machine holds no slot"};
-    Applet most = applet("set-max", "Sets how many machines may reboot at once.", setMax);
-    most.details = "Who holds a slot keeps it, also when there are more than the new maximum.";
-    most.arguments = {{"N", "how many"}};
+    give.exits = QStringList{"1 the machine does not hold a slot"};
+    Applet most = applet("set-max", "Set how many machines may reboot at the same time.", setMax);
+    most.details = "Current holders keep their slots, even if they exceed the new maximum.";
+    most.arguments = {{"N", "maximum number of lock holders"}};
     most.examples = QStringList{"qdctl locksmith set-max 3"};
     return {show, take, give, most, rebootApplet()};
 }

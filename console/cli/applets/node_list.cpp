@@ -72,11 +72,10 @@ Applet nodeListApplet()
 {
     Applet applet;
     applet.words = QStringList{"node", "list"};
-    applet.summary = "Lists the machines of the cluster.";
+    applet.summary = "List the nodes in the cluster.";
     applet.details =
-        "State: Ready; Lost when it has not been heard of for a while; Joining before\n"
-        "it was heard of for the first time. Behind it: cordoned, when the machine takes no\n"
-        "new units.";
+        "A node's state is Ready, Lost (it has not reported recently) or Joining (it has not\n"
+        "reported yet). \"cordoned\" after the state means that the node accepts no new units.";
     applet.examples = QStringList{"qdctl node list", "qdctl node list --json"};
     applet.run = list;
     return applet;

@@ -25,15 +25,16 @@ Applet nodeRemoveApplet()
 {
     Applet applet;
     applet.words = QStringList{"node", "remove"};
-    applet.summary = "Removes a node from the cluster, for good.";
+    applet.summary = "Permanently remove a node from the cluster.";
     applet.details =
-        "The node's agent stops its units and ends; to bring the machine back, its state\n"
-        "folder is removed and it joins with a new token. Refused when too few of the\n"
-        "others could be reached to decide anything without it. The leader may be removed,\n"
-        "too: another one takes over.";
-    applet.arguments = {{"NODE", "its name or id, as `qdctl node list` shows them"}};
+        "The node's agent stops its units and exits. To add the node again, delete its state\n"
+        "directory and join with a new token. The request is rejected if the remaining\n"
+        "reachable members would not form a quorum. If the leader is removed, another member\n"
+        "takes over.";
+    applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl node remove node-3"};
-    applet.exits = QStringList{"1 there is no such node, it would cost the majority, or it failed"};
+    applet.exits =
+        QStringList{"1 the node does not exist, quorum would be lost, or the request failed"};
     applet.run = remove;
     return applet;
 }

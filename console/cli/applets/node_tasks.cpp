@@ -12,7 +12,7 @@ Applet applet(const char *verb, const char *told, Ask ask)
 {
     Applet out;
     out.words = QStringList{"node", QString::fromLatin1(verb)};
-    out.arguments = {{"NODE", "its name or id, as `qdctl node list` shows them"}};
+    out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.examples = QStringList{QStringLiteral("qdctl node %1 node-2").arg(QLatin1String(verb))};
     out.run = [told, ask](Invocation &run) {
         const QString name = run.values().text(QStringLiteral("NODE"));
@@ -56,22 +56,28 @@ Applet drainApplet()
 {
     Applet out;
     out.words = QStringList{"node", "drain"};
-    out.summary = "Moves a node's units to other nodes, and keeps new ones away.";
+    out.summary = "Cordon a node and move its units to other nodes.";
     out.details =
-        "Of a template's units one leaves at a time, and the next one when that one runs\n"
-        "elsewhere. What can run nowhere else stays, and is named with the reason. Global units\n"
-        "stay. The cluster goes on with it when this command is interrupted; `qdctl node\n"
-        "uncordon` ends it. The node takes units again only after that.";
-    out.arguments = {{"NODE", "its name or id, as `qdctl node list` shows them"}};
+        "Instances of a template move one at a time: each waits until the previous one is\n"
+        "running elsewhere. Units that cannot run elsewhere stay and are listed with the\n"
+        "reason. Global units also stay. The drain continues if this command is interrupted.\n"
+        "`qdctl node uncordon` cancels it; until then, the node accepts no new units.";
+    out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.options = {
-        {"deadline", "TIME", "end it after so long, such as 10m; what is left then stays"},
-        {"at-once", "N", "so many units of one template at a time (1)", {}, {}, true},
-        {"no-wait", {}, "ask for it only"},
-        {"dry-run", {}, "only say which units would go where, and which can run nowhere else"}};
+        {"deadline", "TIME",
+         "stop draining after TIME, e.g. 10m; remaining units stay on the node"},
+        {"at-once",
+         "N",
+         "instances of one template to move in parallel (default: 1)",
+         {},
+         {},
+         true},
+        {"no-wait", {}, "submit the request without waiting for it to complete"},
+        {"dry-run", {}, "only show where each unit would move and which units cannot move"}};
     out.examples =
         QStringList{"qdctl node drain node-2 --dry-run", "qdctl node drain node-2 --deadline 10m"};
-    out.exits =
-        QStringList{"1 a unit is left there or does not run elsewhere, or it was cancelled"};
+    out.exits = QStringList{
+        "1 a unit remains on the node or is not running elsewhere, or the drain was cancelled"};
     out.run = drain;
     return out;
 }
@@ -117,25 +123,26 @@ Applet rebalanceApplet()
 {
     Applet out;
     out.words = QStringList{"node", "rebalance"};
-    out.summary = "Spreads the units anew over the nodes.";
+    out.summary = "Redistribute units across the nodes.";
     out.details =
-        "With the fewest moves, and one unit after the other: the next one leaves when the last\n"
-        "one runs. It stops at one that does not. The cluster goes on with it when this command\n"
-        "is interrupted. A node that is cordoned keeps what it has.";
+        "Uses the fewest possible moves and moves one unit at a time: each waits until the\n"
+        "previous one is running. Rebalancing stops if a moved unit fails to run, and continues\n"
+        "if this command is interrupted. Cordoned nodes keep their units.";
     out.options = {
-        {"dry-run", {}, "only say which units would move, and why"},
-        {"cancel", {}, "end one that runs"},
+        {"dry-run", {}, "only show which units would move, and why"},
+        {"cancel", {}, "cancel the rebalance in progress"},
         {"auto",
          "N",
-         "from now on by itself, when a node has N more than another (0: no longer)",
+         "rebalance automatically when a node has N more units than another (0 disables)",
          {},
          {},
          true},
-        {"pause", "TIME", "with --auto: between two moves (1min)"}};
+        {"pause", "TIME", "with --auto, the delay between moves (default: 1min)"}};
     out.examples = QStringList{
         "qdctl node rebalance --dry-run", "qdctl node rebalance",
         "qdctl node rebalance --auto 5 --pause 10m"};
-    out.exits = QStringList{"1 a unit does not run where it has come to, or it was cancelled"};
+    out.exits = QStringList{
+        "1 a moved unit is not running on its new node, or the rebalance was cancelled"};
     out.run = rebalance;
     return out;
 }
@@ -146,11 +153,13 @@ QList<Applet> nodeTaskApplets()
 {
     using Api = session::ClusterApi;
     Applet cordon = applet("cordon", "%1 takes no new units", &Api::nodeCordon);
-    cordon.summary = "Keeps new units away from a node.";
-    cordon.details = "What runs there stays. Global units run there all the same, new ones too.";
+    cordon.summary = "Mark a node as unschedulable.";
+    cordon.details =
+        "Units already on the node stay there. Global units, including new ones, still run on\n"
+        "it.";
     Applet uncordon = applet("uncordon", "%1 takes units again", &Api::nodeUncordon);
-    uncordon.summary = "Lets a node take new units again.";
-    uncordon.details = "Nothing is moved back to it.";
+    uncordon.summary = "Mark a node as schedulable.";
+    uncordon.details = "Units are not moved back to the node.";
     return {cordon, uncordon, drainApplet(), rebalanceApplet()};
 }
 

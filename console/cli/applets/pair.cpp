@@ -124,14 +124,15 @@ Applet pairApplet()
 {
     Applet applet;
     applet.words = QStringList{"pair"};
-    applet.summary = "Pairs this user with a cluster, by a one-time token.";
-    applet.details = "The token names the cluster by its fingerprint, which is checked before any\n"
-                     "secret is sent. The key is made here and never leaves.";
-    applet.arguments = {{"TOKEN", "as quarterdeckd token or qdctl cluster token prints it"}};
+    applet.summary = "Pair this user with a cluster using a one-time token.";
+    applet.details =
+        "The token contains the cluster's fingerprint, which is verified before any secret is\n"
+        "sent. The private key is generated locally and never leaves this machine.";
+    applet.arguments = {{"TOKEN", "token from `quarterdeckd token` or `qdctl cluster token`"}};
     applet.options = {
-        {"address", "ADDRESS", "a node of the cluster: host or host:port"},
-        {"name", "NAME", "how to call the cluster here (its own name)"},
-        {"user", "USER", "whom the certificate names (user@host)"}};
+        {"address", "ADDRESS", "address of a cluster node, as host or host:port"},
+        {"name", "NAME", "profile name (default: the cluster's name)"},
+        {"user", "USER", "user name in the certificate (default: user@host)"}};
     applet.examples = QStringList{
         "qdctl pair qd1.8a0c...f2 --address 10.0.0.11",
         "qdctl pair qd1.8a0c...f2 --address deck.example.org:7443 --name production"};

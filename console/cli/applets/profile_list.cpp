@@ -51,7 +51,7 @@ Applet profileListApplet()
 {
     Applet applet;
     applet.words = QStringList{"profile", "list"};
-    applet.summary = "Lists the clusters that this user is paired with.";
+    applet.summary = "List the clusters that this user is paired with.";
     applet.examples = QStringList{"qdctl profile list", "qdctl profile list --json"};
     applet.needsCluster = false;
     applet.run = list;

@@ -28,8 +28,8 @@ Applet profileRemoveApplet()
 {
     Applet applet;
     applet.words = QStringList{"profile", "remove"};
-    applet.summary = "Forgets a cluster, and the key for it.";
-    applet.arguments = {{"NAME", "as qdctl profile list shows it"}};
+    applet.summary = "Delete a cluster profile and its key.";
+    applet.arguments = {{"NAME", "profile name, as shown by `qdctl profile list`"}};
     applet.examples = QStringList{"qdctl profile remove test"};
     applet.needsCluster = false;
     applet.run = remove;

@@ -48,14 +48,16 @@ Applet raftAlarmsApplet()
 {
     Applet applet;
     applet.words = QStringList{"raft", "alarms"};
-    applet.summary = "Shows what is wrong with members and does not pass by itself.";
+    applet.summary = "List alarms: member faults that need attention.";
     applet.details =
-        "NoSpace: a member's disk is nearly full, it takes no writes until there is room.\n"
-        "Diverged: its state is not that of the others; it has stopped: remove the node and\n"
-        "join it anew. Split: the states differ and no majority is right. Corrupt: a file of\n"
-        "a member's log or one of its snapshots is damaged.";
+        "Alarms report conditions that do not clear on their own:\n"
+        "  NoSpace   The member's disk is nearly full. It rejects writes until space is freed.\n"
+        "  Diverged  The member's state differs from the others' and it has stopped.\n"
+        "            Remove the node and join it again.\n"
+        "  Split     The members' states differ and no majority agrees.\n"
+        "  Corrupt   One of the member's log files or snapshots is damaged.";
     applet.examples = QStringList{"qdctl raft alarms", "qdctl raft alarms --json"};
-    applet.exits = QStringList{"0 no alarm", "1 an alarm"};
+    applet.exits = QStringList{"0 no alarms are active", "1 at least one alarm is active"};
     applet.run = show;
     return applet;
 }

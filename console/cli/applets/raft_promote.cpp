@@ -25,16 +25,16 @@ Applet raftPromoteApplet()
 {
     Applet applet;
     applet.words = QStringList{"raft", "promote"};
-    applet.summary = "Lets a learner vote.";
+    applet.summary = "Promote a learner to a voter.";
     applet.details =
-        "A node that has joined learns first, and votes by itself once it has caught up.\n"
-        "Where it never quite does, because much is written or its link is slow, this lets\n"
-        "it vote while it is a little behind. Refused while it does not answer, while a\n"
-        "snapshot is on its way to it, or more than 10,000 entries behind.";
-    applet.arguments = {{"NODE", "its name or id, as `qdctl node list` shows them"}};
+        "A new node joins as a learner and is promoted automatically when it has caught up. Use\n"
+        "this command if a high write rate or a slow link keeps it slightly behind. The request\n"
+        "is rejected if the learner is unresponsive, is receiving a snapshot, or is more than\n"
+        "10,000 entries behind.";
+    applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl raft promote node-4"};
     applet.exits =
-        QStringList{"1 there is no such node, it votes already, or it is too far behind"};
+        QStringList{"1 the node does not exist, is already a voter, or is too far behind"};
     applet.run = promote;
     return applet;
 }

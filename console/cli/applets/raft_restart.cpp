@@ -69,21 +69,21 @@ Applet raftRestartApplet()
 {
     Applet applet;
     applet.words = QStringList{"raft", "restart"};
-    applet.summary = "Restarts the agents of the store's members, one after the other.";
+    applet.summary = "Restart the agents of store members, one at a time.";
     applet.details =
-        "Who leads comes last and hands over first. The next one is restarted only when the\n"
-        "last one takes part again and has caught up; units run on. It stops, and says at\n"
-        "which node and why, when one does not come back, or when the loss of one more would\n"
-        "cost the majority.";
+        "The leader transfers leadership and restarts last. Each restart waits until the\n"
+        "previous member has rejoined and caught up. Units keep running. The command stops,\n"
+        "reporting the node and the reason, if a member does not return or if another restart\n"
+        "would lose quorum.";
     applet.arguments = {
-        {"NODE", "its name or id, as `qdctl node list` shows them", Argument::Count::Optional}};
+        {"NODE", "node name or ID, as shown by `qdctl node list`", Argument::Count::Optional}};
     applet.options = {
-        {"all", {}, "every member"},
-        {"plan", {}, "only say in which order, and whether it could begin"},
-        {"wait", "SECONDS", "how long to wait for each to come back (60)"}};
+        {"all", {}, "restart all members"},
+        {"plan", {}, "only show the restart order and whether the restart can begin"},
+        {"wait", "SECONDS", "time to wait for each member to return (default: 60)"}};
     applet.options.last().number = true;
     applet.examples = QStringList{"qdctl raft restart --all --plan", "qdctl raft restart node-2"};
-    applet.exits = QStringList{"1 a node may not go, or did not come back"};
+    applet.exits = QStringList{"1 a node cannot be restarted safely, or did not return"};
     applet.run = restart;
     return applet;
 }

@@ -91,15 +91,18 @@ Applet raftStatusApplet()
 {
     Applet applet;
     applet.words = QStringList{"raft", "status"};
-    applet.summary = "Shows each node's view of the consensus.";
+    applet.summary = "Show the Raft status reported by each node.";
     applet.details =
-        "LAG is by how many entries a log is behind the leader's. STATE is how the leader\n"
-        "sends to a follower: probe (one message at a time), replicate, snapshot; MATCH is\n"
-        "what it knows to be there, NEXT what it sends next, UNDER WAY how many messages are\n"
-        "not answered yet. COMMIT MS is how long a majority took for what the leader proposed\n"
-        "in the last second, SYNC MS how long the disk took. Of a node that cannot be\n"
-        "reached the last that was known is shown.\n"
-        "Alarms stand below the table; qdctl raft alarms tells since when.";
+        "Columns:\n"
+        "  LAG        number of entries by which the log is behind the leader's\n"
+        "  STATE      replication mode: probe (one message at a time), replicate or snapshot\n"
+        "  MATCH      last index that the leader knows to be replicated to the follower\n"
+        "  NEXT       next index that the leader will send\n"
+        "  UNDER WAY  number of messages in flight\n"
+        "  COMMIT MS  time for a quorum to commit the leader's proposals of the last second\n"
+        "  SYNC MS    disk sync time\n"
+        "Unreachable nodes show their last known status. Alarms are listed below the table;\n"
+        "`qdctl raft alarms` shows when each was raised.";
     applet.examples = QStringList{"qdctl raft status", "qdctl raft status --json"};
     applet.run = show;
     return applet;

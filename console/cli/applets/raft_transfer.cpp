@@ -32,14 +32,15 @@ Applet raftTransferApplet()
 {
     Applet applet;
     applet.words = QStringList{"raft", "transfer"};
-    applet.summary = "Lets another node lead.";
+    applet.summary = "Transfer leadership to another node.";
     applet.details =
-        "Without an election time-out: the leader brings the node's log up to date and\n"
-        "then asks it to take over; writes wait for some milliseconds. When the node does\n"
-        "not take over in time, the leader leads on.";
-    applet.arguments = {{"NODE", "its name or id, as `qdctl node list` shows them"}};
+        "The leader brings the node's log up to date, then asks it to take over without waiting\n"
+        "for an election timeout. Writes pause for a few milliseconds. If the node does not\n"
+        "take over in time, the current leader remains.";
+    applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl raft transfer node-2"};
-    applet.exits = QStringList{"1 there is no such node, it cannot lead, or it did not take over"};
+    applet.exits =
+        QStringList{"1 the node does not exist, cannot become leader, or did not take over"};
     applet.run = transfer;
     return applet;
 }

@@ -63,21 +63,26 @@ Applet runApplet()
 {
     Applet applet;
     applet.words = QStringList{"run"};
-    applet.summary = "Runs a script against the cluster.";
+    applet.summary = "Run a script against the cluster.";
     applet.details =
-        "The script finds the cluster as `cluster`, its arguments as `args`, and `print`, "
-        "`table`,\n"
-        "`sleep`, `waitUntil`, `task`, `alert`, `exit`. It runs in a process of its own.";
+        "The script runs in a separate process. Its globals are `cluster`, `args` (its\n"
+        "arguments), `print`, `table`, `sleep`, `waitUntil`, `task`, `alert` and `exit`.";
     applet.arguments = {
-        {"FILE", "the script, JavaScript"}, {"ARGS", "its arguments", Argument::Count::Rest}};
+        {"FILE", "JavaScript file to run"},
+        {"ARGS", "arguments passed to the script", Argument::Count::Rest}};
     applet.options = {
-        {"seconds", "N", "stop it when it works so long without waiting (30)", {}, {}, true},
-        {"memory", "MIB", "stop it when it needs more memory than this (512)", {}, {}, true}};
+        {"seconds",
+         "N",
+         "stop the script if it runs for N seconds without yielding (default: 30)",
+         {},
+         {},
+         true},
+        {"memory", "MIB", "memory limit of the script (default: 512)", {}, {}, true}};
     applet.examples = QStringList{"qdctl run tour.js", "qdctl run rolling-restart.js web@"};
     applet.exits = QStringList{
-        "0 the script came to its end", "1 it failed: an error, or a limit",
-        "130 stopped by Ctrl+C", "137 stopped for its memory, or killed",
-        "N what it gave to exit(N)"};
+        "0 the script completed", "1 the script raised an error or exceeded a limit",
+        "130 interrupted by Ctrl+C", "137 the script exceeded its memory limit or was killed",
+        "N the script called exit(N)"};
     applet.json = false;
     applet.needsCluster = false; // the script's own process does
     applet.run = start;

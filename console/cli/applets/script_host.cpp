@@ -65,14 +65,19 @@ Applet scriptHostApplet()
 {
     Applet applet;
     applet.words = QStringList{"script-host"};
-    applet.summary = "The process of one script; qdctl run and the console start it.";
+    applet.summary = "Host one script (started by qdctl run and the console).";
     applet.arguments = {
-        {"FILE", "the script, or what errors call the text on stdin"},
-        {"ARGS", "its arguments", Argument::Count::Rest}};
+        {"FILE", "script file; with --stdin, the name used in error messages"},
+        {"ARGS", "arguments passed to the script", Argument::Count::Rest}};
     applet.options = {
-        {"turn-ms", "MS", "stop it when it works so long without waiting", {}, {}, true},
-        {"memory-mib", "MIB", "its memory", {}, {}, true},
-        {"stdin", {}, "the text comes on stdin"}};
+        {"turn-ms",
+         "MS",
+         "stop the script if it runs for MS milliseconds without yielding",
+         {},
+         {},
+         true},
+        {"memory-mib", "MIB", "memory limit of the script", {}, {}, true},
+        {"stdin", {}, "read the script from standard input"}};
     applet.examples = QStringList{"qdctl script-host tour.js"};
     applet.hidden = true;
     applet.json = false;

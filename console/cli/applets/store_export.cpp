@@ -49,10 +49,10 @@ Applet storeExportApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "export"};
-    applet.summary = "Writes a key and all below it as JSON, for store import.";
-    applet.details = "Hidden keys (a name that begins with _) are not in it.";
-    applet.arguments = {{"KEY", "the subtree (/)", Argument::Count::Optional}};
-    applet.options = {{kOut, "FILE", "into this file instead of stdout", QLatin1Char('o')}};
+    applet.summary = "Export a subtree as JSON for `store import`.";
+    applet.details = "Hidden keys (names that begin with _) are not exported.";
+    applet.arguments = {{"KEY", "root of the subtree (default: /)", Argument::Count::Optional}};
+    applet.options = {{kOut, "FILE", "write to FILE instead of standard output", QLatin1Char('o')}};
     applet.examples = QStringList{"qdctl store export /app", "qdctl store export -o all.json"};
     applet.json = false;
     applet.run = exportKeys;

@@ -41,9 +41,9 @@ Applet storeGetApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "get"};
-    applet.summary = "Prints the value of a key.";
-    applet.arguments = {{"KEY", "such as /app/colour"}};
-    applet.options = {{"quorum", {}, "ask a majority: never an old value"}};
+    applet.summary = "Print the value of a key.";
+    applet.arguments = {{"KEY", "key path, e.g. /app/colour"}};
+    applet.options = {{"quorum", {}, "use a quorum read, which never returns a stale value"}};
     applet.examples =
         QStringList{"qdctl store get /app/colour", "qdctl store get /app/colour --quorum --json"};
     applet.run = get;

@@ -62,12 +62,12 @@ Applet storeHistoryApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "history"};
-    applet.summary = "Shows what has happened to a key of late, oldest first.";
+    applet.summary = "Show the recent changes to a key, oldest first.";
     applet.details =
-        "The store keeps its last 1,000 events, of all keys together; what was before them\n"
-        "is not known any more. A refresh of a time to live is no event.";
-    applet.arguments = {{"KEY", "such as /app/colour"}};
-    applet.options = {{"recursive", {}, "whatever is below the key, too", QLatin1Char('r')}};
+        "The store keeps the last 1,000 events across all keys; older events are not available.\n"
+        "Refreshing a TTL does not create an event.";
+    applet.arguments = {{"KEY", "key path, e.g. /app/colour"}};
+    applet.options = {{"recursive", {}, "include all keys below KEY", QLatin1Char('r')}};
     applet.examples =
         QStringList{"qdctl store history /app/colour", "qdctl store history -r /app --json"};
     applet.run = show;

@@ -126,19 +126,20 @@ Applet storeImportApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "import"};
-    applet.summary = "Shows what an export would change, and with --yes writes it.";
+    applet.summary = "Preview an import, or apply it with --yes.";
     applet.details =
-        "Each key is new, changed or the same; it is blocked where a folder stands in the\n"
-        "place of a key, or a key in that of a folder. What is not in the file stays. A key\n"
-        "that changes between plan and writing is left alone and named.";
-    applet.arguments = {{"FILE", "of store export; - is stdin"}};
+        "Each key is reported as new, changed, same or blocked. A key is blocked if a directory\n"
+        "exists where the file has a key, or the reverse. Keys that are not in the file are\n"
+        "kept. A key that changes between the preview and the write is skipped and reported.";
+    applet.arguments = {{"FILE", "file written by `store export`, or - for standard input"}};
     applet.options = {
-        {"to", "KEY", "below this key instead of where it comes from"},
-        {"yes", {}, "write it", QLatin1Char('y')}};
+        {"to", "KEY", "import below KEY instead of the original location"},
+        {"yes", {}, "apply the changes", QLatin1Char('y')}};
     applet.examples = QStringList{
         "qdctl store import app.json", "qdctl store import app.json --to /copy --yes",
         "qdctl store import - --yes <app.json"};
-    applet.exits = QStringList{"1 a key was blocked or not as it was seen, or it failed"};
+    applet.exits =
+        QStringList{"1 a key was blocked or changed concurrently, or the request failed"};
     applet.run = import;
     return applet;
 }

@@ -62,12 +62,12 @@ Applet storeLsApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "ls"};
-    applet.summary = "Lists the keys in a directory; those of directories end in a slash.";
-    applet.arguments = {{"KEY", "the directory (/)", Argument::Count::Optional}};
+    applet.summary = "List the keys in a directory; subdirectories end in a slash.";
+    applet.arguments = {{"KEY", "directory to list (default: /)", Argument::Count::Optional}};
     applet.options = {
-        {"recursive", {}, "what is in the directories, too", QLatin1Char('r')},
-        {"long", {}, "with value, time to live and the index of the last change", QLatin1Char('l')},
-        {"quorum", {}, "ask a majority: never an old list"}};
+        {"recursive", {}, "list subdirectories recursively", QLatin1Char('r')},
+        {"long", {}, "also show the value, TTL and modified index", QLatin1Char('l')},
+        {"quorum", {}, "use a quorum read, which never returns a stale list"}};
     applet.examples = QStringList{
         "qdctl store ls", "qdctl store ls -r /_coreos.com/fleet", "qdctl store ls -l /app"};
     applet.run = list;

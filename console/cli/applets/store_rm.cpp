@@ -26,17 +26,18 @@ Applet storeRmApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "rm"};
-    applet.summary = "Removes a key.";
-    applet.arguments = {{"KEY", "such as /app/colour"}};
+    applet.summary = "Remove a key.";
+    applet.arguments = {{"KEY", "key path, e.g. /app/colour"}};
     applet.options =
         QList<Option>{
-            {"recursive", {}, "a directory with all that is in it", QLatin1Char('r')},
-            {"dir", {}, "an empty directory"}} +
+            {"recursive", {}, "remove a directory and all its contents", QLatin1Char('r')},
+            {"dir", {}, "remove an empty directory"}} +
         conditionOptions();
     applet.examples = QStringList{
         "qdctl store rm /app/colour", "qdctl store rm -r /app",
         "qdctl store rm /app/colour --if-value blue"};
-    applet.exits = QStringList{"1 there is no such key, the condition does not hold, or it failed"};
+    applet.exits =
+        QStringList{"1 the key does not exist, the condition was not met, or the request failed"};
     applet.run = remove;
     return applet;
 }

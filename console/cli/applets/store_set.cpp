@@ -65,22 +65,23 @@ Applet storeSetApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "set"};
-    applet.summary = "Sets a key, and prints its new value.";
+    applet.summary = "Set a key and print its new value.";
     applet.arguments = {
-        {"KEY", "such as /app/colour"}, {"VALUE", "the text", Argument::Count::Optional}};
+        {"KEY", "key path, e.g. /app/colour"},
+        {"VALUE", "value to store", Argument::Count::Optional}};
     applet.options =
         QList<Option>{
-            {"stdin", {}, "the value comes on stdin, byte for byte"},
-            {"dir", {}, "make a directory"},
-            {"ttl", "SECONDS", "the key is gone after so long", {}, {}, true},
-            {"create", {}, "only if the key is not there"},
-            {"update", {}, "only if the key is there"}} +
+            {"stdin", {}, "read the value verbatim from standard input"},
+            {"dir", {}, "create a directory"},
+            {"ttl", "SECONDS", "expire the key after SECONDS", {}, {}, true},
+            {"create", {}, "only if the key does not exist"},
+            {"update", {}, "only if the key exists"}} +
         conditionOptions();
     applet.examples = QStringList{
         "qdctl store set /app/colour blue", "qdctl store set /app/session x --ttl 30",
         "qdctl store set /app/colour green --if-value blue",
         "qdctl store set /app/logo --stdin <logo.png"};
-    applet.exits = QStringList{"1 the condition does not hold, or it failed"};
+    applet.exits = QStringList{"1 the condition was not met, or the request failed"};
     applet.run = set;
     return applet;
 }

@@ -63,11 +63,11 @@ Applet storeStatsApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "stats"};
-    applet.summary = "Shows what each node's store has been asked, and how often.";
+    applet.summary = "Show store operation counts and rates for each node.";
     applet.details =
-        "Since the node's agent started, with the rate over the last second. Writes are\n"
-        "replicated, so every node counts them; a read counts where it was answered, and a\n"
-        "failure where it happened.";
+        "Counts are totals since the node's agent started; rates cover the last second. Writes\n"
+        "are replicated, so every node counts them. Reads and failures are counted only on the\n"
+        "node that handled them.";
     applet.examples = QStringList{"qdctl store stats", "qdctl store stats --json"};
     applet.run = show;
     return applet;

@@ -53,17 +53,18 @@ Applet storeWatchApplet()
 {
     Applet applet;
     applet.words = QStringList{"store", "watch"};
-    applet.summary = "Prints the changes of a key as they come, until Ctrl+C.";
-    applet.details = "A line is: action, key, value. With --json each line is a change as JSON.";
-    applet.arguments = {{"KEY", "such as /app/colour"}};
+    applet.summary = "Print changes to a key as they happen, until Ctrl+C.";
+    applet.details =
+        "Each line contains the action, key and value. With --json, each line is a JSON event.";
+    applet.arguments = {{"KEY", "key path, e.g. /app/colour"}};
     applet.options = {
-        {"recursive", {}, "whatever is below the key, too", QLatin1Char('r')},
-        {"after", "INDEX", "begin with what came after this index", {}, {}, true},
-        {"count", "N", "end after so many changes", QLatin1Char('n'), {}, true}};
+        {"recursive", {}, "include all keys below KEY", QLatin1Char('r')},
+        {"after", "INDEX", "start with the first change after INDEX", {}, {}, true},
+        {"count", "N", "exit after N changes", QLatin1Char('n'), {}, true}};
     applet.examples = QStringList{
         "qdctl store watch /app/colour", "qdctl store watch -r / --json",
         "qdctl store watch -n 1 /app/ready"};
-    applet.exits = QStringList{"0 ended by Ctrl+C or --count"};
+    applet.exits = QStringList{"0 interrupted by Ctrl+C, or --count was reached"};
     applet.run = watch;
     return applet;
 }

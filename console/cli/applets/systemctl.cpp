@@ -307,10 +307,10 @@ Applet
 verbApplet(const QString &verb, const QString &summary, bool makesJob, const char *type = "service")
 {
     Applet out = applet(verb, summary, nullptr);
-    out.arguments = {{kUnit, "such as ssh.service", Argument::Count::Many}};
+    out.arguments = {{kUnit, "unit name, e.g. ssh.service", Argument::Count::Many}};
     if (makesJob) {
-        out.options.append({"no-block", {}, "ask for it only"});
-        out.exits = QStringList{"1 refused, or the job failed"};
+        out.options.append({"no-block", {}, "do not wait for the job to finish"});
+        out.exits = QStringList{"1 the request was rejected, or the job failed"};
     }
     out.examples =
         QStringList{QStringLiteral("qdctl systemctl %1 ssh.service --node node-2").arg(verb)};
@@ -328,7 +328,7 @@ verbApplet(const QString &verb, const QString &summary, bool makesJob, const cha
 Applet targetApplet(const QString &verb, const QString &summary, bool makesJob)
 {
     Applet out = verbApplet(verb, summary, makesJob, "target");
-    out.arguments = {{kUnit, "such as rescue.target"}};
+    out.arguments = {{kUnit, "unit name, e.g. rescue.target"}};
     out.examples =
         QStringList{QStringLiteral("qdctl systemctl %1 rescue.target --node node-2").arg(verb)};
     return out;
@@ -336,14 +336,15 @@ Applet targetApplet(const QString &verb, const QString &summary, bool makesJob)
 
 Applet killApplet()
 {
-    Applet out =
-        applet("kill", "Sends a signal to the processes of a unit, or to one of them.", kill);
+    Applet out = applet("kill", "Send a signal to one or all processes of a unit.", kill);
     out.details =
-        "With --pid only to that process, and only while it belongs to the unit. A unit that is\n"
-        "ended in this way may be restarted by its engine; to end it, stop it.";
-    out.arguments = {{kUnit, "such as ssh.service"}};
-    out.options.append({"signal", "SIGNAL", "such as HUP or 9; without it TERM", QLatin1Char('s')});
-    out.options.append({"pid", "PID", "only this process", {}, {}, true});
+        "With --pid, the signal is sent only to that process, and only if it still belongs to\n"
+        "the unit. The unit engine may restart a killed unit; use `stop` to keep it stopped.";
+    out.arguments = {{kUnit, "unit name, e.g. ssh.service"}};
+    out.options.append(
+        {"signal", "SIGNAL", "signal name or number, e.g. HUP or 9 (default: TERM)",
+         QLatin1Char('s')});
+    out.options.append({"pid", "PID", "signal only this process", {}, {}, true});
     out.examples = QStringList{"qdctl systemctl kill ssh.service --node node-2 --signal HUP"};
     return out;
 }
@@ -351,19 +352,21 @@ Applet killApplet()
 QList<Applet> jobVerbs()
 {
     Applet isolated = targetApplet(
-        "isolate", "Starts a unit of a node, and stops all that it does not need.", true);
-    isolated.details = "Only units with AllowIsolate=yes, such as targets and snapshots.";
-    Applet reset = verbApplet("reset-failed", "Forgets that units failed.", false);
-    reset.details = "Without a unit: all that failed.";
+        "isolate", "Start a unit on a node and stop all units it does not need.", true);
+    isolated.details = "The unit must have AllowIsolate=yes, as targets and snapshots do.";
+    Applet reset = verbApplet("reset-failed", "Reset the failed state of units on a node.", false);
+    reset.details = "If no unit is given, all failed units are reset.";
     reset.arguments.first().count = Argument::Count::Any;
     return {
-        verbApplet("start", "Starts units on a node.", true),
-        verbApplet("stop", "Stops units on a node.", true),
-        verbApplet("restart", "Stops units on a node and starts them anew.", true),
-        verbApplet("try-restart", "Restarts units on a node if they run.", true),
-        verbApplet("reload", "Has units read their configuration anew.", true),
-        verbApplet("reload-or-restart", "Reloads units that can, restarts the others.", true),
-        verbApplet("try-reload-or-restart", "The same with those that run, and no others.", true),
+        verbApplet("start", "Start units on a node.", true),
+        verbApplet("stop", "Stop units on a node.", true),
+        verbApplet("restart", "Restart units on a node.", true),
+        verbApplet("try-restart", "Restart units on a node if they are active.", true),
+        verbApplet("reload", "Reload the configuration of units on a node.", true),
+        verbApplet("reload-or-restart", "Reload units if possible, otherwise restart them.", true),
+        verbApplet(
+            "try-reload-or-restart", "If active, reload units if possible, otherwise restart them.",
+            true),
         isolated,
         reset};
 }
@@ -371,55 +374,54 @@ QList<Applet> jobVerbs()
 QList<Applet> fileVerbs()
 {
     return {
-        verbApplet("enable", "Units start with the node from now on.", false),
-        verbApplet("disable", "Units no longer start with the node.", false),
-        verbApplet("reenable", "Takes the links of enabled units away and makes them anew.", false),
-        verbApplet("preset", "Enables or disables units as the node's presets want it.", false),
-        verbApplet("mask", "Nobody can start these units any more.", false),
-        verbApplet("unmask", "These units can be started again.", false),
-        targetApplet("set-default", "A node comes up with this target from now on.", false),
+        verbApplet("enable", "Enable units, so that they start at boot.", false),
+        verbApplet("disable", "Disable units, so that they do not start at boot.", false),
+        verbApplet("reenable", "Remove and recreate the symlinks of enabled units.", false),
+        verbApplet("preset", "Enable or disable units according to the node's presets.", false),
+        verbApplet("mask", "Mask units, so that they cannot be started.", false),
+        verbApplet("unmask", "Unmask units, so that they can be started again.", false),
+        targetApplet("set-default", "Set the target that a node boots into.", false),
         systemctlCatApplet(),
         systemctlEditApplet(),
-        verbApplet(
-            "revert", "Takes back all edits of units: only what was shipped counts.", false)};
+        verbApplet("revert", "Revert units to their vendor version, discarding all edits.", false)};
 }
 
 } // namespace
 
 QList<Applet> systemctlApplets()
 {
-    Applet units = applet("list-units", "Lists the units of a node's own engine.", listUnits);
+    Applet units = applet("list-units", "List the units in a node's unit engine.", listUnits);
     units.details =
-        "As systemctl does, those that are active or have a job. With --all also those that\n"
-        "rest, and unit files that nothing has needed yet.";
-    units.arguments = {{kPattern, "only these: ssh, 'web-*'", Argument::Count::Any}};
-    units.options.append({"all", {}, "those that rest too", QLatin1Char('a')});
+        "Like systemctl, lists units that are active or have a job. With --all, also lists\n"
+        "inactive units and unit files that have not been loaded.";
+    units.arguments = {
+        {kPattern, "show only matching units, e.g. ssh or 'web-*'", Argument::Count::Any}};
+    units.options.append({"all", {}, "include inactive units", QLatin1Char('a')});
     units.options.append(
-        {"type", "TYPE", "only these: service, or service,timer", QLatin1Char('t')});
-    units.options.append({"state", "STATE", "only those in this load, active or sub state"});
-    units.options.append({"failed", {}, "the same as --state failed"});
+        {"type", "TYPE", "filter by unit type, e.g. service or service,timer", QLatin1Char('t')});
+    units.options.append({"state", "STATE", "filter by load, active or sub state"});
+    units.options.append({"failed", {}, "same as --state failed"});
     units.examples = QStringList{
         "qdctl systemctl list-units --node node-2",
         "qdctl systemctl list-units --node node-2 --failed --json"};
     Applet timers =
-        applet("list-timers", "Lists a node's timers by when they are due next.", listTimers);
+        applet("list-timers", "List a node's timers, ordered by next elapse.", listTimers);
     timers.examples = QStringList{"qdctl systemctl list-timers --node node-2"};
     Applet sockets = applet(
-        "list-sockets",
-        "Lists a node's sockets: where they listen, what they start, and how many came.",
+        "list-sockets", "List a node's sockets with their addresses, units and connection counts.",
         listSockets);
     sockets.examples = QStringList{"qdctl systemctl list-sockets --node node-2"};
-    Applet mounts =
-        applet("list-mounts", "Lists a node's mounts, and how full they are.", listMounts);
-    mounts.details = "What a server may have to answer for (NFS, FUSE ...) is not measured.";
+    Applet mounts = applet("list-mounts", "List a node's mounts and their disk usage.", listMounts);
+    mounts.details =
+        "Usage is not measured for file systems that may depend on a server, such as NFS and\n"
+        "FUSE.";
     mounts.examples = QStringList{"qdctl systemctl list-mounts --node node-2"};
-    Applet jobs = applet(
-        "list-jobs", "Lists what a node's engine is about to do, and what waits for what.",
-        listJobs);
+    Applet jobs =
+        applet("list-jobs", "List a node's queued jobs and what each is waiting for.", listJobs);
     jobs.examples = QStringList{"qdctl systemctl list-jobs --node node-2"};
-    Applet shown = applet(
-        "status", "Shows a unit of a node: its state, its processes, its last lines.", status);
-    shown.arguments = {{kUnit, "such as ssh.service"}};
+    Applet shown =
+        applet("status", "Show the state, processes and recent logs of a unit on a node.", status);
+    shown.arguments = {{kUnit, "unit name, e.g. ssh.service"}};
     shown.examples = QStringList{"qdctl systemctl status ssh.service --node node-2"};
     return QList<Applet>{units, timers, sockets, mounts, jobs, shown, killApplet()} + jobVerbs() +
            fileVerbs();

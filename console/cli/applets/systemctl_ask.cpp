@@ -57,13 +57,13 @@ QString activity(const NodeUnit &unit)
 }
 
 const Question kQuestions[] = {
-    {"is-active", "Tells whether units of a node are active.", activity,
+    {"is-active", "Check whether units on a node are active.", activity,
      [](const QString &answer) {
          return answer == QLatin1String("active") || answer == QLatin1String("reloading");
      }},
-    {"is-failed", "Tells whether units of a node have failed.", activity,
+    {"is-failed", "Check whether units on a node have failed.", activity,
      [](const QString &answer) { return answer == QLatin1String("failed"); }},
-    {"is-enabled", "Tells whether units start with a node.",
+    {"is-enabled", "Check whether units on a node are enabled.",
      [](const NodeUnit &unit) {
          return unit.fileState.isEmpty() ? QStringLiteral("not-found") : unit.fileState;
      },
@@ -111,11 +111,11 @@ Applet questionApplet(const Question &question)
     Applet out;
     out.words = QStringList{"systemctl", question.verb};
     out.summary = question.summary;
-    out.arguments = {{kUnit, "such as ssh.service", Argument::Count::Many}};
+    out.arguments = {{kUnit, "unit name, e.g. ssh.service", Argument::Count::Many}};
     out.options = {nodeOption()};
     out.examples = QStringList{QStringLiteral("qdctl systemctl %1 ssh.service --node node-2")
                                    .arg(QLatin1String(question.verb))};
-    out.exits = QStringList{"1 it is so of none of them"};
+    out.exits = QStringList{"1 none of the units is in this state"};
     out.run = [question](Invocation &run) {
         withEngine(run, [&run, question](const NodeUnitsApi &engine) {
             ask(run, engine, question, unitNames(run.values().all(kUnit)), {});
@@ -156,18 +156,18 @@ QList<Applet> systemctlAskApplets()
 {
     Applet shown;
     shown.words = QStringList{"systemctl", "show"};
-    shown.summary = "Prints the properties of a unit of a node, as its engine tells them.";
-    shown.arguments = {{kUnit, "such as ssh.service"}};
+    shown.summary = "Show the unit engine's properties for a unit on a node.";
+    shown.arguments = {{kUnit, "unit name, e.g. ssh.service"}};
     shown.options = {
         nodeOption(),
-        {kProperty, "NAMES", "only these, with commas between them", QLatin1Char('p')},
-        {"value", {}, "without their names"}};
+        {kProperty, "NAMES", "show only these properties (comma-separated)", QLatin1Char('p')},
+        {"value", {}, "print values without property names"}};
     shown.examples =
         QStringList{"qdctl systemctl show ssh.service --node node-2 -p MainPID --value"};
     Applet files;
     files.words = QStringList{"systemctl", "list-unit-files"};
-    files.summary = "Lists a node's unit files, and what starts with it.";
-    files.options = {nodeOption(), {kState, "STATE", "only these: enabled, masked ..."}};
+    files.summary = "List a node's unit files and whether they are enabled.";
+    files.options = {nodeOption(), {kState, "STATE", "filter by state, e.g. enabled or masked"}};
     files.examples = QStringList{"qdctl systemctl list-unit-files --node node-2 --state enabled"};
     shown.run = show;
     files.run = listFiles;

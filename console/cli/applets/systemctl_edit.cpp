@@ -214,8 +214,8 @@ Applet systemctlCatApplet()
 {
     Applet out;
     out.words = QStringList{"systemctl", "cat"};
-    out.summary = "Shows the files that units of a node are made of.";
-    out.arguments = {{kUnit, "such as ssh.service", Argument::Count::Many}};
+    out.summary = "Show the unit files and drop-ins of units on a node.";
+    out.arguments = {{kUnit, "unit name, e.g. ssh.service", Argument::Count::Many}};
     out.options = {nodeOption()};
     out.examples = QStringList{"qdctl systemctl cat ssh.service --node node-2"};
     out.run = [](Invocation &run) {
@@ -230,24 +230,22 @@ Applet systemctlEditApplet()
 {
     Applet out;
     out.words = QStringList{"systemctl", "edit"};
-    out.summary = "Changes a unit of a node by a drop-in, or its whole file.";
+    out.summary = "Edit a drop-in or the full file of a unit on a node.";
     out.details =
-        "Opens $SYSTEMD_EDITOR, $EDITOR or $VISUAL here, and writes there what you have written, "
-        "as\n"
-        "override.conf; then the engine reads its files anew. What somebody else has changed\n"
-        "meanwhile is not overwritten. What is wrong with a line is said, and written all the "
-        "same.";
-    out.arguments = {{kUnit, "such as ssh.service"}};
+        "Opens $SYSTEMD_EDITOR, $EDITOR or $VISUAL locally, saves the result on the node as\n"
+        "override.conf, and reloads the unit engine. Concurrent changes to the file are not\n"
+        "overwritten. Invalid lines are reported, but the file is still saved.";
+    out.arguments = {{kUnit, "unit name, e.g. ssh.service"}};
     out.options = {
         nodeOption(),
-        {kFull, {}, "the whole unit file instead of a drop-in"},
-        {"force", {}, "with --full: also a unit that there is not yet"},
-        {kFile, "FILE", "take the text from there instead of an editor; - is stdin"},
-        {"no-reload", {}, "the engine does not read its files anew"}};
+        {kFull, {}, "edit the full unit file instead of a drop-in"},
+        {"force", {}, "with --full, create the unit if it does not exist"},
+        {kFile, "FILE", "read the content from FILE (- for standard input) instead of an editor"},
+        {"no-reload", {}, "do not reload the unit engine after saving"}};
     out.examples = QStringList{
         "qdctl systemctl edit ssh.service --node node-2",
         "printf '[Service]\\nNice=5\\n' | qdctl systemctl edit ssh.service --node node-2 --file -"};
-    out.exits = QStringList{"1 refused, or somebody else has changed the file meanwhile"};
+    out.exits = QStringList{"1 the request was rejected, or the file was changed concurrently"};
     out.run = [](Invocation &run) {
         withEngine(run, [&run](const NodeUnitsApi &engine) {
             run.keep(std::make_unique<Edit>(run, engine));

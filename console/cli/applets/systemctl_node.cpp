@@ -47,7 +47,7 @@ void tellDefault(Invocation &run)
 
 Applet defaultApplet()
 {
-    Applet out = applet("get-default", "Tells which target a node comes up with.");
+    Applet out = applet("get-default", "Show the target that a node boots into.");
     out.run = tellDefault;
     return out;
 }
@@ -55,9 +55,10 @@ Applet defaultApplet()
 Applet cancelApplet()
 {
     const QString job = QStringLiteral("JOB");
-    Applet out = applet("cancel", "Cancels a job of a node's engine.");
-    out.details = "What the job has begun already goes on. list-jobs has the numbers.";
-    out.arguments = {{job, "its number, such as 214"}};
+    Applet out = applet("cancel", "Cancel a job on a node.");
+    out.details =
+        "Operations that the job has already started continue. Use list-jobs to find job IDs.";
+    out.arguments = {{job, "job ID, e.g. 214"}};
     out.examples = QStringList{"qdctl systemctl cancel 214 --node node-2"};
     out.run = [job](Invocation &run) {
         withEngine(run, [&run, job](const NodeUnitsApi &engine) {
@@ -70,9 +71,10 @@ Applet cancelApplet()
 Applet snapshotApplet()
 {
     const QString name = QStringLiteral("NAME");
-    Applet out = applet("snapshot", "Keeps in mind which units of a node are active.");
-    out.details = "`isolate` comes back to them. systemd itself has had no snapshots since 228.";
-    out.arguments = {{name, "such as before.snapshot"}};
+    Applet out = applet("snapshot", "Save the set of active units on a node as a snapshot.");
+    out.details =
+        "Use `isolate` to restore the snapshot. systemd removed snapshots in version 228.";
+    out.arguments = {{name, "snapshot name, e.g. before.snapshot"}};
     out.examples = QStringList{"qdctl systemctl snapshot before.snapshot --node node-2"};
     out.run = [name](Invocation &run) {
         const QString given = run.values().text(name);
@@ -86,19 +88,18 @@ Applet snapshotApplet()
 
 QList<Applet> systemctlNodeApplets()
 {
-    Applet reboot =
-        applet("reboot", "Has a node's machine start anew, without waiting for others.");
-    reboot.details = "`locksmith reboot` waits until it is the node's turn.";
+    Applet reboot = applet("reboot", "Reboot a node without taking the reboot lock.");
+    reboot.details = "Use `locksmith reboot` to coordinate the reboot with other nodes.";
     return {
-        applet("daemon-reload", "Has a node's engine read all unit files anew."),
+        applet("daemon-reload", "Reload all unit files on a node."),
         defaultApplet(),
         cancelApplet(),
         snapshotApplet(),
-        applet("poweroff", "Stops all units of a node and switches its machine off."),
+        applet("poweroff", "Stop all units and power off a node."),
         reboot,
-        applet("halt", "Stops all units of a node and leaves its machine on."),
-        applet("suspend", "Puts a node's machine to sleep, with what it does in its memory."),
-        applet("hibernate", "Puts a node's machine to sleep, with what it does on its disk.")};
+        applet("halt", "Stop all units and halt a node without powering it off."),
+        applet("suspend", "Suspend a node to memory."),
+        applet("hibernate", "Hibernate a node to disk.")};
 }
 
 } // namespace qd::cli

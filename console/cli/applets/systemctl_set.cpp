@@ -26,12 +26,13 @@ Applet systemctlSetApplet()
 {
     Applet applet;
     applet.words = QStringList{"systemctl", "set-property"};
-    applet.summary = "Changes how much a unit of a node may use, at once and from then on.";
-    applet.details = "The options are those of a unit file. An empty value takes one back.";
+    applet.summary = "Set a unit's resource limits, immediately and persistently.";
+    applet.details = "Properties use unit file syntax. An empty value resets a property.";
     applet.arguments = {
-        {kUnit, "such as ssh.service"},
-        {kSettings, "MemoryMax=200M, CPUQuota=20%, IOWeight=50 ...", Argument::Count::Many}};
-    applet.options = {nodeOption(), {"runtime", {}, "only until the next boot"}};
+        {kUnit, "unit name, e.g. ssh.service"},
+        {kSettings, "assignments, e.g. MemoryMax=200M, CPUQuota=20%, IOWeight=50",
+         Argument::Count::Many}};
+    applet.options = {nodeOption(), {"runtime", {}, "apply the change only until the next boot"}};
     applet.examples = QStringList{
         "qdctl systemctl set-property ssh.service --node node-2 MemoryMax=200M CPUQuota=20%"};
     applet.run = set;

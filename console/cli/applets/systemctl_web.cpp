@@ -149,23 +149,24 @@ QList<Applet> systemctlWebApplets()
 {
     Applet web;
     web.words = QStringList{"systemctl", "list-dependencies"};
-    web.summary = "Shows what a unit of a node pulls in, as a tree.";
-    web.details = "Without a unit that of default.target. Below targets only, unless with --all.";
-    web.arguments = {{kUnit, "such as ssh.service", Argument::Count::Optional}};
+    web.summary = "Show the dependency tree of a unit on a node.";
+    web.details =
+        "The default unit is default.target. Only targets are expanded unless --all is given.";
+    web.arguments = {{kUnit, "unit name, e.g. ssh.service", Argument::Count::Optional}};
     web.options = {
         nodeOption(),
-        {"all", {}, "also what its services pull in, and so on", QLatin1Char('a')},
-        {"reverse", {}, "what pulls it in"},
-        {"why", {}, "the shortest way from default.target to it"}};
+        {"all", {}, "expand all units recursively, not only targets", QLatin1Char('a')},
+        {"reverse", {}, "show the units that depend on this unit"},
+        {"why", {}, "show the shortest dependency path from default.target to the unit"}};
     web.examples = QStringList{
         "qdctl systemctl list-dependencies --node node-2",
         "qdctl systemctl list-dependencies ssh.service --node node-2 --why"};
     web.run = listDependencies;
     Applet start;
     start.words = QStringList{"systemctl", "startup"};
-    start.summary = "Shows how a node came up: when each unit began, and what it waited for.";
-    start.details = "Coloured: the units that made the start as long as it was.";
-    start.options = {nodeOption(), {"critical", {}, "only those"}};
+    start.summary = "Show when each unit started during boot and what it waited for.";
+    start.details = "Units on the critical chain, which determined the boot time, are highlighted.";
+    start.options = {nodeOption(), {"critical", {}, "show only the critical chain"}};
     start.examples = QStringList{"qdctl systemctl startup --node node-2 --critical"};
     start.run = startup;
     return {web, start};

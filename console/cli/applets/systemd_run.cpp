@@ -143,39 +143,44 @@ Applet systemdRunApplet()
 {
     Applet applet;
     applet.words = QStringList{"systemd-run"};
-    applet.summary = "Runs a command on a node, as a unit of its own.";
+    applet.summary = "Run a command on a node as a transient unit.";
     applet.details =
-        "It has a log, limits and a state like any service, and goes on without whoever started\n"
-        "it; it is forgotten when it has ended well. With a time it is a timer's. With --pipe it\n"
-        "reads what comes on stdin, else nothing.";
+        "The unit has a log, resource limits and a state like any service. It keeps running\n"
+        "after this command exits and is unloaded when it completes successfully. With a timer\n"
+        "option, a timer starts it. Its standard input is empty unless --pipe is given.";
     applet.arguments = {
-        {kCommand, "the program"}, {kArguments, "what it is given", Argument::Count::Rest}};
+        {kCommand, "program to run"},
+        {kArguments, "arguments passed to the program", Argument::Count::Rest}};
     applet.options = {
         nodeOption(),
-        {"unit", "NAME", "what it is called (run-r...)", QLatin1Char('u')},
-        {"property", "NAME=VALUE", "a line of its unit file: MemoryMax=200M", QLatin1Char('p')},
-        {"wait", {}, "until it has ended, with its exit status"},
-        {"pipe", {}, "the same, and it reads and writes here", QLatin1Char('P')},
-        {kPty, {}, "the same by a terminal: a shell there", QLatin1Char('t')},
-        {"description", "TEXT", "what it is for"},
-        {"uid", "USER", "as this user"},
-        {"gid", "GROUP", "as this group"},
-        {"slice", "SLICE", "in this slice"},
-        {"nice", "N", "with this priority"},
-        {"working-directory", "PATH", "in this folder"},
-        {"setenv", "NAME=VALUE", "with this variable", QLatin1Char('E')},
-        {"collect", {}, "forgotten also when it has failed", QLatin1Char('G')},
-        {"on-calendar", "TIME", "at these times: daily, Mon 03:00"},
-        {"on-active", "SPAN", "so long from now"},
-        {"on-boot", "SPAN", "so long after the node's start"},
-        {"timer-property", "NAME=VALUE", "a line of the timer's file"},
-        {kQuiet, {}, "only what it writes", QLatin1Char('q')}};
+        {"unit", "NAME", "unit name (default: run-r...)", QLatin1Char('u')},
+        {"property", "NAME=VALUE", "set a unit property, e.g. MemoryMax=200M", QLatin1Char('p')},
+        {"wait", {}, "wait for the command to finish and return its exit status"},
+        {"pipe", {}, "like --wait, and connect standard input and output", QLatin1Char('P')},
+        {kPty,
+         {},
+         "like --pipe, but on a pseudo-terminal, e.g. for a remote shell",
+         QLatin1Char('t')},
+        {"description", "TEXT", "description of the unit"},
+        {"uid", "USER", "run as this user"},
+        {"gid", "GROUP", "run as this group"},
+        {"slice", "SLICE", "run in this slice"},
+        {"nice", "N", "run with this nice level"},
+        {"working-directory", "PATH", "run in this working directory"},
+        {"setenv", "NAME=VALUE", "set an environment variable", QLatin1Char('E')},
+        {"collect", {}, "unload the unit after it ran, even if it failed", QLatin1Char('G')},
+        {"on-calendar", "TIME", "run on a calendar schedule, e.g. daily or Mon 03:00"},
+        {"on-active", "SPAN", "run after this delay"},
+        {"on-boot", "SPAN", "run this long after the node booted"},
+        {"timer-property", "NAME=VALUE", "set a timer unit property"},
+        {kQuiet, {}, "print only the command's output", QLatin1Char('q')}};
     applet.examples = QStringList{
         "qdctl systemd-run --node node-2 --pipe df -h", "qdctl systemd-run --node node-2 -t bash",
         "qdctl systemd-run --node node-2 --pipe psql shop <tables.sql",
         "qdctl systemd-run --node node-2 --unit tidy --on-calendar 'Mon 03:00' "
         "/usr/local/bin/tidy"};
-    applet.exits = QStringList{"that of the program with --wait or --pipe; 255: ended by a signal"};
+    applet.exits = QStringList{
+        "N with --wait or --pipe, the command's exit status; 255 if it was killed by a signal"};
     applet.run = start;
     return applet;
 }

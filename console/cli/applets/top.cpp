@@ -124,15 +124,16 @@ Applet topApplet()
 {
     Applet out;
     out.words = QStringList{"top"};
-    out.summary = "Shows which units of a node use the most, second by second.";
+    out.summary = "Show a node's units by resource usage, updated every second.";
     out.details =
-        "Processor time in percent of one processor, memory, and bytes read from and written to\n"
-        "disks. On a terminal until Ctrl+C, else once. The node measures only while this runs.";
+        "Shows CPU usage (as a percentage of one CPU), memory, and disk bytes read and written.\n"
+        "Runs until Ctrl+C on a terminal; otherwise prints one sample. The node collects these\n"
+        "metrics only while the command runs.";
     out.options = {
         nodeOption(),
-        {"processes", {}, "its processes instead of its units", QLatin1Char('p')},
-        {"count", "N", "end after so many samples", QLatin1Char('n'), {}, true},
-        {"lines", "N", "so many lines at most; without it 20", {}, {}, true}};
+        {"processes", {}, "show processes instead of units", QLatin1Char('p')},
+        {"count", "N", "exit after N samples", QLatin1Char('n'), {}, true},
+        {"lines", "N", "maximum number of lines (default: 20)", {}, {}, true}};
     out.examples =
         QStringList{"qdctl top --node node-2", "qdctl top --node node-2 --processes --count 1"};
     out.run = top;

@@ -24,8 +24,8 @@ Applet unitCatApplet()
 {
     Applet applet;
     applet.words = QStringList{"unit", "cat"};
-    applet.summary = "Prints a unit's file as it was submitted.";
-    applet.arguments = {{"UNIT", "such as hello.service"}};
+    applet.summary = "Print a unit file as it was submitted.";
+    applet.arguments = {{"UNIT", "unit name, e.g. hello.service"}};
     applet.examples = QStringList{"qdctl unit cat hello.service"};
     applet.run = cat;
     return applet;

@@ -33,8 +33,8 @@ Applet unitDestroyApplet()
 {
     Applet applet;
     applet.words = QStringList{"unit", "destroy"};
-    applet.summary = "Stops units and forgets them.";
-    applet.arguments = {{"UNIT", "such as hello.service", Argument::Count::Many}};
+    applet.summary = "Stop units and remove them from the cluster.";
+    applet.arguments = {{"UNIT", "unit file, e.g. hello.service", Argument::Count::Many}};
     applet.examples = QStringList{"qdctl unit destroy hello.service"};
     applet.run = destroy;
     return applet;

@@ -53,10 +53,10 @@ Applet unitListApplet()
 {
     Applet applet;
     applet.words = QStringList{"unit", "list"};
-    applet.summary = "Lists the units of the cluster, and where they are.";
+    applet.summary = "List the units in the cluster and their nodes.";
     applet.details =
-        "DESIRED and CURRENT: inactive (known), loaded (on a node), launched (started\n"
-        "there). ACTIVE and SUB are what the node's unit engine says.";
+        "DESIRED and CURRENT are inactive (submitted), loaded (scheduled to a node) or launched\n"
+        "(started on that node). ACTIVE and SUB are reported by the node's unit engine.";
     applet.examples = QStringList{"qdctl unit list", "qdctl unit list --json"};
     applet.run = list;
     return applet;

@@ -45,25 +45,25 @@ Applet unitRolloutApplet()
 {
     Applet out;
     out.words = QStringList{"unit", "rollout"};
-    out.summary = "Gives a new text to a template's instances, or to a global unit, step by step.";
+    out.summary = "Perform a rolling update of a template or global unit.";
     out.details =
-        "Instances keep the text that they were made from. Here they are restarted with the one\n"
-        "that the template has now: the next ones when all that have it run, and after the pause.\n"
-        "A global unit gets the text of --file, on one machine after the other. When one does not\n"
-        "run with the new text, all of them get their earlier one again. The cluster goes on with\n"
-        "it when this command is interrupted.";
-    out.arguments = {{"UNIT", "a template, such as web@.service, or a global unit"}};
+        "Instances keep the version of the template that they were created from. A rollout\n"
+        "restarts them in batches with the current version. Each batch starts after the pause,\n"
+        "once all updated instances are running. A global unit is updated to --file, machine by\n"
+        "machine. If an updated unit fails to run, all units are rolled back. The rollout\n"
+        "continues if this command is interrupted.";
+    out.arguments = {{"UNIT", "template (e.g. web@.service) or global unit"}};
     out.options = {
-        {"file", "FILE", "the new text of a global unit"},
-        {"at-once", "N", "so many instances, or machines, at a time (1)", {}, {}, true},
-        {"pause", "TIME", "each batch has to run for so long, such as 30s"},
-        {"no-rollback", {}, "when one does not run, stop there; the others keep what they have"},
-        {"dry-run", {}, "only say which instances, or copies, would be replaced"},
-        {"cancel", {}, "end one that runs; a global unit gets its earlier text again"}};
+        {"file", "FILE", "new unit file for a global unit"},
+        {"at-once", "N", "instances or machines to update in parallel (default: 1)", {}, {}, true},
+        {"pause", "TIME", "time that each batch must run before the next starts, e.g. 30s"},
+        {"no-rollback", {}, "on failure, stop without rolling back the other units"},
+        {"dry-run", {}, "only show which instances or copies would be replaced"},
+        {"cancel", {}, "cancel the rollout in progress; a global unit is rolled back"}};
     out.examples = QStringList{
         "qdctl unit rollout web@.service --pause 30s",
         "qdctl unit rollout log.service --file log.service"};
-    out.exits = QStringList{"1 one does not run with the new text, or it was cancelled"};
+    out.exits = QStringList{"1 an updated unit failed to run, or the rollout was cancelled"};
     out.run = rollout;
     return out;
 }

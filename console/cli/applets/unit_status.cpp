@@ -70,8 +70,8 @@ Applet unitStatusApplet()
 {
     Applet applet;
     applet.words = QStringList{"unit", "status"};
-    applet.summary = "Shows a unit's state, where it is and why, and its last lines.";
-    applet.arguments = {{"UNIT", "such as hello.service"}};
+    applet.summary = "Show a unit's state, node, placement reason and recent logs.";
+    applet.arguments = {{"UNIT", "unit file, e.g. hello.service"}};
     applet.examples =
         QStringList{"qdctl unit status hello.service", "qdctl unit status hello.service --json"};
     applet.run = show;

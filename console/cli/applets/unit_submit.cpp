@@ -57,13 +57,14 @@ Applet unitSubmitApplet()
 {
     Applet applet;
     applet.words = QStringList{"unit", "submit"};
-    applet.summary = "Hands unit files to the cluster; they do not run yet.";
-    applet.details = "The unit is called as its file is. With --json a line of JSON for each unit.";
-    applet.arguments = {{"FILE", "such as hello.service", Argument::Count::Many}};
-    applet.options = {{"replace", {}, "take the place of a unit of the same name"}};
+    applet.summary = "Submit unit files to the cluster without starting them.";
+    applet.details =
+        "Each unit is named after its file. With --json, prints one line of JSON per unit.";
+    applet.arguments = {{"FILE", "unit file, e.g. hello.service", Argument::Count::Many}};
+    applet.options = {{"replace", {}, "replace an existing unit of the same name"}};
     applet.examples = QStringList{
         "qdctl unit submit hello.service", "qdctl unit submit --replace web@.service db.service"};
-    applet.exits = QStringList{"1 a file cannot be read, or the cluster refused a unit"};
+    applet.exits = QStringList{"1 a file could not be read, or the cluster rejected a unit"};
     applet.run = submit;
     return applet;
 }

@@ -197,16 +197,16 @@ Applet verbApplet(const QString &verb, const QString &summary)
     applet.words = QStringList{"unit", verb};
     applet.summary = summary;
     applet.details =
-        "Waits until it is so, and says where the unit is. With --json a line of JSON\n"
-        "for each unit.";
-    applet.arguments = {{"UNIT", "such as hello.service", Argument::Count::Many}};
+        "Waits until each unit reaches the desired state and prints its node. With --json,\n"
+        "prints one line of JSON per unit.";
+    applet.arguments = {{"UNIT", "unit file, e.g. hello.service", Argument::Count::Many}};
     applet.options = {
-        {"wait", "SECONDS", "how long to wait (30)", {}, {}, true},
-        {"no-wait", {}, "ask for it only"}};
+        {"wait", "SECONDS", "maximum time to wait (default: 30)", {}, {}, true},
+        {"no-wait", {}, "do not wait for the job to finish"}};
     applet.examples = QStringList{
         QStringLiteral("qdctl unit %1 hello.service").arg(verb),
         QStringLiteral("qdctl unit %1 web@1.service web@2.service --no-wait").arg(verb)};
-    applet.exits = QStringList{"1 refused, failed, or not so within the time"};
+    applet.exits = QStringList{"1 the request was rejected, failed or timed out"};
     applet.run = [verb](Invocation &run) { run.keep(std::make_unique<VerbRun>(run, verb)); };
     return applet;
 }
@@ -216,10 +216,10 @@ Applet verbApplet(const QString &verb, const QString &summary)
 QList<Applet> unitVerbApplets()
 {
     return {
-        verbApplet("load", "Places units on nodes without starting them."),
-        verbApplet("start", "Starts units, on the nodes that the cluster chooses."),
-        verbApplet("stop", "Stops units; they stay on their nodes."),
-        verbApplet("unload", "Takes units from their nodes; the cluster still knows them.")};
+        verbApplet("load", "Schedule units to nodes without starting them."),
+        verbApplet("start", "Start units on nodes chosen by the scheduler."),
+        verbApplet("stop", "Stop units but keep them on their nodes."),
+        verbApplet("unload", "Unschedule units but keep them in the cluster.")};
 }
 
 } // namespace qd::cli

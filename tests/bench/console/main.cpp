@@ -190,14 +190,14 @@ int main(int argc, char **argv)
     QCommandLineParser parser;
     parser.addHelpOption();
     const QCommandLineOption units(
-        QStringLiteral("units"), QStringLiteral("How many units."), QStringLiteral("n"),
-        QStringLiteral("100000"));
+        QStringLiteral("units"), QStringLiteral("Number of units (default: 100000)."),
+        QStringLiteral("n"), QStringLiteral("100000"));
     const QCommandLineOption frames(
-        QStringLiteral("frames"), QStringLiteral("How many frames of scrolling."),
+        QStringLiteral("frames"), QStringLiteral("Number of frames to scroll (default: 600)."),
         QStringLiteral("n"), QStringLiteral("600"));
     const QCommandLineOption check(
-        QStringLiteral("check"),
-        QStringLiteral("Fail when a frame (p99) takes over 16 ms or a key over 50 ms of CPU."));
+        QStringLiteral("check"), QStringLiteral("Fail if a frame (p99) takes more than 16 ms of "
+                                                "CPU time, or a key press more than 50 ms."));
     parser.addOptions({units, frames, check});
     parser.process(app);
     FixtureAgent agent(parser.value(units).toInt());

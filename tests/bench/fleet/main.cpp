@@ -105,10 +105,13 @@ int main(int argc, char **argv)
     QCommandLineParser parser;
     parser.addHelpOption();
     const QCommandLineOption nodes(
-        QStringLiteral("nodes"), QStringLiteral("How many nodes, one size after the other."),
+        QStringLiteral("nodes"),
+        QStringLiteral(
+            "Comma-separated cluster sizes to measure in turn (default: 1000,10000,100000)."),
         QStringLiteral("n,n"), QStringLiteral("1000,10000,100000"));
     const QCommandLineOption rest(
-        QStringLiteral("rest"), QStringLiteral("So long machines at rest are watched."),
+        QStringLiteral("rest"),
+        QStringLiteral("Time for which idle machines are measured (default: 120)."),
         QStringLiteral("seconds"), QStringLiteral("120"));
     parser.addOptions({nodes, rest});
     parser.process(app);

@@ -1,12 +1,17 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Our store beside Debian's etcd, both on this machine, each with its own data on the same disk and every sync on.
+"""Compare the Quarterdeck store with Debian's etcd on this machine.
 
-They are measured in turn, never together; the ratio of a pair counts, not its figures. Times are better when they
-are short, so a ratio above 1 always means that we are the better one. Parts: throughput (PUT, GET and quorum GET
-at 1, 64 and 256 connections, one node and three), tls (GET over TLS), contents (memory, recursive GET and restart with many keys),
-watchers (1,000 and 10,000), elections (the leader killed, until another one leads, by two election times),
-failover (the leader killed until a write is accepted, the leader stopped).
+Both keep their own data on the same disk, with all syncs enabled. They run alternately, never at the same time, so
+compare ratios rather than absolute figures. A ratio above 1 always favors Quarterdeck, for times as well as rates.
+
+Parts:
+  throughput  PUT, GET and quorum GET at 1, 64 and 256 connections, on one and three nodes
+  tls         GET over TLS
+  contents    memory, recursive GET and restart time with many keys
+  watchers    1,000 and 10,000 watchers
+  elections   time from killing the leader to a new leader, at two election timeouts
+  failover    time until a write is accepted after the leader is killed or stopped
 """
 import argparse
 import os
@@ -62,15 +67,15 @@ def parts(text):
 def arguments():
     parser = argparse.ArgumentParser(prog="./qd bench store", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--parts", type=parts, default=list(PARTS), help=",".join(PARTS))
-    parser.add_argument("--seconds", type=int, default=3, help="length of one run of wrk (3)")
-    parser.add_argument("--rounds", type=int, default=5, help="runs of each side, in turn; the median counts (5)")
-    parser.add_argument("--failovers", type=int, default=10, help="how often the leader is lost, and stopped (10)")
-    parser.add_argument("--connections", type=numbers, default=[1, 64, 256], help="1,64,256")
-    parser.add_argument("--nodes", type=numbers, default=[1, 3], help="sizes of the clusters (1,3)")
-    parser.add_argument("--keys", type=numbers, default=[100_000, 1_000_000], help="100000,1000000")
-    parser.add_argument("--watchers", type=numbers, default=[1000, 10_000], help="few and many: 1000,10000")
-    parser.add_argument("--json", help="write the figures to this file too")
+    parser.add_argument("--parts", type=parts, default=list(PARTS), help="comma-separated parts to run (default: all)")
+    parser.add_argument("--seconds", type=int, default=3, help="duration of each wrk run (default: 3)")
+    parser.add_argument("--rounds", type=int, default=5, help="runs per store; the median is reported (default: 5)")
+    parser.add_argument("--failovers", type=int, default=10, help="leader kills, and leader stops (default: 10)")
+    parser.add_argument("--connections", type=numbers, default=[1, 64, 256], help="connection counts (default: 1,64,256)")
+    parser.add_argument("--nodes", type=numbers, default=[1, 3], help="cluster sizes (default: 1,3)")
+    parser.add_argument("--keys", type=numbers, default=[100_000, 1_000_000], help="key counts (default: 100000,1000000)")
+    parser.add_argument("--watchers", type=numbers, default=[1000, 10_000], help="low,high count (default: 1000,10000)")
+    parser.add_argument("--json", help="also write the results to this file")
     return parser.parse_args()
 
 

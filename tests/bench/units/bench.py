@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Our unit engine beside Debian's systemd, which boots in systemd-nspawn; each in namespaces of its own on this machine.
+"""Compare the Quarterdeck unit engine with Debian's systemd, booted in systemd-nspawn.
 
-They are measured in turn, never together. Times are better when they are short, so a ratio above 1 always means that we
-are the better one. Where systemd cannot be booted (not root, or no systemd-container), our figures stand alone.
-A start lasts from the call to the manager's stamp of the running program; all else is the time of the one who asks, by the
-private socket.
-"Comes again": our engine is killed; systemd, which cannot be, executes itself anew.
+Each runs in its own namespaces on this machine. They run alternately, never at the same time. A ratio above 1 always
+favors Quarterdeck, for times as well as rates. If systemd cannot be booted (it needs root and systemd-container), only
+Quarterdeck is measured.
+
+Start latency runs from the request to the manager's timestamp for the running process. All other times are measured by
+the client, over the private socket. In the restart test ("comes again"), the unit engine is killed; systemd cannot be
+killed, so it re-executes itself.
 """
 import argparse
 import json
@@ -100,14 +102,14 @@ def measure(sides, options):
 def arguments():
     parser = argparse.ArgumentParser(prog="./qd bench units", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--starts", type=int, default=200, help="services that are started and stopped (200)")
-    parser.add_argument("--programs", type=int, default=500, help="oneshot services, all at once (500)")
-    parser.add_argument("--units", type=int, default=1000, help="of the transaction, and files that are read (1000)")
-    parser.add_argument("--lines", type=int, default=250_000, help="that a service logs (250000)")
-    parser.add_argument("--rate", type=int, default=50_000, help="lines a second (50000)")
-    parser.add_argument("--services", type=int, default=100, help="that run while the engine comes again (100)")
-    parser.add_argument("--alone", action="store_true", help="without systemd")
-    parser.add_argument("--json", help="write the figures to this file too")
+    parser.add_argument("--starts", type=int, default=200, help="services to start and stop (default: 200)")
+    parser.add_argument("--programs", type=int, default=500, help="concurrent oneshot services (default: 500)")
+    parser.add_argument("--units", type=int, default=1000, help="transaction size and files to load (default: 1000)")
+    parser.add_argument("--lines", type=int, default=250_000, help="lines logged by one service (default: 250000)")
+    parser.add_argument("--rate", type=int, default=50_000, help="log lines per second (default: 50000)")
+    parser.add_argument("--services", type=int, default=100, help="services running during a restart (default: 100)")
+    parser.add_argument("--alone", action="store_true", help="do not measure systemd")
+    parser.add_argument("--json", help="also write the results to this file")
     return parser.parse_args()
 
 

@@ -175,7 +175,7 @@ private Q_SLOTS:
             QVERIFY(help.startsWith(QStringLiteral("usage: qdctl ") + applet.name()));
             for (const char *part :
                  {"\noptions:\n", "\nexamples:\n  qdctl ", "\nexit status:\n", "--help", "--config",
-                  "the command line is wrong\n"})
+                  "invalid command line\n"})
                 QVERIFY2(help.contains(s(part)), qPrintable(help));
             for (const Option &option : applet.options)
                 QVERIFY(help.contains(QStringLiteral("--%1").arg(option.name)));
