@@ -1,4 +1,4 @@
 # User-data of a node: what a cloud-config says, what is wrong with it, and doing it.
 qd_library(qd_cloudconfig
-    LINKS qd_base qd_yaml Qt6::Core Qt6::Network PkgConfig::SYSTEMD PkgConfig::ZLIB)
+    LINKS qd_base qd_options qd_yaml Qt6::Core Qt6::Network PkgConfig::SYSTEMD PkgConfig::ZLIB)
 qd_program(quarterdeck-cloudinit COMPONENT agent SOURCES main.cpp LINKS qd_cloudconfig)

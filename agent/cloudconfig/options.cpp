@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cloudconfig/options.h"
 
+#include "shared/options/go_parser.h"
+
 #include <QMap>
 
 namespace qd::cloudconfig {
@@ -81,28 +83,25 @@ Result<void> checkSource(const CloudinitOptions &options)
 
 Result<CloudinitOptions> parseCloudinitOptions(const QStringList &words)
 {
+    using Kind = options::Token::Kind;
+    QList<options::Spec> specs;
+    for (auto it = flags().cbegin(); it != flags().cend(); ++it)
+        specs.append({it.key(), it->value != nullptr});
     CloudinitOptions options;
-    for (qsizetype i = 0; i < words.size(); ++i) {
-        QString name = words.at(i);
-        const qsizetype dashes = name.startsWith(QLatin1String("--")) ? 2 : 1;
-        if (!name.startsWith(u'-') || name.size() <= dashes)
-            return fail(code::badInput, QStringLiteral("unexpected word \"%1\"").arg(name));
-        const qsizetype equals = name.indexOf(u'=');
-        QString value = equals < 0 ? QString() : name.mid(equals + 1);
-        name = equals < 0 ? name.mid(dashes) : name.mid(dashes, equals - dashes);
-        const auto known = flags().constFind(name);
-        if (known == flags().cend())
+    for (options::GoParser parser(words); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        if (token.kind == Kind::UnknownOption)
             return fail(
                 code::badInput,
-                QStringLiteral("flag provided but not defined: -%1\n").arg(name) + cloudinitHelp());
-        if (equals < 0) {
-            if (known->value != nullptr && i + 1 >= words.size())
-                return fail(
-                    code::badInput, QStringLiteral("flag needs an argument: -%1").arg(name));
-            value = known->value == nullptr ? QStringLiteral("true") : words.at(++i);
-        }
-        if (const auto good = known->apply(options, value); !good)
-            return fail(good.error().during(QStringLiteral("-") + name));
+                QStringLiteral("flag provided but not defined: -%1\n").arg(token.name) +
+                    cloudinitHelp());
+        if (token.kind == Kind::MissingValue)
+            return fail(
+                code::badInput, QStringLiteral("flag needs an argument: -%1").arg(token.name));
+        if (token.kind != Kind::Option)
+            return fail(code::badInput, QStringLiteral("unexpected word \"%1\"").arg(token.text));
+        if (const auto good = flags().value(token.name).apply(options, token.value); !good)
+            return fail(good.error().during(QStringLiteral("-") + token.name));
     }
     if (const auto good = checkSource(options); !good)
         return fail(good.error());

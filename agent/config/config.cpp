@@ -2,6 +2,7 @@
 #include "agent/config/config.h"
 
 #include "agent/config/fleet_options.h"
+#include "shared/options/go_parser.h"
 #include "shared/unitfile/time_span.h"
 
 #include <QFile>
@@ -111,36 +112,25 @@ QString machineIdOfThisMachine()
 Result<QMap<QString, Given>>
 readFlags(const QStringList &words, QMap<QString, QString> *files, QStringList *rest)
 {
+    using Kind = options::Token::Kind;
+    QList<options::Spec> specs;
+    for (auto it = kDefaultFiles.cbegin(); it != kDefaultFiles.cend(); ++it)
+        specs.append({it.key(), true});
+    for (const Setting &setting : settings())
+        specs.append({setting.key, !setting.isSwitch});
     QMap<QString, Given> given;
-    for (qsizetype i = 0; i < words.size(); ++i) {
-        QString key = words.at(i);
-        const qsizetype dashes = key.startsWith(QLatin1String("--")) ? 2 : 1; // etcd takes one, too
-        if (!key.startsWith(QLatin1Char('-')) || key.size() <= dashes) {
-            rest->append(key);
-            continue;
-        }
-        key = key.mid(dashes);
-        QString value;
-        const qsizetype equals = key.indexOf(QLatin1Char('='));
-        if (equals >= 0) {
-            value = key.mid(equals + 1);
-            key = key.left(equals);
-        }
-        const Setting *const setting = findSetting(key);
-        const bool isFile = kDefaultFiles.contains(key);
-        if (!isFile && setting == nullptr)
-            return fail(code::badInput, QStringLiteral("unknown option --%1").arg(key));
-        if (equals < 0 && setting != nullptr && setting->isSwitch)
-            value = QStringLiteral("true");
-        else if (equals < 0) {
-            if (i + 1 >= words.size())
-                return fail(code::badInput, QStringLiteral("--%1 needs a value").arg(key));
-            value = words.at(++i);
-        }
-        if (isFile)
-            files->insert(key, value);
+    for (options::GoParser parser(words); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        if (token.kind == Kind::UnknownOption)
+            return fail(code::badInput, QStringLiteral("unknown option --%1").arg(token.name));
+        if (token.kind == Kind::MissingValue)
+            return fail(code::badInput, QStringLiteral("--%1 needs a value").arg(token.name));
+        if (token.kind != Kind::Option)
+            rest->append(token.text);
+        else if (kDefaultFiles.contains(token.name))
+            files->insert(token.name, token.value);
         else
-            given.insert(key, {value, QStringLiteral("--") + key});
+            given.insert(token.name, {token.value, QStringLiteral("--") + token.name});
     }
     return given;
 }

@@ -3,6 +3,7 @@
 
 #include "agent/localcluster/local_cluster.h"
 #include "agent/localcluster/ports.h"
+#include "shared/options/gnu_parser.h"
 
 #include <QDir>
 #include <cstdio>
@@ -62,34 +63,32 @@ bool parse(const QStringList &words, LocalOptions &out)
     if (words.isEmpty())
         return false;
     out.verb = words.first();
-    for (qsizetype i = 1; i < words.size(); ++i) {
-        const QString &word = words.at(i);
-        if (word == QLatin1String("--")) {
-            out.command = words.mid(i + 1);
+    static const QList<options::Spec> specs{{"fresh"},      {"dir", true},          {"base", true},
+                                            {"host", true}, {"presence-ttl", true}, {"nodes", true},
+                                            {"node", true}};
+    for (options::GnuParser parser(words.mid(1)); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        if (token.kind == options::Token::Kind::Terminator) {
+            out.command = parser.takeRest();
             break;
         }
-        if (word == QLatin1String("--fresh")) {
-            out.fresh = true;
-            continue;
-        }
-        if (i + 1 >= words.size())
+        if (token.kind != options::Token::Kind::Option || token.isValueAttached)
             return false;
-        const QString &value = words.at(++i);
         bool number = true;
-        if (word == QLatin1String("--dir"))
-            out.dir = QDir(value).absolutePath();
-        else if (word == QLatin1String("--base"))
-            out.base = value;
-        else if (word == QLatin1String("--host"))
-            out.host = value;
-        else if (word == QLatin1String("--presence-ttl"))
-            out.presenceTtl = value.toInt(&number);
-        else if (word == QLatin1String("--nodes"))
-            out.nodes = value.toInt(&number);
-        else if (word == QLatin1String("--node"))
-            out.node = value.toInt(&number);
-        else
-            return false;
+        if (token.name == u"fresh")
+            out.fresh = true;
+        else if (token.name == u"dir")
+            out.dir = QDir(token.value).absolutePath();
+        else if (token.name == u"base")
+            out.base = token.value;
+        else if (token.name == u"host")
+            out.host = token.value;
+        else if (token.name == u"presence-ttl")
+            out.presenceTtl = token.value.toInt(&number);
+        else if (token.name == u"nodes")
+            out.nodes = token.value.toInt(&number);
+        else if (token.name == u"node")
+            out.node = token.value.toInt(&number);
         if (!number)
             return false;
     }

@@ -16,6 +16,7 @@
 #include "shared/base/log.h"
 #include "shared/base/open_files.h"
 #include "shared/base/stop_signals.h"
+#include "shared/options/gnu_parser.h"
 
 #include <QCoreApplication>
 #include <QDir>
@@ -59,21 +60,6 @@ int usage(const QString &sentence)
 {
     fprintf(stderr, "quarterdeckd: %s\n", qPrintable(sentence));
     return kUsage;
-}
-
-/// Takes `--key value` or `--key=value` out of the words.
-std::optional<QString> take(QStringList &words, const QString &key)
-{
-    for (qsizetype i = 0; i < words.size(); ++i) {
-        if (words.at(i) == key && i + 1 < words.size()) {
-            const QString value = words.at(i + 1);
-            words.remove(i, 2);
-            return value;
-        }
-        if (words.at(i).startsWith(key + QLatin1Char('=')))
-            return words.takeAt(i).mid(key.size() + 1);
-    }
-    return std::nullopt;
 }
 
 Result<Config>
@@ -235,8 +221,10 @@ int initCommand(const QStringList &words)
 int tokenCommand(const QStringList &words)
 {
     QStringList left = words;
-    const QString kind = take(left, QStringLiteral("--kind")).value_or(QStringLiteral("node"));
-    const QString role = take(left, QStringLiteral("--role")).value_or(QStringLiteral("viewer"));
+    const QString kind =
+        options::extractOption(left, QStringLiteral("kind")).value_or(QStringLiteral("node"));
+    const QString role =
+        options::extractOption(left, QStringLiteral("role")).value_or(QStringLiteral("viewer"));
     int status = kFailed;
     const auto config = plainConfig(left, &status);
     if (!config)
@@ -258,7 +246,7 @@ int tokenCommand(const QStringList &words)
 int joinCommand(const QStringList &words)
 {
     QStringList left = words;
-    const auto peer = take(left, QStringLiteral("--peer"));
+    const auto peer = options::extractOption(left, QStringLiteral("peer"));
     QStringList rest;
     const auto config = configOf(left, &rest);
     if (!config)
@@ -302,7 +290,7 @@ int authorityCommand(const QStringList &words)
 int backupCommand(const QStringList &words)
 {
     QStringList left = words;
-    const auto target = take(left, QStringLiteral("--backup-dir"));
+    const auto target = options::extractOption(left, QStringLiteral("backup-dir"));
     int status = kFailed;
     const auto config = plainConfig(left, &status);
     if (!config)

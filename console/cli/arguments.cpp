@@ -2,8 +2,7 @@
 #include "console/cli/arguments.h"
 
 #include "console/cli/suggest.h"
-
-#include <QRegularExpression>
+#include "shared/options/gnu_parser.h"
 
 namespace qd::cli {
 namespace {
@@ -23,26 +22,50 @@ public:
     Reader(const QStringList &words, const QList<Applet> &applets)
         : m_words(words)
         , m_applets(applets)
+        , m_parser(words)
     {
     }
 
     CommandLine read()
     {
-        while (m_next < m_words.size() && m_line.complaint.isEmpty())
-            take(m_words.at(m_next++));
+        while (!m_parser.atEnd() && m_line.complaint.isEmpty())
+            takeToken();
         settle();
         return m_line;
     }
 
 private:
-    void take(const QString &word)
+    void takeToken()
     {
-        if (m_optionsOver || word == QLatin1String("-") || !word.startsWith(QLatin1Char('-')))
-            takeWord(word);
-        else if (word == QLatin1String("--"))
-            m_optionsOver = true;
-        else
-            takeOption(word);
+        using Kind = options::Token::Kind;
+        const QList<Option> table = known();
+        QList<options::Spec> specs;
+        for (const Option &option : table)
+            specs.append({option.name, !option.value.isEmpty(), option.letter, option.maybe});
+        const options::Token token = m_parser.next(specs);
+        const Option option = table.value(token.specIndex);
+        switch (token.kind) {
+        case Kind::Option:
+            if (token.hasValue)
+                takeValue(option, token.value);
+            else
+                m_line.values.add(option.name, QString());
+            break;
+        case Kind::Operand:
+            takeWord(token.text);
+            break;
+        case Kind::Terminator:
+            break;
+        case Kind::UnknownOption:
+            rejectOption(token, table);
+            break;
+        case Kind::MissingValue:
+            wrong(QStringLiteral("%1 needs a value: %1 %2.").arg(dashed(option), option.value));
+            break;
+        case Kind::UnexpectedValue:
+            wrong(QStringLiteral("%1 takes no value.").arg(dashed(option)));
+            break;
+        }
     }
 
     void takeWord(const QString &word)
@@ -62,8 +85,7 @@ private:
         const qsizetype next = m_arguments.size();
         if (next >= arguments.size() || arguments.at(next).count != Argument::Count::Rest)
             return;
-        m_arguments += m_words.mid(m_next);
-        m_next = m_words.size();
+        m_arguments += m_parser.takeRest();
     }
 
     void takeCommandWord(const QString &word)
@@ -76,7 +98,7 @@ private:
                 continue;
             if (applet.words == m_line.group) {
                 m_line.applet = &applet;
-                if (m_words.value(m_next) != QLatin1String("--help"))
+                if (m_parser.peek() != QLatin1String("--help"))
                     takeRest();
                 return;
             }
@@ -104,58 +126,18 @@ private:
         return out;
     }
 
-    void takeOption(const QString &word)
+    void rejectOption(const options::Token &token, const QList<Option> &table)
     {
-        const bool isLong = word.startsWith(QLatin1String("--"));
-        const qsizetype equals = isLong ? word.indexOf(QLatin1Char('=')) : -1;
-        const QString name = isLong ? word.mid(2, equals < 0 ? -1 : equals - 2) : word.mid(1, 1);
-        std::optional<QString> value;
-        if (equals >= 0)
-            value = word.mid(equals + 1);
-        else if (!isLong && word.size() > 2)
-            value = word.mid(2);
-        const QList<Option> options = known();
-        for (const Option &option : options) {
-            const bool same = isLong ? option.name == name
-                                     : !option.letter.isNull() && option.letter == name.at(0);
-            if (same) {
-                takeValue(option, value, isLong);
-                return;
-            }
-        }
+        const bool isLong = token.text.startsWith(QLatin1String("--"));
+        const QString written = isLong ? QStringLiteral("--") + token.name : token.text;
         QStringList names;
-        for (const Option &option : options)
+        for (const Option &option : table)
             names.append(dashed(option));
-        wrong(QStringLiteral("There is no option %1.%2")
-                  .arg(
-                      word.left(equals < 0 ? word.size() : equals),
-                      didYouMean(isLong ? QStringLiteral("--") + name : word, names)));
+        wrong(QStringLiteral("There is no option %1.%2").arg(written, didYouMean(written, names)));
     }
 
-    void takeValue(const Option &option, std::optional<QString> value, bool isLong)
+    void takeValue(const Option &option, const QString &text)
     {
-        if (option.value.isEmpty()) {
-            if (value && isLong) {
-                wrong(QStringLiteral("%1 takes no value.").arg(dashed(option)));
-                return;
-            }
-            m_line.values.add(option.name, QString());
-            if (value) // -rf: another switch behind it
-                takeOption(QLatin1Char('-') + *value);
-            return;
-        }
-        if (!value && !option.maybe.isEmpty()) {
-            const QRegularExpression form(QRegularExpression::anchoredPattern(option.maybe));
-            if (m_next >= m_words.size() || !form.match(m_words.at(m_next)).hasMatch()) {
-                m_line.values.add(option.name, QString());
-                return;
-            }
-        }
-        if (!value && m_next >= m_words.size()) {
-            wrong(QStringLiteral("%1 needs a value: %1 %2.").arg(dashed(option), option.value));
-            return;
-        }
-        const QString text = value ? *value : m_words.at(m_next++);
         bool ok = true;
         if (option.number)
             ok = text.toLongLong(&ok) >= 0 && ok;
@@ -227,10 +209,9 @@ private:
 
     const QStringList &m_words;
     const QList<Applet> &m_applets;
+    options::GnuParser m_parser;
     CommandLine m_line;
     QStringList m_arguments;
-    qsizetype m_next = 0;
-    bool m_optionsOver = false;
 };
 
 } // namespace

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/fleetctl/flags.h"
 
-#include <algorithm>
+#include "shared/options/go_parser.h"
 
 namespace qd::fleetctl {
 
@@ -16,51 +16,38 @@ bool isNumber(const QString &text)
     return is;
 }
 
-const Flag *find(const QList<Flag> &known, const QString &name)
-{
-    const auto it = std::find_if(known.begin(), known.end(), [&name](const Flag &flag) {
-        return flag.name == name || (name.size() == 1 && flag.letter == name[0]);
-    });
-    return it == known.end() ? nullptr : &*it;
-}
-
 } // namespace
 
 Result<Flags> Flags::take(const QList<Flag> &known, QStringList *words, bool anywhere)
 {
+    using Kind = options::Token::Kind;
     Flags out;
-    for (const Flag &flag : known)
+    QList<options::Spec> specs;
+    for (const Flag &flag : known) {
         out.m_values.insert(flag.name, flag.fallback);
+        specs.append({flag.name, !flag.isSwitch, flag.letter});
+    }
     QStringList rest;
-    while (!words->isEmpty()) {
-        const QString word = words->takeFirst();
-        if (word == QLatin1String("--")) {
-            rest += std::exchange(*words, {});
-            break;
+    for (options::GoParser parser(*words); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        if (token.kind == Kind::UnknownOption)
+            return fail(code::badInput, QStringLiteral("unknown flag: %1").arg(token.text));
+        if (token.kind == Kind::MissingValue)
+            return fail(
+                code::badInput, QStringLiteral("flag needs an argument: %1").arg(token.text));
+        if (token.kind != Kind::Option) {
+            if (token.kind == Kind::Operand)
+                rest.append(token.text);
+            if (token.kind == Kind::Terminator || !anywhere)
+                rest += parser.takeRest();
+            continue;
         }
-        if (!word.startsWith(QLatin1Char('-')) || word.size() == 1) {
-            rest.append(word);
-            if (anywhere)
-                continue;
-            rest += std::exchange(*words, {});
-            break;
-        }
-        const QString body = word.mid(word.startsWith(QLatin1String("--")) ? 2 : 1);
-        const qsizetype equals = body.indexOf(QLatin1Char('='));
-        const Flag *const flag = find(known, equals < 0 ? body : body.left(equals));
-        if (flag == nullptr)
-            return fail(code::badInput, QStringLiteral("unknown flag: %1").arg(word));
-        if (equals < 0 && !flag->isSwitch && words->isEmpty())
-            return fail(code::badInput, QStringLiteral("flag needs an argument: %1").arg(word));
-        const QString value = equals >= 0      ? body.mid(equals + 1)
-                              : flag->isSwitch ? kTrue
-                                               : words->takeFirst();
-        if (isNumber(flag->fallback) && !isNumber(value))
+        if (isNumber(known.at(token.specIndex).fallback) && !isNumber(token.value))
             return fail(
                 code::badInput,
-                QStringLiteral("invalid argument \"%1\" for --%2").arg(value, flag->name));
-        out.m_values.insert(flag->name, value);
-        out.m_said.append(flag->name);
+                QStringLiteral("invalid argument \"%1\" for --%2").arg(token.value, token.name));
+        out.m_values.insert(token.name, token.value);
+        out.m_said.append(token.name);
     }
     *words = rest;
     return out;

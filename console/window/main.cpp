@@ -118,6 +118,10 @@ int main(int argc, char **argv)
 {
     QCoreApplication::setApplicationName(QStringLiteral("quarterdeck"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
+    if (const QStringList arguments(argv, argv + argc); window::requestsHelpOrVersion(arguments)) {
+        const QCoreApplication app(argc, argv); // QGuiApplication aborts without a display
+        return window::readOptions(arguments) ? 0 : 2;
+    }
     window::Stage::prepare();
     QGuiApplication app(argc, argv);
     QGuiApplication::setQuitOnLastWindowClosed(false);

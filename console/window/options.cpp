@@ -57,6 +57,14 @@ Result<QSize> sizeOf(const QString &text)
 
 } // namespace
 
+bool requestsHelpOrVersion(const QStringList &arguments)
+{
+    QCommandLineParser parser;
+    describe(parser);
+    return parser.parse(arguments) &&
+           (parser.isSet(QStringLiteral("help")) || parser.isSet(QStringLiteral("version")));
+}
+
 Result<Options> readOptions(const QStringList &arguments)
 {
     QCommandLineParser parser;

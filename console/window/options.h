@@ -25,6 +25,9 @@ struct Options {
     QSize size{1280, 800};
 };
 
+/// Whether the command line is valid and asks for --help or --version, which need no display.
+bool requestsHelpOrVersion(const QStringList &arguments);
+
 /// code::badInput says in a sentence what is wrong. Handles --help and --version (and ends).
 Result<Options> readOptions(const QStringList &arguments);
 

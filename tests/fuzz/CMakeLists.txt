@@ -1,9 +1,10 @@
 add_executable(qd_fuzz main.cpp memory_disk.cpp memory_disk.h mutator.cpp mutator.h run.cpp run.h target.h
     targets/all.cpp targets/bus_call.cpp targets/cloud_config.cpp targets/http.cpp targets/log_message.cpp
+    targets/command_line.cpp
     targets/notification.cpp targets/peer.cpp targets/rpc.cpp targets/store.cpp targets/unit_file.cpp targets/wal.cpp)
 target_include_directories(qd_fuzz PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(qd_fuzz PRIVATE qd_base qd_raft qd_wal qd_store qd_replica qd_peer qd_etcd qd_http qd_rpc
-    qd_unitfile qd_cloudconfig qd_journal_reader qd_units_bus qd_units_engine_world PkgConfig::SYSTEMD Qt6::Core Qt6::DBus)
+    qd_options qd_unitfile qd_cloudconfig qd_journal_reader qd_units_bus qd_units_engine_world PkgConfig::SYSTEMD Qt6::Core Qt6::DBus)
 set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 
 # Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
@@ -11,8 +12,9 @@ set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-request form store-command keyspace rpc-frame)
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
+set(targets_base command-line)
 set(all_targets)
-foreach(area store units cloudconfig)
+foreach(area store units cloudconfig base)
     set(seconds 12)
     if(area STREQUAL "store")
         set(seconds 30)
@@ -28,6 +30,6 @@ foreach(area store units cloudconfig)
 endforeach()
 
 qd_python_test(fuzz_sanitizers SCRIPT sanitizers.py ARGS ${all_targets}
-    TIMEOUT 900 LABEL fuzz AREA store units cloudconfig FULL CPU_BOUND)
+    TIMEOUT 900 LABEL fuzz AREA store units cloudconfig base FULL CPU_BOUND)
 qd_fast_build(qd_fuzz)
 set_target_properties(qd_fuzz PROPERTIES UNITY_BUILD OFF) # the targets have conflicting using-directives

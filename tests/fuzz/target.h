@@ -42,5 +42,6 @@ Target cloudConfigTarget();
 Target logMessageTarget();
 Target notificationTarget();
 Target busCallTarget();
+Target commandLineTarget();
 
 } // namespace qd::fuzz

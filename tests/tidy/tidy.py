@@ -38,7 +38,8 @@ BANS = {
 LAYERS = {  # folder prefix -> prefixes that it may include
     "shared/": ("shared/",),
     "agent/raft/": ("agent/raft/", "shared/base/"),
-    "agent/units/": ("agent/units/", "shared/base/", "shared/unitfile/", "shared/model/", "shared/journal/"),
+    "agent/units/": ("agent/units/", "shared/base/", "shared/unitfile/", "shared/model/", "shared/journal/",
+                     "shared/options/"),
     "agent/": ("agent/", "shared/"),
     "console/": ("console/", "shared/"),
     "qml/": ("qml/", "console/", "shared/"),

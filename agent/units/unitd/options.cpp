@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/unitd/options.h"
 
+#include "shared/options/gnu_parser.h"
+
 #include <QDir>
 #include <QFile>
 #include <QMap>
@@ -15,22 +17,20 @@ using Setter = std::function<void(DaemonOptions &, const QString &)>;
 const QMap<QString, Setter> &setters()
 {
     static const QMap<QString, Setter> all{
-        {QStringLiteral("--run"), [](DaemonOptions &o, const QString &v) { o.run = v; }},
-        {QStringLiteral("--log"), [](DaemonOptions &o, const QString &v) { o.log = v; }},
-        {QStringLiteral("--kernel-log"),
-         [](DaemonOptions &o, const QString &v) { o.kernelLog = v; }},
-        {QStringLiteral("--power"), [](DaemonOptions &o, const QString &v) { o.power = v; }},
-        {QStringLiteral("--control"), [](DaemonOptions &o, const QString &v) { o.control = v; }},
-        {QStringLiteral("--log-sockets"),
+        {QStringLiteral("run"), [](DaemonOptions &o, const QString &v) { o.run = v; }},
+        {QStringLiteral("log"), [](DaemonOptions &o, const QString &v) { o.log = v; }},
+        {QStringLiteral("kernel-log"), [](DaemonOptions &o, const QString &v) { o.kernelLog = v; }},
+        {QStringLiteral("power"), [](DaemonOptions &o, const QString &v) { o.power = v; }},
+        {QStringLiteral("control"), [](DaemonOptions &o, const QString &v) { o.control = v; }},
+        {QStringLiteral("log-sockets"),
          [](DaemonOptions &o, const QString &v) { o.logSockets = v; }},
-        {QStringLiteral("--dev-log"), [](DaemonOptions &o, const QString &v) { o.devLog = v; }},
-        {QStringLiteral("--stamps"), [](DaemonOptions &o, const QString &v) { o.stamps = v; }},
-        {QStringLiteral("--system-bus"),
-         [](DaemonOptions &o, const QString &v) { o.systemBus = v; }},
-        {QStringLiteral("--target"), [](DaemonOptions &o, const QString &v) { o.target = v; }},
-        {QStringLiteral("--private-socket"),
+        {QStringLiteral("dev-log"), [](DaemonOptions &o, const QString &v) { o.devLog = v; }},
+        {QStringLiteral("stamps"), [](DaemonOptions &o, const QString &v) { o.stamps = v; }},
+        {QStringLiteral("system-bus"), [](DaemonOptions &o, const QString &v) { o.systemBus = v; }},
+        {QStringLiteral("target"), [](DaemonOptions &o, const QString &v) { o.target = v; }},
+        {QStringLiteral("private-socket"),
          [](DaemonOptions &o, const QString &v) { o.privateSockets.append(v); }},
-        {QStringLiteral("--unit-path"),
+        {QStringLiteral("unit-path"),
          [](DaemonOptions &o, const QString &v) { o.unitPaths.append(QDir::cleanPath(v)); }}};
     return all;
 }
@@ -76,29 +76,29 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
     out.isContainer = QFile::exists(QStringLiteral("/run/systemd/container"));
     if (!out.isContainer)
         out.kernelLog = QStringLiteral("/dev/kmsg");
-    for (qsizetype i = 0; i < words.size(); ++i) {
-        const QString name = words.at(i).section(u'=', 0, 0);
-        if (name == u"--help" || name == u"-h") {
+    QList<options::Spec> specs{
+        {QStringLiteral("help")}, {QStringLiteral("version")}, {QStringLiteral("verify")}};
+    for (auto it = setters().cbegin(); it != setters().cend(); ++it)
+        specs.append({it.key(), true});
+    for (options::GnuParser parser(words); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        // -h is not in the table because it cannot be grouped. Switches ignore an attached value.
+        const bool isShortHelp = token.text.section(u'=', 0, 0) == u"-h";
+        if (token.specIndex < 0 && !isShortHelp)
+            return fail(code::badInput, QStringLiteral("unknown option %1").arg(token.text));
+        if (token.kind == options::Token::Kind::MissingValue)
+            return fail(code::badInput, QStringLiteral("%1 needs a value").arg(token.text));
+        if (isShortHelp || token.name == u"help") {
             out.help = true;
-            continue;
-        }
-        if (name == u"--verify") { // the rest are files
-            out.verify = words.mid(i + 1);
+        } else if (token.name == u"version") {
+            out.version = true;
+        } else if (token.name == u"verify") { // the rest are files
+            out.verify = parser.takeRest();
             if (out.verify.isEmpty())
                 return fail(code::badInput, QStringLiteral("--verify needs a file"));
-            break;
+        } else {
+            setters().value(token.name)(out, token.value);
         }
-        if (name == u"--version") {
-            out.version = true;
-            continue;
-        }
-        const auto setter = setters().constFind(name);
-        if (setter == setters().constEnd())
-            return fail(code::badInput, QStringLiteral("unknown option %1").arg(words.at(i)));
-        const bool joined = words.at(i).contains(u'=');
-        if (!joined && i + 1 == words.size())
-            return fail(code::badInput, QStringLiteral("%1 needs a value").arg(name));
-        (*setter)(out, joined ? words.at(i).section(u'=', 1) : words.at(++i));
     }
     fillUnitPaths(out);
     if (out.control.isEmpty())

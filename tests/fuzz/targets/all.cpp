@@ -8,7 +8,7 @@ std::vector<Target> targets()
     return {walTarget(),         walSnapshotTarget(),  peerFrameTarget(), snapshotShipTarget(),
             raftMessageTarget(), httpRequestTarget(),  formTarget(),      storeCommandTarget(),
             keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),  cloudConfigTarget(),
-            logMessageTarget(),  notificationTarget(), busCallTarget()};
+            logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget()};
 }
 
 } // namespace qd::fuzz

@@ -11,6 +11,7 @@ private Q_SLOTS:
     void readsWhatIsSaid();
     void saysWhatIsWrong_data();
     void saysWhatIsWrong();
+    void detectsHelpAndVersion();
 };
 
 void TestWindowOptions::readsWhatIsSaid()
@@ -73,6 +74,14 @@ void TestWindowOptions::saysWhatIsWrong()
     QVERIFY(!options.has_value());
     QCOMPARE(options.error().code, code::badInput);
     QCOMPARE(options.error().message, sentence);
+}
+
+void TestWindowOptions::detectsHelpAndVersion()
+{
+    for (const char *option : {"--help", "-h", "--version", "-v"})
+        QVERIFY(window::requestsHelpOrVersion({"quarterdeck", "--demo", option}));
+    QVERIFY(!window::requestsHelpOrVersion({"quarterdeck", "--demo"}));
+    QVERIFY(!window::requestsHelpOrVersion({"quarterdeck", "--profile", "--help"}));
 }
 
 QD_TEST_MAIN(TestWindowOptions)
