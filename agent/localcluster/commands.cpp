@@ -3,6 +3,7 @@
 
 #include "agent/localcluster/local_cluster.h"
 #include "agent/localcluster/ports.h"
+#include "shared/options/gnu_parser.h"
 
 #include <QDir>
 #include <cstdio>
@@ -21,13 +22,18 @@ const QLatin1String kDefaultBase("127.0.0.11");
 int usage()
 {
     fputs(
-        "usage: quarterdeckd local up --dir DIR [--nodes N (3)] [--base ADDR (127.0.0.11)] "
-        "[--fresh]\n"
-        "                             [--host PROGRAM (stands for a node's machine)]\n"
-        "                             [--presence-ttl SECONDS (5)]\n"
+        "usage: quarterdeckd local up --dir DIR [--nodes N] [--base ADDR] [--fresh]\n"
+        "                             [--host PROGRAM] [--presence-ttl SECONDS]\n"
         "       quarterdeckd local down --dir DIR\n"
         "       quarterdeckd local crash|start|restart-agent|wake --dir DIR --node N\n"
-        "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n",
+        "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n"
+        "\n"
+        "options for up:\n"
+        "  --nodes N               number of nodes (default: 3)\n"
+        "  --base ADDR             address of the first node (default: 127.0.0.11)\n"
+        "  --fresh                 delete the cluster in DIR and create a new one\n"
+        "  --host PROGRAM          program that runs each node instead of quarterdeckd host\n"
+        "  --presence-ttl SECONDS  time before a silent node is considered lost (default: 5)\n",
         stderr);
     return kUsage;
 }
@@ -57,34 +63,32 @@ bool parse(const QStringList &words, LocalOptions &out)
     if (words.isEmpty())
         return false;
     out.verb = words.first();
-    for (qsizetype i = 1; i < words.size(); ++i) {
-        const QString &word = words.at(i);
-        if (word == QLatin1String("--")) {
-            out.command = words.mid(i + 1);
+    static const QList<options::Spec> specs{{"fresh"},      {"dir", true},          {"base", true},
+                                            {"host", true}, {"presence-ttl", true}, {"nodes", true},
+                                            {"node", true}};
+    for (options::GnuParser parser(words.mid(1)); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        if (token.kind == options::Token::Kind::Terminator) {
+            out.command = parser.takeRest();
             break;
         }
-        if (word == QLatin1String("--fresh")) {
-            out.fresh = true;
-            continue;
-        }
-        if (i + 1 >= words.size())
+        if (token.kind != options::Token::Kind::Option || token.isValueAttached)
             return false;
-        const QString &value = words.at(++i);
         bool number = true;
-        if (word == QLatin1String("--dir"))
-            out.dir = QDir(value).absolutePath();
-        else if (word == QLatin1String("--base"))
-            out.base = value;
-        else if (word == QLatin1String("--host"))
-            out.host = value;
-        else if (word == QLatin1String("--presence-ttl"))
-            out.presenceTtl = value.toInt(&number);
-        else if (word == QLatin1String("--nodes"))
-            out.nodes = value.toInt(&number);
-        else if (word == QLatin1String("--node"))
-            out.node = value.toInt(&number);
-        else
-            return false;
+        if (token.name == u"fresh")
+            out.fresh = true;
+        else if (token.name == u"dir")
+            out.dir = QDir(token.value).absolutePath();
+        else if (token.name == u"base")
+            out.base = token.value;
+        else if (token.name == u"host")
+            out.host = token.value;
+        else if (token.name == u"presence-ttl")
+            out.presenceTtl = token.value.toInt(&number);
+        else if (token.name == u"nodes")
+            out.nodes = token.value.toInt(&number);
+        else if (token.name == u"node")
+            out.node = token.value.toInt(&number);
         if (!number)
             return false;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/unitd/options.h"
 
+#include "shared/options/gnu_parser.h"
+
 #include <QDir>
 #include <QFile>
 #include <QMap>
@@ -15,22 +17,20 @@ using Setter = std::function<void(DaemonOptions &, const QString &)>;
 const QMap<QString, Setter> &setters()
 {
     static const QMap<QString, Setter> all{
-        {QStringLiteral("--run"), [](DaemonOptions &o, const QString &v) { o.run = v; }},
-        {QStringLiteral("--log"), [](DaemonOptions &o, const QString &v) { o.log = v; }},
-        {QStringLiteral("--kernel-log"),
-         [](DaemonOptions &o, const QString &v) { o.kernelLog = v; }},
-        {QStringLiteral("--power"), [](DaemonOptions &o, const QString &v) { o.power = v; }},
-        {QStringLiteral("--control"), [](DaemonOptions &o, const QString &v) { o.control = v; }},
-        {QStringLiteral("--log-sockets"),
+        {QStringLiteral("run"), [](DaemonOptions &o, const QString &v) { o.run = v; }},
+        {QStringLiteral("log"), [](DaemonOptions &o, const QString &v) { o.log = v; }},
+        {QStringLiteral("kernel-log"), [](DaemonOptions &o, const QString &v) { o.kernelLog = v; }},
+        {QStringLiteral("power"), [](DaemonOptions &o, const QString &v) { o.power = v; }},
+        {QStringLiteral("control"), [](DaemonOptions &o, const QString &v) { o.control = v; }},
+        {QStringLiteral("log-sockets"),
          [](DaemonOptions &o, const QString &v) { o.logSockets = v; }},
-        {QStringLiteral("--dev-log"), [](DaemonOptions &o, const QString &v) { o.devLog = v; }},
-        {QStringLiteral("--stamps"), [](DaemonOptions &o, const QString &v) { o.stamps = v; }},
-        {QStringLiteral("--system-bus"),
-         [](DaemonOptions &o, const QString &v) { o.systemBus = v; }},
-        {QStringLiteral("--target"), [](DaemonOptions &o, const QString &v) { o.target = v; }},
-        {QStringLiteral("--private-socket"),
+        {QStringLiteral("dev-log"), [](DaemonOptions &o, const QString &v) { o.devLog = v; }},
+        {QStringLiteral("stamps"), [](DaemonOptions &o, const QString &v) { o.stamps = v; }},
+        {QStringLiteral("system-bus"), [](DaemonOptions &o, const QString &v) { o.systemBus = v; }},
+        {QStringLiteral("target"), [](DaemonOptions &o, const QString &v) { o.target = v; }},
+        {QStringLiteral("private-socket"),
          [](DaemonOptions &o, const QString &v) { o.privateSockets.append(v); }},
-        {QStringLiteral("--unit-path"),
+        {QStringLiteral("unit-path"),
          [](DaemonOptions &o, const QString &v) { o.unitPaths.append(QDir::cleanPath(v)); }}};
     return all;
 }
@@ -76,29 +76,29 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
     out.isContainer = QFile::exists(QStringLiteral("/run/systemd/container"));
     if (!out.isContainer)
         out.kernelLog = QStringLiteral("/dev/kmsg");
-    for (qsizetype i = 0; i < words.size(); ++i) {
-        const QString name = words.at(i).section(u'=', 0, 0);
-        if (name == u"--help" || name == u"-h") {
+    QList<options::Spec> specs{
+        {QStringLiteral("help")}, {QStringLiteral("version")}, {QStringLiteral("verify")}};
+    for (auto it = setters().cbegin(); it != setters().cend(); ++it)
+        specs.append({it.key(), true});
+    for (options::GnuParser parser(words); !parser.atEnd();) {
+        const options::Token token = parser.next(specs);
+        // -h is not in the table because it cannot be grouped. Switches ignore an attached value.
+        const bool isShortHelp = token.text.section(u'=', 0, 0) == u"-h";
+        if (token.specIndex < 0 && !isShortHelp)
+            return fail(code::badInput, QStringLiteral("unknown option %1").arg(token.text));
+        if (token.kind == options::Token::Kind::MissingValue)
+            return fail(code::badInput, QStringLiteral("%1 needs a value").arg(token.text));
+        if (isShortHelp || token.name == u"help") {
             out.help = true;
-            continue;
-        }
-        if (name == u"--verify") { // the rest are files
-            out.verify = words.mid(i + 1);
+        } else if (token.name == u"version") {
+            out.version = true;
+        } else if (token.name == u"verify") { // the rest are files
+            out.verify = parser.takeRest();
             if (out.verify.isEmpty())
                 return fail(code::badInput, QStringLiteral("--verify needs a file"));
-            break;
+        } else {
+            setters().value(token.name)(out, token.value);
         }
-        if (name == u"--version") {
-            out.version = true;
-            continue;
-        }
-        const auto setter = setters().constFind(name);
-        if (setter == setters().constEnd())
-            return fail(code::badInput, QStringLiteral("unknown option %1").arg(words.at(i)));
-        const bool joined = words.at(i).contains(u'=');
-        if (!joined && i + 1 == words.size())
-            return fail(code::badInput, QStringLiteral("%1 needs a value").arg(name));
-        (*setter)(out, joined ? words.at(i).section(u'=', 1) : words.at(++i));
     }
     fillUnitPaths(out);
     if (out.control.isEmpty())
@@ -109,33 +109,37 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
 QString daemonHelp()
 {
     return QStringLiteral(
-        "quarterdeck-unitd - the unit engine of a node: starts, keeps and stops services\n\n"
-        "usage: quarterdeck-unitd [OPTIONS]\n\n"
-        "  --run DIR             sockets and what lasts until the machine stops "
-        "(/run/quarterdeck)\n"
-        "  --log DIR             the journal goes to DIR/journal/MACHINE-ID (/var/log)\n"
-        "  --kernel-log FILE     the kernel's messages, for the journal (/dev/kmsg; none in a "
-        "container)\n"
-        "  --log-sockets DIR     where programs log by themselves, journald's /run/systemd/journal "
-        "(none)\n"
-        "  --dev-log PATH        is made to lead to syslog's socket there, /dev/log (nothing)\n"
-        "  --power PIPE          where poweroff, reboot, halt, suspend, hibernate are written to; "
-        "without it the engine refuses them;\n"
-        "                        with -immediate nobody is to be asked first, and RebootArgument= "
-        "follows a reboot\n"
-        "  --stamps DIR          last times of timers with Persistent= "
-        "(/var/lib/systemd/timers)\n"
-        "  --private-socket PATH one more socket, such as systemctl's /run/systemd/private\n"
-        "  --system-bus SOCKET   of a message bus that the engine joins when it is there\n"
-        "  --unit-path DIR       a folder of unit files; the first one given wins; may be "
-        "repeated\n"
-        "  --control DIR         drop-ins that `systemctl set-property` writes (the first folder "
-        "of "
-        "unit files that stays, with .control)\n"
-        "  --target UNIT         what to start at first (default.target; empty: nothing)\n"
-        "  --verify FILE...      says what is wrong with unit files, and does nothing else\n"
-        "  --version, --help\n\n"
-        "SIGTERM stops all units in order, then the engine.\n");
+        "quarterdeck-unitd - the unit engine: starts, supervises and stops a node's services\n"
+        "\n"
+        "usage: quarterdeck-unitd [OPTIONS]\n"
+        "\n"
+        "  --run DIR              directory for sockets and runtime state\n"
+        "                         (default: /run/quarterdeck)\n"
+        "  --log DIR              write the journal to DIR/journal/MACHINE-ID\n"
+        "                         (default: /var/log)\n"
+        "  --kernel-log FILE      source of kernel messages for the journal\n"
+        "                         (default: /dev/kmsg; none in a container)\n"
+        "  --log-sockets DIR      directory for journald-compatible logging sockets,\n"
+        "                         usually /run/systemd/journal (default: none)\n"
+        "  --dev-log PATH         link PATH, usually /dev/log, to the syslog socket in that\n"
+        "                         directory (default: none)\n"
+        "  --power PIPE           write poweroff, reboot, halt, suspend and hibernate requests\n"
+        "                         to PIPE; they are rejected without this option. The suffix\n"
+        "                         -immediate means that processes must not be asked to\n"
+        "                         terminate first. RebootArgument= follows a reboot request\n"
+        "  --stamps DIR           directory for the last trigger times of Persistent= timers\n"
+        "                         (default: /var/lib/systemd/timers)\n"
+        "  --private-socket PATH  also listen on PATH, e.g. /run/systemd/private for systemctl\n"
+        "  --system-bus SOCKET    connect to this message bus when it becomes available\n"
+        "  --unit-path DIR        unit file directory; repeatable, earlier ones take precedence\n"
+        "  --control DIR          directory for drop-ins written by `systemctl set-property`\n"
+        "                         (default: the first persistent unit directory plus .control)\n"
+        "  --target UNIT          unit to start initially (default: default.target; empty: none)\n"
+        "  --verify FILE...       check unit files for errors and exit\n"
+        "  --version              show the version\n"
+        "  -h, --help             show this help\n"
+        "\n"
+        "On SIGTERM, the unit engine stops all units in order and exits.\n");
 }
 
 } // namespace qd::units
