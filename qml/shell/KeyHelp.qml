@@ -8,17 +8,17 @@ UiDialog {
 
     property Workspace workspace
     required property var workspaces
-    // Ctrl+1 to Ctrl+9 share the first line; any other workspace shortcut gets its own.
-    readonly property var navigation: [
+    // Ctrl+1 to Ctrl+9 share one line; any other workspace shortcut gets its own.
+    readonly property var navigation: help.workspaces.filter(entry => help.needsOwnLine(entry))
+        .map(entry => ({
+                "keys": entry.shortcutLabel,
+                "what": "Go to " + entry.title
+            }))
+    readonly property var everywhere: [
         {
             "keys": "Ctrl 1 … 9",
             "what": "Go to a workspace"
-        }
-    ].concat(help.workspaces.filter(entry => help.needsOwnLine(entry)).map(entry => ({
-                "keys": entry.shortcutLabel,
-                "what": "Go to " + entry.title
-            })))
-    readonly property var everywhere: [
+        },
         {
             "keys": "Ctrl K",
             "what": "Commands"
