@@ -32,8 +32,8 @@ class Command:
 
     def clang_tidy(self, program: str, file: Path, *options: str) -> list[str]:
         """The clang-tidy command line for `file`. Run it in `directory`."""
-        language = "c++-header" if file.suffix == ".h" else "c++"
-        return [program, "--quiet", *options, str(file), "--", "-x", language, *self.flags]
+        # Headers too: given `-x c++-header`, clang-tidy discards all flags.
+        return [program, "--quiet", *options, str(file), "--", "-x", "c++", *self.flags]
 
 
 def _without_compiled_header(header: Path, build_dir: Path) -> Path:

@@ -100,13 +100,13 @@ class Lint(Case):
         self.add_clean_source()
         self.lint()
         self.write("src/new.h", '#pragma once\n#include "src/old.h"\ninline int *included = 0;\n')
-        self.write("src/alone.h", "#pragma once\ninline int *alone = 0;\n")
+        self.write("src/alone.h", '#pragma once\n#include "src/old.h"\ninline int *alone = 0;\n')
         self.write("src/new.cpp", '#include "src/new.h"\nint *source = 0;\n#include "new.moc"\n')
         for _ in range(2):  # Findings are not cached.
             output = self.lint(status=1)
-            for location in ("src/new.h:3:", "src/alone.h:2:", "src/new.cpp:2:"):
+            for location in ("src/new.h:3:", "src/alone.h:3:", "src/new.cpp:2:"):
                 self.assertIn(location, output)
-            self.assertNotRegex(output, r"old\.(h|cpp):|new\.moc:")
+            self.assertNotRegex(output, r"old\.(h|cpp):|new\.moc:|clang-diagnostic")
 
     def test_a_compile_error_in_an_old_header_is_reported(self):
         self.add_clean_source()
