@@ -139,10 +139,12 @@ void ConsoleSession::attachModels()
     m_engine.setClient(m_client.get());
     m_draft.setClient(m_client.get());
     m_script.setRunner(m_connector.scriptRunner(m_profile));
+    Q_EMIT clientChanged(m_client.get());
 }
 
 void ConsoleSession::detachModels()
 {
+    Q_EMIT clientChanged(nullptr);
     m_script.setRunner(nullptr);
     m_nodes.attach(nullptr);
     m_units.attach(nullptr);

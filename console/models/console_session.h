@@ -87,6 +87,8 @@ public:
     QString fingerprint() const { return m_fingerprint; }
     QString pairingTrouble() const { return m_pairingTrouble; }
 
+    /// Null while no cluster is selected.
+    session::Client *client() const { return m_client.get(); }
     NodesModel *nodes() { return &m_nodes; }
     UnitsModel *units() { return &m_units; }
     Fleet *fleet() { return &m_fleet; }
@@ -127,6 +129,8 @@ public:
     Q_INVOKABLE void removeNode(const QString &nodeId, const QString &name);
 
 Q_SIGNALS:
+    /// Emitted with the new client, and with null before that client is destroyed.
+    void clientChanged(qd::session::Client *client);
     void linkChanged();
     void noticeChanged();
     void restartingChanged();

@@ -42,7 +42,11 @@ Stage::Stage(models::Connector &connector, const Clock &clock)
     m_engine.addImportPath(QStringLiteral("qrc:/"));
 }
 
-Stage::~Stage() = default;
+// Pending calls must end before the QML engine destroys the feature models that wait for them.
+Stage::~Stage()
+{
+    m_session.disconnectFrom();
+}
 
 Result<void> Stage::open(bool dark, const QSize &size)
 {
@@ -73,11 +77,17 @@ QObject *Stage::item(const QString &objectName) const
     return m_window ? find(m_window->contentItem(), objectName) : nullptr;
 }
 
-void Stage::go(int place)
+void Stage::go(const QString &workspace)
 {
     QObject *shell = item(QStringLiteral("shell"));
     if (shell)
-        QMetaObject::invokeMethod(shell, "go", Q_ARG(int, place));
+        QMetaObject::invokeMethod(shell, "go", Q_ARG(QString, workspace));
+}
+
+QStringList Stage::workspaces() const
+{
+    const QObject *shell = item(QStringLiteral("shell"));
+    return shell ? shell->property("workspaceNames").toStringList() : QStringList();
 }
 
 terminal::Shells &Stage::shells()

@@ -26,7 +26,9 @@ public:
     QQuickWindow *window() const { return m_window; }
     /// The item of this name, for driving it; null when there is none that can be seen.
     QObject *item(const QString &objectName) const;
-    void go(int place);
+    void go(const QString &workspace);
+    /// The names of the registered workspaces, in sidebar order.
+    QStringList workspaces() const;
     /// The window's terminals.
     terminal::Shells &shells();
 

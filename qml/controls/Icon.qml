@@ -7,6 +7,7 @@ import Quarterdeck
 Shape {
     id: icon
 
+    // A key of IconPaths, or an SVG path ("M…") on the same grid.
     property string name
     property color color: Theme.textMuted
     property real size: Theme.iconSize
@@ -24,7 +25,7 @@ Shape {
         scale: Qt.size(icon.size / 16, icon.size / 16)
 
         PathSvg {
-            path: IconPaths.paths[icon.name] ?? ""
+            path: IconPaths.paths[icon.name] ?? (icon.name.startsWith("M") ? icon.name : "")
         }
     }
 }

@@ -6,6 +6,15 @@ import Quarterdeck.Models
 FocusScope {
     required property ConsoleSession session
     required property string title
+    // The argument of Shell.go(), and the name of the default screenshot scene.
+    required property string name
+    // The sidebar icon; see Icon.name.
+    required property string glyph
+    // The key sequence that opens the workspace, such as "Ctrl+4". Optional.
+    property string shortcut
+    readonly property string shortcutLabel: shortcut.split("+").join(" ")
+    // The number of problems, shown as a badge in the sidebar.
+    property int alerts: 0
     // {keys, what}: shown by `?`.
     property var keyHelp: []
 
@@ -14,6 +23,7 @@ FocusScope {
         return false;
     }
 
+    objectName: name
     Accessible.role: Accessible.Pane
     Accessible.name: title
 }

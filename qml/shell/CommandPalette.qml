@@ -8,7 +8,7 @@ UiDialog {
     id: commands
 
     required property ConsoleSession session
-    required property var places
+    required property var workspaces
     readonly property var wanted: {
         const words = query.text.toLowerCase().split(" ").filter(word => word !== "");
         const fits = one => words.every(word => one.text.toLowerCase().includes(word));
@@ -22,7 +22,7 @@ UiDialog {
             "unload": "eject"
         })
 
-    signal placeChosen(int place)
+    signal workspaceChosen(string name)
     signal unitChosen(string name)
 
     title: "Commands"
@@ -38,11 +38,11 @@ UiDialog {
         query.forceActiveFocus();
     }
     function all(): list<var> {
-        const out = commands.places.map((place, index) => ({
-                    "text": "Go to " + place.title,
-                    "note": "Ctrl " + (index + 1),
-                    "glyph": place.glyph,
-                    "run": () => commands.placeChosen(index)
+        const out = commands.workspaces.map(workspace => ({
+                    "text": "Go to " + workspace.title,
+                    "note": workspace.shortcutLabel,
+                    "glyph": workspace.glyph,
+                    "run": () => commands.workspaceChosen(workspace.name)
                 }));
         return out.concat(commands.unitActs(), commands.windowActs(), commands.units());
     }

@@ -7,6 +7,13 @@ UiDialog {
     id: help
 
     property Workspace workspace
+    required property var workspaces
+    // Ctrl+1 to Ctrl+9 share one line; any other workspace shortcut gets its own.
+    readonly property var navigation: help.workspaces.filter(entry => help.needsOwnLine(entry))
+        .map(entry => ({
+                "keys": entry.shortcutLabel,
+                "what": "Go to " + entry.title
+            }))
     readonly property var everywhere: [
         {
             "keys": "Ctrl 1 … 9",
@@ -30,6 +37,9 @@ UiDialog {
         }
     ]
 
+    function needsOwnLine(entry: Workspace): bool {
+        return entry.shortcut !== "" && !/^Ctrl\+[1-9]$/.test(entry.shortcut);
+    }
     function show(): void {
         help.open();
     }
@@ -59,7 +69,7 @@ UiDialog {
             text: "Everywhere"
         }
         Repeater {
-            model: help.everywhere
+            model: help.navigation.concat(help.everywhere)
 
             RailHint {
                 required property var modelData

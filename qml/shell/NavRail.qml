@@ -8,15 +8,10 @@ Rectangle {
     id: rail
 
     required property ConsoleSession session
-    required property var places
-    required property int current
-    readonly property var counts: [
-        rail.session.nodes.total - rail.session.nodes.readyCount,
-        rail.session.units.failedCount,
-        Object.keys(rail.session.raft.leader).length === 0 && rail.session.raft.total > 0 ? 1 : 0
-    ]
+    required property var workspaces
+    required property string current
 
-    signal chosen(int place)
+    signal chosen(string name)
 
     color: Theme.surface
 
@@ -40,20 +35,19 @@ Rectangle {
         spacing: 2
 
         Repeater {
-            model: rail.places
+            model: rail.workspaces
 
             NavItem {
-                required property int index
-                required property var modelData
+                required property Workspace modelData
 
                 x: Theme.sm
                 width: rail.width - Theme.sm * 2
                 text: modelData.title
                 glyph: modelData.glyph
-                keys: "Ctrl " + (index + 1)
-                alerts: rail.counts[index] ?? 0
-                chosen: rail.current === index
-                onClicked: rail.chosen(index)
+                keys: modelData.shortcutLabel
+                alerts: modelData.alerts
+                chosen: rail.current === modelData.name
+                onClicked: rail.chosen(modelData.name)
             }
         }
     }

@@ -10,71 +10,14 @@ FocusScope {
     id: shell
 
     required property ConsoleSession session
-    property int current: 0
     readonly property bool connected: shell.session.link !== ConsoleSession.Offline
-    readonly property Workspace workspace: stack.children[shell.current] as Workspace
-    readonly property var places: [
-        {
-            "title": "Nodes",
-            "glyph": "nodes"
-        },
-        {
-            "title": "Units",
-            "glyph": "units"
-        },
-        {
-            "title": "Raft",
-            "glyph": "raft"
-        },
-        {
-            "title": "Store",
-            "glyph": "store"
-        },
-        {
-            "title": "Script",
-            "glyph": "script"
-        },
-        {
-            "title": "Journal",
-            "glyph": "journal"
-        },
-        {
-            "title": "Fleet",
-            "glyph": "fleet"
-        },
-        {
-            "title": "Services",
-            "glyph": "pulse"
-        },
-        {
-            "title": "Terminal",
-            "glyph": "command"
-        }
-    ]
+    readonly property Workspace workspace: stack.workspace
+    readonly property list<string> workspaceNames: stack.names
     property alias palette: commandPalette
     property alias help: keyHelp
 
-    function go(place: int): void {
-        if (!shell.connected)
-            return;
-        shell.current = place;
-        shell.workspace.forceActiveFocus();
-    }
-    function showUnit(name: string): void {
-        shell.session.engine.nodeId = "";
-        shell.session.units.filter = "";
-        shell.session.units.currentKey = name;
-        shell.go(1);
-    }
-    // What is being written there already is not given up for it.
-    function editUnit(name: string): void {
-        shell.showUnit(name);
-        if (!units.editing)
-            units.openExisting(name);
-    }
-    function showPlacement(name: string): void {
-        shell.session.fleet.explain(name);
-        shell.go(6);
+    function go(name: string): void {
+        stack.go(name);
     }
 
     Rectangle {
@@ -98,9 +41,9 @@ FocusScope {
             Layout.fillHeight: true
             Layout.preferredWidth: Theme.railWidth
             session: shell.session
-            places: shell.places
-            current: shell.current
-            onChosen: place => shell.go(place)
+            workspaces: stack.all
+            current: stack.current
+            onChosen: name => shell.go(name)
         }
         ColumnLayout {
             spacing: 0
@@ -115,66 +58,15 @@ FocusScope {
                 Layout.fillWidth: true
                 session: shell.session
             }
-            StackLayout {
+            Workspaces {
                 id: stack
 
+                objectName: "workspaces"
                 Layout.fillWidth: true
                 Layout.fillHeight: true
-                currentIndex: shell.current
+                session: shell.session
                 // What is shown while the connection is lost is old: it looks so.
                 opacity: shell.session.link === ConsoleSession.Live ? 1 : 0.55
-
-                NodesWorkspace {
-                    objectName: "nodes"
-                    focus: shell.current === 0
-                    session: shell.session
-                    onUnitWanted: name => shell.showUnit(name)
-                }
-                UnitsWorkspace {
-                    id: units
-
-                    objectName: "units"
-                    focus: shell.current === 1
-                    session: shell.session
-                    onPlacementWanted: name => shell.showPlacement(name)
-                }
-                RaftWorkspace {
-                    objectName: "raft"
-                    focus: shell.current === 2
-                    session: shell.session
-                }
-                StoreWorkspace {
-                    objectName: "store"
-                    focus: shell.current === 3
-                    session: shell.session
-                }
-                ScriptWorkspace {
-                    objectName: "script"
-                    focus: shell.current === 4
-                    session: shell.session
-                }
-                JournalWorkspace {
-                    objectName: "journal"
-                    focus: shell.current === 5
-                    session: shell.session
-                }
-                FleetWorkspace {
-                    objectName: "fleet"
-                    focus: shell.current === 6
-                    session: shell.session
-                    onUnitWanted: name => shell.showUnit(name)
-                    onEditWanted: name => shell.editUnit(name)
-                }
-                ServicesWorkspace {
-                    objectName: "services"
-                    focus: shell.current === 7
-                    session: shell.session
-                }
-                TerminalWorkspace {
-                    objectName: "terminal"
-                    focus: shell.current === 8
-                    session: shell.session
-                }
             }
         }
     }
@@ -189,14 +81,15 @@ FocusScope {
         id: commandPalette
 
         session: shell.session
-        places: shell.places
-        onPlaceChosen: place => shell.go(place)
-        onUnitChosen: name => shell.showUnit(name)
+        workspaces: stack.all
+        onWorkspaceChosen: name => shell.go(name)
+        onUnitChosen: name => stack.showUnit(name)
     }
     KeyHelp {
         id: keyHelp
 
         workspace: shell.workspace
+        workspaces: stack.all
     }
     Connections {
         target: shell.session
@@ -213,27 +106,27 @@ FocusScope {
 
         // How it goes on is told there.
         function onBegun(): void {
-            shell.go(6);
+            shell.go("fleet");
         }
     }
     Connections {
         target: Shells
 
         function onOpened(): void {
-            shell.go(8);
+            shell.go("terminal");
         }
     }
     Repeater {
-        model: shell.places.length
+        model: stack.all
 
         Item {
             id: key
 
-            required property int index
+            required property Workspace modelData
 
             Shortcut {
-                sequence: "Ctrl+" + (key.index + 1)
-                onActivated: shell.go(key.index)
+                sequence: key.modelData.shortcut
+                onActivated: shell.go(key.modelData.name)
             }
         }
     }

@@ -2,6 +2,7 @@
 set(window qd_window qd_demo qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_itemsplugin qd_terminalplugin Qt6::Quick)
 qd_test(tst_window SOURCES tst_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_workspaces SOURCES tst_workspaces.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_workspace_registry SOURCES tst_workspace_registry.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_store_window SOURCES tst_store_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_members_window SOURCES tst_members_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_node_units_window SOURCES tst_node_units_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

@@ -218,31 +218,33 @@ private Q_SLOTS:
     void statesOfAViewAreSaid_data()
     {
         QTest::addColumn<QString>("kind");
-        QTest::addColumn<int>("place");
+        QTest::addColumn<QString>("workspace");
         QTest::addColumn<QString>("text");
-        const auto row = [](const char *name, const char *kind, int place, const char *text) {
-            QTest::newRow(name) << QString::fromLatin1(kind) << place << QString::fromLatin1(text);
+        const auto row = [](const char *name, const char *kind, const char *workspace,
+                            const char *text) {
+            QTest::newRow(name) << QString::fromLatin1(kind) << workspace
+                                << QString::fromLatin1(text);
         };
-        row("raft loading", "loading", 3, "Asking the members");
-        row("raft failing", "failing", 3, "The members cannot be read");
-        row("raft empty", "empty", 3, "No member reports");
-        row("store loading", "loading", 4, "Reading the store");
-        row("store failing", "failing", 4, "The store cannot be read");
-        row("store empty", "empty", 4, "The store is empty");
-        row("script", "empty", 5, "Nothing has run yet");
-        row("services loading", "loading", 8, "Reading the store");
-        row("services failing", "failing", 8, "The registrations cannot be read");
-        row("services empty", "empty", 8, "Nothing is registered");
-        row("services", "normal", 8, "2 of 2 registered");
+        row("raft loading", "loading", "raft", "Asking the members");
+        row("raft failing", "failing", "raft", "The members cannot be read");
+        row("raft empty", "empty", "raft", "No member reports");
+        row("store loading", "loading", "store", "Reading the store");
+        row("store failing", "failing", "store", "The store cannot be read");
+        row("store empty", "empty", "store", "The store is empty");
+        row("script", "empty", "script", "Nothing has run yet");
+        row("services loading", "loading", "services", "Reading the store");
+        row("services failing", "failing", "services", "The registrations cannot be read");
+        row("services empty", "empty", "services", "Nothing is registered");
+        row("services", "normal", "services", "2 of 2 registered");
     }
     void statesOfAViewAreSaid()
     {
         QFETCH(QString, kind);
-        QFETCH(int, place);
+        QFETCH(QString, workspace);
         QFETCH(QString, text);
         Desk desk(kind);
         desk.session().connectTo(QStringLiteral("harbour"));
-        desk.press(Qt::Key(Qt::Key_0 + place), Qt::ControlModifier);
+        desk.stage.go(workspace);
         QVERIFY2(desk.says(text), qPrintable(desk.accessible()));
     }
 
@@ -417,22 +419,22 @@ private Q_SLOTS:
 
     void hostileNamesBreakNothing_data()
     {
-        QTest::addColumn<int>("place");
-        for (int place = 1; place <= 5; ++place)
-            QTest::addRow("place %d", place) << place;
+        QTest::addColumn<QString>("workspace");
+        for (const char *name : {"nodes", "units", "raft", "store", "script"})
+            QTest::newRow(name) << name;
     }
     void hostileNamesBreakNothing()
     {
-        QFETCH(int, place);
+        QFETCH(QString, workspace);
         QTest::failOnWarning(QRegularExpression(QStringLiteral("qrc:.*")));
         Desk desk(QStringLiteral("hostile"), {960, 600});
         QVERIFY(desk.connected());
-        desk.press(Qt::Key(Qt::Key_0 + place), Qt::ControlModifier);
+        desk.stage.go(workspace);
         desk.session().store()->goTo(QStringLiteral("/<b>markup</b>"));
         desk.session().units()->setCurrentKey(desk.session().units()->keyAt(2));
         desk.press(Qt::Key_T, Qt::ControlModifier | Qt::ShiftModifier);
         QVERIFY(!desk.window()->grabWindow().isNull());
-        if (place == 4)
+        if (workspace == QLatin1String("store"))
             QTRY_COMPARE(desk.textOf("value"), QStringLiteral("<h1>big</h1>"));
     }
 };

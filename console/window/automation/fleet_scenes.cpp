@@ -11,7 +11,7 @@ Scene board(const char *name, const char *kind, int card, const QStringList &act
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
         [card](Stage &stage, demo::DemoConnector &) {
-            stage.go(Fleet);
+            stage.go(QStringLiteral("fleet"));
             models::FleetBoard *model = stage.session().fleet()->board();
             model->setCurrentKey(model->keyAt(card));
         },
@@ -24,7 +24,7 @@ Scene placement(const char *name, const char *kind, const QString &unit)
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [unit](Stage &stage, demo::DemoConnector &) {
-            stage.go(Fleet);
+            stage.go(QStringLiteral("fleet"));
             stage.session().fleet()->placement()->setUnit(unit);
         },
         {QStringLiteral("await able to run it")}};
@@ -41,7 +41,7 @@ Scene rolledOut(const char *name, const QStringList &more)
     return {
         QString::fromLatin1(name), QStringLiteral("normal"),
         [](Stage &stage, demo::DemoConnector &) {
-            stage.go(Units);
+            stage.go(QStringLiteral("units"));
             stage.session().units()->setCurrentKey(kGlobal);
         },
         acts + more};
@@ -54,7 +54,7 @@ Scene working(const char *name, const char *kind, int steps, const QString &unit
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [steps, unit](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Fleet);
+            stage.go(QStringLiteral("fleet"));
             const bool isDrain = unit.isEmpty();
             const QString id = isDrain ? connector.client()->data().nodes.at(0).id : unit;
             models::TaskPlan *plan = stage.session().fleet()->plan();
@@ -117,10 +117,10 @@ QList<Scene> fleetScenes()
             "fleet-no-match", "normal", -1,
             {QStringLiteral("key /"), QStringLiteral("type nothing like it")}),
         board("fleet-hostile", "hostile", 3),
-        at("fleet-empty", "empty", Fleet),
-        at("fleet-loading", "loading", Fleet),
-        at("fleet-error", "failing", Fleet),
-        lost("lost-fleet", Fleet)};
+        at("fleet-empty", "empty", "fleet"),
+        at("fleet-loading", "loading", "fleet"),
+        at("fleet-error", "failing", "fleet"),
+        lost("lost-fleet", "fleet")};
 }
 
 namespace {
@@ -132,7 +132,7 @@ Scene registered(const char *name, const char *kind, const QString &folder, int 
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [folder, row](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Services);
+            stage.go(QStringLiteral("services"));
             models::ServiceBoard *board = stage.session().services();
             board->setFolder(folder);
             for (int second = 0; second < 320; ++second) {
@@ -168,10 +168,10 @@ QList<Scene> serviceScenes()
         registered(
             "services-hostile", "hostile",
             QStringLiteral("/<b>markup</b>") + QString(300, QLatin1Char('s')), 0),
-        at("services-empty", "empty", Services),
-        at("services-loading", "loading", Services),
-        at("services-error", "failing", Services),
-        lost("lost-services", Services)};
+        at("services-empty", "empty", "services"),
+        at("services-loading", "loading", "services"),
+        at("services-error", "failing", "services"),
+        lost("lost-services", "services")};
 }
 
 namespace {
@@ -211,7 +211,7 @@ Scene shell(const char *name, const char *kind, const QByteArray &bytes, const Q
             shells.add(QStringLiteral("127.0.0.11"), QStringLiteral("node-1"))->replay("$ ");
             terminal::RemoteShell *one =
                 shells.add(QStringLiteral("127.0.0.12"), QStringLiteral("node-2"));
-            stage.go(Terminal);
+            stage.go(QStringLiteral("terminal"));
             // Once the view has said how large it is.
             QTimer::singleShot(200, one, [one, bytes] { one->replay(bytes); });
         },
@@ -229,8 +229,8 @@ QList<Scene> terminalScenes()
             "\x1b]0;" + QByteArray(500, 't') + "\x07" + QByteArray(3000, 'x') +
                 "\x1b[999;999H<b>end</b>",
             {}),
-        at("terminal-none", "normal", Terminal),
-        at("terminal-new", "normal", Terminal,
+        at("terminal-none", "normal", "terminal"),
+        at("terminal-new", "normal", "terminal",
            {QStringLiteral("click button New shell"), QStringLiteral("await User there")})};
 }
 

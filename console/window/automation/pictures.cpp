@@ -92,13 +92,28 @@ private:
     std::unique_ptr<Driver> m_driver;
 };
 
+/// The registry is in QML, so reading it takes a window.
+Result<QStringList> registeredWorkspaces(bool dark, const QSize &size)
+{
+    demo::DemoConnector connector(QStringLiteral("empty"));
+    Stage stage(connector, connector.clock());
+    if (const auto opened = stage.open(dark, size); !opened)
+        return fail(opened.error());
+    return stage.workspaces();
+}
+
 } // namespace
 
 void takePictures(
     const QString &folder, const QString &filter, bool dark, const QSize &size,
     std::function<void(const Result<void> &)> done)
 {
-    QList<Scene> scenes = allScenes();
+    const auto workspaces = registeredWorkspaces(dark, size);
+    if (!workspaces) {
+        done(fail(workspaces.error()));
+        return;
+    }
+    QList<Scene> scenes = allScenes(*workspaces);
     scenes.removeIf([&filter](const Scene &scene) { return !scene.name.contains(filter); });
     if (scenes.isEmpty()) {
         done(fail(code::badInput, QStringLiteral("No view's name contains \"%1\".").arg(filter)));

@@ -6,12 +6,10 @@
 /// What the files of scenes share.
 namespace qd::window {
 
-enum Place { Nodes, Units, Raft, Store, Script, Journal, Fleet, Services, Terminal };
-
-/// A scene that only goes to a place, and what is done there.
-Scene at(const char *name, const char *kind, Place place, const QStringList &acts = {});
+/// A scene that only opens a workspace, and what is done there.
+Scene at(const char *name, const char *kind, const char *workspace, const QStringList &acts = {});
 /// The connection breaks while somebody is there.
-Scene lost(const char *name, Place place);
+Scene lost(const char *name, const char *workspace);
 
 QList<Scene> fleetScenes();
 QList<Scene> serviceScenes();

@@ -1,22 +1,27 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/window/automation/scene_parts.h"
 
+#include <algorithm>
+
 namespace qd::window {
 
-Scene at(const char *name, const char *kind, Place place, const QStringList &acts)
+Scene at(const char *name, const char *kind, const char *workspace, const QStringList &acts)
 {
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
-        [place](Stage &stage, demo::DemoConnector &) { stage.go(place); }, acts};
+        [workspace](Stage &stage, demo::DemoConnector &) {
+            stage.go(QString::fromLatin1(workspace));
+        },
+        acts};
 }
 
-Scene lost(const char *name, Place place)
+Scene lost(const char *name, const char *workspace)
 {
     return {
         QString::fromLatin1(name),
         QStringLiteral("normal"),
-        [place](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(place);
+        [workspace](Stage &stage, demo::DemoConnector &connector) {
+            stage.go(QString::fromLatin1(workspace));
             models::UnitsModel *units = stage.session().units();
             units->setCurrentKey(units->keyAt(0));
             connector.client()->loseConnection(
@@ -52,7 +57,7 @@ Scene refused(const char *name)
         QString::fromLatin1(name),
         QStringLiteral("normal"),
         [](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Units);
+            stage.go(QStringLiteral("units"));
             stage.session().units()->setCurrentKey(QStringLiteral("hello.service"));
             connector.client()->failNext(
                 QStringLiteral("unit.stop"),
@@ -91,7 +96,7 @@ Scene nodes(const char *name, const char *kind, int row)
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [row](Stage &stage, demo::DemoConnector &) {
-            stage.go(Nodes);
+            stage.go(QStringLiteral("nodes"));
             models::NodesModel *model = stage.session().nodes();
             model->setCurrentKey(model->keyAt(row));
         },
@@ -104,7 +109,7 @@ Scene units(const char *name, const char *kind, int row)
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [row](Stage &stage, demo::DemoConnector &) {
-            stage.go(Units);
+            stage.go(QStringLiteral("units"));
             models::UnitsModel *model = stage.session().units();
             model->setCurrentKey(model->keyAt(row));
         },
@@ -130,7 +135,7 @@ Scene raft(const char *name, const char *kind, int seconds)
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [seconds](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Raft);
+            stage.go(QStringLiteral("raft"));
             live(stage, connector, seconds);
         },
         {}};
@@ -142,7 +147,7 @@ Scene store(const char *name, const char *kind, const char *key)
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [key](Stage &stage, demo::DemoConnector &) {
-            stage.go(Store);
+            stage.go(QStringLiteral("store"));
             stage.session().store()->goTo(QString::fromLatin1(key));
         },
         {}};
@@ -155,7 +160,7 @@ Scene conflict(const char *name, const char *kind, const QString &key, const QBy
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [key, theirs](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Store);
+            stage.go(QStringLiteral("store"));
             stage.session().store()->goTo(key);
             models::StoreDraft *draft = stage.session().storeDraft();
             // Once: what comes after the editor is open is another's change.
@@ -179,7 +184,7 @@ Scene written(const char *name, const char *kind, const QString &key, const QStr
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
         [key](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Store);
+            stage.go(QStringLiteral("store"));
             for (const char *value : {"quiet", "Maintenance tonight, 23:00 to 23:30 UTC.", "info"})
                 connector.client()->setKey(key, value);
             connector.client()->removeKey(key);
@@ -195,7 +200,7 @@ Scene watching(const char *name, const char *kind, const char *key)
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
         [key](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Store);
+            stage.go(QStringLiteral("store"));
             const QString folder = QString::fromLatin1(key);
             stage.session().store()->goTo(folder);
             stage.session().keyWatch()->watch(folder, true);
@@ -218,7 +223,7 @@ Scene member(const char *name, const char *kind, int row, const QStringList &act
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
         [row](Stage &stage, demo::DemoConnector &) {
-            stage.go(Raft);
+            stage.go(QStringLiteral("raft"));
             models::RaftModel *model = stage.session().raft();
             model->flush();
             model->setCurrentKey(model->keyAt(row));
@@ -232,7 +237,7 @@ Scene script(const char *name, const char *text)
         QString::fromLatin1(name),
         QStringLiteral("normal"),
         [text](Stage &stage, demo::DemoConnector &) {
-            stage.go(Script);
+            stage.go(QStringLiteral("script"));
             stage.session().script()->setText(QString::fromLatin1(text));
             stage.session().script()->run();
         },
@@ -245,7 +250,7 @@ Scene ofNode(const char *name, const char *kind, int node, int row, const QStrin
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
         [node, row](Stage &stage, demo::DemoConnector &) {
-            stage.go(Units);
+            stage.go(QStringLiteral("units"));
             models::NodeEngine *engine = stage.session().engine();
             engine->setNodeId(stage.session().nodes()->keyAt(node));
             models::NodeUnitsModel *model = engine->units();
@@ -274,7 +279,7 @@ Scene busy(const char *name, const char *kind, const QStringList &acts)
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
         [](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Units);
+            stage.go(QStringLiteral("units"));
             models::NodeEngine *engine = stage.session().engine();
             engine->setNodeId(stage.session().nodes()->keyAt(0));
             QObject::connect(
@@ -324,7 +329,7 @@ Scene tooOld(const char *name)
         QString::fromLatin1(name),
         QStringLiteral("normal"),
         [](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Units);
+            stage.go(QStringLiteral("units"));
             connector.client()->failNext(
                 QStringLiteral("nodeUnits"),
                 Error{
@@ -399,7 +404,7 @@ QList<Scene> nodeUnitScenes()
             "units-of-node-new", "normal", 0, -1,
             {QStringLiteral("key N"), QStringLiteral("await field: Name of the unit"),
              QStringLiteral("type web.service")}),
-        at("units-of-node-pick", "normal", Units, {QStringLiteral("key C")}),
+        at("units-of-node-pick", "normal", "units", {QStringLiteral("key C")}),
     };
 }
 
@@ -418,35 +423,36 @@ QList<Scene> firstScenes()
                      QStringLiteral("await Address of a node")}),
         connecting("pair-fingerprint", pairingWith(QStringLiteral("qd1.0123.abcd"))),
         connecting("pair-error", pairingWith(QStringLiteral("not-a-token"))),
-        at("nodes", "normal", Nodes),
+        at("nodes", "normal", "nodes"),
         nodes("nodes-details", "normal", 1),
         nodes("nodes-hostile", "hostile", 0),
-        at("nodes-empty", "empty", Nodes),
-        at("nodes-loading", "loading", Nodes),
-        at("nodes-error", "failing", Nodes),
-        at("units", "normal", Units),
+        at("nodes-empty", "empty", "nodes"),
+        at("nodes-loading", "loading", "nodes"),
+        at("nodes-error", "failing", "nodes"),
+        at("units", "normal", "units"),
         units("units-details", "normal", 4),
         units("units-hostile", "hostile", 3),
         units("units-many", "100000", 4242),
-        at("units-empty", "empty", Units),
-        at("units-loading", "loading", Units),
-        at("units-error", "failing", Units),
-        at("units-filter", "normal", Units,
+        at("units-empty", "empty", "units"),
+        at("units-loading", "loading", "units"),
+        at("units-error", "failing", "units"),
+        at("units-filter", "normal", "units",
            {QStringLiteral("key /"), QStringLiteral("type active node-2")}),
-        at("units-no-match", "normal", Units,
+        at("units-no-match", "normal", "units",
            {QStringLiteral("key /"), QStringLiteral("type nothing like it")}),
-        at("unit-editor", "normal", Units,
+        at("unit-editor", "normal", "units",
            {QStringLiteral("key Down"), QStringLiteral("key E"), QStringLiteral("await Replace")}),
-        at("unit-editor-errors", "normal", Units, kWrongUnit),
-        at("unit-destroy", "normal", Units,
+        at("unit-editor-errors", "normal", "units", kWrongUnit),
+        at("unit-destroy", "normal", "units",
            {QStringLiteral("key Down"), QStringLiteral("key Delete"),
             QStringLiteral("type api@1.serv")}),
         units("unit-long-name", "hostile", 18),
         refused("unit-refused"),
-        lost("lost", Units),
-        lost("lost-nodes", Nodes),
-        at("commands", "normal", Units, {QStringLiteral("key Down"), QStringLiteral("key Ctrl+K")}),
-        at("keys", "normal", Units, {QStringLiteral("key ?")})};
+        lost("lost", "units"),
+        lost("lost-nodes", "nodes"),
+        at("commands", "normal", "units",
+           {QStringLiteral("key Down"), QStringLiteral("key Ctrl+K")}),
+        at("keys", "normal", "units", {QStringLiteral("key ?")})};
 }
 
 Scene alarmed(const char *name)
@@ -455,7 +461,7 @@ Scene alarmed(const char *name)
         QString::fromLatin1(name),
         QStringLiteral("normal"),
         [](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Raft);
+            stage.go(QStringLiteral("raft"));
             connector.client()->data().raiseAlarms();
             connector.client()->publishRaft();
         },
@@ -468,7 +474,7 @@ Scene learner(const char *name)
         QString::fromLatin1(name),
         QStringLiteral("normal"),
         [](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(Raft);
+            stage.go(QStringLiteral("raft"));
             RaftStatus &last = connector.client()->data().raft.back();
             last.role = Node::Role::Learner;
             connector.client()->publishRaft();
@@ -490,34 +496,34 @@ QList<Scene> raftScenes()
         member(
             "raft-restart", "normal", 0,
             {QStringLiteral("key R"), QStringLiteral("await Restart this")}),
-        at("raft-add", "normal", Raft,
+        at("raft-add", "normal", "raft",
            {QStringLiteral("key A"), QStringLiteral("await Add a member"),
             QStringLiteral("click button Issue a token"), QStringLiteral("await Until")}),
         learner("raft-promote"),
         member(
             "raft-remove", "normal", 2,
             {QStringLiteral("key Delete"), QStringLiteral("await majority then")}),
-        at("raft-members", "normal", Raft, {QStringLiteral("key M")}),
-        at("raft-members-hostile", "hostile", Raft, {QStringLiteral("key M")}),
-        at("raft-hostile", "hostile", Raft),
-        at("raft-empty", "empty", Raft),
-        at("raft-loading", "loading", Raft),
-        at("raft-error", "failing", Raft),
-        lost("lost-raft", Raft)};
+        at("raft-members", "normal", "raft", {QStringLiteral("key M")}),
+        at("raft-members-hostile", "hostile", "raft", {QStringLiteral("key M")}),
+        at("raft-hostile", "hostile", "raft"),
+        at("raft-empty", "empty", "raft"),
+        at("raft-loading", "loading", "raft"),
+        at("raft-error", "failing", "raft"),
+        lost("lost-raft", "raft")};
 }
 
 QList<Scene> storeScenes()
 {
     return {
-        at("store", "normal", Store),
+        at("store", "normal", "store"),
         store("store-json", "normal", "/config/api/limits"),
         store("store-bytes", "normal", "/secrets/blob"),
         store("store-hostile", "hostile", "/<b>markup</b>"),
         store("store-many", "keys:100000", "/load/key-050000"),
-        at("store-edit", "normal", Store,
+        at("store-edit", "normal", "store",
            {QStringLiteral("key /"), QStringLiteral("type /motd"), QStringLiteral("key Return"),
             QStringLiteral("key E"), QStringLiteral("await Edit key")}),
-        at("store-new", "normal", Store,
+        at("store-new", "normal", "store",
            {QStringLiteral("key Down"), QStringLiteral("key N"), QStringLiteral("await New key"),
             QStringLiteral("type colour")}),
         conflict(
@@ -533,30 +539,30 @@ QList<Scene> storeScenes()
             "store-history-empty", "normal", QStringLiteral("/motd"),
             {QStringLiteral("key Home"), QStringLiteral("key H"), QStringLiteral("await of late")}),
         watching("store-watch", "normal", "/services"),
-        at("store-watch-idle", "normal", Store,
+        at("store-watch-idle", "normal", "store",
            {QStringLiteral("key Down"), QStringLiteral("click button Watch")}),
         written(
             "store-delete", "normal", QStringLiteral("/motd"),
             {QStringLiteral("key Delete"), QStringLiteral("await Delete this key")}),
-        at("store-import", "normal", Store,
+        at("store-import", "normal", "store",
            {QStringLiteral("key I"), QStringLiteral("await Import keys"),
             QStringLiteral("type /no/such/") + QString(200, QLatin1Char('f')),
             QStringLiteral("key Return"), QStringLiteral("await Cannot read")}),
-        at("store-empty", "empty", Store),
-        at("store-loading", "loading", Store),
-        at("store-error", "failing", Store),
-        lost("lost-store", Store)};
+        at("store-empty", "empty", "store"),
+        at("store-loading", "loading", "store"),
+        at("store-error", "failing", "store"),
+        lost("lost-store", "store")};
 }
 
 QList<Scene> scriptScenes()
 {
     return {
-        at("script", "normal", Script), script("script-done", "print('hello');\n"),
+        at("script", "normal", "script"), script("script-done", "print('hello');\n"),
         script("script-running", "while (true) {\n}\n"),
         script(
             "script-error", "const nodes = cluster.nodes();\ntable(nodes);\n// and now:\n"
                             "throw new Error('the API is gone');\n"),
-        lost("lost-script", Script)};
+        lost("lost-script", "script")};
 }
 
 Scene journalWithoutNode(const char *name)
@@ -568,7 +574,7 @@ Scene journalWithoutNode(const char *name)
             Node node = connector.client()->data().nodes.back();
             node.state = Node::State::Lost;
             connector.client()->setNode(node);
-            stage.go(Journal);
+            stage.go(QStringLiteral("journal"));
         },
         {QStringLiteral("await does not answer")}};
 }
@@ -576,38 +582,49 @@ Scene journalWithoutNode(const char *name)
 QList<Scene> journalScenes()
 {
     return {
-        at("journal", "normal", Journal, {QStringLiteral("await [4711]")}),
-        at("journal-entry", "normal", Journal,
+        at("journal", "normal", "journal", {QStringLiteral("await [4711]")}),
+        at("journal-entry", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key Up"), QStringLiteral("key Up"),
             QStringLiteral("await _SYSTEMD_UNIT")}),
-        at("journal-wrong", "normal", Journal,
+        at("journal-wrong", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key /"),
             QStringLiteral("type time(out"), QStringLiteral("click field Since"),
             QStringLiteral("type last week"), QStringLiteral("key Return"),
             QStringLiteral("await no time")}),
-        at("journal-none", "normal", Journal,
+        at("journal-none", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key /"), QStringLiteral("type zebra"),
             QStringLiteral("key Return"), QStringLiteral("await No line matches")}),
-        at("journal-export", "normal", Journal,
+        at("journal-export", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key E"),
             QStringLiteral("await Export the journal")}),
-        at("journal-time", "normal", Journal,
+        at("journal-time", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key G"), QStringLiteral("type noonish"),
             QStringLiteral("key Return"), QStringLiteral("await no time")}),
         journalWithoutNode("journal-away"),
-        at("journal-hostile", "hostile", Journal, {QStringLiteral("gone Reading the journals")}),
-        at("journal-empty", "empty", Journal, {QStringLiteral("await Nothing logged yet")}),
-        at("journal-loading", "loading", Journal),
-        at("journal-error", "failing", Journal),
-        lost("lost-journal", Journal)};
+        at("journal-hostile", "hostile", "journal", {QStringLiteral("gone Reading the journals")}),
+        at("journal-empty", "empty", "journal", {QStringLiteral("await Nothing logged yet")}),
+        at("journal-loading", "loading", "journal"),
+        at("journal-error", "failing", "journal"),
+        lost("lost-journal", "journal")};
 }
 
 } // namespace
 
-QList<Scene> allScenes()
+QList<Scene> allScenes(const QStringList &workspaces)
 {
-    return firstScenes() + nodeUnitScenes() + raftScenes() + storeScenes() + scriptScenes() +
-           journalScenes() + fleetScenes() + serviceScenes() + terminalScenes();
+    QList<Scene> scenes = firstScenes() + nodeUnitScenes() + raftScenes() + storeScenes() +
+                          scriptScenes() + journalScenes() + fleetScenes() + serviceScenes() +
+                          terminalScenes();
+    for (const QString &name : workspaces) {
+        const auto hasName = [&name](const Scene &scene) { return scene.name == name; };
+        if (std::none_of(scenes.cbegin(), scenes.cend(), hasName))
+            scenes.append(
+                {name,
+                 QStringLiteral("normal"),
+                 [name](Stage &stage, demo::DemoConnector &) { stage.go(name); },
+                 {}});
+    }
+    return scenes;
 }
 
 } // namespace qd::window

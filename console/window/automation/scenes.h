@@ -16,8 +16,9 @@ struct Scene {
     QStringList acts; ///< of Driver, played after that
 };
 
-/// Every view, in each of its states. A new view is added to scenes.cpp, or fleet_scenes.cpp.
-QList<Scene> allScenes();
+/// Every view, in each of its states. Each of `workspaces` that has no scene of its own name gets a
+/// default scene, which opens it on the "normal" demo data.
+QList<Scene> allScenes(const QStringList &workspaces);
 
 /// Takes the pictures one after another into `folder`: NAME.png, and NAME.txt with the view's
 /// accessible text. `done` gets the trouble, if any.

@@ -104,7 +104,7 @@ int measureJournal(int frames, bool check)
         lines += journal.size();
     }
     const double before = residentMiB();
-    stage.go(5);
+    stage.go(QStringLiteral("journal"));
     models::JournalModel *log = stage.session().journal();
     const bool there = QTest::qWaitFor([log] { return log->count() > 0; }, kLoadMs);
     auto *view = qobject_cast<QQuickItem *>(stage.item(QStringLiteral("journalLines")));
@@ -149,7 +149,7 @@ int measure(window::Stage &stage, int units, int frames, bool check)
         return 1;
     }
     const double loaded = double(clock.elapsed()) / 1000;
-    stage.go(1);
+    stage.go(QStringLiteral("units"));
     auto *table = qobject_cast<QQuickItem *>(stage.item(QStringLiteral("unitTable")));
     auto *view = table ? table->property("view").value<QQuickItem *>() : nullptr;
     if (!view || !stage.item(QStringLiteral("unitFilter"))) {
