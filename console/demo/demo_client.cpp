@@ -7,35 +7,8 @@
 #include <QCborArray>
 #include <QJsonDocument>
 #include <QPointer>
-#include <QPromise>
 
 namespace qd::demo {
-
-class DemoSubscription : public session::Subscription {
-public:
-    DemoSubscription(DemoClient &client, QString collection, QString unit)
-        : unit(std::move(unit))
-        , m_client(&client)
-        , m_collection(std::move(collection))
-    {
-    }
-    ~DemoSubscription() override
-    {
-        if (m_client)
-            m_client->m_subscriptions.remove(this);
-    }
-    DemoSubscription(const DemoSubscription &) = delete;
-    DemoSubscription &operator=(const DemoSubscription &) = delete;
-
-    const QString &collection() const { return m_collection; }
-    void letGo() { m_client = nullptr; }
-
-    const QString unit; ///< that its rows are about, of the store the folder; empty: all
-
-private:
-    DemoClient *m_client;
-    QString m_collection;
-};
 
 /// What a stream is about: a unit's journal, or the store.
 class DemoStream : public session::ByteStream {
@@ -81,56 +54,29 @@ QByteArray lineOf(const QJsonObject &json)
     return QJsonDocument(json).toJson(QJsonDocument::Compact) + '\n';
 }
 
+template <class Records>
+QList<QCborMap> encodeRows(const Records &records)
+{
+    QList<QCborMap> out;
+    for (const auto &record : records)
+        out.append(codec::toCbor(record));
+    return out;
+}
+
 } // namespace
 
 DemoClient::DemoClient(const QString &kind, QObject *parent)
-    : session::Client(parent)
-    , m_kind(kind)
+    : CannedClient(DataSet::builtIn(kind), parent)
     , m_data(DemoData::make(kind))
     , m_engine(DemoEngine::make(kind))
-    , m_nodeName(QStringLiteral("node-1"))
 {
-}
-
-DemoClient::~DemoClient()
-{
-    for (DemoSubscription *subscription : std::as_const(m_subscriptions))
-        subscription->letGo();
-}
-
-QCborMap DemoClient::welcome() const
-{
-    return {
-        {QStringLiteral("cluster"), QCborMap{{QStringLiteral("name"), m_data.clusterName}}},
-        {QStringLiteral("node"), QCborMap{{QStringLiteral("name"), m_nodeName}}},
-        {QStringLiteral("role"), m_role}};
-}
-
-QFuture<Result<QCborMap>>
-DemoClient::call(const QString &method, const QCborMap &params, const session::CallOptions &options)
-{
-    m_calls.append(
-        (method + QLatin1Char(' ') + params.value(QLatin1String("name")).toString()).trimmed());
-    auto promise = std::make_shared<QPromise<Result<QCborMap>>>();
-    promise->start();
-    const QFuture<Result<QCborMap>> future = promise->future();
-    if (m_kind == QLatin1String("loading"))
-        return future;
-    Result<QCborMap> result = method.startsWith(QLatin1String("journal."))
-                                  ? tellOfJournal(method, params, options.node)
-                                  : answer(method, params);
-    QTimer::singleShot(0, &m_answering, [promise, result = std::move(result)] {
-        promise->addResult(result);
-        promise->finish();
-    });
-    return future;
 }
 
 Result<QCborMap>
 DemoClient::tellOfJournal(const QString &method, const QCborMap &params, const QString &nodeId)
 {
     const DemoJournal *const journal = journals().contains(nodeId) ? &journals()[nodeId] : nullptr;
-    if (!journal || m_state != State::Connected)
+    if (!journal)
         return fail(code::nodeUnreachable, QStringLiteral("Cannot reach the node."));
     if (method == QLatin1String("journal.boots"))
         return QCborMap{{QStringLiteral("items"), codec::listToCbor(journal->boots())}};
@@ -143,14 +89,11 @@ DemoClient::tellOfJournal(const QString &method, const QCborMap &params, const Q
     return QCborMap{{QStringLiteral("items"), items}};
 }
 
-Result<QCborMap> DemoClient::answer(const QString &method, const QCborMap &params)
+Result<QCborMap>
+DemoClient::answer(const QString &method, const QCborMap &params, const QString &nodeId)
 {
-    if (m_kind == QLatin1String("failing"))
-        return fail(code::denied, QStringLiteral("The role viewer may not read this."));
-    if (m_failures.contains(method))
-        return fail(m_failures.take(method));
-    if (m_state != State::Connected)
-        return fail(code::unreachable, QStringLiteral("There is no connection to the cluster."));
+    if (method.startsWith(QLatin1String("journal.")))
+        return tellOfJournal(method, params, nodeId);
     const QString name = params.value(QLatin1String("name")).toString();
     if (method == QLatin1String("unit.submit"))
         return submit(params);
@@ -170,10 +113,6 @@ Result<QCborMap> DemoClient::answer(const QString &method, const QCborMap &param
         return storeSet(params);
     if (method == QLatin1String("store.delete"))
         return storeDelete(params);
-    if (method == QLatin1String("node.list"))
-        return QCborMap{{QStringLiteral("items"), codec::listToCbor(m_data.nodes)}};
-    if (method == QLatin1String("raft.status"))
-        return QCborMap{{QStringLiteral("items"), codec::listToCbor(m_data.raft)}};
     if (method == QLatin1String("agent.about"))
         return QCborMap{{QStringLiteral("started"), m_restarts}};
     if (method == QLatin1String("agent.restart")) {
@@ -184,30 +123,24 @@ Result<QCborMap> DemoClient::answer(const QString &method, const QCborMap &param
         return transfer(params.value(QLatin1String("nodeId")).toString());
     if (method == QLatin1String("raft.promote"))
         return promote(params.value(QLatin1String("nodeId")).toString());
-    if (method == QLatin1String("cluster.token"))
-        return QCborMap{
-            {QStringLiteral("token"), QStringLiteral("qd1.275ce31335d8df0c52a3a8eaa57cb944."
-                                                     "aac59ff5ebea458569922721f8e76950b51e55d7")},
-            {QStringLiteral("expires"),
-             QDateTime::currentDateTimeUtc().addSecs(900).toMSecsSinceEpoch()}};
     static const QStringList kTasks{
         QStringLiteral("node.drain"), QStringLiteral("unit.rollout"), QStringLiteral("fleet.plan"),
         QStringLiteral("fleet.rebalance"), QStringLiteral("fleet.cancel")};
     if (kTasks.contains(method))
         return fleetTask(method, params);
     if (method.startsWith(QLatin1String("node."))) {
-        const QString nodeId = params.value(QLatin1String("nodeId")).toString();
+        const QString target = params.value(QLatin1String("nodeId")).toString();
         if (method == QLatin1String("node.remove"))
-            return removeNode(nodeId);
+            return removeNode(target);
         return setCordon(
-            nodeId,
+            target,
             method == QLatin1String("node.cordon") ? Node::Cordon::Cordoned : Node::Cordon::None);
     }
     if (method.startsWith(QLatin1String("nodeunit.")))
         return nodeUnit(method, params);
     if (method.startsWith(QLatin1String("unit.")))
         return actOnUnit(method.mid(5), name);
-    return fail(code::unsupported, QStringLiteral("The demo knows no %1.").arg(method));
+    return CannedClient::answer(method, params, nodeId);
 }
 
 Result<QCborMap> DemoClient::actOnUnit(const QString &verb, const QString &name)
@@ -396,8 +329,8 @@ Result<QByteArray> DemoClient::storeLines(const QString &method, const QCborMap 
     const QString key = params.value(QLatin1String("key")).toString();
     const bool recursive = params.value(QLatin1String("recursive")).toBool();
     const QString below = key == QLatin1String("/") ? key : key + QLatin1Char('/');
-    if (m_kind == QLatin1String("failing"))
-        return fail(code::denied, QStringLiteral("The role viewer may not read this."));
+    if (const auto error = denial())
+        return fail(*error);
     QByteArray out;
     if (method == QLatin1String("store.history")) {
         out += lineOf(
@@ -430,82 +363,52 @@ Result<QByteArray> DemoClient::storeLines(const QString &method, const QCborMap 
     return out;
 }
 
-QList<QCborMap> DemoClient::rows(const QString &collection, const QString &unit) const
+Result<QList<QCborMap>> DemoClient::rows(const QString &collection, const QCborMap &params) const
 {
-    QList<QCborMap> out;
-    if (collection == QLatin1String("nodeProcesses"))
-        for (const NodeProcess &process : m_engine.processes(unit, m_second))
-            out.append(codec::toCbor(process));
-    if (collection == QLatin1String("nodeUse"))
-        out.append(codec::toCbor(m_engine.use(unit, m_second)));
-    if (collection == QLatin1String("nodes"))
-        for (const Node &node : m_data.nodes)
-            out.append(codec::toCbor(node));
-    if (collection == QLatin1String("units"))
-        for (const Unit &unit : m_data.units)
-            out.append(codec::toCbor(unit));
-    if (collection == QLatin1String("nodeUnits"))
-        for (const NodeUnit &unit : m_engine.units)
-            out.append(codec::toCbor(unit));
-    if (collection == QLatin1String("nodeJobs"))
-        for (const NodeJob &job : m_engine.jobs)
-            out.append(codec::toCbor(job));
-    if (collection == QLatin1String("fleetTasks"))
-        for (const FleetTask &task : m_tasks)
-            out.append(codec::toCbor(task));
-    if (collection == QLatin1String("store"))
-        for (const StoreEntry &entry : m_data.store)
-            if (entry.key.startsWith(unit + QLatin1Char('/')))
-                out.append(codec::toCbor(entry));
-    if (collection == QLatin1String("raft"))
-        for (const RaftStatus &member : m_data.raft)
-            out.append(codec::toCbor(member));
-    return out;
-}
-
-std::unique_ptr<session::Subscription>
-DemoClient::subscribe(const QString &collection, const QCborMap &params)
-{
-    const QString node = params.value(QLatin1String("node")).toString();
-    const bool isLost =
-        std::any_of(m_data.nodes.begin(), m_data.nodes.end(), [&node](const Node &one) {
-            return one.id == node && one.state == Node::State::Lost;
-        });
-    const bool isStore = collection == QLatin1String("store");
-    auto subscription = std::make_unique<DemoSubscription>(
-        *this, collection,
-        params.value(isStore ? QLatin1String("key") : QLatin1String("unit")).toString());
-    m_subscriptions.insert(subscription.get());
-    DemoSubscription *raw = subscription.get();
-    if (m_kind == QLatin1String("failing")) {
-        QTimer::singleShot(0, raw, [raw] {
-            Q_EMIT raw->failed(Error{
-                code::denied, QStringLiteral("The role viewer may not read this."), {}, nullptr});
-        });
-    } else if (m_failures.contains(collection)) {
-        QTimer::singleShot(
-            0, raw, [raw, error = m_failures.take(collection)] { Q_EMIT raw->failed(error); });
-    } else if (isLost) {
-        QTimer::singleShot(0, raw, [raw] {
-            Q_EMIT raw->failed(Error{
-                code::nodeUnreachable, QStringLiteral("Cannot reach the node."), {}, nullptr});
-        });
-    } else if (m_kind != QLatin1String("loading")) {
-        QTimer::singleShot(
-            0, raw, [this, raw] { Q_EMIT raw->reset(rows(raw->collection(), raw->unit)); });
+    const QString nodeId = params.value(QLatin1String("node")).toString();
+    for (const Node &node : m_data.nodes) {
+        if (node.id == nodeId && node.state == Node::State::Lost)
+            return fail(code::nodeUnreachable, QStringLiteral("Cannot reach the node."));
     }
-    return subscription;
+    const QString unit = params.value(QLatin1String("unit")).toString();
+    if (collection == QLatin1String("nodeProcesses"))
+        return encodeRows(m_engine.processes(unit, m_second));
+    if (collection == QLatin1String("nodeUse"))
+        return encodeRows(QList{m_engine.use(unit, m_second)});
+    if (collection == QLatin1String("nodes"))
+        return encodeRows(m_data.nodes);
+    if (collection == QLatin1String("units"))
+        return encodeRows(m_data.units);
+    if (collection == QLatin1String("nodeUnits"))
+        return encodeRows(m_engine.units);
+    if (collection == QLatin1String("nodeJobs"))
+        return encodeRows(m_engine.jobs);
+    if (collection == QLatin1String("fleetTasks"))
+        return encodeRows(m_tasks);
+    if (collection == QLatin1String("raft"))
+        return encodeRows(m_data.raft);
+    if (collection != QLatin1String("store"))
+        return CannedClient::rows(collection, params);
+    const QString prefix = params.value(QLatin1String("key")).toString() + u'/';
+    QList<QCborMap> out;
+    for (const StoreEntry &entry : m_data.store) {
+        if (entry.key.startsWith(prefix))
+            out.append(codec::toCbor(entry));
+    }
+    return out;
 }
 
 std::unique_ptr<session::ByteStream>
 DemoClient::open(const QString &method, const QCborMap &params, const session::CallOptions &options)
 {
+    if (!dataSet().replies(method).isEmpty())
+        return CannedClient::open(method, params, options);
     auto stream = std::make_unique<DemoStream>(*this, method);
     if (const QString key = params.value(QLatin1String("key")).toString(); key.size() > 1)
         stream->below = key;
     if (method == QLatin1String("store.read") || method == QLatin1String("store.history")) {
-        m_calls.append(method);
-        if (m_kind != QLatin1String("loading"))
+        recordCall(method);
+        if (!isLoading())
             QTimer::singleShot(
                 0, stream.get(), [raw = stream.get(), lines = storeLines(method, params)] {
                     if (lines)
@@ -533,12 +436,12 @@ QMap<QString, DemoJournal> &DemoClient::journals()
 
 void DemoClient::tellJournal(DemoStream &stream)
 {
-    if (m_kind == QLatin1String("loading"))
+    if (isLoading())
         return;
     const auto node = std::find_if(m_data.nodes.begin(), m_data.nodes.end(), [&](const Node &one) {
         return one.id == stream.node;
     });
-    if (m_state != State::Connected) {
+    if (state() != State::Connected) {
         Q_EMIT stream.ended(
             {code::unreachable, QStringLiteral("Not connected to a cluster."), {}, nullptr});
         return;
@@ -563,32 +466,13 @@ void DemoClient::tellJournal(DemoStream &stream)
         Q_EMIT stream.ended({});
 }
 
-void DemoClient::publish(
-    const QString &collection, const QList<QCborMap> &changedRows, const QStringList &removed)
-{
-    for (DemoSubscription *subscription : std::as_const(m_subscriptions)) {
-        if (subscription->collection() == collection)
-            Q_EMIT subscription->changed(changedRows, removed);
-    }
-}
-
 void DemoClient::measure(int seconds)
 {
     for (int i = 0; i < seconds; ++i) {
         ++m_second;
-        const auto all = m_subscriptions;
-        for (DemoSubscription *one : all) {
-            if (one->collection() == QLatin1String("nodeUse") ||
-                one->collection() == QLatin1String("nodeProcesses"))
-                Q_EMIT one->changed(rows(one->collection(), one->unit), {});
-        }
+        publishAll(QStringLiteral("nodeProcesses"));
+        publishAll(QStringLiteral("nodeUse"));
     }
-}
-
-void DemoClient::setState(State state)
-{
-    m_state = state;
-    Q_EMIT stateChanged(state);
 }
 
 void DemoClient::loseConnection(const QString &why)
@@ -601,12 +485,6 @@ void DemoClient::loseConnection(const QString &why)
         Q_EMIT stream->ended(error);
     }
     Q_EMIT trouble(error);
-}
-
-void DemoClient::connectAgain(const QString &nodeName)
-{
-    m_nodeName = nodeName;
-    setState(State::Connected);
 }
 
 void DemoClient::setUnit(const Unit &unit)
@@ -632,7 +510,7 @@ void DemoClient::setNodeUnit(const NodeUnit &unit)
 
 void DemoClient::publishJobs(const QStringList &removed)
 {
-    publish(QStringLiteral("nodeJobs"), rows(QStringLiteral("nodeJobs")), removed);
+    publishAll(QStringLiteral("nodeJobs"), removed);
 }
 
 void DemoClient::removeUnit(const QString &name)
@@ -749,7 +627,7 @@ void DemoClient::tick(int second)
 void DemoClient::publishRaft()
 {
     m_data.setPeers();
-    publish(QStringLiteral("raft"), rows(QStringLiteral("raft")), {});
+    publishAll(QStringLiteral("raft"));
 }
 
 } // namespace qd::demo

@@ -23,8 +23,7 @@ void DemoConnector::beginPairing(
         done(fail(code::badInput, QStringLiteral("This is not a join token: it begins with qd1.")));
         return;
     }
-    done(QStringLiteral("3f9a 0c71 5be2 d864 91aa 70fe 2c3d 8b15 "
-                        "e60f 47b9 a2c8 1d53 f7e4 0b96 6a38 d201"));
+    done(DataSet::builtIn().fixture("fingerprint").toString());
 }
 
 void DemoConnector::confirmPairing(
@@ -43,10 +42,9 @@ std::unique_ptr<models::ScriptRunner> DemoConnector::scriptRunner(const QString 
 void DemoScriptRunner::start(const QString &text, const QString &fileName)
 {
     m_running = true;
-    Q_EMIT output(QStringLiteral("name    address     state  role"), Kind::Print);
-    Q_EMIT output(QStringLiteral("node-1  127.0.0.11  Ready  Follower"), Kind::Print);
-    Q_EMIT output(QStringLiteral("node-2  127.0.0.12  Ready  Leader"), Kind::Print);
-    Q_EMIT output(QStringLiteral("node-3  127.0.0.13  Ready  Follower"), Kind::Print);
+    const QCborArray lines = DataSet::builtIn().fixture("scriptOutput").toArray();
+    for (const QCborValue &line : lines)
+        Q_EMIT output(line.toString(), Kind::Print);
     if (text.contains(QLatin1String("while (true)")))
         return; // until it is stopped
     m_running = false;

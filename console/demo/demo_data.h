@@ -11,17 +11,16 @@
 
 namespace qd::demo {
 
-/// An invented cluster, the same every time. Kinds: "normal" (three nodes and what runs on them),
-/// "hostile" (names of 300 characters, empty names, markup, other scripts), "empty" (nothing but
-/// the members), a number: that many units, "keys:<number>": that many keys in one directory, or
-/// "fleet:<number>": that many machines (3 at least) with ten units each.
+/// The mutable cluster state, loaded from the DataSet. Kinds: "normal" (three nodes and what runs
+/// on them), "hostile" (names of 300 characters, empty names, markup, other scripts), "empty"
+/// (nothing but the members), a number: that many units, "keys:<number>": that many keys in one
+/// directory, or "fleet:<number>": that many machines (3 at least) with ten units each.
 struct DemoData {
     QList<Node> nodes;
     QList<Unit> units;
     QList<RaftStatus> raft;
     QMap<QString, StoreEntry> store; ///< by key, with directories
     QMap<QString, QString> files;    ///< unit files by name
-    QString clusterName;
 
     static DemoData make(const QString &kind);
     /// Whether there is such a kind: one of the above, or what a DemoClient makes of them

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "demo_journal.h"
 
+#include "data_set.h"
 #include "demo_data.h"
 #include "demo_node_units.h"
 #include "shared/journal/export_format.h"
@@ -35,13 +36,11 @@ bool fitsMatches(const QStringList &matches, const JournalRecord &record)
 /// What the machine's own units say.
 QString hostsWords(const JournalLine &line, qsizetype number)
 {
-    static const QStringList calm{
-        QStringLiteral("reading its configuration"), QStringLiteral("nothing to do"),
-        QStringLiteral("4 files looked at, none is old"), QStringLiteral("done in 12 ms")};
+    static const QCborValue messages = DataSet::builtIn().fixture("hostMessages");
+    const QCborArray info = messages[QLatin1String("info")].toArray();
     if (line.priority >= 5)
-        return calm.at(number % calm.size());
-    return line.priority == 4 ? QStringLiteral("took 812 ms, which is long")
-                              : QStringLiteral("no answer from 127.0.0.1:53");
+        return info.at(number % info.size()).toString();
+    return messages[QLatin1String(line.priority == 4 ? "warning" : "error")].toString();
 }
 
 } // namespace

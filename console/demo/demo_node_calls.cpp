@@ -33,8 +33,6 @@ Result<QCborMap> DemoClient::nodeUnit(const QString &method, const QCborMap &par
         const bool isJob = verb.endsWith(QLatin1String("start")) || verb == QLatin1String("stop");
         return isJob ? QCborMap{{QStringLiteral("job"), QStringLiteral("220")}} : QCborMap{};
     }
-    if (method == QLatin1String("nodeunit.kill"))
-        return QCborMap{};
     if (!m_engine.unit(name) && method != QLatin1String("nodeunit.save"))
         return fail(code::notFound, QStringLiteral("Unit %1 could not be found.").arg(name));
     if (method == QLatin1String("nodeunit.files"))
@@ -47,7 +45,7 @@ Result<QCborMap> DemoClient::nodeUnit(const QString &method, const QCborMap &par
         {QStringLiteral("properties"), DemoEngine::properties(unit)},
         {QStringLiteral("processes"), codec::listToCbor(m_engine.processes(name, m_second))},
         {QStringLiteral("use"), codec::toCbor(m_engine.use(name, m_second))},
-        {QStringLiteral("lines"), codec::listToCbor(DemoData::journal(name, m_nodeName, 10))}};
+        {QStringLiteral("lines"), codec::listToCbor(DemoData::journal(name, nodeName(), 10))}};
 }
 
 QCborMap DemoClient::filesOf(const QString &name)
