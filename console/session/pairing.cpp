@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/session/pairing.h"
 
+#include "shared/api/methods/membership.h"
 #include "shared/security/authority.h"
 #include "shared/security/verify.h"
 
@@ -50,7 +51,7 @@ void Pairing::confirm(
     const QCborMap params{
         {QStringLiteral("csr"), QString::fromLatin1(*request)}, {QStringLiteral("name"), userName}};
     m_client.ask(
-        QStringLiteral("cluster.pair"), params,
+        api::kClusterPair.name, params,
         [this, profileName, key = *key, done = std::move(done)](const Result<QCborMap> &answer) {
             if (!answer) {
                 done(fail(answer.error()));

@@ -4,6 +4,7 @@
 #include "shared/codec/codec.h"
 #include "shared/codec/layout.h"
 
+#include <cmath>
 #include <utility>
 
 namespace qd::api::detail {
@@ -40,6 +41,12 @@ const char *describe(const QCborValue &value)
     return isAbsent(value) ? "null" : "an unsupported type";
 }
 
+std::optional<qint64> truncated(const QCborValue &from)
+{
+    const bool fits = from.isInteger() || (from.isDouble() && std::abs(from.toDouble()) < 0x1p63);
+    return fits ? std::optional(from.toInteger()) : std::nullopt;
+}
+
 /// For each scalar type: its description, its schema kind, and its conversions.
 template <class T>
 struct ScalarTraits;
@@ -62,8 +69,15 @@ struct ScalarTraits<qint64> {
     static QCborValue write(qint64 value) { return value; }
     static std::optional<qint64> read(const QCborValue &from)
     {
-        return from.isInteger() ? std::optional(from.toInteger()) : std::nullopt;
+        const bool isWhole = from.isInteger() || std::trunc(from.toDouble()) == from.toDouble();
+        return isWhole ? truncated(from) : std::nullopt;
     }
+};
+
+template <>
+struct ScalarTraits<Truncated> : ScalarTraits<qint64> {
+    static constexpr const char *kExpected = "a number";
+    static std::optional<qint64> read(const QCborValue &from) { return truncated(from); }
 };
 
 template <>
@@ -210,6 +224,7 @@ Schema Scalar<T>::schema()
 template struct Scalar<bool>;
 template struct Scalar<int>;
 template struct Scalar<qint64>;
+template struct Scalar<Truncated>;
 template struct Scalar<QString>;
 template struct Scalar<QByteArray>;
 template struct Scalar<QDateTime>;

@@ -38,6 +38,16 @@ struct Precondition : std::optional<T> {
     }
 };
 
+/// An integer that callers tend to compute, such as a duration. A fraction is dropped, not refused.
+struct Truncated {
+    Truncated(qint64 number = 0)
+        : value(number)
+    {
+    }
+    operator qint64() const { return value; }
+    qint64 value;
+};
+
 /// The shape of a value, for the generated reference and typings.
 struct Schema {
     enum class Kind { Bool, Integer, Number, String, Bytes, Time, Enum, StringMap, List, Record };
@@ -109,7 +119,8 @@ struct Scalar {
 
 } // namespace detail
 
-/// The scalar types: bool, int, qint64, QString, QByteArray, QDateTime and QMap<QString, QString>.
+/// The scalar types: bool, int, qint64, Truncated, QString, QByteArray, QDateTime and QMap<QString,
+/// QString>.
 template <class T>
 struct Wire : detail::Scalar<T> {
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "engine_lease.h"
 
+#include "console/session/calls.h"
+#include "shared/api/methods/store.h"
 #include "shared/codec/codec.h"
 #include "shared/model/store_entry.h"
 
@@ -40,7 +42,7 @@ void EngineLease::watch(session::Client *client)
         return;
     }
     m_second.start();
-    m_source = client->subscribe(QStringLiteral("store"), {{QStringLiteral("key"), kFolder}});
+    m_source = session::subscribe(*client, api::kStore, {kFolder});
     connect(m_source.get(), &session::Subscription::reset, this, [this](const auto &rows) {
         forget();
         take(rows);

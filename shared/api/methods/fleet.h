@@ -8,15 +8,15 @@ namespace qd::api {
 
 struct Drain {
     QString nodeId;
-    qint64 deadline = 0; ///< seconds from now; 0: none
-    qint64 atOnce = 1;   ///< units of one template that move in parallel
+    Truncated deadline = 0; ///< seconds from now; 0: none
+    Truncated atOnce = 1;   ///< units of one template that move in parallel
     QD_FIELDS(nodeId, deadline, atOnce)
 };
 
 struct Rollout {
     QString name;
-    qint64 atOnce = 1;
-    qint64 pause = 0; ///< seconds between batches
+    Truncated atOnce = 1;
+    Truncated pause = 0; ///< seconds between batches
     bool rollback = true;
     std::optional<QString> text; ///< the new unit file of a global unit
     QD_FIELDS(name, atOnce, pause, rollback, text)
@@ -24,8 +24,8 @@ struct Rollout {
 
 struct Rebalance {
     QString act; ///< "begin" or "policy"
-    std::optional<qint64> threshold;
-    std::optional<qint64> pause;
+    std::optional<Truncated> threshold;
+    std::optional<Truncated> pause;
     QD_FIELDS(act, threshold, pause)
 };
 

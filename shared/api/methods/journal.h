@@ -18,9 +18,9 @@ struct JournalUsage {
 
 struct JournalVacuum {
     bool rotate = false;
-    qint64 size = 0;  ///< bytes to keep; 0: no limit
-    qint64 files = 0; ///< files to keep; 0: no limit
-    qint64 age = 0;   ///< microseconds to keep; 0: no limit
+    Truncated size = 0; ///< bytes to keep; 0: no limit
+    qint64 files = 0;   ///< files to keep; 0: no limit
+    Truncated age = 0;  ///< microseconds to keep; 0: no limit
     QD_FIELDS(rotate, size, files, age)
 };
 

@@ -37,7 +37,7 @@ struct LockLimitChange {
 
 struct Reboot {
     QString group;
-    qint64 delay = 0; ///< seconds
+    Truncated delay = 0; ///< seconds
     QD_FIELDS(group, delay)
 };
 

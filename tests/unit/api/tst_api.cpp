@@ -45,10 +45,18 @@ private Q_SLOTS:
     {
         const auto rollout = api::fromCbor<api::Rollout>(parse(R"({"pause": null, "other": 1})"));
         QVERIFY(rollout.has_value());
-        QCOMPARE(rollout->atOnce, 1);
-        QCOMPARE(rollout->pause, 0);
+        QCOMPARE(rollout->atOnce.value, 1);
+        QCOMPARE(rollout->pause.value, 0);
         QVERIFY(rollout->rollback);
         QVERIFY(!rollout->text);
+    }
+
+    void computedDurationsAreTruncatedAsInTheRelease()
+    {
+        QCOMPARE(
+            api::fromCbor<api::Drain>(parse(R"({"deadline": 1.5})")).value().deadline.value, 1);
+        QCOMPARE(rejectedField<api::Drain>(R"({"deadline": 1e300})"), "deadline");
+        QCOMPARE(api::fromCbor<api::StoreWrite>(QCborMap{{"ttl", 60.0}}).value().ttl.value(), 60);
     }
 
     void aNullPreconditionStillGuardsTheWrite()
