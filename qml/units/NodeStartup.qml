@@ -155,9 +155,12 @@ FocusScope {
         Flickable {
             id: scroll
 
+            // The chart notifies rowHeight whenever it scrolls, which would form a binding loop.
+            readonly property int rowHeight: chart.rowHeight
+
             anchors.fill: parent
             anchors.topMargin: chart.headHeight
-            contentHeight: startup.bars.length * chart.rowHeight
+            contentHeight: startup.bars.length * scroll.rowHeight
             boundsBehavior: Flickable.StopAtBounds
 
             ScrollBar.vertical: UiScrollBar {}
