@@ -61,6 +61,7 @@ public:
     {
         m_base = buffer.data();
         m_size = buffer.size();
+        const bool wasInHead = !is_header_done();
         while (m_status == 0 && !is_done() && consumed < buffer.size() && !waitsForChunk()) {
             beast::error_code error;
             const auto used =
@@ -75,7 +76,8 @@ public:
             else if (used == 0)
                 break;
         }
-        if (m_status == 0 && !is_header_done() && buffer.size() > headLimit)
+        // Beast applies its limit to the request line and to the fields separately.
+        if (wasInHead && buffer.size() > headLimit && !buffer.first(headLimit).contains("\r\n\r\n"))
             complain(431, "the head of the request is too long");
         // Beast counts what the chunks carry, not their extensions nor the fields behind them.
         if (m_status == 0 && (is_done() ? consumed : buffer.size()) > m_most)
