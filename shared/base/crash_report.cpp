@@ -13,7 +13,7 @@ constexpr int kMostCalls = 64;
 
 /// Not all of this may be called in a handler; it is the last thing that the process does, and
 /// SIGALRM ends it should it hang.
-void tellAndFall(int number)
+[[maybe_unused]] void tellAndFall(int number)
 {
     signal(SIGALRM, SIG_DFL);
     alarm(5);
