@@ -153,6 +153,7 @@ public:
     Term term() const { return m_term; }
     NodeId vote() const { return m_vote; }
     Index commitIndex() const { return m_commit; }
+    qint64 uncommittedBytes() const { return m_uncommittedBytes; }
     /// The newest in the log, committed or not.
     const Membership &membership() const { return m_membership; }
     /// This member is none any more: the log says so, or another member did. It takes no part.

@@ -42,6 +42,7 @@ public:
     /// Of the events that are kept.
     quint64 sum() const { return m_sum; }
     Result<void> restore(QByteArrayView bytes);
+    qsizetype historyBytes() const { return m_bytes; }
     qsizetype watcherCount() const { return m_watcherCount; }
 
 private:

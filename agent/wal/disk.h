@@ -7,6 +7,7 @@
 #include <QStringList>
 #include <functional>
 #include <memory>
+#include <optional>
 
 namespace qd::wal {
 
@@ -14,6 +15,7 @@ namespace qd::wal {
 struct Space {
     qint64 free = 0; ///< for us: without what is kept for others
     qint64 total = 0;
+    std::optional<qint64> occupied = {}; ///< by the log and the snapshots
 };
 
 /// One open file. Writes are visible to reads at once and durable only after `sync()`.

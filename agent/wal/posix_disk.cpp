@@ -2,6 +2,7 @@
 #include "agent/wal/posix_disk.h"
 
 #include <QDir>
+#include <QDirIterator>
 #include <QFile>
 #include <cerrno>
 #include <chrono>
@@ -171,7 +172,10 @@ Space PosixDisk::space() const
     if (::statvfs(QFile::encodeName(m_folder).constData(), &info) != 0)
         return {};
     const auto unit = qint64(info.f_frsize);
-    return {qint64(info.f_bavail) * unit, qint64(info.f_blocks) * unit};
+    qint64 occupied = 0;
+    for (QDirIterator files(m_folder, QDir::Files); files.hasNext();)
+        occupied += files.nextFileInfo().size();
+    return {qint64(info.f_bavail) * unit, qint64(info.f_blocks) * unit, occupied};
 }
 
 ThreadSyncRunner::ThreadSyncRunner(Post post)

@@ -189,12 +189,20 @@ Result<std::optional<Snapshot>> Snapshotter::loadNewest() const
     return std::optional<Snapshot>(std::move(*snapshot));
 }
 
-Result<void> Snapshotter::removeOld(raft::Index needed)
+Result<void> Snapshotter::removeOld(raft::Index needed, Keep keep)
 {
     const auto names = namesIn(m_disk);
     if (!names)
         return fail(names.error());
     const auto first = std::lower_bound(names->begin(), names->end(), nameOf(needed));
+    if (keep == Keep::NoOlder) {
+        for (auto name = names->begin(); name != first; ++name) {
+            if (const auto removed = m_disk.remove(*name); !removed)
+                return removed;
+        }
+        const auto files = m_disk.list();
+        return files && files->contains(kSpare) ? m_disk.remove(kSpare) : Result<void>();
+    }
     const qsizetype outdated = first - names->begin() - kKeptBefore;
     for (qsizetype i = 0; i + 1 < outdated; ++i) {
         if (const auto removed = m_disk.remove(names->at(i)); !removed)

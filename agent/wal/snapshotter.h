@@ -36,7 +36,9 @@ public:
     /// and all that are newer: their markers may not be on disk yet. What goes lends its room to
     /// the next one: to give blocks back and to take others is work for the file system, which the
     /// log's syncs would wait for. Safe to call on the thread that saves.
-    Result<void> removeOld(raft::Index needed);
+    /// Keep::NoOlder frees all of the space instead.
+    enum class Keep { OneOlder, NoOlder };
+    Result<void> removeOld(raft::Index needed, Keep keep = Keep::OneOlder);
 
     static QByteArray encode(const Snapshot &snapshot);
     static Result<Snapshot> decode(QByteArray bytes);

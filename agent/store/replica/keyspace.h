@@ -32,6 +32,7 @@ public:
     Result<void> restore(QByteArrayView bytes) override;
     bool hasExpirations() const override { return m_tree.hasExpirations(); }
     qint64 byteCount() const override { return m_tree.byteCount(); }
+    qint64 historyBytes() const override { return m_hub.historyBytes(); }
     qint64 aheadUs() const override { return m_tree.ahead(); }
 
     quint64 index() const { return m_tree.index(); }

@@ -15,6 +15,8 @@ using namespace raft;
 namespace {
 
 constexpr qint64 kLookEveryMs = 1'000;
+/// About what the log adds to an entry.
+constexpr qint64 kRecordOverheadBytes = 48;
 /// What NoSpace says of a member that takes no writes from a leader either.
 const QByteArray kCritical = "c";
 
@@ -235,6 +237,8 @@ void Replica::install(const SnapshotMeta &meta)
     m_applied = meta.index;
     m_snapshotIndex = meta.index;
     m_sinceCheckpoint = 0;
+    m_compaction.bytesInSnapshot = m_compaction.appliedBytes;
+    m_compaction.snapshotBytes = file->second.size();
     m_appliedMembership = meta.membership;
     m_received.clear();
     qCInfo(lcStore) << "installed the snapshot at" << meta.index;
@@ -325,6 +329,9 @@ void Replica::apply(const Entry &entry)
     // At the same places on each member, so that their states can be compared.
     if (m_applied % m_options.snapshotEvery == 0 || m_sinceCheckpoint > m_options.snapshotBytes)
         checkpoint();
+    m_compaction.appliedBytes += entry.data.size() + kRecordOverheadBytes;
+    if (!m_failed)
+        compactIfNeeded();
 }
 
 void Replica::applyCommand(const Entry &entry)
@@ -423,10 +430,12 @@ void Replica::watchSpace()
     using Room = SpaceWatch::LogRoom;
     const Room more = m_wal->isNearlyFull() ? Room::Little : Room::Enough;
     m_space.look(space, isWaiting ? Room::None : more);
+    m_quota = DiskQuota::of(space, m_options.segmentSize);
+    m_compaction.blocked = false;
+    compactIfNeeded();
+    trimHistory();
     if (isFull())
-        alarm(
-            Alarm::Kind::NoSpace, kNobody,
-            QStringLiteral("the store holds as much as it may: it takes nothing that adds to it"));
+        alarm(Alarm::Kind::NoSpace, kNobody, quotaMessage());
     else
         m_alarms.lift(Alarm::Kind::NoSpace, kNobody);
     if (m_space.isLow()) {
@@ -460,7 +469,8 @@ void Replica::beLow()
 /// As if it had been lost on the way: the leader sends it again, and meanwhile the others decide.
 bool Replica::mustDrop(const Message &message) const
 {
-    return m_space.isCritical() && message.type == MessageType::Append &&
+    const bool isCompacting = m_snapshotting && isLogOverQuota();
+    return (m_space.isCritical() || isCompacting) && message.type == MessageType::Append &&
            std::any_of(message.entries.begin(), message.entries.end(), [](const Entry &entry) {
                return entry.type == EntryType::Command;
            });
@@ -563,21 +573,26 @@ void Replica::saveSnapshot(QByteArray state, Saving saving)
         m_wal->append(batch, [](auto &&) {});
     }
     const auto crc = std::make_shared<quint32>();
+    const qint64 size = snapshot.state.size();
     m_world.saves.run(
         [disk = &m_world.disk, crc, snapshot = std::move(snapshot)] {
             *crc = crc32c(snapshot.state);
             return wal::Snapshotter(*disk).save(snapshot);
         },
-        [this, alive = m_alive, meta, saving, crc](const Result<void> &saved) {
+        [this, alive = m_alive, meta, saving, crc, size,
+         covered = m_compaction.appliedBytes](const Result<void> &saved) {
             if (!*alive || m_failed)
                 return;
             m_snapshotting = false;
             if (!saved && saved.error().code == code::noSpace) {
                 qCWarning(lcStore).noquote() << "no snapshot:" << saved.error().text();
+                m_compaction.blocked = true;
                 return; // the next one, when there is room
             }
             if (!saved)
                 return fatal(saved.error());
+            m_compaction.bytesInSnapshot = std::max(m_compaction.bytesInSnapshot, covered);
+            m_compaction.snapshotBytes = size;
             if (saving == Saving::WhenDue) {
                 m_alarms.lift(Alarm::Kind::Corrupt, m_options.raft.id);
                 tellState({meta.index, StateHash::Of::Bytes, *crc});
@@ -609,10 +624,12 @@ void Replica::snapshotSaved(const SnapshotMeta &meta)
 /// Beside the log's syncs: to take a file away can last as long as many of them.
 void Replica::removeSuperseded(Index snapshot)
 {
+    m_compaction.durableSnapshot = std::max(m_compaction.durableSnapshot, snapshot);
     m_world.saves.run(
-        [disk = &m_world.disk, snapshot, segments = m_wal->release(snapshot)] {
+        [disk = &m_world.disk, snapshot, keep = snapshotsToKeep(),
+         segments = m_wal->release(snapshot)] {
             const auto removed = wal::Wal::remove(*disk, segments);
-            return removed ? wal::Snapshotter(*disk).removeOld(snapshot) : removed;
+            return removed ? wal::Snapshotter(*disk).removeOld(snapshot, keep) : removed;
         },
         [this, alive = m_alive](const Result<void> &removed) {
             if (*alive && !m_failed && !removed)

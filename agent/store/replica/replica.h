@@ -4,6 +4,7 @@
 #include "agent/raft/raft.h"
 #include "agent/store/replica/alarms.h"
 #include "agent/store/replica/commit_times.h"
+#include "agent/store/replica/disk_quota.h"
 #include "agent/store/replica/first_start.h"
 #include "agent/store/replica/peer_traffic.h"
 #include "agent/store/replica/peer_transport.h"
@@ -181,6 +182,15 @@ private:
         bool committed = false; ///< a joint membership: the one that follows is waited for
     };
 
+    struct Compaction {
+        qint64 appliedBytes = 0;         ///< of all entries applied since the start
+        qint64 bytesInSnapshot = 0;      ///< those that the newest snapshot covers
+        qint64 snapshotBytes = 0;        ///< the size of that snapshot's state
+        raft::Index durableSnapshot = 0; ///< the newest one whose marker is on disk
+        raft::Index trimIndex = 0;       ///< the last entry that trimHistory() proposed
+        bool blocked = false;            ///< a snapshot did not fit; retried once a second
+    };
+
     Result<raft::Restored> recover();
     Result<void> createLog();
     void wake();
@@ -224,6 +234,17 @@ private:
     void removeSuperseded(raft::Index snapshot);
     raft::Index keepFrom(raft::Index snapshot) const;
     void compact(const raft::SnapshotMeta &meta);
+
+    // compaction.cpp
+    qint64 keyQuota() const;
+    QString quotaMessage() const;
+    qint64 estimatedSnapshotBytes() const;
+    qint64 logBytes() const;
+    bool isLogOverQuota() const;
+    void compactIfNeeded();
+    wal::Snapshotter::Keep snapshotsToKeep() const;
+    Result<void> findLogSpace(const WriteRequest &request);
+    void trimHistory();
 
     // requests.cpp
     void noteLeader();
@@ -270,6 +291,8 @@ private:
     StateHash m_lastSum; // told again now and then: a message may be lost
     Alarms m_alarms;
     SpaceWatch m_space;
+    DiskQuota m_quota;
+    Compaction m_compaction;
     qint64 m_spaceSinceMs = 0; // it was looked at
     std::map<raft::Index, QByteArray> m_received;
     raft::Membership m_appliedMembership; // what a snapshot says: committed, unlike raft's own

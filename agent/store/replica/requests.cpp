@@ -237,12 +237,13 @@ Result<void> Replica::findRoomToDelete() const
         m_knownMembership, m_options.raft.id, m_world.clock.monotonicMs());
     if (!m_space.isCritical() && !others)
         return {};
-    return fail(code::noSpace, QStringLiteral("no space: not even for what would make some"));
+    return fail(
+        code::noSpace, QStringLiteral("no space: the disk is full; deletes are rejected too"));
 }
 
 bool Replica::isFull() const
 {
-    return m_world.machine.byteCount() > m_options.mostStateBytes;
+    return m_world.machine.byteCount() > keyQuota();
 }
 
 /// Whether the store would hold more afterwards: what does not may go on while it is full, so that
@@ -260,14 +261,15 @@ bool Replica::grows(const WriteRequest &request) const
 
 Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
 {
-    if (isFull() && grows(request))
-        return fail(
-            code::noSpace, QStringLiteral("no space: the store holds as much as it may, %1 MiB")
-                               .arg(m_options.mostStateBytes / 1024 / 1024));
     const auto room = findRoom();
     const bool isDeletion = request.kind == WriteRequest::Kind::Delete;
     if (!room && !isDeletion)
         return room;
+    if (isFull() && grows(request))
+        return fail(code::noSpace, QStringLiteral("no space: ") + quotaMessage());
+    if (const auto space = findLogSpace(request); !space)
+        return space;
+    trimHistory();
     if (const auto little = findRoomToDelete(); !room && !little)
         return little;
     if (!room) // as commitClock() has it: a deletion moves no time on while nobody can renew a key

@@ -9,17 +9,17 @@ namespace {
 /// So much must be free; of a small disk a tenth is enough.
 constexpr qint64 kWantedFree = 512LL * 1024 * 1024;
 
-qint64 wantedFree(const wal::Space &space)
+} // namespace
+
+qint64 SpaceWatch::minFree(const wal::Space &space)
 {
     return std::min(kWantedFree, space.total / 10);
 }
 
-} // namespace
-
 void SpaceWatch::look(const wal::Space &space, LogRoom room)
 {
     // Above the line by a quarter before it counts as over: no going back and forth at the line.
-    const qint64 wanted = wantedFree(space);
+    const qint64 wanted = minFree(space);
     m_low = room == LogRoom::None || space.free < (m_low ? wanted + wanted / 4 : wanted);
     m_critical = room == LogRoom::None || (room == LogRoom::Little && space.free < wanted / 2);
 }

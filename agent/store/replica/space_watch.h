@@ -17,6 +17,9 @@ public:
     /// What others have told holds for so long: they tell it again while it is true.
     static constexpr qint64 kToldMs = 3'000;
 
+    /// A disk with less free space is low.
+    static qint64 minFree(const wal::Space &space);
+
     /// What is left for this member's log, beside what the disk says.
     enum class LogRoom { Enough, Little, None };
     void look(const wal::Space &space, LogRoom room);

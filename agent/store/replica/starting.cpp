@@ -141,6 +141,8 @@ Result<Restored> Replica::recover()
     m_wal = std::move(*opened);
     m_applied = snapshot->meta.index;
     m_snapshotIndex = snapshot->meta.index;
+    m_compaction.durableSnapshot = snapshot->meta.index;
+    m_compaction.snapshotBytes = snapshot->state.size();
     restored.snapshot = std::move(snapshot->meta);
     restored.hard = recovered.hard;
     restored.entries = std::move(recovered.entries);

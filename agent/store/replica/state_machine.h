@@ -26,6 +26,8 @@ public:
     virtual bool hasExpirations() const = 0;
     /// About so much save() writes.
     virtual qint64 byteCount() const { return 0; }
+    /// The values in the event history, which save() writes as well.
+    virtual qint64 historyBytes() const { return 0; }
     /// So far the calendar is ahead of the time that the commands carry.
     virtual qint64 aheadUs() const { return 0; }
 };

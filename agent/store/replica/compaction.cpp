@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The part of Replica that keeps the store's files within the DiskQuota.
+#include "agent/store/replica/replica.h"
+#include "agent/store/watch_hub.h"
+#include "shared/base/log.h"
+
+#include <algorithm>
+
+namespace qd::store {
+namespace {
+
+constexpr qint64 kQuotaMiB = 1024LL * 1024;
+/// Heartbeats and lock renewals are smaller. They never wait for compaction.
+constexpr qsizetype kSmallValueBytes = 4096;
+
+} // namespace
+
+qint64 Replica::keyQuota() const
+{
+    return std::min(m_options.mostStateBytes, m_quota.keyBytes);
+}
+
+QString Replica::quotaMessage() const
+{
+    return QStringLiteral("the store has reached its quota of %1 MiB; %2")
+        .arg(keyQuota() / kQuotaMiB)
+        .arg(
+            keyQuota() < m_options.mostStateBytes ? QStringLiteral("delete keys or free disk space")
+                                                  : QStringLiteral("delete keys"));
+}
+
+qint64 Replica::estimatedSnapshotBytes() const
+{
+    return m_world.machine.byteCount() + m_world.machine.historyBytes();
+}
+
+qint64 Replica::logBytes() const
+{
+    return m_compaction.appliedBytes - m_compaction.bytesInSnapshot;
+}
+
+/// Takes a snapshot before it is due if that frees space: the log is long, or keys were deleted.
+void Replica::compactIfNeeded()
+{
+    if (m_snapshotting || m_compaction.blocked || m_applied <= m_snapshotIndex)
+        return;
+    const qint64 size = estimatedSnapshotBytes();
+    const bool hasShrunk = m_space.isLow() && size + kQuotaMiB < m_compaction.snapshotBytes;
+    if (logBytes() <= m_quota.logBytes / 2 && !hasShrunk)
+        return;
+    if (m_world.disk.space().free > size) {
+        saveSnapshot(state(), Saving::AtOnce);
+        return;
+    }
+    m_compaction.blocked = true;
+    removeSuperseded(m_compaction.durableSnapshot);
+}
+
+wal::Snapshotter::Keep Replica::snapshotsToKeep() const
+{
+    const qint64 size = std::max(estimatedSnapshotBytes(), m_compaction.snapshotBytes);
+    return m_space.isLow() || !m_quota.fitsOlderSnapshots(size) ? wal::Snapshotter::Keep::NoOlder
+                                                                : wal::Snapshotter::Keep::OneOlder;
+}
+
+/// A follower that is compacting an overlong log takes no more entries until it has finished.
+bool Replica::isLogOverQuota() const
+{
+    return logBytes() > m_quota.logBytes;
+}
+
+/// code::noLeader: the write is proposed again after the next tick.
+Result<void> Replica::findLogSpace(const WriteRequest &request)
+{
+    if (request.value.size() <= kSmallValueBytes ||
+        logBytes() + m_raft->uncommittedBytes() <= m_quota.logBytes)
+        return {};
+    compactIfNeeded();
+    if (isLogOverQuota() && m_compaction.blocked)
+        return fail(
+            code::noSpace,
+            QStringLiteral("no space: the disk is too full to compact the log; delete keys or "
+                           "free disk space"));
+    return fail(code::noLeader, QStringLiteral("the log is being compacted"));
+}
+
+/// The event history keeps the values of overwritten and deleted keys. It is replicated state, so a
+/// member cannot shorten it alone: the leader displaces it with small events, which members of
+/// every version apply alike.
+void Replica::trimHistory()
+{
+    if (!isLeader() || m_world.machine.historyBytes() <= m_quota.historyBytes ||
+        m_quota.historyBytes >= WatchHub::kWindowBytes || m_applied < m_compaction.trimIndex ||
+        !findRoomToDelete())
+        return;
+    if (!findRoom())
+        m_time.stand(m_world.clock.monotonicMs());
+    qCInfo(lcStore) << "Discarding the event history to save disk space";
+    Command command = timed();
+    command.write.key = QStringLiteral("/_qd/history-trim");
+    const QByteArray entry = encodeCommand(command);
+    for (size_t i = 0; i < WatchHub::kWindow; ++i) {
+        const auto index = m_raft->propose(entry);
+        if (!index)
+            return;
+        m_compaction.trimIndex = *index;
+    }
+}
+
+} // namespace qd::store
