@@ -5,6 +5,8 @@
 #include "shared/base/signs_of_life.h"
 #include "shared/security/verify.h"
 
+#include <QNetworkProxy>
+
 namespace qd::peer {
 
 namespace {
@@ -54,6 +56,7 @@ void Link::dial()
 {
     m_socket.abort();
     m_buffer.clear();
+    m_socket.setProxy(QNetworkProxy::NoProxy);
     m_socket.setSslConfiguration(security::clientTls(m_credentials, security::alpnRaft));
     m_socket.connectToHostEncrypted(address().host, address().port);
     m_dialling.start();

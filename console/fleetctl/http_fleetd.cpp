@@ -4,6 +4,7 @@
 #include "shared/http/exchange.h"
 
 #include <QLocalSocket>
+#include <QNetworkProxy>
 #include <QSslSocket>
 
 namespace qd::fleetctl {
@@ -101,6 +102,7 @@ Result<Reply> HttpFleetd::ask(const QByteArray &method, const QString &path, con
     }
     const bool encrypted = url.scheme() == QLatin1String("https");
     QSslSocket socket;
+    socket.setProxy(QNetworkProxy::NoProxy);
     socket.setSslConfiguration(m_setup.tls);
     const auto port = quint16(url.port(encrypted ? 443 : 80));
     if (encrypted)

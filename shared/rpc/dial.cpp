@@ -2,6 +2,7 @@
 #include "shared/rpc/dial.h"
 
 #include <QCborArray>
+#include <QNetworkProxy>
 
 namespace qd::rpc {
 namespace {
@@ -27,6 +28,7 @@ public:
                 where() + QStringLiteral("no answer within %1 ms").arg(m_target.timeoutMs)));
         });
         m_timer.start(target.timeoutMs);
+        m_socket->setProxy(QNetworkProxy::NoProxy);
         m_socket->setSslConfiguration(target.tls);
         // The verdict on the certificate is `verify`'s; Qt only asks for it (QueryPeer).
         m_socket->connectToHostEncrypted(target.address, target.port);

@@ -2,9 +2,28 @@
 #include "shared/security/tls_server.h"
 
 #include <QHostAddress>
+#include <QNetworkProxy>
 #include <QSslSocket>
+#include <QTimer>
+#include <algorithm>
+#include <limits>
 
 namespace qd::security {
+
+TlsServer::TlsServer(QObject *parent)
+    : QSslServer(parent)
+{
+    constexpr int kBacklog = 1024;
+    constexpr int kResumeMs = 200;
+    setProxy(QNetworkProxy::NoProxy);
+    setListenBacklogSize(kBacklog);
+    // Qt counts unfinished handshakes as pending connections. It stops accepting at the maximum
+    // and after an error such as EMFILE, and resumes in neither case.
+    setMaxPendingConnections(std::numeric_limits<int>::max());
+    connect(this, &QTcpServer::acceptError, this, [this] {
+        QTimer::singleShot(kResumeMs, this, [this] { resumeAccepting(); });
+    });
+}
 
 void TlsServer::incomingConnection(qintptr descriptor)
 {
@@ -12,8 +31,29 @@ void TlsServer::incomingConnection(qintptr descriptor)
     // The base class has made a child of it, which it hands on when the handshake is done.
     auto *const socket =
         qobject_cast<QSslSocket *>(children().isEmpty() ? nullptr : children().last());
-    if (socket && socket->socketDescriptor() == descriptor)
-        watch(socket);
+    if (!socket || socket->socketDescriptor() != descriptor)
+        return;
+    watch(socket);
+    limitHandshakes();
+    m_handshakes.append(socket);
+}
+
+/// Closes the oldest connection that has sent nothing, or else the oldest of all.
+void TlsServer::limitHandshakes()
+{
+    m_handshakes.removeIf([](const QPointer<QSslSocket> &socket) {
+        return !socket || socket->isEncrypted() || socket->state() != QSslSocket::ConnectedState;
+    });
+    if (m_handshakes.size() < kMaxHandshakes)
+        return;
+    const auto silent =
+        std::find_if(m_handshakes.cbegin(), m_handshakes.cend(), [](const auto &socket) {
+            return socket->mode() == QSslSocket::UnencryptedMode;
+        });
+    QSslSocket *const displaced =
+        m_handshakes.takeAt(silent == m_handshakes.cend() ? 0 : silent - m_handshakes.cbegin());
+    displaced->abort();
+    displaced->deleteLater();
 }
 
 void TlsServer::watch(QSslSocket *socket)

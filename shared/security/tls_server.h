@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include <QPointer>
 #include <QSslServer>
+#include <QSslSocket>
 
 namespace qd::security {
 
@@ -11,7 +13,10 @@ namespace qd::security {
 class TlsServer : public QSslServer {
     Q_OBJECT
 public:
-    using QSslServer::QSslServer;
+    /// Beyond this number of unfinished handshakes, a new connection displaces an older one.
+    static constexpr qsizetype kMaxHandshakes = 256;
+
+    explicit TlsServer(QObject *parent = nullptr);
 
 Q_SIGNALS:
     /// `peer`: address and port.
@@ -22,6 +27,9 @@ protected:
 
 private:
     void watch(QSslSocket *socket);
+    void limitHandshakes();
+
+    QList<QPointer<QSslSocket>> m_handshakes; ///< oldest first
 };
 
 } // namespace qd::security

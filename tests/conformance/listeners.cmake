@@ -1,0 +1,1 @@
+qd_python_test(conformance_listeners SCRIPT listeners.py TIMEOUT 180 LABEL conformance AREA store)
