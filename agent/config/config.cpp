@@ -268,11 +268,50 @@ QList<Setting> portSettings()
          [](Config &c, const QString &v) { return wholeNumber(c.peerOldPort, v, 0, 65535); }},
         {QStringLiteral("control-port"), own("QD_CONTROL_PORT"),
          QStringLiteral("port of the control API (default: 7443)"),
-         [](Config &c, const QString &v) { return wholeNumber(c.controlPort, v, 1, 65535); }},
+         [](Config &c, const QString &v) {
+             c.isControlPortSet = true;
+             return wholeNumber(c.controlPort, v, 1, 65535);
+         }},
         {QStringLiteral("fleet-port"), own("QD_FLEET_PORT"),
          QStringLiteral(
              "port of the fleet HTTP API (default: 49153; 0 disables it and /run/fleet.sock)"),
          [](Config &c, const QString &v) { return wholeNumber(c.fleetPort, v, 0, 65535); }}};
+}
+
+Result<void> localAccess(Config &config, const QString &value)
+{
+    config.openLocalAccess = value == QLatin1String("open");
+    if (config.openLocalAccess || value == QLatin1String("restricted"))
+        return {};
+    return fail(
+        code::badInput,
+        QStringLiteral("Invalid value \"%1\"; expected \"restricted\" or \"open\"").arg(value));
+}
+
+Result<void> trustedUids(Config &config, const QString &value)
+{
+    constexpr qint64 kMaxUid = 0xffff'fffe;
+    config.trustedUids.clear();
+    const QStringList words = value.split(QLatin1Char(','), Qt::SkipEmptyParts);
+    for (const QString &word : words) {
+        if (auto read = wholeNumber(config.trustedUids.emplace_back(), word, 0, kMaxUid); !read)
+            return read;
+    }
+    return {};
+}
+
+QList<Setting> accessSettings()
+{
+    return {
+        {QStringLiteral("local-access"), own("QD_LOCAL_ACCESS"),
+         QStringLiteral(
+             "restricted: only root, the agent's user and the group quarterdeck may change\n"
+             "units, members and protected keys over HTTP; open: every local user may\n"
+             "(default: restricted)"),
+         localAccess},
+        {QStringLiteral("trusted-uids"), own("QD_TRUSTED_UIDS"),
+         QStringLiteral("further local users with full access over HTTP, as uid,uid"),
+         trustedUids}};
 }
 
 /// etcd's names beside ours, and settings that only etcd has.
@@ -287,7 +326,7 @@ QList<Setting> withEtcds(QList<Setting> all)
             all.begin(), all.end(), [own = own](const Setting &each) { return each.key == own; });
         all.append({etcds, {}, QStringLiteral("etcd: alias for --") + own, same->apply});
     }
-    return all + portSettings() + beginningSettings() + etcdSettings();
+    return all + portSettings() + accessSettings() + beginningSettings() + etcdSettings();
 }
 
 } // namespace
@@ -313,7 +352,10 @@ const QList<Setting> &settings()
          [](Config &c, const QString &v) { return address(c.address, v); }},
         {QStringLiteral("machine-id"), own("QD_MACHINE_ID"),
          QStringLiteral("machine ID, 32 hexadecimal digits (default: from /etc/machine-id)"),
-         [](Config &c, const QString &v) { return machineId(c.machineId, v); }},
+         [](Config &c, const QString &v) {
+             c.isMachineIdSet = true;
+             return machineId(c.machineId, v);
+         }},
         {QStringLiteral("unit-engine"), own("QD_UNIT_ENGINE"),
          QStringLiteral("unit engine: unitd, systemd, or the path of systemd's private socket "
                         "(default: unitd)"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/etcd/event_json.h"
 
+#include "agent/etcd/secret_filter.h"
 #include "agent/store/cause_text.h"
 
 #include <QDateTime>
@@ -281,13 +282,16 @@ QByteArray eventJson(const Event &event, bool bare)
     return out;
 }
 
-Result<Found> foundJson(const store::StoreClient &store, const store::GetRequest &request)
+Result<Found>
+foundJson(const store::StoreClient &store, const store::GetRequest &request, bool hidesSecrets)
 {
     Found out;
     out.body.reserve(1024);
     out.body.append("{\"action\":\"get\",\"node\":");
     NodeJson node(out.body);
-    const auto index = store.walkLocal(request, node);
+    SecretFilter filtered(node);
+    const auto index =
+        hidesSecrets ? store.walkLocal(request, filtered) : store.walkLocal(request, node);
     if (!index)
         return fail(index.error());
     out.body.append("}\n");

@@ -41,7 +41,8 @@ struct Found {
     QByteArray body;
     quint64 storeIndex = 0;
 };
-Result<Found> foundJson(const store::StoreClient &store, const store::GetRequest &request);
+Result<Found> foundJson(
+    const store::StoreClient &store, const store::GetRequest &request, bool hidesSecrets = false);
 
 /// With `bare` the answer to noValueOnSuccess: the action alone.
 QByteArray eventJson(const store::Event &event, bool bare = false);

@@ -11,7 +11,8 @@ namespace qd::etcd {
 /// A request to /v2/keys, understood.
 struct KeyRequest {
     std::variant<store::GetRequest, store::WriteRequest, store::WatchRequest> what;
-    bool bare = false; ///< noValueOnSuccess: answer with the action alone
+    bool bare = false;         ///< noValueOnSuccess: answer with the action alone
+    bool hidesSecrets = false; ///< the caller is unprivileged, and the result may contain secrets
 
     /// It is about a whole subtree.
     bool recursive() const

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/etcd/service.h"
 
+#include "agent/etcd/change_description.h"
 #include "agent/etcd/event_json.h"
 #include "agent/etcd/key_request.h"
 #include "agent/etcd/metrics.h"
 #include "agent/etcd/plain_answers.h"
+#include "agent/etcd/protection.h"
 #include "agent/etcd/statistics_json.h"
 #include "agent/store/tree.h"
 #include "shared/base/clock.h"
@@ -172,7 +174,7 @@ void Service::handleFigures(const Request &request, const Answer &answer)
     if (!m_sites.admits(request, answer))
         return;
     if (request.path == QByteArrayView("/metrics") || request.path == QByteArrayView("/health"))
-        return route(request, request.path, answer);
+        return routePage(request, request.path, answer);
     answer.send(notFound());
 }
 
@@ -180,6 +182,22 @@ void Service::route(const Request &request, QByteArrayView path, const Answer &a
 {
     if (isAt(path, kKeys))
         return keys(request, path.sliced(kKeys.size()), answer);
+    if (requestProtection(request) == Protection::None)
+        return routePage(request, path, answer);
+    const auto change = describeRouteChange(request, path, m_auth.isEnabled());
+    const Answer tracked = change ? m_changes.track(answer, *change) : answer;
+    if (!http::isPrivileged(m_setup.access, request))
+        return tracked.send(denialResponse(request, false));
+    routePage(request, path, tracked);
+}
+
+void Service::setChangeObserver(std::function<void(const http::Change &)> observer)
+{
+    m_changes.setObserver(std::move(observer));
+}
+
+void Service::routePage(const Request &request, QByteArrayView path, const Answer &answer)
+{
     if (isAt(path, kMembers))
         return m_members.handle(request, path.sliced(kMembers.size()), answer);
     if (isAt(path, kAuth))
@@ -287,19 +305,40 @@ void Service::keys(const Request &request, QByteArrayView key, const Answer &ans
     const QString asked = QString::fromUtf8(key); // with its slash at the end: patterns tell it
     while (key.endsWith('/'))
         key.chop(1);
-    const auto parsed = readKeyRequest(request, key.isEmpty() ? QByteArrayView("/") : key);
+    auto parsed = readKeyRequest(request, key.isEmpty() ? QByteArrayView("/") : key);
+    const Protection protection =
+        keyProtection(request.method, asked, parsed && parsed->recursive());
+    const bool isChange = protection == Protection::Denied && !http::onlyReads(request.method);
+    const Answer tracked =
+        isChange ? m_changes.track(answer, describeKeyChange(request, asked, m_auth.isEnabled()))
+                 : answer;
+    const bool isRestricted =
+        protection != Protection::None &&
+        (!request.field(kFilterHeader).isNull() || !http::isPrivileged(m_setup.access, request));
+    if (isRestricted && protection == Protection::Denied)
+        return tracked.send(denialResponse(request, true));
     if (!parsed) {
-        sendEvent(fail(parsed.error()), false, answer);
+        sendEvent(fail(parsed.error()), false, tracked);
         return;
     }
+    parsed->hidesSecrets = isRestricted;
+    if (isRestricted)
+        tracked.also(kFilterHeader.toByteArray() + ": true\r\n");
+    authenticate(request, *parsed, asked, tracked);
+}
+
+/// Applies etcd's own users and roles, then performs the request.
+void Service::authenticate(
+    const Request &request, const KeyRequest &parsed, const QString &key, const Answer &answer)
+{
     const Method method = request.method;
     const bool reads = method == Method::Get || method == Method::Head;
     if (!m_auth.isEnabled() && (reads ? m_auth.mayRead() : m_auth.isCertain()))
-        return perform(*parsed, method, answer);
+        return perform(parsed, method, answer);
     m_auth.askKey(
-        auth::Claim::of(request), asked, parsed->recursive(),
+        auth::Claim::of(request), key, parsed.recursive(),
         reads ? auth::Access::Read : auth::Access::Write,
-        [self = std::weak_ptr(m_self), parsed = *parsed, method, answer](const Result<void> &may) {
+        [self = std::weak_ptr(m_self), parsed, method, answer](const Result<void> &may) {
             const auto alive = self.lock();
             if (!alive)
                 return;
@@ -319,11 +358,11 @@ store::Statistics Service::statistics() const
 void Service::perform(const KeyRequest &request, Method method, const Answer &answer)
 {
     if (const auto *wanted = std::get_if<store::WatchRequest>(&request.what))
-        return watch(*wanted, answer);
+        return watch(*wanted, request.hidesSecrets, answer);
     const auto *const get = std::get_if<store::GetRequest>(&request.what);
     const auto asked = m_requests.begin(method, get != nullptr && get->quorum);
     if (get != nullptr)
-        return read(*get, asked, answer);
+        return read(*get, request.hidesSecrets, asked, answer);
     m_store.write(
         std::get<store::WriteRequest>(request.what),
         [self = std::weak_ptr(m_self), bare = request.bare, asked,
@@ -334,21 +373,22 @@ void Service::perform(const KeyRequest &request, Method method, const Answer &an
 }
 
 void Service::read(
-    const store::GetRequest &request, const RequestFigures::Asked &asked, const Answer &answer)
+    const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
+    const Answer &answer)
 {
     if (!request.quorum)
-        return show(request, asked, answer);
+        return show(request, hidesSecrets, asked, answer);
     // What this member has when its answer comes is recent enough to be shown.
     store::GetRequest recent = request;
     recent.recursive = false;
     m_store.get(
-        recent,
-        [self = std::weak_ptr(m_self), request, asked, answer](const Result<store::Event> &event) {
+        recent, [self = std::weak_ptr(m_self), request, hidesSecrets, asked,
+                 answer](const Result<store::Event> &event) {
             const auto alive = self.lock();
             if (!alive)
                 return;
-            if (event && request.recursive)
-                return (*alive)->show(request, asked, answer);
+            if (event && (request.recursive || hidesSecrets))
+                return (*alive)->show(request, hidesSecrets, asked, answer);
             (*alive)->m_reads.count(store::Operation::Get, event.has_value());
             (*alive)->m_requests.end(asked, (*alive)->sendEvent(event, false, answer));
         });
@@ -356,9 +396,10 @@ void Service::read(
 
 /// From this member's own store.
 void Service::show(
-    const store::GetRequest &request, const RequestFigures::Asked &asked, const Answer &answer)
+    const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
+    const Answer &answer)
 {
-    auto found = foundJson(m_store, request);
+    auto found = foundJson(m_store, request, hidesSecrets);
     m_reads.count(store::Operation::Get, found.has_value());
     if (!found)
         return m_requests.end(asked, sendEvent(fail(found.error()), false, answer));
@@ -395,11 +436,11 @@ int Service::sendEvent(const Result<store::Event> &event, bool bare, const Answe
     return status;
 }
 
-void Service::watch(const store::WatchRequest &request, const Answer &answer)
+void Service::watch(const store::WatchRequest &request, bool hidesSecrets, const Answer &answer)
 {
     const auto held = std::make_shared<WatchAnswer>(
         answer, m_texts, raftFields(m_cluster.storeIndex()), m_errorFields);
-    held->start(m_store, request);
+    held->start(m_store, request, hidesSecrets);
 }
 
 } // namespace qd::etcd

@@ -7,6 +7,8 @@
 #include "agent/etcd/metrics.h"
 #include "agent/etcd/watch_answer.h"
 #include "agent/store/store_client.h"
+#include "shared/http/access.h"
+#include "shared/http/change_reporter.h"
 #include "shared/http/server.h"
 #include "shared/http/site_guard.h"
 
@@ -44,6 +46,7 @@ public:
         /// election lasts about as long; etcdctl waits for 2 s.
         int firstReadMs = 1'500;
         qsizetype waitingPasswords = auth::Passwords::kMostWaiting; ///< as Passwords has it
+        http::AccessPolicy access = {};
     };
     struct Stores {
         store::StoreClient &open; ///< what the keys API shows
@@ -66,6 +69,9 @@ public:
     void keys(const http::Request &request, QByteArrayView key, const http::Answer &answer);
     /// What was done to this member's store, with what clients have read here.
     store::Statistics statistics() const;
+    /// `observer` is called with the final status of every request, refused or not, that changes
+    /// protected keys, members, users, roles or settings.
+    void setChangeObserver(std::function<void(const http::Change &)> observer);
 
 private:
     struct Page;
@@ -74,12 +80,16 @@ private:
     void handle(const http::Request &request, const http::Answer &answer);
     void handleFigures(const http::Request &request, const http::Answer &answer);
     void route(const http::Request &request, QByteArrayView path, const http::Answer &answer);
+    void routePage(const http::Request &request, QByteArrayView path, const http::Answer &answer);
+    void authenticate(
+        const http::Request &request, const KeyRequest &parsed, const QString &key,
+        const http::Answer &answer);
     void perform(const KeyRequest &request, http::Method method, const http::Answer &answer);
     void read(
-        const store::GetRequest &request, const RequestFigures::Asked &asked,
+        const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
         const http::Answer &answer);
     void show(
-        const store::GetRequest &request, const RequestFigures::Asked &asked,
+        const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
         const http::Answer &answer);
     void health(const http::Request &request, const http::Answer &answer) const;
     void version(const http::Request &request, const http::Answer &answer) const;
@@ -90,7 +100,7 @@ private:
     void metrics(const http::Request &request, const http::Answer &answer) const;
     void debugVars(const http::Request &request, const http::Answer &answer) const;
     void logLevel(const http::Request &request, const http::Answer &answer) const;
-    void watch(const store::WatchRequest &request, const http::Answer &answer);
+    void watch(const store::WatchRequest &request, bool hidesSecrets, const http::Answer &answer);
     /// The answer's status.
     int sendEvent(const Result<store::Event> &event, bool bare, const http::Answer &answer) const;
     QByteArray raftFields(quint64 storeIndex) const;
@@ -104,6 +114,7 @@ private:
     store::Statistics m_reads; ///< of clients, here
     mutable HealthFigures m_health;
     RequestFigures m_requests;
+    http::ChangeReporter m_changes;
     QByteArray m_clusterField;
     QByteArray m_errorFields;
     std::shared_ptr<EventTexts> m_texts = std::make_shared<EventTexts>();

@@ -2,6 +2,7 @@
 #include "agent/etcd/watch_answer.h"
 
 #include "agent/etcd/event_json.h"
+#include "agent/etcd/protection.h"
 
 namespace qd::etcd {
 
@@ -14,9 +15,11 @@ const QByteArray &EventTexts::of(const store::Event &event)
     return m_text;
 }
 
-void WatchAnswer::start(store::StoreClient &store, store::WatchRequest request)
+void WatchAnswer::start(store::StoreClient &store, store::WatchRequest request, bool hidesSecrets)
 {
     m_stream = request.stream;
+    m_hidesSecrets = hidesSecrets;
+    request.stream = m_stream || hidesSecrets; // a skipped event must not end the watch
     request.stands = [self = weak_from_this()] {
         if (const auto alive = self.lock())
             alive->sendHead();
@@ -44,6 +47,8 @@ void WatchAnswer::onEvent(const Result<store::Event> &event)
         return;
     }
     sendHead();
+    if (event && m_hidesSecrets && isSecretKey(event->node.key.toUtf8()))
+        return;
     if (event && !m_answer.part(m_texts->of(*event)))
         waitForRoom();
     if (!event || !m_stream)

@@ -31,7 +31,7 @@ public:
     {
     }
 
-    void start(store::StoreClient &store, store::WatchRequest request);
+    void start(store::StoreClient &store, store::WatchRequest request, bool hidesSecrets = false);
 
 private:
     /// Tells the client that the watch stands; an error can no longer be its answer then.
@@ -45,6 +45,7 @@ private:
     QByteArray m_fields; ///< until they are sent
     QByteArray m_errorFields;
     bool m_stream = false;
+    bool m_hidesSecrets = false;
     bool m_begun = false;
     std::unique_ptr<store::Watch> m_watch;
 };

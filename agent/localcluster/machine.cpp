@@ -234,6 +234,8 @@ std::vector<Sibling> siblings(const NodeSpec &spec)
         spec.address,
         QStringLiteral("--presence-ttl"),
         QString::number(spec.presenceTtl)};
+    if (const int user = qEnvironmentVariableIntValue("SUDO_UID"); user > 0) // the cluster's owner
+        agent.command << QStringLiteral("--trusted-uids") << QString::number(user);
     agent.log = log + QStringLiteral("agent.log");
     return {engine, agent};
 }

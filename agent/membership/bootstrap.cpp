@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/membership/bootstrap.h"
 
+#include "agent/config/control_port.h"
 #include "agent/membership/founding.h"
 #include "agent/membership/setup.h"
 #include "shared/api/methods/membership.h"
@@ -211,9 +212,14 @@ void Bootstrap::enter()
 {
     if (const auto made = makeCredentials(m_self, false); !made)
         return settle(fail(made.error()));
-    for (const NamedPlace &each : std::as_const(m_config.etcd.initialCluster)) {
-        if (each.name != m_config.name)
-            m_asked.append(each.place);
+    const bool usesFallback = m_config.controlPort == fallbackControlPort(m_config.peerPort);
+    const quint16 usual = usesFallback ? kStandardControlPort : m_config.controlPort;
+    for (const auto &[name, place] : std::as_const(m_config.etcd.initialCluster)) {
+        if (name == m_config.name)
+            continue;
+        if (place.port != m_config.peerPort && !m_config.isControlPortSet) // it may share a host
+            m_asked.append({place.scheme, place.host, fallbackControlPort(place.port)});
+        m_asked.append({place.scheme, place.host, usual});
     }
     m_refusal = {
         code::unreachable, QStringLiteral("--initial-cluster names no other member"), {}, nullptr};
@@ -231,7 +237,7 @@ void Bootstrap::askNext()
     const Endpoint place = m_asked.takeFirst();
     rpc::Target target;
     target.address = place.host;
-    target.port = m_config.controlPort;
+    target.port = place.port;
     target.tls = security::clientTls(*credentials, security::alpnControl);
     target.client = QStringLiteral("member ") + m_config.name;
     target.verify = [root = credentials->authority](const QSslSocket &socket) -> Result<void> {

@@ -14,6 +14,7 @@ namespace qd::node {
 namespace {
 
 constexpr int kMaxRetrySeconds = 64;
+constexpr int kTooManyRequests = 429;
 
 QJsonObject nodeOf(const QByteArray &json)
 {
@@ -30,6 +31,34 @@ tl::unexpected<Error> bad(const QString &sentence)
 bool isLost(int status, const QByteArray &method)
 {
     return status == 0 || (status >= 500 && method == "GET");
+}
+
+/// For example "HTTP 429 Too Many Requests".
+QString statusText(const QNetworkReply &reply)
+{
+    const QString text =
+        QStringLiteral("HTTP %1 %2")
+            .arg(
+                reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toString(),
+                reply.attribute(QNetworkRequest::HttpReasonPhraseAttribute).toString());
+    return text.trimmed();
+}
+
+/// Why a response ends the discovery; empty if the caller handles its status.
+QString refusalCause(const QNetworkReply &reply, int status)
+{
+    if (status >= 300 && status < 400) {
+        const QString location = QString::fromUtf8(reply.rawHeader("Location").left(300));
+        if (reply.error() == QNetworkReply::InsecureRedirectError)
+            return QStringLiteral("the service redirects to another origin, %1 (%2), which is not "
+                                  "followed; pass that URL to --discovery if you trust it")
+                .arg(location, statusText(reply));
+        return QStringLiteral("cannot follow the redirect to \"%1\" (%2): %3")
+            .arg(location, statusText(reply), reply.errorString());
+    }
+    // The keys API itself uses 400 (an expired watch index), 404 and 412.
+    const bool isRefused = status > 400 && status < 500 && status != 404 && status != 412;
+    return isRefused ? QStringLiteral("the service answers ") + statusText(reply) : QString();
 }
 
 } // namespace
@@ -96,6 +125,7 @@ Discovery::Discovery(const QString &url, const QString &proxy, const QString &tr
     if (!trusted.isEmpty() && !m_tls.addCaCertificates(trusted))
         m_unusable = trusted;
     const QUrl way(proxy);
+    m_network.setProxy(QNetworkProxy::NoProxy); // like etcd, ignore http_proxy
     if (!proxy.isEmpty())
         m_network.setProxy(QNetworkProxy(
             QNetworkProxy::HttpProxy, way.host(), quint16(way.port(8080)), way.userName(),
@@ -143,13 +173,18 @@ void Discovery::ask(
     connect(reply, &QNetworkReply::finished, this, [=, this] {
         reply->deleteLater();
         const int status = reply->attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-        if (!isLost(status, method)) {
+        const bool isThrottled = status == kTooManyRequests;
+        if (!isLost(status, method) && !isThrottled) {
+            if (const QString cause = refusalCause(*reply, status); !cause.isEmpty())
+                return finish(bad(cause));
             m_retrySeconds = 2;
             return heard(status, reply->readAll(), reply->rawHeader("X-Etcd-Index").toULongLong());
         }
+        if (const int wanted = reply->rawHeader("Retry-After").toInt(); wanted > 0)
+            m_retrySeconds = std::min(wanted, kMaxRetrySeconds);
         qCWarning(lcNode).noquote()
             << "discovery: error connecting to" << m_url.toString() << "- retrying in"
-            << m_retrySeconds << "s:" << reply->errorString();
+            << m_retrySeconds << "s:" << (status == 0 ? reply->errorString() : statusText(*reply));
         QTimer::singleShot(
             m_retrySeconds * 1'000, this, [=, this] { ask(method, below, query, form, heard); });
         m_retrySeconds = std::min(m_retrySeconds * 2, kMaxRetrySeconds);

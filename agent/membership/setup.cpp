@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/membership/setup.h"
 
+#include "agent/config/control_port.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
 #include "shared/base/random.h"
@@ -164,6 +165,9 @@ void TokenRequest::start(const Config &config, const QString &kind, const QStrin
     rpc::Target target;
     target.address = config.address.isEmpty() ? identity->self.address : config.address;
     target.port = config.controlPort;
+    if (const quint16 stored = identity->self.controlPort;
+        !config.isControlPortSet && stored == fallbackControlPort(identity->self.peerPort))
+        target.port = stored;
     target.tls = security::clientTls(*credentials, security::alpnControl);
     target.client = QStringLiteral("quarterdeckd token");
     target.verify = [root = credentials->authority](const QSslSocket &socket) -> Result<void> {

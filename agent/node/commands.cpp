@@ -11,6 +11,7 @@
 #include "agent/membership/setup.h"
 #include "agent/node/agent_run.h"
 #include "agent/node/heap.h"
+#include "agent/node/host_share.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "shared/base/crash_report.h"
 #include "shared/base/log.h"
@@ -172,13 +173,21 @@ int runWith(const Config &config)
     return again && status == kDone ? beginAnew(program) : status;
 }
 
+int runSharingHost(Config config)
+{
+    const HostShare share(config);
+    return runWith(config);
+}
+
 } // namespace
 
 int runCommand(const QStringList &words)
 {
     int status = kFailed;
     const auto config = plainConfig(words, &status);
-    return config ? runWith(*config) : status;
+    if (!config)
+        return status;
+    return config->etcd.listenPeer.isEmpty() ? runWith(*config) : runSharingHost(*config);
 }
 
 int etcdCommand(const QStringList &words)
@@ -199,7 +208,7 @@ int etcdCommand(const QStringList &words)
     const bool isNew = !QFile::exists(config->paths.identity());
     if (isNew && !isBootstrapAsked(*config) && config->etcd.proxy == EtcdOptions::Proxy::Off)
         config->etcd.initialCluster = aloneAt(*config);
-    return runWith(*config);
+    return runSharingHost(*config);
 }
 
 int initCommand(const QStringList &words)

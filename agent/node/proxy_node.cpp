@@ -3,6 +3,7 @@
 
 #include "agent/membership/identity.h"
 #include "agent/node/client_tls.h"
+#include "agent/node/http_access.h"
 #include "shared/base/log.h"
 #include "shared/http/client_tls.h"
 
@@ -94,6 +95,7 @@ etcd::Proxy::Setup setupOf(const Config &config)
     out.dialMs = config.etcd.proxyDialMs;
     out.writeMs = config.etcd.proxyWriteMs;
     out.readMs = config.etcd.proxyReadMs;
+    out.access = accessPolicy(config);
     out.machine = config.machineId;
     out.record = recordOf(config);
     return out;
@@ -146,6 +148,8 @@ Result<void> ProxyNode::start()
     if (!memberTls)
         return fail(memberTls.error());
     etcd::Proxy::Setup setup = setupOf(m_config);
+    for (const QString &warning : accessWarnings(m_config, m_config.address, false))
+        qCWarning(lcSecurity).noquote() << warning;
     setup.tls = *tls;
     setup.memberTls = *memberTls;
     m_proxy = std::make_unique<etcd::Proxy>(setup, m_clients + guessed(m_peers));

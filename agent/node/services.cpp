@@ -5,6 +5,7 @@
 #include "agent/fleet/leases/guard_process.h"
 #include "agent/journal/journal_reader.h"
 #include "agent/node/features.h"
+#include "agent/node/http_access.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "agent/update/boot.h"
 #include "shared/api/methods/cluster.h"
@@ -156,6 +157,7 @@ etcdSetup(const Config &config, const MemberInfo &self, const std::optional<http
 {
     etcd::Service::Setup out{QHostAddress(self.etcdAddress), self.etcdPort};
     out.tls = tls;
+    out.access = accessPolicy(config);
     out.hosts = hostsOf(config, self);
     out.oldPort = config.etcdOldPort;
     out.cors = config.etcd.cors;
@@ -176,6 +178,7 @@ fleet::v1::Server::Setup fleetServerSetup(const Config &config, const MemberInfo
     fleet::v1::Server::Setup out;
     out.address = isOpen ? QHostAddress(self.etcdAddress) : QHostAddress(QHostAddress::LocalHost);
     out.port = config.fleetPort;
+    out.access = accessPolicy(config);
     out.socket = config.paths.fleetSocket();
     out.hosts = hostsOf(config, self);
     return out;
@@ -262,8 +265,12 @@ void Services::startFleetServer()
 
 void Services::addAgentMethods()
 {
-    rpc::serve(m_control.methods(), api::kAgentAbout, [this](const auto &call) {
-        call.reply(api::AgentInfo{m_machineId, m_startedUs / 1000, QStringLiteral(QD_VERSION)});
+    const QStringList warnings = accessWarnings(m_config, m_etcdAddress, true);
+    for (const QString &warning : warnings)
+        qCWarning(lcSecurity).noquote() << warning;
+    rpc::serve(m_control.methods(), api::kAgentAbout, [this, warnings](const auto &call) {
+        call.reply(
+            api::AgentInfo{m_machineId, m_startedUs / 1000, QStringLiteral(QD_VERSION), warnings});
     });
     rpc::serve(m_control.methods(), api::kAgentRestart, [this](const auto &call) {
         if (const auto may = mayRestart(); !may)

@@ -7,8 +7,10 @@
 #include "agent/nodeunits/unit_kill.h"
 #include "agent/nodeunits/unit_properties.h"
 #include "agent/nodeunits/unit_texts.h"
+#include "agent/systemd/private_files.h"
 #include "shared/unitfile/unit_name.h"
 
+#include <QFile>
 #include <QStandardPaths>
 #include <QUuid>
 
@@ -25,12 +27,44 @@ const QString kUnitInterface = QStringLiteral("org.freedesktop.systemd1.Unit");
 const QString kManagerInterface = QStringLiteral("org.freedesktop.systemd1.Manager");
 const QString kRoot = QStringLiteral("/org/freedesktop/systemd1");
 
-QMap<QString, QString> textsOf(const QVariantMap &properties)
+/// An operator can run commands as root, so only a viewer is bound by file modes.
+bool isViewer(const rpc::Caller &caller)
+{
+    return caller.role < security::Role::Operator;
+}
+
+Result<void> checkReadable(const QList<UnitText> &files, const rpc::Caller &caller)
+{
+    for (const UnitText &file : files) {
+        if (isViewer(caller) && !file.sum.isEmpty() && !fleet::isWorldReadable(file.path))
+            return fail(
+                code::denied,
+                QStringLiteral(
+                    "Cannot read %1: it is not world-readable, so it needs the role operator.")
+                    .arg(file.path));
+    }
+    return {};
+}
+
+/// Whether the saved text starts from a file that is not world-readable: the link at `path`, or
+/// the unit file that a full copy overrides.
+bool copiesPrivateFile(const QString &path, bool full, const Result<QVariantMap> &properties)
+{
+    const QString fragment = full && properties
+                                 ? properties->value(QStringLiteral("FragmentPath")).toString()
+                                 : QString();
+    const auto isPrivate = [](const QString &file) {
+        return QFile::exists(file) && !fleet::isWorldReadable(file);
+    };
+    return isPrivate(path) || isPrivate(fragment);
+}
+
+QMap<QString, QString> textsOf(const QVariantMap &properties, const rpc::Caller &caller)
 {
     QMap<QString, QString> out;
     for (auto it = properties.begin(); it != properties.end(); ++it)
         out.insert(it.key(), propertyLine(it.value()));
-    return out;
+    return isViewer(caller) ? fleet::propertiesForViewer(out) : out;
 }
 
 /// A command's file, as a unit without a PATH of its own would find it.
@@ -156,7 +190,7 @@ void NodeUnitMethods::status(const rpc::CallOf<api::kNodeUnitStatus> &call)
         apply(row, properties, now);
         const UseMeter::Rows use = useOf(row.name, properties, processes, now);
         call.reply(api::NodeUnitDetails{
-            row, textsOf(properties), use.processes, use.units.first(),
+            row, textsOf(properties, call.caller()), use.processes, use.units.first(),
             JournalReader::lastLines(folder, row.name, kStatusLines)});
     };
     readProperties(engine, unit, [engine, unit, call, told](const Result<QVariantMap> &properties) {
@@ -263,6 +297,8 @@ void NodeUnitMethods::files(const rpc::CallOf<api::kNodeUnitFiles> &call)
             const auto full = readText(fullPath(folder, name));
             if (!all || !own || !full)
                 return call.reply(fail(!all ? all.error() : !own ? own.error() : full.error()));
+            if (const auto may = checkReadable(*all + QList{*own, *full}, call.caller()); !may)
+                return call.reply(fail(may.error()));
             call.reply(api::UnitFiles{name, *all, *own, *full});
         });
     });
@@ -276,16 +312,22 @@ void NodeUnitMethods::save(const rpc::CallOf<api::kNodeUnitSave> &call)
         return call.reply(
             fail(code::badInput, QStringLiteral("\"%1\" is no name of a unit.").arg(unit)));
     withFolder(engine, call.raw(), [engine, unit, call](const QString &folder) {
-        const QString path = call->full ? fullPath(folder, unit) : overridePath(folder, unit);
-        const auto written = writeText(path, call->text, call->sum);
-        if (!written)
-            return call.reply(fail(written.error()));
-        const api::SavedFile answer{*written};
-        if (!call->reload)
-            return call.reply(answer);
-        engine->manager(
-            QStringLiteral("Reload"), {}, [engine, call, answer](const Result<QVariantList> &read) {
-                call.reply(read ? Result<api::SavedFile>(answer) : fail(read.error()));
+        readProperties(
+            engine, unit, [engine, unit, call, folder](const Result<QVariantMap> &properties) {
+                const QString path =
+                    call->full ? fullPath(folder, unit) : overridePath(folder, unit);
+                const auto written = writeText(
+                    path, call->text, call->sum, copiesPrivateFile(path, call->full, properties));
+                if (!written)
+                    return call.reply(fail(written.error()));
+                const api::SavedFile answer{*written};
+                if (!call->reload)
+                    return call.reply(answer);
+                engine->manager(
+                    QStringLiteral("Reload"), {},
+                    [engine, call, answer](const Result<QVariantList> &read) {
+                        call.reply(read ? Result<api::SavedFile>(answer) : fail(read.error()));
+                    });
             });
     });
 }

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace qd::nodeunits {
@@ -37,9 +38,19 @@ Result<void> removeText(const QString &path)
     return {};
 }
 
+/// An edit must not make a private file readable.
+bool applyPermissions(int file, const QString &replaced, bool isPrivate)
+{
+    struct stat before = {};
+    if (::lstat(QFile::encodeName(replaced).constData(), &before) != 0 || !S_ISREG(before.st_mode))
+        return ::fchmod(file, isPrivate ? 0600 : 0644) == 0;
+    return ::fchown(file, before.st_uid, before.st_gid) == 0 &&
+           ::fchmod(file, before.st_mode & 0777) == 0;
+}
+
 /// By another name first: who reads it sees the old text or the new one. A link is replaced, not
 /// written through: what it leads to belongs to somebody else.
-Result<void> replaceText(const QString &path, const QByteArray &bytes)
+Result<void> replaceText(const QString &path, const QByteArray &bytes, bool isPrivate)
 {
     const QString folder = QFileInfo(path).path();
     if (!QDir().mkpath(folder))
@@ -48,9 +59,8 @@ Result<void> replaceText(const QString &path, const QByteArray &bytes)
     if (!file.open() || file.write(bytes) != bytes.size() || !file.flush() ||
         fsync(file.handle()) != 0)
         return cannot("write", path, file.errorString());
-    const auto everybodyReads = QFileDevice::ReadOwner | QFileDevice::WriteOwner |
-                                QFileDevice::ReadGroup | QFileDevice::ReadOther;
-    file.setPermissions(everybodyReads);
+    if (!applyPermissions(file.handle(), path, isPrivate))
+        return cannot("set the permissions of", path, qt_error_string(errno));
     if (std::rename(QFile::encodeName(file.fileName()), QFile::encodeName(path)) != 0)
         return cannot("write", path, qt_error_string(errno));
     file.setAutoRemove(false);
@@ -107,7 +117,8 @@ Result<QList<UnitText>> readTexts(const QVariantMap &properties)
     return out;
 }
 
-Result<UnitText> writeText(const QString &path, const QString &text, const QString &sum)
+Result<UnitText>
+writeText(const QString &path, const QString &text, const QString &sum, bool isPrivate)
 {
     if (QFileInfo(path).symLinkTarget() == QLatin1String("/dev/null"))
         return fail(code::conflict, QStringLiteral("%1 is masked: unmask it first.").arg(path));
@@ -120,7 +131,8 @@ Result<UnitText> writeText(const QString &path, const QString &text, const QStri
     const QByteArray bytes = text.toUtf8();
     if (bytes.size() > kMostBytes)
         return fail(code::limit, QStringLiteral("A unit file has at most 256 KiB."));
-    const auto done = text.trimmed().isEmpty() ? removeText(path) : replaceText(path, bytes);
+    const auto done =
+        text.trimmed().isEmpty() ? removeText(path) : replaceText(path, bytes, isPrivate);
     if (!done)
         return fail(done.error());
     return readText(path);

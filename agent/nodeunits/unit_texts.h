@@ -27,7 +27,9 @@ Result<QList<UnitText>> readTexts(const QVariantMap &properties);
 
 /// Writes the file whole, or not at all. An empty text removes it, and its folder when that is
 /// empty then. `sum`: of the file as the writer knew it; code::conflict when it is another now,
-/// or a mask.
-Result<UnitText> writeText(const QString &path, const QString &text, const QString &sum);
+/// or a mask. An existing file keeps its owner and mode; a new one gets 0644, or 0600 with
+/// `isPrivate`.
+Result<UnitText>
+writeText(const QString &path, const QString &text, const QString &sum, bool isPrivate = false);
 
 } // namespace qd::nodeunits

@@ -5,14 +5,29 @@
 
 namespace qd::http {
 
+Answer Answer::observed(std::function<void(int status)> observer) const
+{
+    Answer copy = *this;
+    copy.m_observer = std::make_shared<std::function<void(int)>>(std::move(observer));
+    return copy;
+}
+
+void Answer::reportStatus(int status) const
+{
+    if (m_observer && *m_observer)
+        std::exchange(*m_observer, nullptr)(status);
+}
+
 void Answer::send(const Response &response) const
 {
+    reportStatus(response.status);
     if (const auto connection = m_connection.lock())
         connection->send(m_number, response);
 }
 
 void Answer::begin(int status, const QByteArray &fields) const
 {
+    reportStatus(status);
     if (const auto connection = m_connection.lock())
         connection->begin(m_number, status, fields);
 }

@@ -43,7 +43,13 @@ public:
     void hold(std::shared_ptr<void> owned) const;
     bool isOpen() const;
 
+    /// A copy that passes the response's status to `observer`, once, even if the client has left.
+    Answer observed(std::function<void(int status)> observer) const;
+
 private:
+    void reportStatus(int status) const;
+
+    std::shared_ptr<std::function<void(int)>> m_observer;
     std::weak_ptr<Connection> m_connection;
     quint64 m_number = 0;
 };

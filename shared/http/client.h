@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/http/peer.h"
+
 #include <QByteArray>
 
 namespace qd::http {
@@ -16,6 +18,8 @@ public:
     /// The common name of the certificate by which it has said who it is; empty: it has not, or the
     /// server does not go by certificates.
     virtual QByteArray certificateName() const = 0;
+    /// The local user or remote host behind it. The first call on a connection does the lookup.
+    virtual Peer peer() const { return {}; }
 };
 
 } // namespace qd::http

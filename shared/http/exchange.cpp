@@ -3,6 +3,7 @@
 
 #include "shared/base/signs_of_life.h"
 
+#include <QNetworkProxy>
 #include <QPointer>
 #include <array>
 
@@ -145,6 +146,7 @@ Exchange::Exchange(const Place &place, const QByteArray &request, const Times &t
         m_lost = true;
         lost();
     });
+    m_socket.setProxy(QNetworkProxy::NoProxy); // cluster traffic ignores http_proxy
     m_socket.setReadBufferSize(kReadAhead);
     limit(times.dialMs);
     if (place.tls) {

@@ -8,6 +8,7 @@
 #include "shared/http/poller.h"
 
 #include <QElapsedTimer>
+#include <QNetworkProxy>
 #include <QTcpServer>
 #include <QTimer>
 #include <algorithm>
@@ -172,6 +173,7 @@ private:
     {
         auto listener =
             std::make_unique<Listener>([this, make](int socket) { welcome(socket, make); });
+        listener->setProxy(QNetworkProxy::NoProxy);
         listener->setListenBacklogSize(kBacklog);
         goOnAccepting(*listener);
         auto done = listening(*listener, address, port);

@@ -4,6 +4,7 @@
 #include "shared/http/stream.h"
 
 #include <cerrno>
+#include <optional>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -62,6 +63,12 @@ public:
     }
 
     QByteArray address() const override { return peerAddress(m_socket); }
+    Peer peer() const override
+    {
+        if (!m_peer)
+            m_peer = identifyPeer(m_socket);
+        return *m_peer;
+    }
     bool isEncrypted() const override { return false; }
     QByteArray certificateName() const override { return {}; }
 
@@ -83,6 +90,7 @@ private:
 
     Poller &m_poller;
     int m_socket;
+    mutable std::optional<Peer> m_peer;
     Listener &m_listener;
     bool m_halfClosed = false;
     quint32 m_number;

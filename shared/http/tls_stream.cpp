@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <optional>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -105,6 +106,12 @@ public:
     bool isReady() const override { return m_greeted; }
 
     QByteArray address() const override { return peerAddress(m_socket); }
+    Peer peer() const override
+    {
+        if (!m_peer)
+            m_peer = identifyPeer(m_socket);
+        return *m_peer;
+    }
     bool isEncrypted() const override { return true; }
     QByteArray certificateName() const override
     {
@@ -198,6 +205,7 @@ private:
 
     Poller &m_poller;
     int m_socket;
+    mutable std::optional<Peer> m_peer;
     Listener &m_listener;
     TlsContext m_context;
     Session m_session;

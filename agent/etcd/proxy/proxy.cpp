@@ -3,8 +3,10 @@
 
 #include "agent/etcd/event_json.h"
 #include "agent/etcd/plain_answers.h"
+#include "agent/etcd/protection.h"
 #include "shared/base/log.h"
 #include "shared/http/client.h"
+#include "shared/http/url.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
@@ -98,6 +100,20 @@ struct Proxy::Call {
     std::unique_ptr<http::Exchange> exchange;
     bool streams = false; ///< the head has gone out
     http::Response whole; ///< of an answer whose length is known
+    /// Set if the member must remove secrets: the response to send if it does not confirm that.
+    std::optional<http::Response> ifUnfiltered;
+
+    /// Ends the call if the response may hold secrets that the caller must not see.
+    bool rejectUnfiltered(const http::AnswerReader::Head &head)
+    {
+        const QByteArray confirmation = kFilterHeader.toByteArray().toLower() + ':';
+        if (!ifUnfiltered || head.status != 200 ||
+            ('\n' + head.fields.toLower()).contains(QByteArray('\n' + confirmation)))
+            return false;
+        exchange.release()->deleteLater();
+        answer.send(*ifUnfiltered);
+        return true;
+    }
 };
 
 Result<QList<Endpoint>> clientEndpoints(QByteArrayView membersJson)
@@ -235,15 +251,35 @@ void Proxy::handle(const Request &request, const Answer &answer)
     if (m_setup.readOnly && !gets)
         return answer.send({501, {}, {}});
     const auto call = std::make_shared<Call>();
+    call->answer = answer;
+    if (!authorize(request, *call))
+        return;
     call->left = m_director.available(m_clock.monotonicMs());
     if (call->left.isEmpty())
         return answer.send({503, kJson, messageJson("proxy: zero endpoints currently available")});
     call->method = request.method;
     call->line = lineOf(request);
     call->rest = restOf(request);
-    call->answer = answer;
+    if (call->ifUnfiltered)
+        call->rest.prepend(kFilterHeader.toByteArray() + ": true\r\n");
     answer.hold(call);
     pass(call);
+}
+
+/// The member sees only the proxy, so the proxy checks its own callers. False: it has responded.
+bool Proxy::authorize(const Request &request, Call &call) const
+{
+    const Protection protection = requestProtection(request);
+    if (protection == Protection::None || http::isPrivileged(m_setup.access, request))
+        return true;
+    const QByteArray path = http::percentDecoded(request.path).value_or(QByteArray());
+    const http::Response denial = denialResponse(request, isKeysPath(http::cleanedPath(path)));
+    if (protection == Protection::Filtered) {
+        call.ifUnfiltered = denial;
+        return true;
+    }
+    call.answer.send(denial);
+    return false;
 }
 
 void Proxy::pass(const std::shared_ptr<Call> &call)
@@ -264,7 +300,7 @@ void Proxy::passTo(const std::shared_ptr<Call> &call, const Endpoint &member)
     http::Exchange::Ears ears;
     ears.head = [held](const http::AnswerReader::Head &head) {
         const auto of = held.lock();
-        if (!of)
+        if (!of || of->rejectUnfiltered(head))
             return;
         of->whole.status = head.status;
         of->whole.fields = head.fields;

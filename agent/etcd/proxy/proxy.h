@@ -4,6 +4,7 @@
 #include "agent/etcd/proxy/announcement.h"
 #include "agent/etcd/proxy/director.h"
 #include "shared/base/clock.h"
+#include "shared/http/access.h"
 #include "shared/http/exchange.h"
 #include "shared/http/server.h"
 #include "shared/http/site_guard.h"
@@ -33,6 +34,7 @@ public:
         QSslConfiguration memberTls = QSslConfiguration::defaultConfiguration();
         QString machine = {};   ///< its id; empty: it does not say that it is there
         QByteArray record = {}; ///< what it says then
+        http::AccessPolicy access = {};
     };
     /// `first` are asked who the members are before anybody else is known.
     Proxy(const Setup &setup, const QList<Endpoint> &first);
@@ -49,6 +51,7 @@ Q_SIGNALS:
 private:
     struct Call;
     void handle(const http::Request &request, const http::Answer &answer);
+    bool authorize(const http::Request &request, Call &call) const;
     void pass(const std::shared_ptr<Call> &call);
     void passTo(const std::shared_ptr<Call> &call, const Endpoint &member);
     void refresh();

@@ -275,7 +275,7 @@ void Api::explain(const Request &request, const QString &name, const Reply &repl
 void Api::send(const Reply &reply, int status, const QByteArray &json) const
 {
     QByteArray fields = "Server: fleetd/" + m_version.toLatin1() + "\r\n";
-    if (!json.isEmpty())
+    if (!json.isEmpty() || status == 204)
         fields += "Content-Type: application/json\r\n";
     reply({status, fields, json});
 }

@@ -24,6 +24,8 @@ public:
     void setGuard(std::function<bool()> isGuarded) { m_isGuarded = std::move(isGuarded); }
 
     void handle(const http::Request &request, const Reply &reply);
+    /// Responds with an error in fleet's format.
+    void refuse(const Reply &reply, int status, const QString &why = {}) const;
 
 private:
     using Show = void (Api::*)(const http::Request &, const QString &, const Reply &);
@@ -44,7 +46,6 @@ private:
     void explain(const http::Request &request, const QString &name, const Reply &reply);
 
     void send(const Reply &reply, int status, const QByteArray &json = {}) const;
-    void refuse(const Reply &reply, int status, const QString &why = {}) const;
     void refuse(const Reply &reply, const Error &error) const;
     UnitRegistry::Done whenDone(const Reply &reply, int status) const;
 

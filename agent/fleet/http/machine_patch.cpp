@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/http/machine_patch.h"
 
+#include "agent/fleet/http/json_member.h"
+
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -15,17 +17,16 @@ Result<MetadataChange> readChange(const QJsonObject &object)
     // As names of keys: the store hides those with "_" before them, and dots lead elsewhere.
     static const QRegularExpression form(
         QStringLiteral("^/((?!_|\\.+/)[^/]+)/metadata/((?!_|\\.+$)[A-Za-z0-9_.-]+)$"));
-    const QString verb = object.value(QLatin1String("op")).toString();
+    const QString verb = jsonMember(object, "op").toString();
     const bool removes = verb == QLatin1String("remove");
     if (!removes && verb != QLatin1String("add") && verb != QLatin1String("replace"))
         return fail(code::badInput, QStringLiteral("invalid op: expect add, remove, or replace"));
-    const auto path = form.match(object.value(QLatin1String("path")).toString());
+    const auto path = form.match(jsonMember(object, "path").toString());
     if (!path.hasMatch())
         return fail(code::badInput, QStringLiteral("machine metadata path invalid"));
-    const QJsonValue given = object.value(QLatin1String("value"));
-    const QString value = given.isObject()
-                              ? given.toObject().value(QLatin1String("value")).toString()
-                              : given.toString();
+    const QJsonValue given = jsonMember(object, "value");
+    const QString value =
+        given.isObject() ? jsonMember(given.toObject(), "value").toString() : given.toString();
     if (!removes && value.isEmpty())
         return fail(
             code::badInput, QStringLiteral("invalid value: add and replace require a value"));

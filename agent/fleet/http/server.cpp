@@ -1,19 +1,38 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/http/server.h"
 
+#include "agent/fleet/http/change_description.h"
 #include "shared/base/log.h"
 
 namespace qd::fleet::v1 {
 
 Server::Server(Setup setup, Api &api)
     : m_setup(std::move(setup))
+    , m_api(api)
     , m_sites({}, m_setup.hosts)
-    , m_server([this, &api](const http::Request &request, const http::Answer &answer) {
-        if (m_sites.admits(request, answer))
-            api.handle(
-                request, [answer](const http::Response &response) { answer.send(response); });
+    , m_server([this](const http::Request &request, const http::Answer &answer) {
+        handle(request, answer);
     })
 {
+}
+
+void Server::setChangeObserver(std::function<void(const http::Change &)> observer)
+{
+    m_changes.setObserver(std::move(observer));
+}
+
+void Server::handle(const http::Request &request, const http::Answer &answer)
+{
+    if (!m_sites.admits(request, answer))
+        return;
+    const bool reads = http::onlyReads(request.method);
+    const auto change = reads ? std::nullopt : describeChange(request);
+    const http::Answer tracked = change ? m_changes.track(answer, *change) : answer;
+    const auto reply = [tracked](const http::Response &response) { tracked.send(response); };
+    if (reads || http::isPrivileged(m_setup.access, request))
+        return m_api.handle(request, reply);
+    m_api.refuse(
+        reply, 403, http::denialMessage(request, QStringLiteral("change units or machines")));
 }
 
 Result<void> Server::start()

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "agent/fleet/http/api.h"
+#include "shared/http/access.h"
+#include "shared/http/change_reporter.h"
 #include "shared/http/server.h"
 #include "shared/http/site_guard.h"
 
@@ -17,6 +19,7 @@ public:
         quint16 port = 49153;
         QString socket;         ///< path of the local one; empty: none
         QStringList hosts = {}; ///< as http::SiteGuard's
+        http::AccessPolicy access = {};
     };
     /// `api` must outlive it.
     Server(Setup setup, Api &api);
@@ -24,8 +27,16 @@ public:
     /// code::io: the port is taken. A socket that cannot be had is only said in the log.
     Result<void> start();
 
+    /// `observer` is called with the final status of every request, refused or not, that changes a
+    /// unit or a machine's metadata.
+    void setChangeObserver(std::function<void(const http::Change &)> observer);
+
 private:
+    void handle(const http::Request &request, const http::Answer &answer);
+
     Setup m_setup;
+    Api &m_api;
+    http::ChangeReporter m_changes;
     http::SiteGuard m_sites;
     http::Server m_server;
 };

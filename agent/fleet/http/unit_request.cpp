@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/http/unit_request.h"
 
+#include "agent/fleet/http/json_member.h"
 #include "shared/unitfile/unit_file.h"
 
 #include <QJsonArray>
@@ -15,7 +16,7 @@ namespace {
 /// A string or nothing at all; Go takes null for an empty one.
 Result<QString> wordIn(const QJsonObject &object, const char *name)
 {
-    const QJsonValue value = object.value(QLatin1String(name));
+    const QJsonValue value = jsonMember(object, name);
     if (value.isUndefined() || value.isNull())
         return QString();
     if (!value.isString())
@@ -42,6 +43,18 @@ Result<unitfile::Option> readOption(const QJsonValue &value)
     return out;
 }
 
+/// The value with its continuation lines joined: fleetctl 1.0 sends the backslash and the newline.
+/// Empty if the value holds anything else that the parser would drop or read as another line.
+std::optional<QString> joinedValue(const QString &value)
+{
+    if (!value.contains(QLatin1String("\\\n")))
+        return value.trimmed();
+    const unitfile::UnitFile alone = unitfile::parse("[Section]\nName=" + value.toUtf8() + '\n');
+    if (alone.options.size() != 1 || alone.sections.size() != 1 || !alone.problems.isEmpty())
+        return std::nullopt;
+    return alone.options.first().value;
+}
+
 /// A value with a line's end in it would be more options, or fewer, than were given.
 bool says(const QByteArray &text, const QList<unitfile::Option> &options)
 {
@@ -50,7 +63,7 @@ bool says(const QByteArray &text, const QList<unitfile::Option> &options)
         read.begin(), read.end(), options.begin(), options.end(),
         [](const unitfile::Option &one, const unitfile::Option &other) {
             return one.section == other.section && one.name == other.name &&
-                   one.value == other.value.trimmed();
+                   one.value == joinedValue(other.value);
         });
 }
 
@@ -134,7 +147,7 @@ Result<UnitRequest> readUnitRequest(const QByteArray &json)
     const auto desired = readTarget(*word);
     if (!desired)
         return fail(desired.error());
-    const auto text = readOptions(object.value(QLatin1String("options")));
+    const auto text = readOptions(jsonMember(object, "options"));
     if (!text)
         return fail(text.error());
     return UnitRequest{*name, *text, *desired};

@@ -3,6 +3,7 @@
 
 #include "agent/fleet/engine/diagnosis.h"
 #include "agent/journal/journal_reader.h"
+#include "agent/systemd/private_files.h"
 
 namespace qd::fleet {
 
@@ -163,7 +164,9 @@ void UnitMethods::statusHere(const rpc::CallOf<api::kUnitStatus> &call, const QS
             const auto row = self->m_service.unit(unit);
             const auto lines =
                 JournalReader::lastLines(self->m_setup.journalFolder, unit, kStatusLines);
-            call.reply(api::UnitDetails{row.value_or(Unit{}), *properties, lines});
+            const bool isViewer = call.caller().role < security::Role::Operator;
+            const auto shown = isViewer ? propertiesForViewer(*properties) : *properties;
+            call.reply(api::UnitDetails{row.value_or(Unit{}), shown, lines});
         });
 }
 

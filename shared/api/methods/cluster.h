@@ -11,7 +11,8 @@ struct AgentInfo {
     QString nodeId;
     qint64 started = 0; ///< milliseconds since 1970
     QString version;
-    QD_FIELDS(nodeId, started, version)
+    QStringList warnings = {}; ///< settings that leave the node open to unauthenticated callers
+    QD_FIELDS(nodeId, started, version, warnings)
 };
 
 struct TokenRequest {

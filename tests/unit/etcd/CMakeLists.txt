@@ -2,6 +2,7 @@ qd_test(tst_etcd SOURCES late_store.h tst_etcd.cpp LINKS qd_etcd qd_replica)
 qd_test(tst_etcd_auth SOURCES tst_etcd_auth.cpp LINKS qd_etcd)
 qd_test(tst_etcd_json SOURCES tst_etcd_json.cpp LINKS qd_etcd)
 qd_test(tst_proxy SOURCES tst_proxy.cpp LINKS qd_etcd)
+qd_test(tst_etcd_access SOURCES tst_etcd_access.cpp LINKS qd_etcd qd_replica)
 
 add_executable(qd_serve_etcd serve.cpp)
 target_include_directories(qd_serve_etcd PRIVATE ${CMAKE_SOURCE_DIR})
