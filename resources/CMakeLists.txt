@@ -21,6 +21,7 @@ foreach(unit quarterdeckd quarterdeck-unitd etcd2 coreos-cloudinit)
         list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${QD_UNITDIR}/${unit}.service\")"
         COMPONENT agent)
 endforeach()
+install(PROGRAMS systemd/quarterdeck-generator DESTINATION lib/systemd/system-generators COMPONENT agent)
 install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d COMPONENT agent)
 qd_install_link(agent QD_BINDIR etcd2 quarterdeckd)
 qd_install_link(agent QD_BINDIR coreos-cloudinit quarterdeck-cloudinit)

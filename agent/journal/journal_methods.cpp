@@ -71,9 +71,10 @@ private:
     bool m_asked = false;      ///< for a piece that has not come yet
 };
 
-JournalMethods::JournalMethods(QString folder, QObject *parent)
+JournalMethods::JournalMethods(QString folder, QString writerSocket, QObject *parent)
     : QObject(parent)
     , m_folder(std::move(folder))
+    , m_writerSocket(std::move(writerSocket))
     , m_desk(new QObject)
 {
     m_thread.setObjectName(QStringLiteral("journals"));
@@ -139,12 +140,13 @@ void JournalMethods::vacuum(const rpc::CallOf<api::kJournalVacuum> &call)
     };
     if (!call->rotate)
         return clear();
-    askJournal(QStringLiteral("Rotate"), this, [call, clear](const Result<void> &rotated) {
-        if (rotated)
-            clear();
-        else
-            call.reply(fail(rotated.error()));
-    });
+    askJournal(
+        m_writerSocket, QStringLiteral("Rotate"), this, [call, clear](const Result<void> &rotated) {
+            if (rotated)
+                clear();
+            else
+                call.reply(fail(rotated.error()));
+        });
 }
 
 void JournalMethods::ask(const rpc::CallPtr &call, const std::function<Answer()> &question)

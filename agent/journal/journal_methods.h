@@ -16,7 +16,8 @@ class JournalMethods : public QObject {
     Q_OBJECT
 public:
     /// `folder` holds this machine's journal files.
-    explicit JournalMethods(QString folder, QObject *parent = nullptr);
+    /// `writerSocket` accepts rotation requests; empty: journald's socket.
+    explicit JournalMethods(QString folder, QString writerSocket = {}, QObject *parent = nullptr);
     ~JournalMethods() override;
 
     void addTo(rpc::Methods &methods);
@@ -34,6 +35,7 @@ private:
     void ask(const rpc::TypedCall<Request, Reply> &call, Query query);
 
     const QString m_folder;
+    const QString m_writerSocket;
     QThread m_thread;
     QObject *const m_desk; ///< lives in the thread, and ends with it
     std::vector<std::unique_ptr<Log>> m_open;

@@ -6,6 +6,7 @@
 #include "shared/options/gnu_parser.h"
 
 #include <QDir>
+#include <QFile>
 #include <cstdio>
 
 namespace qd::host {
@@ -144,6 +145,22 @@ Result<LocalCluster> found(const LocalOptions &options)
     return cluster;
 }
 
+/// Prints one warning, because the reason is the same for all nodes of a machine.
+void warnIfLimitsAreNotEnforced(const LocalCluster &cluster)
+{
+    for (const NodeSpec &spec : cluster.nodes) {
+        QFile reason(spec.noLimitsFile());
+        if (!reason.open(QIODevice::ReadOnly))
+            continue;
+        fprintf(
+            stderr,
+            "quarterdeckd: warning: %s cannot enforce resource limits such as MemoryMax=: %s. "
+            "Start the cluster as root, or in a delegated cgroup v2 subtree.\n",
+            qPrintable(spec.name), reason.readAll().constData());
+        return;
+    }
+}
+
 Result<void> up(const LocalOptions &options)
 {
     if (options.fresh && LocalCluster::exists(options.dir)) {
@@ -156,7 +173,10 @@ Result<void> up(const LocalOptions &options)
         return fail(cluster.error());
     if (const auto same = requireAsSaid(*cluster, options); !same)
         return same;
-    return cluster->up();
+    const auto started = cluster->up();
+    if (started)
+        warnIfLimitsAreNotEnforced(*cluster);
+    return started;
 }
 
 } // namespace

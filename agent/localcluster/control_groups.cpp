@@ -22,8 +22,7 @@ QString ownFolder(const QString &line)
         return isUsed && QFile::exists(legacy + QStringLiteral("/cgroup.procs")) ? legacy + path
                                                                                  : QString();
     const bool hybrid = QFile::exists(QStringLiteral("/sys/fs/cgroup/unified/cgroup.procs"));
-    return (hybrid ? QStringLiteral("/sys/fs/cgroup/unified") : QStringLiteral("/sys/fs/cgroup")) +
-           path;
+    return hybrid ? QStringLiteral("/sys/fs/cgroup/unified") + path : QString();
 }
 
 /// A group of cpuset lets nobody in before it has processors and memory: it gets those of the group
@@ -48,15 +47,16 @@ bool enter(const QString &folder)
            procs.write(QByteArray::number(getpid())) > 0;
 }
 
-void removeTree(const QString &folder)
+} // namespace
+
+void removeCgroupTree(const QString &folder)
 {
-    const QStringList children = QDir(folder).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+    const QStringList children =
+        QDir(folder).entryList(QDir::Dirs | QDir::Hidden | QDir::NoDotAndDotDot);
     for (const QString &child : children)
-        removeTree(folder + QLatin1Char('/') + child);
+        removeCgroupTree(folder + QLatin1Char('/') + child);
     ::rmdir(QFile::encodeName(folder).constData());
 }
-
-} // namespace
 
 QStringList enterControlGroups(const QString &name)
 {
@@ -64,7 +64,7 @@ QStringList enterControlGroups(const QString &name)
     if (!own.open(QIODevice::ReadOnly))
         return {};
     QStringList entered;
-    const QStringList lines = QString::fromUtf8(own.readAll()).split(QLatin1Char('\n'));
+    const QStringList lines = QString::fromUtf8(own.readAll()).split(u'\n', Qt::SkipEmptyParts);
     for (const QString &line : lines) {
         const QString parent = ownFolder(line);
         if (parent.isEmpty())
@@ -82,7 +82,7 @@ void leaveControlGroups(const QStringList &groups)
 {
     for (const QString &group : groups) {
         enter(QDir::cleanPath(group + QStringLiteral("/..")));
-        removeTree(group);
+        removeCgroupTree(group);
     }
 }
 

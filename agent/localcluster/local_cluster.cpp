@@ -5,6 +5,7 @@
 #include "agent/localcluster/ports.h"
 #include "agent/localcluster/power.h"
 #include "agent/localcluster/process.h"
+#include "agent/localcluster/unified_cgroup.h"
 #include "shared/base/clock.h"
 #include "shared/base/random.h"
 
@@ -244,6 +245,8 @@ Result<void> LocalCluster::launch(const NodeSpec &spec)
     QStringList host{ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("host")};
     if (!spec.host.isEmpty())
         host = {spec.host};
+    else
+        host = unified::delegationCommand() + host;
     const auto started = start(
         host + QStringList{QStringLiteral("--dir"), spec.dir},
         spec.dir + QStringLiteral("/host.log"), true);
@@ -401,6 +404,9 @@ Result<void> LocalCluster::enter(int number, const QStringList &command)
     const pid_t pid = firstProcess(spec->dir);
     if (pid == 0)
         return fail(code::notFound, QStringLiteral("%1 is down").arg(spec->name));
+    // The unit engine can move a process into a scope only from within the node's cgroups.
+    if (unified::isInUse() && spec->host.isEmpty())
+        unified::joinCgroupOf(pid);
     QStringList words{QStringLiteral("nsenter"), QStringLiteral("--target"),
                       QString::number(pid),      QStringLiteral("--mount"),
                       QStringLiteral("--pid"),   QStringLiteral("--uts"),

@@ -3,6 +3,7 @@
 
 #include "agent/localcluster/power.h"
 #include "agent/localcluster/process.h"
+#include "agent/localcluster/unified_cgroup.h"
 #include "shared/base/clock.h"
 
 #include <QCoreApplication>
@@ -85,17 +86,15 @@ void mountControlGroups(const QStringList &groups)
     if (groups.isEmpty())
         return;
     const QString top = QStringLiteral("/sys/fs/cgroup");
-    const bool unifiedOnly = groups.size() == 1 &&
-                             !groups.first().startsWith(top + QStringLiteral("/systemd")) &&
-                             !groups.first().startsWith(top + QStringLiteral("/unified"));
-    if (unifiedOnly) {
-        (void)mountOn(top, "cgroup2", "cgroup2", MS_NOSUID | MS_NOEXEC | MS_NODEV);
-        return;
-    }
+    const bool unifiedOnly = unified::isInUse();
     // Without them the unit engine tracks processes as their subreaper: so a failure here is no
     // end.
     if (!mountOn(top, "cgroup", "tmpfs", MS_NOSUID | MS_NOEXEC | MS_NODEV, "mode=755"))
         return;
+    if (unifiedOnly) { // over the tmpfs: the kernel refuses to mount a file system on itself
+        (void)mountOn(top, "cgroup2", "cgroup2", MS_NOSUID | MS_NOEXEC | MS_NODEV);
+        return;
+    }
     for (const QString &group : groups) {
         // "memory" or "cpu,cpuacct": a hierarchy's folder has the names of its controllers.
         const QString name = group.mid(top.size() + 1).section(u'/', 0, 0);
@@ -116,7 +115,7 @@ QByteArray environmentOf(const NodeSpec &spec)
 {
     const QByteArray address = spec.address.toLatin1();
     return "COREOS_PUBLIC_IPV4=" + address + "\nCOREOS_PRIVATE_IPV4=" + address +
-           "\nETCDCTL_ENDPOINTS=http://" + address + ":2379\n";
+           "\nETCDCTL_API=2\nETCDCTL_ENDPOINTS=http://" + address + ":2379\n";
 }
 
 Result<void> prepareFiles(const NodeSpec &spec)

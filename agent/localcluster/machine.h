@@ -19,10 +19,13 @@ pid_t parentOf(pid_t pid);
 Result<void> enterUserNamespace();
 
 /// Moves this process into a control group of the node's own in every hierarchy where it may.
+/// For cgroup v1 and hybrid machines; see unified_cgroup.h for v2.
 /// Returns the groups' folders; empty when there are none (the unit engine then tracks by
 /// subreaper).
 QStringList enterControlGroups(const QString &name);
 void leaveControlGroups(const QStringList &groups);
+/// Removes a cgroup and its descendants, as far as they contain no processes.
+void removeCgroupTree(const QString &folder);
 
 /// The node's first process: mounts, host name, then unit engine and agent until SIGTERM.
 int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups);

@@ -3,11 +3,13 @@
 
 #include "agent/localcluster/machine.h"
 #include "agent/localcluster/process.h"
+#include "agent/localcluster/unified_cgroup.h"
 
 #include <QDir>
 #include <QFile>
 #include <QJsonDocument>
 #include <QSaveFile>
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -125,6 +127,57 @@ int awaitFirstProcess(pid_t pid)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+void recordNoLimits(const NodeSpec &spec, const QString &reason)
+{
+    complain(QStringLiteral("resource limits are not enforced: ") + reason);
+    QFile file(spec.noLimitsFile());
+    if (file.open(QIODevice::WriteOnly))
+        file.write(reason.toUtf8());
+}
+
+bool hasMemoryController(const QString &group)
+{
+    return QFile::exists(group + QStringLiteral("/memory.max")) ||
+           QFile::exists(group + QStringLiteral("/memory.limit_in_bytes"));
+}
+
+/// On cgroup v2, this process stays outside the node's cgroup and the first process enters it.
+QStringList createNodeCgroups(const NodeSpec &spec)
+{
+    QFile::remove(spec.noLimitsFile());
+    const QString name = spec.cluster + QLatin1Char('-') + spec.name;
+    QStringList groups;
+    if (unified::isInUse()) {
+        // The parent may be shared with clusters in other network namespaces.
+        const auto created = unified::createCgroup(
+            QStringLiteral("quarterdeck-%1-%2").arg(name, spec.machineId.left(8)));
+        if (!created) {
+            recordNoLimits(spec, created.error().text());
+            return {};
+        }
+        groups.append(*created);
+    } else {
+        groups = enterControlGroups(name);
+    }
+    if (std::none_of(groups.cbegin(), groups.cend(), hasMemoryController))
+        recordNoLimits(spec, QStringLiteral("the memory controller is missing or not delegated"));
+    return groups;
+}
+
+/// Runs in the first process. Returns the cgroups that it is in.
+QStringList enterNodeCgroups(const NodeSpec &spec, const QStringList &groups, int *namespaces)
+{
+    if (!unified::isInUse() || groups.isEmpty())
+        return groups;
+    const auto entered = unified::enterAsNamespaceRoot(groups.first());
+    if (!entered) {
+        recordNoLimits(spec, entered.error().text());
+        return {};
+    }
+    *namespaces &= ~CLONE_NEWCGROUP;
+    return groups;
+}
+
 } // namespace
 
 int runNodeHost(const NodeSpec &spec)
@@ -133,7 +186,7 @@ int runNodeHost(const NodeSpec &spec)
         return complain(QStringLiteral("%1 is up already").arg(spec.name));
     if (const auto user = enterUserNamespace(); !user)
         return complain(user.error().text());
-    const QStringList groups = enterControlGroups(spec.cluster + QLatin1Char('-') + spec.name);
+    const QStringList groups = createNodeCgroups(spec);
     // Only the process ids here: this process stays outside, to clean up after the node.
     if (unshare(CLONE_NEWPID) != 0)
         return complain(noNamespaces());
@@ -143,16 +196,21 @@ int runNodeHost(const NodeSpec &spec)
             QStringLiteral("cannot fork: %1").arg(QString::fromLocal8Bit(strerror(errno))));
     if (pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (unshare(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP) != 0)
+        int namespaces = CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP;
+        const QStringList entered = enterNodeCgroups(spec, groups, &namespaces);
+        if (unshare(namespaces) != 0)
             _exit(complain(noNamespaces()));
-        _exit(runFirstProcess(spec, groups));
+        _exit(runFirstProcess(spec, entered));
     }
     if (const auto written = writePidFile(spec, pid); !written) {
         kill(pid, SIGKILL);
         return complain(written.error().text());
     }
     const int status = awaitFirstProcess(pid);
-    leaveControlGroups(groups);
+    if (unified::isInUse())
+        std::for_each(groups.cbegin(), groups.cend(), removeCgroupTree);
+    else
+        leaveControlGroups(groups);
     // Last: whoever sees that it is gone may start the node again. Who has looked at the process
     // alone has done so already, and the file is the next life's.
     if (firstProcess(spec.dir) == 0)

@@ -31,6 +31,8 @@ struct NodeSpec {
     QString pidFile() const { return dir + QStringLiteral("/host.pid"); }
     QString powerPipe() const { return dir + QStringLiteral("/power.pipe"); }
     QString powerFile() const { return dir + QStringLiteral("/power"); }
+    /// Exists if the node cannot enforce resource limits, and contains the reason.
+    QString noLimitsFile() const { return dir + QStringLiteral("/no-limits"); }
     QString bootIdFile() const { return dir + QStringLiteral("/etc/boot-id"); }
 };
 

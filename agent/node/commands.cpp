@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/commands.h"
 
+#include "agent/enginelink/log_forwarder.h"
 #include "agent/fleet/leases/boot_clock.h"
 #include "agent/fleet/leases/guard_process.h"
 #include "agent/fleet/leases/lease_ender.h"
@@ -96,6 +97,7 @@ int statusOfEnd(const std::optional<Error> &why)
 {
     if (!why)
         return kDone;
+    enginelink::LogForwarder::forward(QtCriticalMsg, why->text());
     const int failure = complain(*why);
     return why->code == code::denied ? kRemoved : failure;
 }
@@ -159,6 +161,9 @@ int runWith(const Config &config)
     // would end this process.
     qputenv("DBUS_FATAL_WARNINGS", "0");
     beginLog();
+    std::optional<enginelink::LogForwarder> forwarder;
+    if (config.unitEngine.isEmpty())
+        forwarder.emplace(config.paths.run);
     if (const auto room = makeRoomForOpenFiles(); !room)
         qCWarning(lcNode).noquote() << room.error().text();
     keepHeapSmall();

@@ -3,6 +3,8 @@
 
 #include "agent/control/collection_relay.h"
 #include "agent/control/node_links.h"
+#include "agent/enginelink/log_forwarder.h"
+#include "agent/enginelink/store_ready_file.h"
 #include "agent/fleet/http/control_methods.h"
 #include "agent/fleet/methods/task_methods.h"
 #include "agent/fleet/methods/unit_methods.h"
@@ -60,7 +62,10 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
     std::vector<Feature> features;
     features.push_back(startFleetUnits(context, core.fleet));
     features.push_back(startHandlers<fleet::TaskMethods>(context, core.fleet));
-    features.push_back(startHandlers<control::JournalMethods>(context, context.journalDirectory));
+    features.push_back(startHandlers<control::JournalMethods>(
+        context, context.journalDirectory,
+        enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
+    features.push_back(enginelink::startStoreReadyFile(context));
     features.push_back(startNodeUnits(context));
     return features;
 }

@@ -2,6 +2,7 @@
 #include "agent/node/services.h"
 
 #include "agent/control/fixture.h"
+#include "agent/enginelink/etcdctl_environment.h"
 #include "agent/fleet/leases/guard_process.h"
 #include "agent/journal/journal_reader.h"
 #include "agent/node/features.h"
@@ -90,10 +91,12 @@ QString engineSocket(const Config &config)
     return config.unitEngine == QLatin1String("systemd") ? QString() : config.unitEngine;
 }
 
-std::unique_ptr<fleet::UnitBackend> unitBackend(const Config &config)
+std::unique_ptr<fleet::UnitBackend> unitBackend(const Config &config, const MemberInfo &self)
 {
-    return std::make_unique<fleet::Systemd1Backend>(
-        fleet::Systemd1Backend::Setup{engineSocket(config), config.paths.fleetUnits()});
+    fleet::Systemd1Backend::Setup setup{engineSocket(config), config.paths.fleetUnits()};
+    setup.environment = enginelink::etcdctlEnvironment(
+        self.etcdAddress, self.etcdPort, config.etcd.listenClient.value(0).isHttps());
+    return std::make_unique<fleet::Systemd1Backend>(setup);
 }
 
 std::unique_ptr<fleet::LeaseGuard> leaseGuard(const Config &config)
@@ -199,8 +202,8 @@ Services::Services(
           controlSetup(identity, credentials, authority), core.store, core.membership, m_raftWindow,
           core.clock)
     , m_fleet(
-          fleetSetup(config, identity.self), core.store, unitBackend(config), m_fleetClock,
-          namesOf(core.membership), leaseGuard(config))
+          fleetSetup(config, identity.self), core.store, unitBackend(config, identity.self),
+          m_fleetClock, namesOf(core.membership), leaseGuard(config))
     , m_power(m_fleet.backend())
     , m_rebooter(identity.self.machineId, {core.store, m_power, core.clock})
     , m_publicStore(core.store)

@@ -3,6 +3,7 @@
 
 #include "agent/nodeunits/setting_forms.h"
 #include "shared/unitfile/command_line.h"
+#include "shared/unitfile/command_warning.h"
 #include "shared/unitfile/cpu_bits.h"
 #include "shared/unitfile/known_keys.h"
 #include "shared/unitfile/process_flags.h"
@@ -62,8 +63,10 @@ Settings limit(const QString &name, const QString &text)
 /// With flags beside "-" a command is another property's.
 Settings commands(const QString &name, const QString &text)
 {
-    const auto all = unitfile::parseCommands(text, [](const QString &word) { return word; });
-    if (!all || (all->isEmpty() && !text.isEmpty()))
+    const unitfile::Expand verbatim = [](const QString &word) { return word; };
+    const auto all = unitfile::parseCommands(text, verbatim);
+    if (!all || (all->isEmpty() && !text.isEmpty()) ||
+        !unitfile::droppedCommandWarning(text, verbatim).isEmpty())
         return std::nullopt;
     QList<CommandSetting> plain;
     QList<FlaggedCommand> flagged;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/systemd/systemd1_backend.h"
 
+#include "agent/systemd/manager_environment.h"
 #include "agent/systemd/systemd1_wire.h"
 #include "shared/base/log.h"
 #include "shared/unitfile/unit_file.h"
@@ -74,6 +75,7 @@ void Systemd1Backend::open()
 void Systemd1Backend::introduce()
 {
     resetState(); // calls made while disconnected have left entries
+    systemd::setManagerEnvironment(m_client, m_setup.environment);
     m_client.managerProperty(QStringLiteral("Version"), [this](const Result<QVariantList> &answer) {
         if (!answer) {
             m_client.close();

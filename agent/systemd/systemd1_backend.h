@@ -20,6 +20,7 @@ public:
         QString unitsFolder; ///< absolute; the engine must see it under the same path
         int retryMs = 500;
         int callMs = 10'000;
+        QStringList environment = {}; ///< see systemd::setManagerEnvironment()
     };
     explicit Systemd1Backend(Setup setup, QObject *parent = nullptr);
     ~Systemd1Backend() override;

@@ -3,6 +3,7 @@
 
 #include "shared/unitfile/calendar.h"
 #include "shared/unitfile/command_line.h"
+#include "shared/unitfile/command_warning.h"
 #include "shared/unitfile/environment.h"
 #include "shared/unitfile/known_keys.h"
 #include "shared/unitfile/resource_values.h"
@@ -170,14 +171,14 @@ QList<Problem> wrongService(const UnitFile &file)
     for (const Option &option : file.options) {
         if (option.section != u"Service")
             continue;
-        const int change = option.value.isEmpty() ? -1 : 1;
-        if (option.name == u"ExecStart") {
-            const auto commands = parseCommands(option.value, [](const QString &t) { return t; });
-            starts = change < 0 ? 0 : starts + (commands ? int(commands->size()) : 1);
+        const bool isStart = option.name == u"ExecStart";
+        if (!isStart && option.name != u"ExecStop")
+            continue;
+        const auto commands = parseCommands(option.value, [](const QString &t) { return t; });
+        int &count = isStart ? starts : stops;
+        count = option.value.isEmpty() ? 0 : count + (commands ? int(commands->size()) : 1);
+        if (isStart)
             line = option.line;
-        } else if (option.name == u"ExecStop") {
-            stops = change < 0 ? 0 : stops + 1;
-        }
     }
     const QString type = file.value(QStringLiteral("Service"), QStringLiteral("Type"));
     const bool remains =
@@ -239,11 +240,11 @@ std::optional<Problem> checkOption(const QString &unit, const Option &option)
     if (option.value.isEmpty() || kind->isEmpty())
         return std::nullopt;
     if (kind == u"COMMAND") {
-        const auto commands = parseCommands(
-            option.value, [&unit](const QString &text) { return tryExpand(unit, text); });
-        if (!commands)
+        const Expand expand = [&unit](const QString &text) { return tryExpand(unit, text); };
+        if (const auto commands = parseCommands(option.value, expand); !commands)
             return problem(Problem::Error, commands.error().message);
-        return std::nullopt;
+        const QString warning = droppedCommandWarning(option.value, expand);
+        return warning.isEmpty() ? std::nullopt : std::optional(problem(Problem::Warning, warning));
     }
     if (kind == u"FOLDER")
         return wrongFolder(unit, option);

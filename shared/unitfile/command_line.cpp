@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/unitfile/command_line.h"
 
+#include "shared/unitfile/command_warning.h"
 #include "shared/unitfile/words.h"
 
 namespace qd::unitfile {
@@ -74,20 +75,18 @@ Result<void> checkPath(const QString &path, const QString &value)
     return {};
 }
 
-/// Reads one command off the front. `more` tells whether a separator followed it.
-Result<Command> readCommand(
+/// Reads one command off the front. `more` tells whether a separator followed it. The prefixes are
+/// in `command` even after an error.
+Result<void> readCommand(
     const QByteArray &first, WordReader &reader, const QString &value, const Expand &expand,
-    bool &more)
+    Command &command, bool &more)
 {
-    Command command;
     const auto path = expand(takePrefixes(QString::fromUtf8(first), command));
-    // Read on to the end of the command first: what is ignored because of `-` must be skipped.
-    std::optional<Error> wrong;
     if (!path)
-        wrong = path.error();
-    else if (const auto checked = checkPath(*path, value); !checked)
-        wrong = checked.error();
-    if (path && !command.ownArgv0)
+        return fail(path.error());
+    if (const auto checked = checkPath(*path, value); !checked)
+        return checked;
+    if (!command.ownArgv0)
         command.argv.append(*path);
     while (!reader.atEnd()) {
         if (startsWithWord(reader.rest(), ";")) {
@@ -104,21 +103,54 @@ Result<Command> readCommand(
         if (!word)
             return fail(word.error());
         const auto expanded = expand(QString::fromUtf8(**word));
-        if (expanded)
-            command.argv.append(*expanded);
-        else if (!wrong)
-            wrong = expanded.error();
+        if (!expanded)
+            return fail(expanded.error());
+        command.argv.append(*expanded);
     }
-    if (!wrong && (command.argv.isEmpty() || command.argv.first().isEmpty()))
-        wrong = Error{
+    if (command.argv.isEmpty() || command.argv.first().isEmpty())
+        return fail(
             code::badInput,
-            QStringLiteral("Empty executable name or zeroeth argument: %1").arg(value),
-            {},
-            nullptr};
-    if (wrong && !command.ignoreFailure)
-        return fail(*wrong);
-    command.path = wrong ? QString() : simplifiedPath(*path);
-    return command;
+            QStringLiteral("Empty executable name or zeroeth argument: %1").arg(value));
+    command.path = simplifiedPath(*path);
+    return {};
+}
+
+struct CommandList {
+    QList<Command> commands;
+    QString warning;
+};
+
+/// As in systemd, an error in a command with `-`, or in the quoting of a first word (whose prefixes
+/// are then unknown), drops the rest of the line. Any other error refuses the unit.
+Result<CommandList> readCommands(const QString &value, const Expand &expand)
+{
+    CommandList out;
+    const auto dropRest = [&](const Error &error) {
+        // Some messages end with the offending text already.
+        out.warning = QStringLiteral("%1, ignoring: %2")
+                          .arg(error.message.section(QStringLiteral(": "), 0, 0), value);
+        return out;
+    };
+    WordReader reader(value.toUtf8(), WordReader::Lenient);
+    for (;;) {
+        const auto first = reader.next();
+        if (!first)
+            return dropRest(first.error());
+        if (!*first)
+            return out;
+        if (**first == ";")
+            continue;
+        bool more = false;
+        Command command;
+        const auto read = readCommand(**first, reader, value, expand, command, more);
+        if (!read && command.ignoreFailure)
+            return dropRest(read.error());
+        if (!read)
+            return fail(read.error());
+        out.commands.append(command);
+        if (!more)
+            return out;
+    }
 }
 
 QString replaceBraced(const QString &word, const QMap<QString, QString> &environment)
@@ -165,25 +197,13 @@ QStringList Command::flagNames() const
 
 Result<QList<Command>> parseCommands(const QString &value, const Expand &expand)
 {
-    QList<Command> out;
-    WordReader reader(value.toUtf8(), WordReader::Lenient);
-    for (;;) {
-        const auto first = reader.next();
-        if (!first)
-            return fail(first.error());
-        if (!*first)
-            return out;
-        if (**first == ";")
-            continue;
-        bool more = false;
-        auto command = readCommand(**first, reader, value, expand, more);
-        if (!command)
-            return fail(command.error());
-        if (!command->path.isEmpty())
-            out.append(*command);
-        if (!more)
-            return out;
-    }
+    return readCommands(value, expand).map([](const CommandList &list) { return list.commands; });
+}
+
+QString droppedCommandWarning(const QString &value, const Expand &expand)
+{
+    const auto list = readCommands(value, expand);
+    return list ? list->warning : QString();
 }
 
 QStringList expandArguments(const QStringList &argv, const QMap<QString, QString> &environment)

@@ -164,7 +164,8 @@ bool isAssignment(const QString &text)
 
 QStringList parseEnvironmentFile(const QByteArray &text)
 {
-    return FileReader().read(text);
+    QByteArray body = text.startsWith("\xef\xbb\xbf") ? text.mid(3) : text;
+    return FileReader().read(body.replace("\\\r\n", "\\\n")); // a continued line that ends in CRLF
 }
 
 QMap<QString, QString> environmentMap(const QStringList &assignments)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/unitfile/unit_file.h"
 
+#include "shared/unitfile/text_limits.h"
+
 #include <QCryptographicHash>
 #include <QStringDecoder>
 
@@ -63,17 +65,32 @@ bool isUnsafe(QChar c)
     return c < u' ' || c == u'"' || c == u'\'' || c == u'\\' || c == u'\x7f';
 }
 
+UnitFile refusedFile(int line, const QString &reason)
+{
+    UnitFile file;
+    file.problems.append(Problem{line, Problem::Error, reason});
+    return file;
+}
+
 class Reader {
 public:
     UnitFile read(const QByteArray &text)
     {
+        if (const QString reason = unreadableReason(text); !reason.isEmpty())
+            return refusedFile(1, reason);
         const QByteArray body = text.startsWith("\xef\xbb\xbf") ? text.mid(3) : text;
         qsizetype from = 0;
         for (int number = 1; from < body.size(); ++number) {
+            if (number > kMaxUnitFileLines)
+                return refusedFile(
+                    number, QStringLiteral("File has more than %1 lines").arg(kMaxUnitFileLines));
             qsizetype end = from;
             while (end < body.size() && !isLineEnd(body[end]))
                 ++end;
             physicalLine(body.mid(from, end - from), number);
+            if (m_out.sections.size() > kMaxSections)
+                return refusedFile(
+                    number, QStringLiteral("File has more than %1 sections").arg(kMaxSections));
             from = afterLineEnd(body, end);
         }
         if (!m_pending.isNull())
@@ -102,7 +119,7 @@ private:
             m_pending = QByteArray();
             return;
         }
-        if (isContinued(m_pending)) {
+        if (isContinued(raw)) {
             m_pending.back() = ' ';
             return;
         }

@@ -13,6 +13,7 @@ import time
 import urllib.request
 import uuid
 
+from control_groups import UNIFIED
 from local_cluster import LocalCluster, get, put
 from qdtest import BUILD, Case, main, on_test_net, program, proves, wait_for
 
@@ -62,17 +63,19 @@ class Local(Case):
     @proves()
     def test_1b_units_of_a_node_are_limited_and_log_by_themselves(self):
         """Each node has groups of its own in every hierarchy that this machine lets it use."""
-        if os.geteuid() != 0 or not os.access("/sys/fs/cgroup/memory/cgroup.procs", os.W_OK):
-            self.skipTest("no control groups of version 1 that can be made")
+        if os.geteuid() != 0:
+            self.skipTest("only root may create cgroups")
         node = self.cluster.in_node
         node(1, "systemd-run", "--unit", "limited", "-p", "MemoryMax=64M", "-p", "TasksMax=9", "systemd-cat", "-t", "own",
              "sh", "-c", "echo by a stream; exec sleep 1000")
         node(1, "systemctl", "set-property", "limited.service", "TasksMax=11")
         pid = node(1, "systemctl", "show", "limited", "-P", "MainPID").stdout.strip()
         groups = node(1, "cat", f"/proc/{pid}/cgroup").stdout
-        for controller, file, value in (("memory", "memory.limit_in_bytes", str(64 << 20)), ("pids", "pids.max", "11")):
-            self.assertIn(f":{controller}:/system.slice/limited.service\n", groups)
-            self.assertEqual(node(1, "cat", f"/sys/fs/cgroup/{controller}/system.slice/limited.service/{file}").stdout,
+        memory = "memory.max" if UNIFIED else "memory.limit_in_bytes"
+        for controller, file, value in (("memory", memory, str(64 << 20)), ("pids", "pids.max", "11")):
+            hierarchy = "" if UNIFIED else controller
+            self.assertIn(f":{hierarchy}:/system.slice/limited.service\n", groups)
+            self.assertEqual(node(1, "cat", f"/sys/fs/cgroup/{hierarchy}/system.slice/limited.service/{file}").stdout,
                              value + "\n")
         wait_for(lambda: "by a stream" in node(1, "journalctl", "-q", "-u", "limited", "-t", "own").stdout, 10,
                  "what it logs in the node's journal")

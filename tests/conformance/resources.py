@@ -7,14 +7,19 @@ import resource
 import unittest
 import unittest.mock
 
-from qdtest import Case, main, proves, wait_for
+import control_groups
+from control_groups import UNIFIED
+from qdtest import KERNEL_LACKS, Case, main, proves, wait_for
 from unit_machine import MachineCase, UnitMachine
 
 SLEEP = "[Service]\nExecStart=/bin/sleep 1000\n"
+MEMORY_MAX = "memory.max" if UNIFIED else "memory.limit_in_bytes"
+NO_SWAP = "MemorySwapMax=0\n" if UNIFIED else ""  # or the kernel swaps instead of killing
 # Takes memory until it has 60 MiB.
-HUNGRY = "[Service]\nExecStart=/usr/bin/python3 -c 'x = b\"x\" * (60 << 20)'\n"
+HUNGRY = "[Service]\nExecStart=/usr/bin/python3 -c 'x = b\"x\" * (60 << 20)'\n" + NO_SWAP
 # The same in a child, whose end the main process takes note of, and goes on.
 CHILD = "[Service]\nMemoryMax=20M\nExecStart=/bin/sh -c '/usr/bin/python3 /run/hungry.py; echo alone; exec sleep 1000'\n"
+CHILD += NO_SWAP
 # Starts as many processes as it may, and says how many that were.
 FORKS = """
 import os, signal
@@ -38,12 +43,14 @@ def await_program(machine, unit):
 
 
 def has_controllers():
-    """Of version 1, below which this process may make groups."""
+    """Whether this process may create cgroups with the controllers that the tests use."""
+    if UNIFIED:
+        return os.geteuid() == 0 and any(os.access(f"{group}/cgroup.procs", os.W_OK) for group in control_groups.parents())
     return os.geteuid() == 0 and all(os.access(f"/sys/fs/cgroup/{name}/cgroup.procs", os.W_OK)
                                      for name in ("cpu", "cpuacct", "memory", "pids", "blkio", "devices"))
 
 
-@unittest.skipIf(not has_controllers(), "this machine has no control groups of version 1 that can be made")
+@unittest.skipIf(not has_controllers(), "cgroups cannot be created on this machine")
 class Resources(MachineCase):
     units = {
         "plain.service": SLEEP,
@@ -89,13 +96,21 @@ class Resources(MachineCase):
         pid = self.machine.show(unit, "MainPID")
         for line in self.sh(f"cat /proc/{pid}/cgroup").splitlines():
             _, names, path = line.split(":", 2)
-            if names == controller:
-                return f"/sys/fs/cgroup/{controller}{path}"
+            if ("" if UNIFIED else controller) in names.split(","):
+                return os.path.normpath(f"/sys/fs/cgroup/{names}{path}")
         raise AssertionError(f"{unit} has no {controller}")
 
     def kernel(self, controller, unit, name):
         """What the kernel says of the group that the unit's main process is in."""
         return self.sh(f"cat {self.group_of(controller, unit)}/{name}").strip()
+
+    def assert_weight(self, unit, weight, shares, parent=""):
+        """The CPU weight is `weight` on cgroup v2 and `shares` on v1."""
+        file, value = ("cpu.weight", weight) if UNIFIED else ("cpu.shares", shares)
+        self.assertEqual(self.kernel("cpu", unit, parent + file), str(value))
+
+    def quota(self, unit):
+        return self.kernel("cpu", unit, "cpu.max" if UNIFIED else "cpu.cfs_quota_us").split()[0]
 
     def properties(self, unit, *names):
         out = self.machine.systemctl("show", unit, "--property", ",".join(names)).stdout
@@ -109,17 +124,17 @@ class Resources(MachineCase):
         for controller in ("memory", "pids", "cpu", "cpuacct", "name=systemd"):
             folder = self.group_of(controller, "limited") if "=" not in controller else group
             self.assertTrue(folder.endswith(group), folder)
-        self.assertEqual(self.kernel("memory", "limited", "memory.limit_in_bytes"), str(20 << 20))
+        self.assertEqual(self.kernel("memory", "limited", MEMORY_MAX), str(20 << 20))
         self.assertEqual(self.kernel("pids", "limited", "pids.max"), "9")
-        self.assertEqual(self.kernel("cpu", "limited", "cpu.shares"), "2048")
-        self.assertEqual(self.kernel("cpu", "limited", "cpu.cfs_quota_us"), "20000")
+        self.assert_weight("limited", 200, 2048)
+        self.assertEqual(self.quota("limited"), "20000")
         self.assertEqual(self.properties("limited", "MemoryMax", "TasksMax", "CPUWeight", "CPUQuotaPerSecUSec",
                                          "CPUQuotaPeriodUSec", "AllowedCPUs", "TasksCurrent"),
                          {"MemoryMax": str(20 << 20), "TasksMax": "9", "CPUWeight": "200", "CPUQuotaPerSecUSec": "200ms",
                           "CPUQuotaPeriodUSec": "infinity", "AllowedCPUs": "0", "TasksCurrent": "1"})
         self.start("old.service")
-        self.assertEqual(self.kernel("memory", "old", "memory.limit_in_bytes"), str(30 << 20))
-        self.assertEqual(self.kernel("cpu", "old", "cpu.shares"), "333")
+        self.assertEqual(self.kernel("memory", "old", MEMORY_MAX), str(30 << 20))
+        self.assert_weight("old", 32, 333)
 
     @proves("S8")
     def test_2_who_takes_too_much_is_stopped(self):
@@ -151,11 +166,11 @@ class Resources(MachineCase):
     def test_2_processors_are_shared_out(self):
         """With version 1 the kernel wants each group's to be among those of the group above, at any moment."""
         def has(unit):
-            return self.kernel("cpuset", unit, "cpuset.cpus")
+            return self.kernel("cpuset", unit, "cpuset.cpus.effective" if UNIFIED else "cpuset.cpus")
 
-        every = self.sh("cat /sys/fs/cgroup/cpuset/cpuset.cpus").strip()
+        every = self.sh("cat /sys/fs/cgroup/" + ("cpuset.cpus.effective" if UNIFIED else "cpuset/cpuset.cpus")).strip()
         if every == "0":
-            self.skipTest("there is one processor only")
+            self.skipTest(KERNEL_LACKS + "second CPU")
         self.start("limited.service")
         self.assertEqual(has("limited"), "0")
         self.start("plain.service")  # beside it, and without a wish
@@ -185,8 +200,11 @@ class Resources(MachineCase):
                                 "CPUWeight", "MemoryAccounting", "CPUAccounting", "IOReadBytes", "MemoryAvailable")
         self.assertTrue(0 < int(shown.pop("MemoryCurrent")) < 50 << 20)
         self.assertTrue(int(shown.pop("TasksMax")) > 100)  # 15% of what the machine may have
-        self.assertEqual(shown, {"TasksCurrent": "1", "CPUUsageNSec": "[not set]", "MemoryMax": "infinity",
-                                 "CPUWeight": "[not set]", "MemoryAccounting": "yes", "CPUAccounting": "no",
+        # On cgroup v2, CPU time is accounted by default.
+        self.assertRegex(shown.pop("CPUUsageNSec"), r"^\d+$" if UNIFIED else r"^\[not set\]$")
+        self.assertEqual(shown.pop("CPUAccounting"), "yes" if UNIFIED else "no")
+        self.assertEqual(shown, {"TasksCurrent": "1", "MemoryMax": "infinity",
+                                 "CPUWeight": "[not set]", "MemoryAccounting": "yes",
                                  "IOReadBytes": "18446744073709551615", "MemoryAvailable": "infinity"})
         status = self.machine.systemctl("status", "limited").stdout
         self.assertIn("      Tasks: 1 (limit: 9)\n", status)
@@ -206,9 +224,9 @@ class Resources(MachineCase):
         pid = self.machine.show("plain", "MainPID")
         done = self.machine.systemctl("set-property", "plain.service", "MemoryMax=40M", "TasksMax=11", "CPUWeight=50")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(self.kernel("memory", "plain", "memory.limit_in_bytes"), str(40 << 20))
+        self.assertEqual(self.kernel("memory", "plain", MEMORY_MAX), str(40 << 20))
         self.assertEqual(self.kernel("pids", "plain", "pids.max"), "11")
-        self.assertEqual(self.kernel("cpu", "plain", "cpu.shares"), "512")
+        self.assert_weight("plain", 50, 512)
         self.assertEqual(self.machine.show("plain", "MainPID"), pid)
         folder = "/etc/systemd/system.control/plain.service.d"
         self.assertEqual(self.sh(f"cat {folder}/50-MemoryMax.conf"),
@@ -217,7 +235,7 @@ class Resources(MachineCase):
         self.assertEqual(self.properties("plain", "NeedDaemonReload", "CPUWeight"),
                          {"NeedDaemonReload": "no", "CPUWeight": "50"})
         self.machine.systemctl("daemon-reload")
-        self.assertEqual(self.kernel("memory", "plain", "memory.limit_in_bytes"), str(40 << 20))
+        self.assertEqual(self.kernel("memory", "plain", MEMORY_MAX), str(40 << 20))
         self.assertIn(f"{folder}/50-CPUWeight.conf", self.machine.systemctl("cat", "plain").stdout)
         # A share, a time, a list; and back.
         for words in (["CPUQuota=20.5%", "CPUQuotaPeriodSec=50ms"], ["MemoryMax=50%"], ["AllowedCPUs=0-1"],
@@ -230,8 +248,8 @@ class Resources(MachineCase):
         self.assertEqual(shown, {"CPUQuotaPerSecUSec": "205ms", "CPUQuotaPeriodUSec": "50ms", "AllowedCPUs": "0-1",
                                  "IOReadBandwidthMax": "/dev/null 5000000", "Description": "Plain and simple",
                                  "CPUWeight": "[not set]"})
-        self.assertEqual(self.kernel("cpu", "plain", "cpu.cfs_quota_us"), "10250")
-        self.assertEqual(self.kernel("cpu", "plain", "cpu.shares"), "1024")
+        self.assertEqual(self.quota("plain"), "10250")
+        self.assert_weight("plain", 100, 1024)
         runtime = self.sh("cd /run/systemd/system.control/plain.service.d; tail -n1 50-CPUQuota.conf 50-MemoryMax.conf")
         self.assertIn("CPUQuota=20.50%\n", runtime)
         self.assertIn("MemoryMax=50.00%", runtime)
@@ -257,7 +275,7 @@ class Resources(MachineCase):
         self.assertEqual(self.machine.systemctl("set-property", "--runtime", "system.slice", "CPUWeight=300").returncode, 0)
         group = self.group_of("cpu", "plain")
         self.assertTrue(group.endswith("/system.slice/plain.service"), group)
-        self.assertEqual(self.sh(f"cat {group}/../cpu.shares").strip(), "3072")
+        self.assert_weight("plain", 300, 3072, parent="../")
 
     @proves("S156")
     def test_8_systemd_run_gives_limits_too(self):
@@ -267,8 +285,8 @@ class Resources(MachineCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         await_program(self.machine, "given-run")
         self.assertEqual(self.machine.show("given-run", "ControlGroup"), "/own.slice/given-run.service")
-        self.assertEqual(self.kernel("memory", "given-run", "memory.limit_in_bytes"), str(33 << 20))
-        self.assertEqual(self.kernel("cpu", "given-run", "cpu.cfs_quota_us"), "5000")
+        self.assertEqual(self.kernel("memory", "given-run", MEMORY_MAX), str(33 << 20))
+        self.assertEqual(self.quota("given-run"), "5000")
         self.assertEqual(self.machine.show("given-run", "Delegate"), "yes")
         self.assertEqual(self.machine.systemctl("set-property", "given-run.service", "TasksMax=12").returncode, 0)
         self.assertEqual(self.kernel("pids", "given-run", "pids.max"), "12")
@@ -279,10 +297,17 @@ class Resources(MachineCase):
     @proves()
     def test_9_devices_users_and_limits_of_old(self):
         self.start("closed.service")
-        self.assertEqual(self.sh("cat /run/closed"), "zero\n")
+        if UNIFIED:  # see docs/systemd-differences.md
+            self.machine.await_message("closed.service",
+                                       "closed.service: DevicePolicy= has no effect with version 2 of control groups.")
+        else:
+            self.assertEqual(self.sh("cat /run/closed"), "zero\n")
         self.start("given.service")
-        folder = self.sh("grep -h ^0:: /proc/%s/cgroup" % self.machine.show("given", "MainPID")).strip().split("::")[1]
-        self.assertEqual(self.sh(f"stat -c %U /sys/fs/cgroup/unified{folder}/cgroup.procs").strip(), "daemon")
+        # The hierarchy in which processes are tracked: v2 if it is mounted.
+        hybrid = os.path.exists("/sys/fs/cgroup/unified/cgroup.procs")
+        top, name = ("", "") if UNIFIED else ("unified", "") if hybrid else ("systemd", "name=systemd")
+        folder = self.sh(f"grep -h :{name}: /proc/{self.machine.show('given', 'MainPID')}/cgroup").strip().split(":")[2]
+        self.assertEqual(self.sh(f"stat -c %U /sys/fs/cgroup/{top}{folder}/cgroup.procs").strip(), "daemon")
 
     @proves()
     def test_9_what_a_service_has_divided_stays_so(self):
@@ -293,7 +318,7 @@ class Resources(MachineCase):
         self.sh(f"mkdir {inner}; echo {child} >{inner}/cgroup.procs")
         self.machine.systemctl("daemon-reload")
         self.machine.systemctl("set-property", "--runtime", "divides", "MemoryMax=60M")
-        self.assertEqual(self.kernel("memory", "divides", "memory.limit_in_bytes"), str(60 << 20))
+        self.assertEqual(self.kernel("memory", "divides", MEMORY_MAX), str(60 << 20))
         self.assertEqual(self.sh(f"cat {inner}/cgroup.procs"), f"{child}\n")
 
     @proves()
@@ -334,13 +359,22 @@ class OpenFiles(Case):
         self.assertRegex(limits, r"Max open files +1024 ")  # its services have what they have under systemd
 
 
-@unittest.skipIf(not has_controllers(), "this machine has no control groups of version 1 that can be made")
+@unittest.skipIf(not has_controllers(), "cgroups cannot be created on this machine")
 class Apart(Case):
     """An engine that nobody has given groups makes a place of its own in every hierarchy, and takes it away again."""
 
     @proves("S8")
     def test_groups_of_its_own_go_with_the_engine(self):
-        with unittest.mock.patch("control_groups.new", return_value=[]):
+        if UNIFIED and os.path.exists("/sys/fs/cgroup/cgroup.type"):
+            self.skipTest(KERNEL_LACKS + "root cgroup that this container can reach")
+        roots = ["/sys/fs/cgroup"] if UNIFIED else ["/".join(group.split("/")[:5]) for group in control_groups.current()]
+
+        def enter_roots(_groups):
+            for root in roots:
+                with open(f"{root}/cgroup.procs", "w", encoding="ascii") as file:
+                    file.write("0")
+
+        with unittest.mock.patch.multiple(control_groups, new=list, enter=enter_roots):
             machine = UnitMachine({"a.service": SLEEP + "MemoryMax=30M\nCPUWeight=50\n"})
         try:
             self.assertEqual(machine.systemctl("start", "a.service").returncode, 0)
@@ -350,8 +384,11 @@ class Apart(Case):
             for _, names, path in (line.split(":", 2) for line in lines):
                 if path.endswith("/system.slice/a.service"):
                     places[names] = path.removesuffix("/system.slice/a.service")
-            self.assertLessEqual({"memory", "pids", "cpu"}, set(places))
-            folders = [f"/sys/fs/cgroup/{name}{path}" for name, path in places.items() if name and "=" not in name]
+            folders = [f"/sys/fs/cgroup/{name}{path}" for name, path in places.items()
+                       if (name or UNIFIED) and "=" not in name]
+            controllers = (machine.run("cat", f"{folders[0]}/system.slice/a.service/cgroup.controllers").stdout.split()
+                           if UNIFIED else ",".join(places).split(","))
+            self.assertLessEqual({"memory", "pids", "cpu"}, set(controllers))
             for folder in folders:
                 self.assertIn("/quarterdeck-unitd-", folder)
                 self.assertTrue(os.path.isdir(folder), folder)

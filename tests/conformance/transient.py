@@ -252,7 +252,7 @@ class Transient(MachineCase):
                   "machine.slice", "Description", "s", "Container centos-root", "0")
         self.await_sub(unit, "running")
         self.assertEqual(self.machine.show("machine.slice", "ActiveState"), "active")
-        rows = self.machine.systemctl("list-units", "--plain", "--no-legend", "--type=scope").stdout
+        rows = self.machine.systemctl("list-units", "--plain", "--no-legend", "--type=scope", "machine-*").stdout
         self.assertEqual(rows.split(None, 4), [unit, "loaded", "active", "running", "Container centos-root\n"])
         self.machine.systemctl("stop", unit)
         self.await_gone(unit)

@@ -14,10 +14,21 @@ from pathlib import Path
 
 import debian_root
 from qdtest import BUILD, SOURCE, Case, main, wait_for
-from systemd_machine import SystemdMachine
+from systemd_machine import REBOOTS, SystemdMachine
 
 CLONE_NEWNET = 0x40000000
 HELLO = "/usr/share/quarterdeck/examples/hello.service"
+CLOUD_CONFIG = "#cloud-config\ncoreos:\n  units:\n" + "".join(
+    f"    - name: {unit}.service\n      command: start\n" for unit in ("etcd", "etcd2", "fleet"))
+ANNOUNCE = """[Unit]
+Requires=etcd.service fleet.service
+After=etcd.service fleet.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+EnvironmentFile=/etc/environment
+ExecStart=/usr/bin/etcdctl set /seen/%H yes
+"""
 
 
 def ip(arguments, prefix=()):
@@ -81,7 +92,8 @@ class Install(Case):
         unittest.addModuleCleanup(shutil.rmtree, scratch)
         subprocess.run([f"{SOURCE}/packaging/build.sh", BUILD, scratch], check=True)
         packages = sorted(scratch.glob("*.deb"))
-        archive = debian_root.archive([*external_dependencies(packages), "etcd-server", "desktop-file-utils"])
+        archive = debian_root.archive(
+            [*external_dependencies(packages), "etcd-server", "etcd-client", "desktop-file-utils"])
         cls.root = scratch / "root"
         cls.root.mkdir()
         subprocess.run(["tar", "--extract", "--numeric-owner", "--file", archive], cwd=cls.root, check=True)
@@ -118,6 +130,27 @@ class Install(Case):
         node.await_greeting(node)
         self.assertRegex(node.run("fleetctl", "list-units"), r"hello\.service.*active\s+running")
 
+    def test_2b_coreos_units_and_cloud_configs_work(self):
+        node = self.first
+        node.apt("install", "etcd-client")
+        directory = node.machine.put("user-data", CLOUD_CONFIG)
+        output = node.run("coreos-cloudinit", f"--from-file={directory}/user-data")
+        self.assertEqual(output.count(": done"), 3, output)
+        self.assertEqual(node.run("systemctl", "is-active", "etcd", "etcd2", "fleet").split(), ["active"] * 3)
+        node.machine.put("announce.service", ANNOUNCE)
+        node.run("qdctl", "unit", "submit", f"{directory}/announce.service")
+        node.run("qdctl", "unit", "start", "announce.service")
+        wait_for(lambda: node.run("env", "ETCDCTL_API=2", "etcdctl", "get", "/seen/node-1", check=False) == "yes", 60,
+                 "the unit's key")
+        node.run("fleetctl", "destroy", "announce.service")
+
+    def test_2c_the_journal_has_the_agents_log_and_can_be_rotated(self):
+        node = self.first
+        self.assertIn("connected to the unit engine", node.run("qdctl", "journal", "-u", "quarterdeckd"))
+        node.run("qdctl", "journal", "--rotate")
+        self.assertIn("@", node.run("find", "/var/log/quarterdeck", "-name", "*.journal"))
+        self.assertEqual(node.run("systemctl", "show", "quarterdeck-unitd", "-P", "TasksMax"), "infinity")
+
     def test_3_reinstalling_and_restarting_the_agent_leave_the_unit_running(self):
         def main_pid():
             lines = self.first.run("qdctl", "systemctl", "show", "hello.service", check=False).splitlines()
@@ -141,6 +174,11 @@ class Install(Case):
         host = self.first.units()["hello.service"]["machineName"]
         self.assertIn(host, others)
         self.first.await_greeting(others[host])
+
+    def test_4b_a_node_reboots_under_the_reboot_lock(self):
+        node = self.nodes[2]
+        self.first.run("qdctl", "locksmith", "reboot", node.name, check=False)
+        self.assertEqual(node.machine.process.wait(120), REBOOTS)
 
     def test_5_the_console_renders_with_its_declared_dependencies(self):
         self.first.install("console")

@@ -7,6 +7,9 @@ import uuid
 from qdtest import wait_for
 
 REALTIME_BUDGET_US = 50_000
+MOUNT_POINT = "/sys/fs/cgroup"
+UNIFIED = os.path.exists(f"{MOUNT_POINT}/cgroup.controllers")  # cgroup v2 alone, not v1 or hybrid
+LEAF = "init.scope"
 
 
 def current():
@@ -24,15 +27,55 @@ def current():
     return found
 
 
+def _try_write(path, value):
+    with contextlib.suppress(OSError), open(path, "r+", encoding="ascii") as file:
+        file.write(value)
+
+
+def _blocking_processes(group):
+    """The processes that keep a v2 cgroup from passing on controllers. The machine's root cgroup may have any."""
+    if not os.path.exists(f"{group}/cgroup.type"):
+        return []
+    with open(f"{group}/cgroup.procs", encoding="ascii") as file:
+        return file.read().split()
+
+
+def _enable_controllers(group):
+    for controller in ("memory", "pids", "cpu", "cpuset", "io"):
+        _try_write(f"{group}/cgroup.subtree_control", "+" + controller)
+
+
+def parents():
+    """Where to create cgroups, one directory per hierarchy. On v2 this is the closest ancestor without processes, with
+    the controllers enabled."""
+    if not UNIFIED:
+        return current()
+    for pid in _blocking_processes(MOUNT_POINT):  # a container's top cgroup has no ancestor to use
+        with contextlib.suppress(OSError):
+            os.makedirs(f"{MOUNT_POINT}/{LEAF}", exist_ok=True)
+        _try_write(f"{MOUNT_POINT}/{LEAF}/cgroup.procs", pid)
+    found = []
+    for own in current():
+        group = MOUNT_POINT
+        for name in own.removeprefix(MOUNT_POINT).rstrip("/").split("/"):
+            group = os.path.normpath(os.path.join(group, name))
+            if _blocking_processes(group):
+                break
+            _enable_controllers(group)
+            found = [group]
+    return found
+
+
 def new():
     """Folders, one a hierarchy, that are not there yet; none for a user who is not root."""
     name = "qd-units-" + uuid.uuid4().hex
-    return [os.path.join(parent, name) for parent in (current() if os.geteuid() == 0 else [])]
+    return [os.path.join(parent, name) for parent in (parents() if os.geteuid() == 0 else [])]
 
 
-def enter(groups, realtime_us=REALTIME_BUDGET_US):
-    """Puts this process there."""
+def enter(groups, realtime_us=REALTIME_BUDGET_US, leaf=UNIFIED):
+    """Puts this process there. With `leaf` it enters a child cgroup, so that the group can pass on v2 controllers."""
     for group in groups:
+        group = os.path.join(group, LEAF) if leaf else group
         try:
             os.makedirs(group, exist_ok=True)
             budget = os.path.join(group, "cpu.rt_runtime_us")

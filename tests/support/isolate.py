@@ -48,7 +48,7 @@ def main():
         print("Not root: running without namespaces. Use ./qd test to run tests in parallel.", flush=True)
         os.execvp(options.command[0], options.command)
 
-    parents = [] if options.host_cgroups else control_groups.current()
+    parents = [] if options.host_cgroups else control_groups.parents()
     remove_stale_cgroups(parents)
     groups = [os.path.join(parent, f"{CGROUP_PREFIX}{os.getpid()}") for parent in parents]
     budget = REALTIME_BUDGET_US if options.realtime else 0

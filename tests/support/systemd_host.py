@@ -18,6 +18,7 @@ StandardError=append:/var/log/agent.log
 # As `quarterdeckd host` has it.
 ENVIRONMENT = """COREOS_PUBLIC_IPV4={address}
 COREOS_PRIVATE_IPV4={address}
+ETCDCTL_API=2
 ETCDCTL_ENDPOINTS=http://{address}:2379
 """
 
@@ -36,6 +37,10 @@ def install(node):
     units = f"{node['dir']}/etc/systemd/system"
     with open(f"{SOURCE}/resources/systemd/quarterdeckd.service", encoding="utf-8") as file:
         write(f"{units}/quarterdeckd.service", file.read().replace("@QD_BINDIR@", os.path.dirname(program("quarterdeckd"))))
+    generator = f"{node['dir']}/etc/systemd/system-generators/quarterdeck-generator"
+    with open(f"{SOURCE}/resources/systemd/quarterdeck-generator", encoding="utf-8") as file:
+        write(generator, file.read().replace("/var/lib/quarterdeck", f"{node['dir']}/state"))
+    os.chmod(generator, 0o755)
     fleets = [f'Environment="{name}={value}"\n' for name, value in os.environ.items() if name.startswith("FLEET_")]
     write(f"{units}/quarterdeckd.service.d/engine.conf", DROP_IN.format(**node) + "".join(fleets))
     os.makedirs(f"{units}/multi-user.target.wants", exist_ok=True)
@@ -51,7 +56,8 @@ def boot(node):
     folder = node["dir"]
     machine = SystemdMachine([
         "-M", node["name"], f"--bind={os.path.dirname(folder)}", f"--bind={folder}/log:/var/log",
-        *[f"--bind={folder}/etc/{own}:/etc/{own}" for own in ("systemd/system", "machine-id", "hostname", "environment")],
+        *[f"--bind={folder}/etc/{own}:/etc/{own}"
+          for own in ("systemd/system", "systemd/system-generators", "machine-id", "hostname", "environment")],
         f"--bind-ro={os.path.dirname(program(''))}", "systemd.unit=multi-user.target",
         *[f"systemd.mask={unit}" for unit in ("getty.target", "systemd-machine-id-commit.service")]])
     try:

@@ -41,7 +41,8 @@ class SystemdMachine:
         words = words or ["-M", name, "--private-network", "--capability=all", *autofs, "systemd.unit=basic.target"]
         self.process = subprocess.Popen(
             ["unshare", "--mount", "--propagation", "private", "sh", "-c", _SETUP, "sh", *words], stdout=self.console,
-            stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, preexec_fn=lambda: control_groups.enter(self.groups),
+            stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
+            preexec_fn=lambda: control_groups.enter(self.groups, leaf=False),  # nspawn creates its own
             env={**os.environ, "QD_DIR": self.dir, "QD_ROOT": root})
         self.first = wait_for(self._first_process, 30, "systemd's process: " + self.told())
 

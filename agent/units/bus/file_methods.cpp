@@ -4,6 +4,7 @@
 #include "agent/units/bus/wire_types.h"
 
 #include <QRegularExpression>
+#include <algorithm>
 
 namespace qd::units::bus {
 
@@ -152,6 +153,17 @@ void addFlagMethods(Context &context, const Add &add)
     add("DisableUnitFilesWithFlags", "ast", "a(sss)", [&](const Call &call) {
         const qulonglong flags = call.argument(1).toULongLong();
         reply(context, call, context.files.disable(call.texts(0), (flags & kRuntime) != 0));
+    });
+    // Called by systemctl 253 and later.
+    add("DisableUnitFilesWithFlagsAndInstallInfo", "ast", "ba(sss)", [&](const Call &call) {
+        const QStringList names = call.texts(0);
+        const bool hasInstallInfo = std::any_of(names.begin(), names.end(), [&](const auto &name) {
+            return context.files.state(name).value_or(QString()) != u"static";
+        });
+        const bool runtime = (call.argument(1).toULongLong() & kRuntime) != 0;
+        reply(context, call, context.files.disable(names, runtime).map([&](const auto &changes) {
+            return UnitFiles::Enabled{hasInstallInfo, changes};
+        }));
     });
 }
 

@@ -8,6 +8,7 @@
 
 #include <QRegularExpression>
 #include <csignal>
+#include <unistd.h>
 
 namespace qd::units::bus {
 
@@ -82,9 +83,12 @@ void loadUnit(Context &context, const Call &call)
 
 void getUnitByPid(const Context &context, const Call &call)
 {
-    const auto unit = context.manager.unitOfPid(qint32(call.number(0)));
+    const auto pid = qint32(call.number(0));
+    const auto unit = context.manager.unitOfPid(pid);
     if (unit)
         replyPath(call, (*unit)->id);
+    else if (pid == 1 || pid == getpid())
+        replyPath(call, QStringLiteral("init.scope"));
     else
         call.fail(error::noUnitForPid, unit.error().message);
 }

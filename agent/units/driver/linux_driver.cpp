@@ -206,9 +206,21 @@ Result<int> LinuxDriver::openStream(const SpawnRequest &request)
     return *end;
 }
 
+/// A service with Delegate= may enable controllers in its cgroup, which then accepts no processes.
+/// As in systemd, the commands that can run after the main process has started use a subgroup.
+static QString cgroupOfProcess(const SpawnRequest &request)
+{
+    static const QStringList steps =
+        QStringLiteral("ExecStartPost ExecReload ExecStop ExecStopPost").split(u' ');
+    const bool usesSubgroup = request.resources.delegate && request.unit.endsWith(u".service") &&
+                              steps.contains(request.step);
+    return usesSubgroup ? request.controlGroup + QStringLiteral("/.control") : request.controlGroup;
+}
+
 Result<qint32> LinuxDriver::spawn(const SpawnRequest &request)
 {
-    auto files = m_groups->prepare(request.controlGroup, Entrant::Itself);
+    const QString cgroup = cgroupOfProcess(request);
+    auto files = m_groups->prepare(cgroup, Entrant::Itself);
     if (!files)
         return fail(files.error());
     if (m_resources) {
@@ -246,7 +258,7 @@ Result<qint32> LinuxDriver::spawn(const SpawnRequest &request)
     planConfinement(
         plan, request, {m_places, m_spaces, m_syscalls, open.notifySocket, open.credentials});
     plan.groupFiles = *files;
-    plan.birthplace = birthplaceIn(request.controlGroup);
+    plan.birthplace = birthplaceIn(cgroup);
     if (plan.birthplace >= 0)
         files->push_back(plan.birthplace); // to be closed
     announce(request, plan);

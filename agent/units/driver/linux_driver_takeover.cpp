@@ -221,7 +221,7 @@ void LinuxDriver::watchStranger(pid_t pid)
     Stranger &stranger = found->second;
     if (stranger.file < 0) {
         // Its number may be another one's by now.
-        const bool isThere = m_groups->groupOf(pid) == stranger.group;
+        const bool isThere = (m_groups->groupOf(pid) + u'/').startsWith(stranger.group + u'/');
         stranger.file = isThere ? int(syscall(SYS_pidfd_open, pid, 0)) : -1;
         if (!isThere || (stranger.file < 0 && errno == ESRCH))
             return strangerEnded(pid, {});

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/read_file.h"
 
+#include "shared/unitfile/text_limits.h"
+
 #include <QFile>
 #include <QFileInfo>
 #include <algorithm>
@@ -14,7 +16,7 @@ namespace qd::units {
 
 namespace {
 
-constexpr qsizetype kMostBytes = 4 * 1024 * 1024;
+constexpr qsizetype kMostBytes = unitfile::kMaxFileBytes;
 constexpr size_t kPieceBytes = 16 * 1024;
 
 } // namespace
@@ -43,12 +45,13 @@ Result<QByteArray> readFile(const QString &path)
     struct stat about {};
     const bool isFile =
         fstat(file, &about) == 0 && (S_ISREG(about.st_mode) || S_ISCHR(about.st_mode));
-    QByteArray text = isFile ? readOn(file, kMostBytes + 1) : QByteArray();
+    const bool isTooLarge = about.st_size > kMostBytes;
+    QByteArray text = isFile && !isTooLarge ? readOn(file, kMostBytes + 1) : QByteArray();
     ::close(file);
     if (!isFile)
         return fail(code::io, QStringLiteral("%1 is no file").arg(path));
-    if (text.size() > kMostBytes)
-        return fail(code::io, QStringLiteral("%1 is too large").arg(path));
+    if (isTooLarge || text.size() > kMostBytes)
+        return fail(code::io, QStringLiteral("%1 is too large; the limit is 4 MiB").arg(path));
     text.squeeze();
     return text;
 }

@@ -2,6 +2,7 @@
 #include "agent/units/driver/unit_folders.h"
 
 #include "agent/units/driver/read_file.h"
+#include "shared/unitfile/text_limits.h"
 #include "shared/unitfile/unit_name.h"
 
 #include <QCryptographicHash>
@@ -207,8 +208,14 @@ FoundUnit UnitFolders::find(const QString &name) const
     out.wants = linkedNames(names, QStringLiteral(".wants"));
     out.requirements = linkedNames(names, QStringLiteral(".requires"));
     for (const QString &path : dropIns) {
-        if (const auto text = readFile(path))
+        const auto text = readFile(path);
+        if (text) {
             out.dropIns.append({path, *text});
+        } else if (QFileInfo(path).size() > unitfile::kMaxFileBytes) {
+            out.state = FoundUnit::Unreadable;
+            out.error = text.error().message;
+            return out;
+        }
     }
     if (place.path.isEmpty())
         return out;

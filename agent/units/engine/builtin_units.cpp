@@ -17,11 +17,47 @@ struct Builtin {
 constexpr Builtin kBuiltins[] = {
     {"-.slice", "[Unit]\nDescription=Root Slice\n"},
     {"system.slice", "[Unit]\nDescription=System Slice\n"},
+    {"init.scope", "[Unit]\nDescription=System and Service Manager\nDefaultDependencies=no\n"
+                   "[Scope]\nSlice=-.slice\n"},
+    {"systemd-journald.service",
+     R"(# The journal is part of the unit engine. Restarting this unit reloads journald.conf.
+[Unit]
+Description=Journal Service
+DefaultDependencies=no
+IgnoreOnIsolate=yes
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStop=/bin/true
+)"},
+    {"etcd2.service", R"(# The store is part of the agent. This unit waits until it serves requests.
+[Unit]
+Description=etcd2 (provided by the Quarterdeck agent)
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+TimeoutStartSec=90
+ExecStart=/bin/sh -c 'until test -e "$$0"; do sleep 0.1; done' "@RUN@/store.ready"
+ExecStop=/bin/echo "The store keeps running: it is part of quarterdeckd."
+)"},
+    {"fleet.service",
+     R"(# The scheduler is part of the agent. This unit waits until the store serves requests.
+[Unit]
+Description=fleet (provided by the Quarterdeck agent)
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+TimeoutStartSec=90
+ExecStart=/bin/sh -c 'until test -e "$$0"; do sleep 0.1; done' "@RUN@/store.ready"
+ExecStop=/bin/echo "The scheduler keeps running: it is part of quarterdeckd."
+)"},
     {"basic.target", "[Unit]\nDescription=Basic System\nRequires=sysinit.target\n"
                      "Wants=sockets.target timers.target paths.target slices.target\n"
                      "After=sysinit.target sockets.target paths.target slices.target\n"},
     {"cryptsetup.target", "[Unit]\nDescription=Local Encrypted Volumes\n"},
     {"emergency.target", "[Unit]\nDescription=Emergency Mode\nAllowIsolate=yes\n"},
+    {"exit.target", "[Unit]\nDescription=Exit the Container\nDefaultDependencies=no\n"
+                    "Requires=shutdown.target\nAfter=shutdown.target\nAllowIsolate=yes\n"},
     {"getty.target", "[Unit]\nDescription=Login Prompts\n"},
     {"graphical.target", "[Unit]\nDescription=Graphical Interface\nRequires=multi-user.target\n"
                          "After=multi-user.target\nAllowIsolate=yes\n"},
@@ -76,6 +112,7 @@ const QMap<QString, QString> &aliases()
 {
     static const QMap<QString, QString> all{
         {QStringLiteral("default.target"), QStringLiteral("multi-user.target")},
+        {QStringLiteral("etcd.service"), QStringLiteral("etcd2.service")},
         {QStringLiteral("runlevel0.target"), QStringLiteral("poweroff.target")},
         {QStringLiteral("runlevel1.target"), QStringLiteral("rescue.target")},
         {QStringLiteral("runlevel2.target"), QStringLiteral("multi-user.target")},
@@ -101,10 +138,30 @@ void addAliases(const UnitSource &source, const QString &name, FoundUnit &found)
     }
 }
 
+QByteArray textOf(const Builtin &builtin, const QString &runDirectory)
+{
+    return QByteArray(builtin.text).replace("@RUN@", runDirectory.toUtf8().replace('%', "%%"));
+}
+
 } // namespace
+
+QMap<QString, QByteArray> builtinUnitTexts(const QString &runDirectory)
+{
+    QMap<QString, QByteArray> texts;
+    for (const Builtin &builtin : kBuiltins)
+        texts.insert(QLatin1String(builtin.name), textOf(builtin, runDirectory));
+    return texts;
+}
+
+QMap<QString, QString> builtinAliases()
+{
+    return aliases();
+}
 
 QString powerVerb(const QString &unit)
 {
+    if (unit == u"exit.target")
+        return QStringLiteral("poweroff");
     static const QStringList verbs =
         QStringLiteral("poweroff reboot halt suspend hibernate").split(u' ');
     const QString verb = unit.section(u'.', 0, -2);
@@ -127,7 +184,7 @@ FoundUnit findUnit(const UnitSource &source, const QString &name)
             continue;
         found.state = FoundUnit::Present;
         found.id = name;
-        found.fragment.text = builtin.text;
+        found.fragment.text = textOf(builtin, QStringLiteral("/run/quarterdeck"));
         break;
     }
     return found;

@@ -162,7 +162,7 @@ void Manager::markNeeded(Unit &unit, QSet<Unit *> &kept) const
 void Manager::unitCameIn(Unit &unit)
 {
     m_news.append(News{News::UnitIn, unit.id});
-    if (unit.perpetual && unit.type == UnitType::Slice)
+    if (unit.perpetual && (unit.type == UnitType::Slice || unit.type == UnitType::Scope))
         startPerpetual(unit);
     if (unit.type == UnitType::Device)
         m_devices->follow(unit);
@@ -170,16 +170,20 @@ void Manager::unitCameIn(Unit &unit)
     m_parts.driver->wake();
 }
 
-/// The slices that are always there.
+/// The slices and the scope that are always there.
 void Manager::startPerpetual(Unit &unit)
 {
     if (unit.active == ActiveState::Active)
         return; // since an engine before this one
     unit.active = ActiveState::Active;
-    unit.sub = QStringLiteral("active");
-    unit.controlGroup = unit.groupPath.isEmpty() ? QStringLiteral("/") : unit.groupPath;
-    if (unit.type == UnitType::Slice)
+    if (unit.type == UnitType::Slice) {
+        unit.sub = QStringLiteral("active");
+        unit.controlGroup = unit.groupPath.isEmpty() ? QStringLiteral("/") : unit.groupPath;
         limit(unit);
+    } else { // init.scope: the unit engine neither limits nor signals its own cgroup
+        unit.scoped.state = ScopeState::Running;
+        unit.sub = toText(unit.scoped.state);
+    }
     stampState(unit, ActiveState::Inactive);
     m_unkept.insert(&unit);
 }

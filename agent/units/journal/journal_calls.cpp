@@ -82,7 +82,8 @@ void JournalCalls::answer(QLocalSocket *socket, const QByteArray &request)
 }
 
 void askJournal(
-    const QString &method, QObject *context, const std::function<void(const Result<void> &)> &done)
+    const QString &server, const QString &method, QObject *context,
+    const std::function<void(const Result<void> &)> &done)
 {
     auto *socket = new QLocalSocket(context); // goes with the answer
     const auto finish = [socket, done](const Result<void> &result) {
@@ -114,7 +115,7 @@ void askJournal(
     QObject::connect(
         socket, &QLocalSocket::errorOccurred, socket, [finish, silent] { finish(fail(silent)); });
     QTimer::singleShot(kAnswerMs, socket, [finish, silent] { finish(fail(silent)); });
-    socket->connectToServer(kServer);
+    socket->connectToServer(server.isEmpty() ? kServer : server);
 }
 
 } // namespace qd

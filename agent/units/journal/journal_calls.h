@@ -35,8 +35,10 @@ private:
 };
 
 /// Asks whoever writes this machine's journal, journald or a unit engine: "Rotate", "Synchronize".
-/// Error: code::nodeUnreachable. Nothing is said when `context` is gone.
+/// Error: code::nodeUnreachable. Nothing is said when `context` is gone. An empty `server` is the
+/// socket in /run/systemd/journal.
 void askJournal(
-    const QString &method, QObject *context, const std::function<void(const Result<void> &)> &done);
+    const QString &server, const QString &method, QObject *context,
+    const std::function<void(const Result<void> &)> &done);
 
 } // namespace qd

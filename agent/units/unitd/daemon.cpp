@@ -2,6 +2,8 @@
 #include "agent/units/unitd/daemon.h"
 
 #include "agent/units/engine/unit_types/timer_machine.h"
+#include "agent/units/unitd/builtin_files.h"
+#include "agent/units/unitd/host_power.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
 
@@ -22,6 +24,7 @@ namespace qd::units {
 namespace {
 
 const QString kJournalCalls = QStringLiteral("/io.systemd.journal");
+const QString kJournalUnit = QStringLiteral("systemd-journald.service");
 constexpr char kCaller[] = "QD_UNITD_CALLER"; ///< a descriptor, from one program to the next
 
 /// Who has asked the program before this one to make place, -1 if nobody waits.
@@ -73,12 +76,12 @@ QString runtimeControl(const DaemonOptions &options)
 QStringList sourceFolders(const DaemonOptions &options)
 {
     return QStringList{options.control, runtimeControl(options), transientFolder(options)} +
-           options.unitPaths;
+           options.unitPaths + QStringList{builtinUnitDirectory(options.run)};
 }
 
 bool isRunning(const Unit &unit)
 {
-    if (isInactiveOrFailed(unit.active))
+    if (isInactiveOrFailed(unit.active) || unit.perpetual)
         return false;
     switch (unit.type) {
     case UnitType::Service:
@@ -232,6 +235,46 @@ void Daemon::openLogs()
         qCWarning(lcUnits).noquote() << "journalctl --rotate:" << open.error().text();
 }
 
+void Daemon::openAgentJournal()
+{
+    const auto isInUnit = [this](qint32 pid) {
+        const QList<JournalField> fields = m_driver->journalFields(pid);
+        return std::any_of(fields.begin(), fields.end(), [](const JournalField &field) {
+            return field.name == "_SYSTEMD_UNIT";
+        });
+    };
+    const auto flush = [this] {
+        m_driver->takeOutput();
+        if (m_logs)
+            m_logs->drain();
+    };
+    m_agentJournal = std::make_unique<AgentJournalSockets>(
+        m_writer, m_journal, AgentJournalSockets::Callbacks{isInUnit, flush});
+    if (const auto open = m_agentJournal->open(m_options.run + QStringLiteral("/journal")); !open)
+        qCWarning(lcUnits).noquote() << "the agent cannot use the journal:" << open.error().text();
+}
+
+/// Activates the units that stand for the unit engine and its journal.
+void Daemon::startOwnUnits()
+{
+    (void)m_manager->load(QStringLiteral("init.scope"));
+    const auto journal = m_manager->load(kJournalUnit);
+    // A unit file elsewhere in the search path would start the real journald.
+    if (!journal || !(*journal)->fragmentPath.startsWith(builtinUnitDirectory(m_options.run)))
+        return;
+    if ((*journal)->active == ActiveState::Inactive && !m_options.target.isEmpty()) {
+        JobRequest request;
+        request.unit = kJournalUnit;
+        (void)m_manager->enqueue(request);
+    }
+    connect(m_manager.get(), &Manager::unitChanged, this, [this](const QString &unit) {
+        if (unit != kJournalUnit || m_stopping)
+            return;
+        m_writer.configure();
+        m_journal.forgetRules();
+    });
+}
+
 /// How much a unit may log is in its file, and in journald.conf.
 void Daemon::keepLogRules()
 {
@@ -265,6 +308,8 @@ Result<void> Daemon::start()
 {
     if (auto prepared = prepareFolders(); !prepared)
         return prepared;
+    if (const auto written = writeBuiltinUnits(m_options.run); !written)
+        qCWarning(lcUnits).noquote() << "built-in units have no files:" << written.error().text();
     // Units run without a journal rather than not at all; what they say is lost then.
     if (const auto writing = m_writer.start(); !writing)
         qCCritical(lcUnits).noquote() << "no journal:" << writing.error().text();
@@ -276,15 +321,16 @@ Result<void> Daemon::start()
     if (const auto open = openDriver(); !open)
         return open;
     openLogs();
+    openAgentJournal();
     m_manager = std::make_unique<Manager>(
         Manager::Parts{&m_source, m_driver.get(), &m_journal, &m_clock, &m_random, &m_state},
         Manager::Options{
-            serviceEnvironment(), machineSpecifiers(), bootUs(), !m_options.power.isEmpty(),
+            serviceEnvironment(), machineSpecifiers(), bootUs(), m_options.hasPower(),
             unitDefaults()});
     m_driver->setEngine(m_manager.get(), [this] { m_manager->run(); });
     goOn(before);
     bus::UnitFiles::Folders folders;
-    folders.search = m_options.unitPaths;
+    folders.search = m_options.unitPaths + QStringList{builtinUnitDirectory(m_options.run)};
     folders.persistent = m_options.persistentUnits();
     folders.runtime = m_options.runtimeUnits();
     folders.control = {m_options.control, runtimeControl(m_options)};
@@ -301,6 +347,7 @@ Result<void> Daemon::start()
                               << "and limited by" << m_driver->limits();
     if (!m_options.systemBus.isEmpty())
         m_face->joinBus(m_options.systemBus);
+    startOwnUnits();
     if (m_manager->finished().isSet()) {
         m_started = true;
         m_driver->setStarting(false);
@@ -329,7 +376,7 @@ void Daemon::connectManager()
         if (m_stopping)
             goOnStopping();
     });
-    if (!m_options.power.isEmpty()) {
+    if (m_options.hasPower()) {
         connect(m_manager.get(), &Manager::powerAsked, this, [this](const QString &verb) {
             if (const auto done = power(verb); !done)
                 qCWarning(lcUnits).noquote() << done.error().text();
@@ -437,6 +484,8 @@ QString Daemon::wakeUp() const
 
 Result<void> Daemon::tellMachine(const QString &verb) const
 {
+    if (!m_options.powerCommand.isEmpty())
+        return requestHostPower(m_options.powerCommand, verb);
     QFile pipe(m_options.power);
     if (!pipe.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly) ||
         pipe.write(verb.toLatin1() + '\n') < 0)
@@ -503,9 +552,13 @@ void Daemon::finish()
         [this] {
             m_writer.finish([this] {
                 m_driver->endInOrder();
-                if (!m_lastWord.isEmpty())
-                    (void)tellMachine(m_lastWord);
-                Q_EMIT ended();
+                const auto requested =
+                    m_lastWord.isEmpty() ? Result<void>() : tellMachine(m_lastWord);
+                if (requested)
+                    return Q_EMIT ended();
+                // The machine stays up, so the service manager has to restart the unit engine.
+                qCCritical(lcUnits).noquote() << requested.error().text();
+                QCoreApplication::exit(1);
             });
         },
         Qt::QueuedConnection);

@@ -9,6 +9,7 @@
 #include "agent/units/journal/journal_writer.h"
 #include "agent/units/journal/kernel_log.h"
 #include "agent/units/journal/log_sockets.h"
+#include "agent/units/unitd/agent_journal_sockets.h"
 #include "agent/units/unitd/journal_log.h"
 #include "agent/units/unitd/options.h"
 #include "agent/units/unitd/state_log.h"
@@ -53,6 +54,8 @@ private:
     void releaseCaller();
     Result<void> openDoors();
     void openLogs();
+    void openAgentJournal();
+    void startOwnUnits();
     void keepLogRules();
     void obeyFiles();
     void startTarget();
@@ -81,6 +84,7 @@ private:
     std::unique_ptr<Manager> m_manager;
     std::unique_ptr<LogSockets> m_logs;
     std::unique_ptr<JournalCalls> m_calls;
+    std::unique_ptr<AgentJournalSockets> m_agentJournal;
     std::unique_ptr<bus::Face> m_face;
     bool m_started = false;
     int m_caller = -1;  ///< who waits for this program to be executed anew

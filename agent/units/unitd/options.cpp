@@ -21,6 +21,8 @@ const QMap<QString, Setter> &setters()
         {QStringLiteral("log"), [](DaemonOptions &o, const QString &v) { o.log = v; }},
         {QStringLiteral("kernel-log"), [](DaemonOptions &o, const QString &v) { o.kernelLog = v; }},
         {QStringLiteral("power"), [](DaemonOptions &o, const QString &v) { o.power = v; }},
+        {QStringLiteral("power-command"),
+         [](DaemonOptions &o, const QString &v) { o.powerCommand = v; }},
         {QStringLiteral("control"), [](DaemonOptions &o, const QString &v) { o.control = v; }},
         {QStringLiteral("log-sockets"),
          [](DaemonOptions &o, const QString &v) { o.logSockets = v; }},
@@ -100,6 +102,9 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
             setters().value(token.name)(out, token.value);
         }
     }
+    if (!out.power.isEmpty() && !out.powerCommand.isEmpty())
+        return fail(
+            code::badInput, QStringLiteral("--power and --power-command cannot be combined"));
     fillUnitPaths(out);
     if (out.control.isEmpty())
         out.control = out.persistentUnits() + QStringLiteral(".control");
@@ -127,6 +132,8 @@ QString daemonHelp()
         "                         to PIPE; they are rejected without this option. The suffix\n"
         "                         -immediate means that processes must not be asked to\n"
         "                         terminate first. RebootArgument= follows a reboot request\n"
+        "  --power-command PATH   pass power requests to this program instead, usually the\n"
+        "                         host's systemctl\n"
         "  --stamps DIR           directory for the last trigger times of Persistent= timers\n"
         "                         (default: /var/lib/systemd/timers)\n"
         "  --private-socket PATH  also listen on PATH, e.g. /run/systemd/private for systemctl\n"

@@ -16,6 +16,7 @@ struct DaemonOptions {
     QString devLog;             ///< what is to lead to syslog's; empty = nothing
     QString systemBus;          ///< the socket of a message bus to join; empty = none
     QString power;              ///< the pipe to the machine's power; empty = it has none
+    QString powerCommand;       ///< the host's systemctl, as an alternative to `power`
     bool isContainer = false;   ///< not the machine itself
     QString kernelLog;          ///< whose messages go to the journal; empty = none
     QStringList privateSockets; ///< besides <run>/unitd.sock
@@ -26,6 +27,7 @@ struct DaemonOptions {
     bool help = false;
     bool version = false;
 
+    bool hasPower() const { return !power.isEmpty() || !powerCommand.isEmpty(); }
     /// Where enabling makes its links: the first folder that a restart of the machine keeps.
     QString persistentUnits() const;
     /// The same until the next start of the machine: the first folder below /run or the run folder.

@@ -58,7 +58,7 @@ QStringList groupsBelow(const QString &folder)
     struct stat about {};
     if (stat(QFile::encodeName(folder).constData(), &about) != 0 || about.st_nlink == kNone)
         return {};
-    return QDir(folder).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+    return QDir(folder).entryList(QDir::Dirs | QDir::Hidden | QDir::NoDotAndDotDot);
 }
 
 bool enter(const QString &folder)
@@ -371,6 +371,10 @@ std::unique_ptr<ProcessGroups> openProcessGroups(const QString &runFolder)
     if (!place)
         return openProcessTree(runFolder);
     QString base = place->ownPath;
+    // As for systemd, init.scope is the manager's own leaf, and the units are its siblings.
+    const QString leaf = QStringLiteral("/init.scope");
+    if (place->unified && base.endsWith(leaf) && procFile(1, "comm").trimmed() != "systemd")
+        base.chop(leaf.size());
     const bool isMachinesTop = isTop(place->folderOf(base), place->unified);
     const auto before = baseBefore(runFolder);
     const bool wasHere = before && isSamePlace(*place, isMachinesTop, *before);

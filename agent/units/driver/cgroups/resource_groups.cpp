@@ -29,7 +29,8 @@ int writeText(const QString &path, const QByteArray &text)
     const int file = open(QFile::encodeName(path).constData(), O_WRONLY | O_CLOEXEC);
     if (file < 0)
         return errno;
-    const ssize_t written = ::write(file, text.constData(), size_t(text.size()));
+    const QByteArray line = text.isEmpty() ? QByteArray("\n") : text; // an empty write is ignored
+    const ssize_t written = ::write(file, line.constData(), size_t(line.size()));
     const int error = written < 0 ? errno : 0;
     ::close(file);
     return error;
@@ -201,13 +202,11 @@ bool ResourceGroups::enable(const ControllerPlace &place, const QString &group) 
         const QString path = folder + QStringLiteral("/cgroup.subtree_control");
         if (readText(path).split(' ').contains(place.name.toLatin1()))
             continue;
-        const QByteArray wish = '+' + place.name.toLatin1();
-        int error = writeText(path, wish);
-        if (error == EBUSY && i < 0) {
+        // Not only after EBUSY: a cgroup with processes accepts cpu and pids, but becomes a thread
+        // root, whose children no process can enter.
+        if (i < 0 && !readText(folder + QStringLiteral("/cgroup.procs")).isEmpty())
             moveAll(folder, folder + QStringLiteral("/init.scope"));
-            error = writeText(path, wish);
-        }
-        if (error != 0)
+        if (writeText(path, '+' + place.name.toLatin1()) != 0)
             return false;
     }
     return true;
@@ -267,11 +266,18 @@ void ResourceGroups::write(
     const QString file = other ? attribute.orFile : attribute.file;
     const QByteArray &value = other ? attribute.orValue : attribute.value;
     const bool isSet = attribute.controller == Controller::Cpuset && !place.unified;
-    const int error =
-        isSet ? m_sets.limit(
-                    place.folder + group, file,
-                    unitfile::parseCpuList(QString::fromLatin1(value)).value_or(QList<int>()))
-              : writeText(folder + file, value);
+    int error = isSet
+                    ? m_sets.limit(
+                          place.folder + group, file,
+                          unitfile::parseCpuList(QString::fromLatin1(value)).value_or(QList<int>()))
+                    : writeText(folder + file, value);
+    // Linux 6.1 refuses to clear the cpuset of a populated cgroup. The full set is equivalent.
+    if (error == ENOSPC && attribute.controller == Controller::Cpuset && value.isEmpty())
+        error = writeText(
+            folder + file,
+            readText(
+                file.endsWith(u"cpus") ? QStringLiteral("/sys/devices/system/cpu/possible")
+                                       : QStringLiteral("/sys/devices/system/node/has_memory")));
     if (error != 0 && isAsked)
         complaints.append(QStringLiteral("Failed to set '%1' attribute on '%2' to '%3': %4")
                               .arg(
@@ -491,6 +497,10 @@ std::unique_ptr<ResourceGroups> openResourceGroups(
     const QByteArray mounts = procFile(getpid(), "mountinfo");
     const auto legacy = findControllers(groups, mounts);
     const auto tracking = findGroupPlace(groups, mounts);
+    if (apart && !unifiedFolder.isEmpty()) { // no service manager has delegated any controller
+        for (const char *controller : {"+memory", "+pids", "+cpu", "+cpuset", "+io"})
+            writeText(unifiedFolder + QStringLiteral("/../cgroup.subtree_control"), controller);
+    }
     const QList<QByteArray> unified =
         unifiedFolder.isEmpty()
             ? QList<QByteArray>()

@@ -115,7 +115,7 @@ void adoptUser(Loading &loading, const Driver &machine)
 bool isList(const Option &option)
 {
     const QString kind = unitfile::optionKind(option.section, option.name).value_or(QString());
-    return kind == u"UNITS" || kind == u"ENVIRON" || kind == u"STATUS" ||
+    return kind == u"UNITS" || kind == u"ENVIRON" || kind == u"STATUS" || kind == u"COMMAND" ||
            option.name == u"Delegate" || option.name == u"DisableControllers";
 }
 
@@ -634,7 +634,8 @@ Loaded loadUnit(
     unit.stamp = found.stamp;
     unit.fragmentPath = found.state == FoundUnit::Missing ? QString() : found.fragment.path;
     unit.origin = found.origin;
-    unit.perpetual = unit.id == u"-.slice" || unit.id == u"system.slice" || unit.id == u"-.mount";
+    unit.perpetual = unit.id == u"-.slice" || unit.id == u"system.slice" || unit.id == u"-.mount" ||
+                     unit.id == u"init.scope";
 
     Loading loading{unit, node, {}, {}, {}, sizes};
     loading.context.unit = unit.id;

@@ -4,6 +4,7 @@
 #include "agent/units/engine/messages.h"
 #include "agent/units/engine/own_folders.h"
 #include "shared/unitfile/environment.h"
+#include "shared/unitfile/text_limits.h"
 
 namespace qd::units {
 
@@ -60,13 +61,18 @@ Result<QStringList> UnitProcesses::unitEnvironment(const Unit &unit) const
     for (const EnvironmentFile &file : exec.environmentFiles) {
         const QStringList paths = m_parts.source->fitting(file.path);
         for (const QString &path : paths) {
-            const auto text = m_parts.source->read(path);
+            auto text = m_parts.source->read(path);
+            if (const QString reason = text ? unitfile::unreadableReason(*text) : QString();
+                !reason.isEmpty())
+                text = fail(code::badInput, path + QStringLiteral(": ") + reason);
             if (text)
                 out += unitfile::parseEnvironmentFile(*text);
             else if (!file.optional && text.error().code == code::notFound)
                 return fail(code::notFound, QStringLiteral("No such file or directory"));
             else if (!file.optional)
                 return fail(text.error());
+            else if (text.error().code != code::notFound)
+                say(unit, 4, QStringLiteral("Ignoring environment file: ") + text.error().text());
         }
     }
     return out;

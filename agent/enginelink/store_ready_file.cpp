@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/enginelink/store_ready_file.h"
+
+#include "shared/base/log.h"
+
+#include <QDir>
+#include <QFile>
+#include <QFileInfo>
+#include <QPointer>
+#include <QTimer>
+#include <memory>
+
+namespace qd::enginelink {
+
+namespace {
+
+constexpr int kKeyNotFound = 100;
+constexpr int kProbeRetryMs = 250;
+
+class StoreReadyFile : public QObject {
+public:
+    StoreReadyFile(store::StoreClient &store, QString path)
+        : m_store(store)
+        , m_path(std::move(path))
+    {
+        QFile::remove(m_path); // left by an agent that crashed
+        probe();
+    }
+    ~StoreReadyFile() override { QFile::remove(m_path); }
+
+private:
+    void probe()
+    {
+        store::GetRequest request;
+        request.key = QStringLiteral("/_ready"); // need not exist
+        request.quorum = true;
+        m_store.get(request, [self = QPointer(this)](const Result<store::Event> &event) {
+            if (self && (event || event.error().code == store::etcdErrorCode(kKeyNotFound)))
+                self->create();
+            else if (self)
+                QTimer::singleShot(kProbeRetryMs, self.data(), &StoreReadyFile::probe);
+        });
+    }
+
+    void create() const
+    {
+        QFile file(m_path);
+        if (!file.open(QIODevice::WriteOnly) && QFileInfo(m_path).dir().exists())
+            qCWarning(lcNode).noquote() << "Cannot create" << m_path + u':' << file.errorString();
+    }
+
+    store::StoreClient &m_store;
+    QString m_path;
+};
+
+} // namespace
+
+control::Feature startStoreReadyFile(const control::FeatureContext &context)
+{
+    if (context.journalDirectory.isEmpty()) // the unit engine is systemd
+        return nullptr;
+    return std::make_unique<StoreReadyFile>(
+        context.store, QFileInfo(context.engineSocket).path() + QStringLiteral("/store.ready"));
+}
+
+} // namespace qd::enginelink

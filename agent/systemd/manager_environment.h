@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/systemd/client.h"
+
+#include <QStringList>
+
+namespace qd::systemd {
+
+/// Adds NAME=value assignments to the environment of all units, until the machine reboots. An
+/// ETCDCTL_API that the administrator has set is kept.
+void setManagerEnvironment(Client &client, const QStringList &assignments);
+
+} // namespace qd::systemd

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/units/unitd/builtin_files.h"
+
+#include "agent/units/engine/builtin_units.h"
+
+#include <QDir>
+#include <QFile>
+
+namespace qd::units {
+
+QString builtinUnitDirectory(const QString &runDirectory)
+{
+    return QDir::cleanPath(QDir(runDirectory).absoluteFilePath(QStringLiteral("builtin")));
+}
+
+Result<void> writeBuiltinUnits(const QString &runDirectory)
+{
+    QDir directory(builtinUnitDirectory(runDirectory));
+    directory.removeRecursively(); // it may be from another version
+    if (!QDir().mkpath(directory.path()))
+        return fail(code::io, QStringLiteral("cannot create %1").arg(directory.path()));
+    const auto texts = builtinUnitTexts(QDir(runDirectory).absolutePath());
+    for (auto unit = texts.cbegin(); unit != texts.cend(); ++unit) {
+        QFile file(directory.filePath(unit.key()));
+        if (file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) &&
+            file.write(*unit) == unit->size())
+            continue;
+        const QString reason = file.errorString();
+        file.remove(); // an empty file would mask the unit
+        return fail(code::io, QStringLiteral("cannot write %1: %2").arg(file.fileName(), reason));
+    }
+    const auto aliases = builtinAliases();
+    for (auto alias = aliases.cbegin(); alias != aliases.cend(); ++alias) {
+        const QString link = directory.filePath(alias.key());
+        if (!QFile::link(*alias, link))
+            return fail(code::io, QStringLiteral("cannot create the link %1").arg(link));
+    }
+    return {};
+}
+
+} // namespace qd::units

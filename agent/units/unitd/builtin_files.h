@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QString>
+
+namespace qd::units {
+
+/// The last directory of the unit search path.
+QString builtinUnitDirectory(const QString &runDirectory);
+
+/// Writes the built-in units there, because `systemctl cat`, `set-default` and `add-wants` need
+/// files. The units also load without them.
+Result<void> writeBuiltinUnits(const QString &runDirectory);
+
+} // namespace qd::units
