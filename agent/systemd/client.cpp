@@ -93,6 +93,11 @@ bool Client::open()
             : QDBusConnection::connectToPeer(address, m_connectionName));
     if (!m_bus->isConnected())
         return false;
+    // systemd reads up to 256 bytes while it authenticates a private connection. A call that fits
+    // in there is not handled until more data arrives. After this message, no call fits.
+    if (!m_setup.socket.isEmpty())
+        m_bus->send(methodCall(
+            kRoot, QStringLiteral("org.freedesktop.DBus.Peer"), QStringLiteral("Ping"), {}));
     subscribe();
     Q_EMIT connected();
     return true;

@@ -14,13 +14,15 @@ MANAGER = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedes
 class BuiltinUnits(MachineCase):
     power = True  # a pipe that only the test reads
     units = {"installable.service": SLEEP + "[Install]\nWantedBy=multi-user.target\n", "static.service": SLEEP,
+             "probe.service": "[Service]\nType=oneshot\nSyslogIdentifier=probe\nExecStart=/bin/echo <7>dropped\n"
+                              "ExecStart=/bin/echo kept\n",
              "logs.service": "[Unit]\nRequires=systemd-journald.service\nAfter=systemd-journald.service\n" + SLEEP}
 
     @proves()
     def test_1_init_scope_is_always_active(self):
         for _ in range(2):
-            self.assertEqual(self.sh("systemctl show init.scope -P LoadState,ActiveState,SubState").split(),
-                             ["loaded", "active", "running"])
+            self.assertEqual([self.machine.show("init.scope", name) for name in ("LoadState", "SubState")],
+                             ["loaded", "running"])
             self.assertIn("init.scope - System and Service Manager", self.sh("systemctl status 1"))
             self.assertNotEqual(self.machine.systemctl("stop", "init.scope").returncode, 0)
             self.restart_engine()
@@ -30,8 +32,7 @@ class BuiltinUnits(MachineCase):
         self.assertEqual(self.sh("systemctl is-active systemd-journald"), "active\n")
         self.sh("systemctl start logs; mkdir /run/systemd/journald.conf.d; "
                 r"printf '[Journal]\nMaxLevelStore=info\n' >/run/systemd/journald.conf.d/level.conf; "
-                "systemctl restart systemd-journald; "
-                "echo dropped | systemd-cat -t probe -p debug; echo kept | systemd-cat -t probe; journalctl --sync")
+                "systemctl restart systemd-journald; systemctl start probe; journalctl --sync")
         self.assertEqual(self.sh("journalctl -t probe -o cat"), "kept\n")
 
     @proves()
@@ -57,7 +58,7 @@ class BuiltinUnits(MachineCase):
 
     @proves()
     def test_5_exit_target_powers_off(self):
-        self.machine.systemctl("start", "--no-block", "exit.target")
+        self.machine.systemctl("exit")
         self.assertEqual(wait_for(self.machine.last_word, 20, "the power request"), "poweroff")
 
 

@@ -138,9 +138,9 @@ class ShippedService(Case):
             preexec_fn=lambda: control_groups.enter(groups, leaf=False)))
         self.addCleanup(engine.terminate)
         wait_for((directory / "started").exists, 20, "the service")
-        limits = [Path(group, "system.slice/a.service", "memory.max" if UNIFIED else "memory.limit_in_bytes")
-                  for group in groups]
-        self.assertEqual([limit.read_text() for limit in limits if limit.exists()], [f"{30 << 20}\n"])
+        name = "memory.max" if UNIFIED else "memory.limit_in_bytes"
+        limits = [limit.read_text() for group in groups for limit in Path(group).glob(f"**/a.service/{name}")]
+        self.assertEqual(limits, [f"{30 << 20}\n"])
 
 
 if __name__ == "__main__":

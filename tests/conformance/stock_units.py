@@ -73,7 +73,9 @@ class Systemd(AnyEngine, Case):
         cls.cluster.start("--host", f"{SOURCE}/tests/support/systemd_host.py")
         # The node boots on an overlay of this machine's root, where Debian's etcd-server is installed.
         cls.cluster.in_node(1, "sh", "-ec", 'test "$(findmnt -no FSTYPE -T /usr/lib/systemd/system)" = overlay; '
-                            'test "$(hostname)" = node-1; rm -f /usr/lib/systemd/system/etcd.service; '
+                            'test "$(findmnt -no FSTYPE -T /etc/init.d)" = overlay; '
+                            'test "$(hostname)" = node-1; '
+                            'rm -f /usr/lib/systemd/system/etcd.service /etc/init.d/etcd; '
                             "systemctl daemon-reload")
 
 
