@@ -3,6 +3,7 @@
 #include "agent/config/config.h"
 #include "agent/localcluster/commands.h"
 #include "agent/node/commands.h"
+#include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
 #include <QFileInfo>
@@ -56,6 +57,7 @@ bool isCalledEtcd(const char *program)
 
 int main(int argc, char **argv)
 {
+    qd::filterTerminalOutput();
     // Qt's own loop of events: glib's writes to itself with each event that is posted and looks at
     // all descriptors more often, which a lone client of the store feels.
     const bool isChosen = qEnvironmentVariableIsSet(kNoGlib);

@@ -27,11 +27,12 @@ Result<QByteArray> fromBase64(const QByteArray &text, const QByteArray &encoding
     return *bytes;
 }
 
-Result<QByteArray> fromGzip(const QByteArray &bytes, const QByteArray &encoding)
+Result<QByteArray>
+fromGzip(const QByteArray &bytes, const QByteArray &encoding, UnpackBudget *budget)
 {
     if (!bytes.startsWith("\x1f\x8b"))
         return refuse(encoding);
-    auto text = unpacked(bytes);
+    auto text = unpacked(bytes, budget);
     if (!text)
         return fail(text.error().during(QStringLiteral("content cannot be decoded as \"%1\"")
                                             .arg(QString::fromUtf8(encoding))));
@@ -40,14 +41,14 @@ Result<QByteArray> fromGzip(const QByteArray &bytes, const QByteArray &encoding)
 
 } // namespace
 
-Result<QByteArray> decoded(const QByteArray &text, const QByteArray &encoding)
+Result<QByteArray> decoded(const QByteArray &text, const QByteArray &encoding, UnpackBudget *budget)
 {
     if (encoding.isEmpty())
         return text;
     if (encoding == "b64" || encoding == "base64")
         return fromBase64(text, encoding);
     if (encoding == "gz" || encoding == "gzip")
-        return fromGzip(text, encoding);
+        return fromGzip(text, encoding, budget);
     const qsizetype plus = encoding.indexOf('+');
     const QByteArray packing = encoding.left(plus);
     const QByteArray inside = encoding.mid(plus + 1);
@@ -56,7 +57,7 @@ Result<QByteArray> decoded(const QByteArray &text, const QByteArray &encoding)
     if (!known)
         return refuse(encoding);
     const auto bytes = fromBase64(text, encoding);
-    return bytes ? fromGzip(*bytes, encoding) : bytes;
+    return bytes ? fromGzip(*bytes, encoding, budget) : bytes;
 }
 
 QString cleaned(const QString &path)

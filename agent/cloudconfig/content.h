@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/cloudconfig/user_data.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>
@@ -10,7 +11,8 @@ namespace qd::cloudconfig {
 
 /// The bytes that `text` stands for in `encoding`; empty: they are the text's own.
 /// code::badInput: no such encoding, or the text is none of it.
-Result<QByteArray> decoded(const QByteArray &text, const QByteArray &encoding);
+Result<QByteArray>
+decoded(const QByteArray &text, const QByteArray &encoding, UnpackBudget *budget = nullptr);
 
 /// An absolute path without "." and ".."; nothing is above "/".
 QString cleaned(const QString &path);

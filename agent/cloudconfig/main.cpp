@@ -6,9 +6,10 @@
 #include "agent/cloudconfig/options.h"
 #include "agent/cloudconfig/validate.h"
 #include "shared/base/log.h"
+#include "shared/base/terminal_filter.h"
+#include "shared/base/text_file.h"
 
 #include <QCoreApplication>
-#include <QFile>
 #include <QSysInfo>
 #include <cstdio>
 #include <sys/stat.h>
@@ -51,28 +52,34 @@ int tellFindings(const QByteArray &userData)
     return findings.isEmpty() ? 0 : 1;
 }
 
-NodeFacts factsOf(const QString &root)
+Result<NodeFacts> factsOf(const QString &root)
 {
     NodeFacts facts;
     facts.hostName = QSysInfo::machineHostName();
     facts.addresses = {
         qgetenv("COREOS_PRIVATE_IPV4"), qgetenv("COREOS_PUBLIC_IPV4"),
         qgetenv("COREOS_PRIVATE_IPV6"), qgetenv("COREOS_PUBLIC_IPV6")};
-    QFile file(root + QStringLiteral("/etc/environment"));
-    if (file.open(QIODevice::ReadOnly))
-        facts.environment = file.readAll();
+    const auto environment =
+        readFileBytes(root + QStringLiteral("/etc/environment"), kMaxConfigFileBytes);
+    if (!environment && environment.error().code == code::limit)
+        return fail(environment.error());
+    facts.environment = environment.value_or(QByteArray());
     return facts;
 }
 
 Result<void> applyDocument(const QByteArray &text, const QString &root)
 {
-    const NodeFacts facts = factsOf(root);
-    const auto tree = readYaml(substituted(text, facts.addresses));
+    const auto facts = factsOf(root);
+    if (!facts)
+        return fail(facts.error());
+    for (const QString &warning : emptyAddressWarnings(text, facts->addresses))
+        say(warning);
+    const auto tree = readYaml(substituted(text, facts->addresses));
     if (!tree)
         return fail(
             code::badInput,
-            Finding{tree.error().line, Finding::Kind::Error, tree.error().problem}.text());
-    const auto plan = planOf(*tree, facts);
+            Finding{tree.error().line, Finding::Kind::Error, tree.error().text()}.text());
+    const auto plan = planOf(*tree, *facts);
     if (!plan)
         return fail(plan.error());
     if (!root.isEmpty()) {
@@ -85,7 +92,7 @@ Result<void> applyDocument(const QByteArray &text, const QString &root)
 
 int applyUserData(const QByteArray &userData, const CloudinitOptions &options)
 {
-    const auto text = unpacked(userData);
+    const auto text = userDataText(userData);
     if (!text)
         return refuse(text.error(), options);
     switch (kindOf(*text)) {
@@ -126,6 +133,7 @@ int finish(const Result<QByteArray> &userData, const CloudinitOptions &options)
 
 int main(int argc, char **argv)
 {
+    filterTerminalOutput();
     umask(0022); // folders on the way are for everybody, whoever calls
     logOnOneLine();
     QCoreApplication app(argc, argv);
@@ -145,6 +153,9 @@ int main(int argc, char **argv)
         options->source, options->patienceMs, say, [&](const Result<QByteArray> &userData) {
             QCoreApplication::exit(finish(userData, *options));
         });
+    QObject::connect(&fetching, &Fetching::unavailable, [](const QString &reason) {
+        fprintf(stderr, "%s\n", qPrintable(reason));
+    });
     fetching.start();
     return QCoreApplication::exec();
 }

@@ -78,14 +78,10 @@ QMap<QString, QByteArray> variablesOf(const YamlNode &section, const QString &na
     return out;
 }
 
-/// Inside double quotes of a unit file.
+/// Inside double quotes of a unit file. Specifiers such as %H pass through, as in coreos-cloudinit.
 QByteArray escaped(const QByteArray &value)
 {
-    return QByteArray(value)
-        .replace("\\", "\\\\")
-        .replace("\"", "\\\"")
-        .replace("\n", "\\n")
-        .replace("%", "%%");
+    return QByteArray(value).replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
 }
 
 QByteArray dropInOf(const QMap<QString, QByteArray> &variables)

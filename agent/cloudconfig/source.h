@@ -28,16 +28,20 @@ public:
     using Say = std::function<void(const QString &)>;
     using Done = std::function<void(const Result<QByteArray> &)>;
     /// `say` gets a line for each look. `done` comes once: with the data, code::deadline when the
-    /// source was not there after `patienceMs`, or code::io.
+    /// source was not there after `patienceMs`, or an error that retrying cannot fix.
     Fetching(Source source, qint64 patienceMs, Say say, Done done);
     void start();
+
+Q_SIGNALS:
+    /// An attempt failed for another reason than the previous one.
+    void unavailable(const QString &reason);
 
 private:
     void look();
     void lookAtFile();
     void lookAtUrl();
     void found(const Result<QByteArray> &data);
-    void missing();
+    void missing(const Error &reason);
 
     Source m_source;
     qint64 m_patienceMs;
@@ -46,6 +50,7 @@ private:
     QNetworkAccessManager m_network;
     QElapsedTimer m_clock;
     qint64 m_pauseMs = 100;
+    QString m_lastReason;
 };
 
 } // namespace qd::cloudconfig

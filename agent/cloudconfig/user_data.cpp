@@ -1,15 +1,47 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cloudconfig/user_data.h"
 
+#include "shared/base/text_file.h"
+
 #include <QJsonDocument>
 #include <QJsonObject>
+#include <array>
 #include <zlib.h>
 
 namespace qd::cloudconfig {
 
 namespace {
 
-constexpr qsizetype kMostBytes = 64LL << 20;
+struct AddressVariable {
+    QByteArray name;
+    const char *source; ///< the environment variable
+    QByteArray value;
+};
+
+std::array<AddressVariable, 4> addressVariables(const NodeAddresses &addresses)
+{
+    return {
+        {{"$private_ipv4", "COREOS_PRIVATE_IPV4", addresses.privateIpv4},
+         {"$public_ipv4", "COREOS_PUBLIC_IPV4", addresses.publicIpv4},
+         {"$private_ipv6", "COREOS_PRIVATE_IPV6", addresses.privateIpv6},
+         {"$public_ipv6", "COREOS_PUBLIC_IPV6", addresses.publicIpv6}}};
+}
+
+/// The offset of the first use of a variable that is neither escaped nor on a comment line, or -1.
+qsizetype firstUse(const QByteArray &text, const QByteArray &name)
+{
+    for (qsizetype at = text.indexOf(name); at >= 0; at = text.indexOf(name, at + 1)) {
+        if (at > 0 && text[at - 1] == '\\')
+            continue;
+        const qsizetype lineStart = text.lastIndexOf('\n', at) + 1;
+        if (!text.sliced(lineStart, at - lineStart).trimmed().startsWith('#'))
+            return at;
+        at = text.indexOf('\n', at);
+        if (at < 0)
+            break;
+    }
+    return -1;
+}
 
 bool isIgnition(const QByteArray &text)
 {
@@ -47,36 +79,41 @@ UserDataKind kindOf(const QByteArray &text)
 
 QByteArray substituted(const QByteArray &text, const NodeAddresses &addresses)
 {
-    const std::pair<QByteArray, QByteArray> all[] = {
-        {"$private_ipv4", addresses.privateIpv4},
-        {"$public_ipv4", addresses.publicIpv4},
-        {"$private_ipv6", addresses.privateIpv6},
-        {"$public_ipv6", addresses.publicIpv6}};
-    QByteArray out;
-    out.reserve(text.size());
-    for (qsizetype at = 0; at < text.size();) {
-        const auto starts = [&](qsizetype from, const QByteArray &name) {
-            return QByteArrayView(text).sliced(from).startsWith(name);
-        };
-        const bool escaped = text[at] == '\\';
-        qsizetype length = 0;
-        for (const auto &[name, value] : all) {
-            if (length > 0 || !starts(at + (escaped ? 1 : 0), name))
-                continue;
-            length = name.size() + (escaped ? 1 : 0);
-            out += escaped ? name : value;
+    QByteArray out = text;
+    for (const AddressVariable &variable : addressVariables(addresses)) {
+        const QByteArray before = std::exchange(out, {});
+        qsizetype from = 0;
+        for (qsizetype at = before.indexOf(variable.name); at >= 0;
+             at = before.indexOf(variable.name, from)) {
+            const bool isEscaped = at > 0 && before[at - 1] == '\\';
+            out.append(before.constData() + from, at - from - (isEscaped ? 1 : 0));
+            out += isEscaped ? variable.name : variable.value;
+            from = at + variable.name.size();
         }
-        if (length == 0)
-            out += text[at];
-        at += length == 0 ? 1 : length;
+        out.append(before.constData() + from, before.size() - from);
     }
     return out;
 }
 
-Result<QByteArray> unpacked(const QByteArray &bytes)
+QStringList emptyAddressWarnings(const QByteArray &text, const NodeAddresses &addresses)
+{
+    QStringList out;
+    for (const AddressVariable &variable : addressVariables(addresses)) {
+        const qsizetype at = variable.value.isEmpty() ? firstUse(text, variable.name) : -1;
+        if (at >= 0)
+            out.append(QStringLiteral("line %1: warning: %2 is empty because %3 is not set")
+                           .arg(text.first(at).count('\n') + 1)
+                           .arg(QLatin1String(variable.name), QLatin1String(variable.source)));
+    }
+    return out;
+}
+
+Result<QByteArray> unpacked(const QByteArray &bytes, UnpackBudget *budget)
 {
     if (!bytes.startsWith("\x1f\x8b"))
         return bytes;
+    UnpackBudget own;
+    UnpackBudget &limit = budget != nullptr ? *budget : own;
     Inflation inflation;
     z_stream &stream = inflation.stream;
     stream.next_in = reinterpret_cast<z_const Bytef *>(const_cast<char *>(bytes.constData()));
@@ -84,17 +121,25 @@ Result<QByteArray> unpacked(const QByteArray &bytes)
     QByteArray out;
     int result = inflation.good ? Z_OK : Z_MEM_ERROR;
     while (result == Z_OK) {
-        if (out.size() > kMostBytes)
-            return fail(code::limit, QStringLiteral("gzip: it holds more than 64 MiB"));
         QByteArray piece(64 * 1024, Qt::Uninitialized);
         stream.next_out = reinterpret_cast<Bytef *>(piece.data());
         stream.avail_out = uInt(piece.size());
         result = inflate(&stream, Z_NO_FLUSH);
         out += QByteArrayView(piece).first(piece.size() - qsizetype(stream.avail_out));
+        limit.usedBytes += piece.size() - qsizetype(stream.avail_out);
+        if (limit.usedBytes > limit.maxBytes)
+            return fail(sizeLimitError(limit.maxBytes).during(QStringLiteral("gzip")));
     }
     if (result != Z_STREAM_END)
         return fail(code::corrupt, QStringLiteral("gzip: the data is damaged or not whole"));
     return out;
+}
+
+Result<QByteArray> userDataText(const QByteArray &bytes)
+{
+    UnpackBudget budget{kMaxUserDataBytes};
+    const auto text = unpacked(bytes, &budget);
+    return text ? decodeText(*text) : text;
 }
 
 } // namespace qd::cloudconfig

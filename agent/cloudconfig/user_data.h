@@ -4,6 +4,7 @@
 #include "shared/base/result.h"
 
 #include <QByteArray>
+#include <QStringList>
 
 namespace qd::cloudconfig {
 
@@ -26,8 +27,20 @@ struct NodeAddresses {
 /// itself (ch7 2.4).
 QByteArray substituted(const QByteArray &text, const NodeAddresses &addresses);
 
+/// A warning for each address variable that `text` uses and that would be replaced by nothing.
+QStringList emptyAddressWarnings(const QByteArray &text, const NodeAddresses &addresses);
+
+/// Limits the output of one or more gzip streams in total.
+struct UnpackBudget {
+    qsizetype maxBytes = 64 << 20;
+    qsizetype usedBytes = 0;
+};
+
 /// The text of gzip's data, and anything else as it is. code::corrupt: gzip's, and damaged;
-/// code::limit: more than 64 MiB.
-Result<QByteArray> unpacked(const QByteArray &bytes);
+/// code::limit: over the budget, which by default covers only this call.
+Result<QByteArray> unpacked(const QByteArray &bytes, UnpackBudget *budget = nullptr);
+
+/// User data as text: unpacked, within kMaxUserDataBytes, and decoded by decodeText().
+Result<QByteArray> userDataText(const QByteArray &bytes);
 
 } // namespace qd::cloudconfig

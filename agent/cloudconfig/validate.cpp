@@ -117,12 +117,19 @@ void checkFiles(const YamlNode &root, Walk &walk)
     const YamlNode *const files = child(&root, "write_files");
     if (files == nullptr)
         return;
+    UnpackBudget budget;
     for (const YamlNode &file : files->items) {
         const YamlNode *const content = child(&file, "content");
         const YamlNode *const encoding = child(&file, "encoding");
         if (content == nullptr || encoding == nullptr || encoding->text.isEmpty())
             continue;
-        if (!decoded(content->text, encoding->text))
+        const auto bytes = decoded(content->text, encoding->text, &budget);
+        if (!bytes && bytes.error().code == code::limit)
+            return walk.add(
+                content->line, Finding::Kind::Error,
+                QStringLiteral("write_files is too large; the limit is %1 MiB after decompression")
+                    .arg(budget.maxBytes >> 20));
+        if (!bytes)
             walk.add(
                 content->line, Finding::Kind::Error,
                 QStringLiteral("content cannot be decoded as \"%1\"")
@@ -189,7 +196,7 @@ QList<Finding> validateTree(const YamlNode &root)
 
 QList<Finding> validate(const QByteArray &userData)
 {
-    const auto text = unpacked(userData);
+    const auto text = userDataText(userData);
     if (!text)
         return {{1, Finding::Kind::Error, text.error().text()}};
     switch (kindOf(*text)) {
@@ -209,7 +216,7 @@ QList<Finding> validate(const QByteArray &userData)
         return {}; // nothing but the header
     QList<Finding> findings;
     if (!root)
-        findings.append({root.error().line, Finding::Kind::Error, root.error().problem});
+        findings.append({root.error().line, Finding::Kind::Error, root.error().text()});
     return findings + validateTree(root ? *root : YamlNode{});
 }
 

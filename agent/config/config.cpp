@@ -2,6 +2,7 @@
 #include "agent/config/config.h"
 
 #include "agent/config/fleet_options.h"
+#include "shared/base/host_port.h"
 #include "shared/options/go_parser.h"
 #include "shared/unitfile/time_span.h"
 
@@ -49,9 +50,10 @@ Result<void> text(QString &target, const QString &value)
 
 Result<void> address(QString &target, const QString &value)
 {
-    if (QHostAddress(value).isNull())
+    const auto parsed = parseHostPort(value, 0);
+    if (!parsed || parsed->port != 0 || QHostAddress(parsed->host).isNull())
         return fail(code::badInput, QStringLiteral("\"%1\" is not an IP address").arg(value));
-    target = value;
+    target = parsed->host;
     return {};
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/config/config.h"
+#include "shared/base/nesting_limits.h"
+#include "shared/base/text_file.h"
 
 // The one file that knows the TOML library: it is header-only and slow to compile.
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
-
-#include <QFile>
 
 namespace qd::node {
 
@@ -40,11 +40,12 @@ Result<QString> asText(const toml::node &node, const QString &where)
 
 Result<QMap<QString, Given>> readConfigFile(const QString &path)
 {
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return fail(
-            code::notFound, QStringLiteral("cannot read %1: %2").arg(path, file.errorString()));
-    const std::string bytes = file.readAll().toStdString();
+    const auto text = readTextFile(path, kMaxConfigFileBytes);
+    if (!text)
+        return fail(uncapitalized(text.error()));
+    if (const auto shallow = checkTomlNesting(*text); !shallow)
+        return fail(shallow.error().during(path));
+    const std::string bytes = text->toStdString();
     const toml::parse_result parsed = toml::parse(bytes, path.toStdString());
     if (!parsed)
         return fail(

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/config/config.h"
+#include "shared/base/text_file.h"
 #include "shared/yaml/yaml.h"
 
-#include <QFile>
 #include <algorithm>
 
 namespace qd::node {
@@ -94,16 +94,18 @@ Result<void> EtcdFile::read(const YamlNode &map, const QString &section)
 
 Result<QMap<QString, Given>> readEtcdFile(const QString &path)
 {
-    QFile source(path);
-    if (!source.open(QIODevice::ReadOnly))
-        return fail(
-            code::notFound, QStringLiteral("cannot read %1: %2").arg(path, source.errorString()));
+    const auto bytes = readFileBytes(path, kMaxConfigFileBytes);
+    if (!bytes)
+        return fail(uncapitalized(bytes.error()));
     EtcdFile file(path);
-    const auto root = readYaml(source.readAll());
+    // The YAML parser decodes the file itself and, like etcd's, also reads UTF-16.
+    const auto root = readYaml(*bytes);
+    if (const auto text = decodeText(*bytes); !root && !text)
+        return fail(text.error().during(QStringLiteral("cannot read %1").arg(path)));
     if (!root)
         return fail(
             code::badInput,
-            file.placeOf(root.error().line) + QStringLiteral(": ") + root.error().problem);
+            file.placeOf(root.error().line) + QStringLiteral(": ") + root.error().text());
     if (const auto good = file.read(*root, {}); !good)
         return fail(good.error());
     return file.given;

@@ -2,8 +2,8 @@
 #include "agent/config/fleet_options.h"
 
 #include "agent/config/config.h"
+#include "shared/base/text_file.h"
 
-#include <QFile>
 #include <algorithm>
 
 namespace qd::node {
@@ -59,17 +59,18 @@ QString bare(const QString &value)
 
 Result<QMap<QString, Given>> readFleetFile(const QString &path)
 {
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return fail(
-            code::notFound, QStringLiteral("cannot read %1: %2").arg(path, file.errorString()));
+    const auto text = readTextFile(path, kMaxConfigFileBytes);
+    if (!text)
+        return fail(uncapitalized(text.error()));
     QMap<QString, Given> out;
-    const QStringList lines = QString::fromUtf8(file.readAll()).split(u'\n');
+    const QStringList lines = QString::fromUtf8(*text).split(u'\n');
     for (qsizetype i = 0; i < lines.size(); ++i) {
         const QString line = lines[i].trimmed();
         if (line.isEmpty() || line.startsWith(u'#') || line.startsWith(u';'))
             continue;
         const QString where = QStringLiteral("%1:%2").arg(path).arg(i + 1);
+        if (line.contains(QChar::ReplacementCharacter))
+            return fail(code::badInput, where + QStringLiteral(": invalid UTF-8"));
         const qsizetype equals = line.indexOf(u'=');
         if (equals <= 0)
             return fail(code::badInput, where + QStringLiteral(": expected key=value"));

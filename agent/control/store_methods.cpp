@@ -128,12 +128,31 @@ void get(store::StoreClient &store, const CallOf<api::kStoreGet> &call)
     });
 }
 
+/// Why the store would ignore part of this write, or null. Like etcd's, it treats an empty
+/// prevValue and a prevIndex of 0 as absent.
+const char *ignoredPart(const api::StoreWrite &write, store::WriteRequest::Kind kind)
+{
+    const bool compares = write.prevValue || write.prevIndex;
+    const bool mustBeNew = write.prevExist == false;
+    if (write.prevValue && write.prevValue->isEmpty())
+        return "prevValue cannot be empty; use prevIndex to guard a key with an empty value.";
+    if (write.prevIndex && *write.prevIndex <= 0)
+        return "prevIndex must be at least 1; use prevExist: false to require a new key.";
+    if (kind == store::WriteRequest::Kind::Delete)
+        return mustBeNew ? "prevExist: false cannot be used with a delete." : nullptr;
+    if (compares && mustBeNew)
+        return "prevExist: false cannot be combined with prevValue or prevIndex.";
+    return compares && write.dir ? "dir cannot be combined with prevValue or prevIndex." : nullptr;
+}
+
 void write(
     store::StoreClient &store, const CallOf<api::kStoreSet> &call, store::WriteRequest::Kind kind)
 {
     const auto key = keyOf(call);
     if (!key)
         return;
+    if (const char *const reason = ignoredPart(call.request(), kind))
+        return call.reply(fail(code::badInput, QLatin1String(reason)));
     store::WriteRequest request;
     request.kind = kind;
     request.key = *key;

@@ -74,6 +74,8 @@ bool parse(const QStringList &words, LocalOptions &out)
         }
         if (token.kind != options::Token::Kind::Option || token.isValueAttached)
             return false;
+        if (token.hasValue && token.value.isEmpty())
+            return false;
         bool number = true;
         if (token.name == u"fresh")
             out.fresh = true;

@@ -3,6 +3,7 @@
 
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
+#include "shared/base/host_port.h"
 #include "shared/base/random.h"
 #include "shared/security/pki_folder.h"
 #include "shared/security/verify.h"
@@ -83,21 +84,22 @@ void Joining::start(const QString &token, const QString &peer, Done done)
     const auto parsed = security::JoinToken::parse(token);
     if (!parsed)
         return m_done(fail(parsed.error()));
+    const auto address = parseHostPort(peer, rpc::kControlPort);
+    if (!address)
+        return m_done(fail(address.error()));
     const auto machine = thisMachine(m_config);
     if (!machine)
         return m_done(fail(machine.error()));
     // Before the token is used: what cannot be kept must not be asked for.
     if (const auto claimed = claimStateFolder(m_config.paths); !claimed)
         return m_done(fail(claimed.error()));
-    const qsizetype colon = peer.lastIndexOf(QLatin1Char(':'));
-    const QString host = colon > 0 ? peer.left(colon) : peer;
-    const quint16 port = colon > 0 ? peer.mid(colon + 1).toUShort() : rpc::kControlPort;
     m_client = std::make_unique<rpc::JoinClient>(*parsed);
-    m_client->connectTo(host, port, [this](const Result<QSslCertificate> &authority) {
-        if (!authority)
-            return m_done(fail(authority.error()));
-        ask();
-    });
+    m_client->connectTo(
+        address->host, address->port, [this](const Result<QSslCertificate> &authority) {
+            if (!authority)
+                return m_done(fail(authority.error()));
+            ask();
+        });
 }
 
 void Joining::ask()

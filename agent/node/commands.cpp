@@ -13,6 +13,7 @@
 #include "agent/node/heap.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "shared/base/crash_report.h"
+#include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/base/open_files.h"
 #include "shared/base/stop_signals.h"
@@ -225,10 +226,18 @@ int tokenCommand(const QStringList &words)
         options::extractOption(left, QStringLiteral("kind")).value_or(QStringLiteral("node"));
     const QString role =
         options::extractOption(left, QStringLiteral("role")).value_or(QStringLiteral("viewer"));
+    const auto agent = options::extractOption(left, QStringLiteral("address"));
     int status = kFailed;
-    const auto config = plainConfig(left, &status);
+    auto config = plainConfig(left, &status);
     if (!config)
         return status;
+    if (agent) {
+        const auto address = parseHostPort(*agent, config->controlPort);
+        if (!address)
+            return usage(address.error().text());
+        config->address = address->host;
+        config->controlPort = address->port;
+    }
     TokenRequest request;
     QMetaObject::invokeMethod(
         &request,
@@ -295,7 +304,7 @@ int backupCommand(const QStringList &words)
     const auto config = plainConfig(left, &status);
     if (!config)
         return status;
-    if (!target)
+    if (!target || target->isEmpty())
         return usage(QStringLiteral("usage: quarterdeckd backup --state DIR --backup-dir DIR"));
     const auto made = backUp(config->paths, *target);
     if (!made)

@@ -2,6 +2,7 @@
 #include "agent/peer/network.h"
 
 #include "shared/base/crc32c.h"
+#include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/base/signs_of_life.h"
 #include "shared/security/verify.h"
@@ -44,7 +45,7 @@ Result<void> Network::listen(const QHostAddress &address, quint16 port)
     if (!server->listen(address, port))
         return fail(
             code::io, QStringLiteral("Cannot listen on %1:%2: %3")
-                          .arg(address.toString())
+                          .arg(formatHost(address.toString()))
                           .arg(port)
                           .arg(server->errorString()));
     m_servers.push_back(std::move(server));

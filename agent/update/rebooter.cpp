@@ -34,10 +34,23 @@ void Rebooter::reboot(const QString &group, int delayMs, Done done)
             code::conflict, QStringLiteral("Error locking: the slot of this machine's last "
                                            "reboot is not given back yet")));
     m_lock.take(
-        group, m_machineId, [this, delayMs, done = std::move(done)](const Result<Claim> &claim) {
-            if (!claim)
-                return done(fail(claim.error().during(QStringLiteral("Error locking"))));
-            wait(*claim, delayMs, done);
+        group, m_machineId,
+        [this, group, delayMs, done = std::move(done)](const Result<Claim> &claim) {
+            if (claim)
+                return wait(*claim, delayMs, done);
+            const Error refusal = claim.error().during(QStringLiteral("Error locking"));
+            if (refusal.code != code::conflict)
+                return done(fail(refusal));
+            // A slot that was taken for this machine beforehand counts from this read on. One that
+            // a pending reboot uses is not used twice.
+            m_lock.peek(
+                group, [this, delayMs, done, refusal](const Result<RebootLock::State> &state) {
+                    if (!state)
+                        return done(fail(state.error().during(QStringLiteral("Error locking"))));
+                    if (!state->semaphore.holds(m_machineId) || isWaiting())
+                        return done(fail(refusal));
+                    wait(Claim{state->key, m_machineId, state->index}, delayMs, done);
+                });
         });
 }
 

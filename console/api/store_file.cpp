@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/api/store_file.h"
 
+#include "shared/base/nesting_limits.h"
 #include "shared/codec/codec.h"
 
 #include <QJsonArray>
@@ -62,6 +63,12 @@ Result<StoreEntry> entryFrom(const QJsonValue &value, qsizetype number)
     const QStringList parts = key.split(QLatin1Char('/'));
     if (key.startsWith(QLatin1Char('/')) || parts.contains(QStringLiteral("..")))
         return bad(QStringLiteral("has a key that leads elsewhere: %1").arg(key));
+    const QJsonValue dir = json.value(kDir);
+    const QJsonValue ttl = json.value(kTtl);
+    if (!dir.isUndefined() && !dir.isNull() && !dir.isBool())
+        return bad(QStringLiteral("has a \"dir\" that is not a boolean"));
+    if (!ttl.isUndefined() && !ttl.isNull() && ttl.toInteger(-1) < 0)
+        return bad(QStringLiteral("has a \"ttl\" that is not a whole number of seconds"));
     auto entry = codec::fromJson<StoreEntry>(QJsonObject{
         {kKey, key}, {kDir, json.value(kDir).toBool()}, {kTtl, json.value(kTtl).toInteger()}});
     if (!entry)
@@ -143,6 +150,8 @@ QByteArray toText(const StoreFile &file)
 
 Result<StoreFile> storeFileFrom(const QByteArray &text)
 {
+    if (const auto withinLimits = checkJsonNesting(text); !withinLimits)
+        return fail(withinLimits.error().during(QStringLiteral("Cannot import")));
     QJsonParseError trouble;
     const QJsonDocument document = QJsonDocument::fromJson(text, &trouble);
     if (trouble.error != QJsonParseError::NoError) {
@@ -154,6 +163,8 @@ Result<StoreFile> storeFileFrom(const QByteArray &text)
         return fail(wrong(QStringLiteral("its \"format\" is not \"%1\"").arg(kFormat)));
     if (json.value(QLatin1String("version")).toInt() != kVersion)
         return fail(wrong(QStringLiteral("its \"version\" is not %1").arg(kVersion)));
+    if (!json.value(QLatin1String("entries")).isArray())
+        return fail(wrong(QStringLiteral("its \"entries\" is not a list")));
     StoreFile out;
     out.key = absolute({}, json.value(kKey).toString());
     out.index = json.value(QLatin1String("index")).toInteger();

@@ -141,7 +141,14 @@ private:
         bool ok = true;
         if (option.number)
             ok = text.toLongLong(&ok) >= 0 && ok;
-        if (!ok)
+        const bool isConflict = (option.isSingle || option.number) &&
+                                m_line.values.has(option.name) &&
+                                m_line.values.text(option.name) != text;
+        if (text.isEmpty() && !option.mayBeEmpty)
+            wrong(QStringLiteral("%1 cannot be empty.").arg(dashed(option)));
+        else if (isConflict)
+            wrong(QStringLiteral("%1 can be given only once.").arg(dashed(option)));
+        else if (!ok)
             wrong(QStringLiteral("%1 takes a whole number, not \"%2\".").arg(dashed(option), text));
         else if (!option.choices.isEmpty() && !option.choices.contains(text))
             wrong(QStringLiteral("%1 is one of %2, not \"%3\".%4")
@@ -195,6 +202,9 @@ private:
             }
             for (bool more = true; more && !left.isEmpty(); more = many)
                 m_line.values.add(argument.name, left.takeFirst());
+            const bool mayBeEmpty = argument.mayBeEmpty || argument.count == Argument::Count::Rest;
+            if (!mayBeEmpty && m_line.values.all(argument.name).contains(QString()))
+                return wrong(QStringLiteral("%1 cannot be empty.").arg(argument.name));
         }
         if (!left.isEmpty())
             wrong(QStringLiteral("\"%1\" is one word too many: qdctl %2 --help tells more.")

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/journal_place.h"
 
+#include "shared/base/text_file.h"
+
 #include <QFile>
 #include <QSaveFile>
 
@@ -18,12 +20,12 @@ tl::unexpected<Error> cannot(const QString &what, const QFileDevice &file)
 
 Result<logs::LogPosition> placeNoted(const QString &path)
 {
-    QFile file(path);
-    if (!file.exists())
+    if (!QFile::exists(path))
         return logs::LogPosition();
-    if (!file.open(QIODevice::ReadOnly))
-        return cannot(QStringLiteral("read"), file);
-    const QString text = QString::fromUtf8(file.readLine()).trimmed();
+    const auto bytes = readTextFile(path, kMaxConfigFileBytes);
+    if (!bytes)
+        return fail(bytes.error());
+    const QString text = QString::fromUtf8(*bytes).section(u'\n', 0, 0).trimmed();
     return text.isEmpty() ? logs::LogPosition() : logs::LogPosition::parse(text);
 }
 

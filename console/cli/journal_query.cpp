@@ -60,6 +60,15 @@ void takePattern(const Values &values, JournalQuery *query)
     }
 }
 
+Option grepOption()
+{
+    Option option{
+        "grep", "PATTERN", "show entries whose message matches this regular expression",
+        QLatin1Char('g')};
+    option.mayBeEmpty = true; // matches every entry
+    return option;
+}
+
 } // namespace
 
 QList<Option> journalOptions()
@@ -97,8 +106,7 @@ QList<Option> journalOptions()
         {"system", {}, "show kernel and system service messages, but not user sessions"},
         {"identifier", "NAME", "show entries with this syslog identifier", QLatin1Char('t')},
         {"facility", "NAMES", "show entries with these syslog facilities, e.g. auth,daemon"},
-        {"grep", "PATTERN", "show entries whose message matches this regular expression",
-         QLatin1Char('g')},
+        grepOption(),
         {"case-sensitive",
          "BOOL",
          "force case-sensitive or case-insensitive matching for -g",
@@ -155,7 +163,8 @@ Result<JournalQuery> journalQuery(const Values &values, qint64 nowUs)
         query.priorityTo = range->to;
     }
     if (values.has(QStringLiteral("facility"))) {
-        const auto facilities = logs::parseFacilities(values.text(QStringLiteral("facility")));
+        const auto facilities =
+            logs::parseFacilities(values.all(QStringLiteral("facility")).join(u','));
         if (!facilities)
             return fail(facilities.error());
         query.facilities = *facilities;
@@ -226,7 +235,7 @@ Result<logs::LogTextOptions> journalForm(const Values &values, bool json, bool i
     out.utc = values.has(QStringLiteral("utc"));
     out.colours = isTerminal;
     if (values.has(QStringLiteral("output-fields")))
-        out.fields = values.text(QStringLiteral("output-fields")).split(QLatin1Char(','));
+        out.fields = values.all(QStringLiteral("output-fields")).join(u',').split(QLatin1Char(','));
     return out;
 }
 

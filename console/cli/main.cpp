@@ -3,6 +3,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/interrupt.h"
 #include "console/cli/program.h"
+#include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
 #include <QFileInfo>
@@ -21,6 +22,7 @@ static QStringList wordsOf(const QStringList &arguments)
 
 int main(int argc, char **argv)
 {
+    qd::filterTerminalOutput();
     QCoreApplication app(argc, argv);
     QCoreApplication::setApplicationName(QStringLiteral("qdctl"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));

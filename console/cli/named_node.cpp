@@ -24,7 +24,9 @@ void withNode(
 
 Option nodeOption()
 {
-    return {"node", "NAME", "node name or ID (default: the connected node)"};
+    Option option{"node", "NAME", "node name or ID (default: the connected node)"};
+    option.isSingle = true;
+    return option;
 }
 
 void withEngine(Invocation &run, const std::function<void(const session::NodeUnitsApi &)> &use)

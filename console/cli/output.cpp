@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/output.h"
 
+#include "shared/base/terminal_filter.h"
+
 #include <QJsonDocument>
 #include <cstdio>
 #include <unistd.h>
@@ -12,15 +14,15 @@ const char *code(Tone tone)
 {
     switch (tone) {
     case Tone::Head:
-        return "\x1b[1m";
+        return "[1m";
     case Tone::Good:
-        return "\x1b[32m";
+        return "[32m";
     case Tone::Warning:
-        return "\x1b[33m";
+        return "[33m";
     case Tone::Bad:
-        return "\x1b[31m";
+        return "[31m";
     case Tone::Faint:
-        return "\x1b[2m";
+        return "[2m";
     case Tone::Plain:
         break;
     }
@@ -40,7 +42,13 @@ Output::Sink to(FILE *file)
 Output Output::standard()
 {
     const bool colours = isatty(STDOUT_FILENO) != 0 && !qEnvironmentVariableIsSet("NO_COLOR");
-    return {to(stdout), to(stderr), colours};
+    const auto toStderr = [write = to(stderr),
+                           isFiltered = unfiltered(stderr) != stderr](QByteArray bytes) {
+        write(isFiltered ? bytes : bytes.replace(trustedEscape(), "\x1b"));
+    };
+    Output out(to(stdout), toStderr, colours);
+    out.m_session = to(unfiltered(stdout));
+    return out;
 }
 
 void Output::json(const QJsonObject &object)
@@ -69,7 +77,8 @@ QString Output::coloured(const QString &text, Tone tone) const
 {
     if (!m_terminal || tone == Tone::Plain || text.isEmpty())
         return text;
-    return QLatin1String(code(tone)) + text + QLatin1String("\x1b[0m");
+    const QString escape = QString::fromLatin1(trustedEscape());
+    return escape + QLatin1String(code(tone)) + text + escape + QLatin1String("[0m");
 }
 
 } // namespace qd::cli

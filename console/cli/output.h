@@ -26,7 +26,7 @@ public:
         , m_terminal(terminal)
     {
     }
-    /// stdout and stderr. NO_COLOR is respected.
+    /// stdout and stderr, which filterTerminalOutput() protects. NO_COLOR is respected.
     static Output standard();
 
     bool isTerminal() const { return m_terminal; }
@@ -36,15 +36,19 @@ public:
     void jsonLine(const QJsonObject &object);
     /// "qdctl: sentence" on stderr; a full stop is added where none is.
     void error(const QString &sentence);
+    /// The output of an interactive remote session, which may control the terminal.
+    void sessionBytes(const QByteArray &bytes) { (m_session ? m_session : m_out)(bytes); }
     /// For the person who waits, on stderr; nothing that a script would read.
     void note(const QString &text) { m_err(text.toUtf8() + '\n'); }
     /// On stderr, as they are: another program's errors.
     void errorBytes(const QByteArray &bytes) { m_err(bytes); }
+    /// The result is only for line() and bytes(): see trustedEscape().
     QString coloured(const QString &text, Tone tone) const;
 
 private:
     Sink m_out;
     Sink m_err;
+    Sink m_session; ///< stdout without the terminal filter; empty: m_out
     bool m_terminal;
 };
 

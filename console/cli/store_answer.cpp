@@ -14,9 +14,23 @@ const QString kIfIndex = QStringLiteral("if-index");
 
 QList<Option> conditionOptions()
 {
+    Option ifValue{kIfValue, "VALUE", "only if the current value is VALUE, which cannot be empty"};
+    ifValue.isSingle = true;
     return {
-        {kIfValue, "VALUE", "only if the current value is VALUE"},
-        {kIfIndex, "INDEX", "only if the key's modified index is INDEX", {}, {}, true}};
+        ifValue, {kIfIndex, "INDEX", "only if the key's modified index is INDEX", {}, {}, true}};
+}
+
+QString conditionConflict(const Values &values)
+{
+    if (values.number(kIfIndex, 1) == 0)
+        return QStringLiteral("--if-index must be at least 1. To require a new key, use --create.");
+    const bool compares = values.has(kIfValue) || values.has(kIfIndex);
+    for (const QString &other : {QStringLiteral("create"), QStringLiteral("dir")}) {
+        if (compares && values.has(other))
+            return QStringLiteral("--%1 cannot be combined with --if-value or --if-index.")
+                .arg(other);
+    }
+    return {};
 }
 
 session::StoreWrite conditionsOf(const Values &values)

@@ -11,6 +11,8 @@ namespace qd::cli {
 
 /// --if-value, --if-index: a write that happens only if the key is as it was seen.
 QList<Option> conditionOptions();
+/// Why the store would ignore the given conditions; empty if it applies them.
+QString conditionConflict(const Values &values);
 /// The key and these conditions.
 session::StoreWrite conditionsOf(const Values &values);
 /// A write's answer: {action, entry, previous?, index}.

@@ -1,46 +1,50 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/unit_file.h"
 
-#include <QFile>
+#include "shared/base/text_file.h"
+
 #include <QFileInfo>
 
 namespace qd::cli {
-namespace {
-
-/// Bytes that are no text would come back as other ones.
-Result<QString> unitText(const QString &path, const QByteArray &bytes)
-{
-    QString text;
-    int number = 0;
-    for (qsizetype at = 0; at < bytes.size();) {
-        ++number;
-        const qsizetype end = bytes.indexOf('\n', at);
-        const qsizetype next = end < 0 ? bytes.size() : end + 1;
-        const QByteArray line = bytes.mid(at, next - at);
-        const QString read = QString::fromUtf8(line);
-        if (read.toUtf8() != line)
-            return fail(
-                code::badInput,
-                QStringLiteral("%1 was not submitted: %2, line %3: it is not plain text in UTF-8.")
-                    .arg(QFileInfo(path).fileName(), path)
-                    .arg(number));
-        text += read;
-        at = next;
-    }
-    return text;
-}
-
-} // namespace
 
 Result<UnitFile> readUnitFile(const QString &path)
 {
-    QFile in(path);
-    if (!in.open(QIODevice::ReadOnly))
-        return fail(code::io, QStringLiteral("Cannot read %1: %2.").arg(path, in.errorString()));
-    const auto text = unitText(path, in.readAll());
+    const QString name = QFileInfo(path).fileName();
+    const auto text = readTextFile(path, kMaxUnitFileBytes, LineEnds::Keep);
     if (!text)
         return fail(text.error());
-    return UnitFile{QFileInfo(path).fileName(), *text};
+    if (const int line = firstNonUtf8Line(*text); line > 0)
+        return fail(
+            code::badInput,
+            QStringLiteral("%1 was not submitted: %2, line %3: it is not plain text in UTF-8.")
+                .arg(name, path, QString::number(line)));
+    return UnitFile{name, QString::fromUtf8(*text)};
+}
+
+void findWarnings(
+    Invocation &run, const UnitFile &file, std::function<void(const QStringList &)> use)
+{
+    run.settle(
+        run.api().unitCheck(file.name, file.text),
+        [name = file.name, use = std::move(use)](const Result<QList<UnitDiagnostic>> &found) {
+            QStringList warnings;
+            if (!found)
+                warnings.append(
+                    QStringLiteral("%1: warning: not checked: %2").arg(name, found.error().text()));
+            for (const UnitDiagnostic &each : found.value_or(QList<UnitDiagnostic>())) {
+                const QString place =
+                    each.line > 0 ? name + u':' + QString::number(each.line) : name;
+                if (each.severity == UnitDiagnostic::Severity::Warning)
+                    warnings.append(QStringLiteral("%1: warning: %2").arg(place, each.message));
+            }
+            use(warnings);
+        });
+}
+
+void printWarnings(Invocation &run, const QStringList &warnings)
+{
+    for (const QString &warning : warnings)
+        run.out().note(warning);
 }
 
 } // namespace qd::cli

@@ -145,7 +145,8 @@ int run(
     auto global = Flags::take(globalFlags(), &words, false);
     if (!global)
         return wrongUsage(streams, global.error().message);
-    global->heedEnvironment(globalFlags());
+    if (const auto valid = global->heedEnvironment(globalFlags()); !valid)
+        return wrongUsage(streams, valid.error().message);
     if (global->isOn(QStringLiteral("version")))
         words = QStringList{QStringLiteral("version")};
     else if (global->isOn(QStringLiteral("help")))

@@ -16,6 +16,20 @@ bool isNumber(const QString &text)
     return is;
 }
 
+/// A value that fails this test would otherwise be read as off, as 0 or as not given.
+bool isValidFor(const Flag &flag, const QString &value)
+{
+    static const QStringList booleans{"1", "t", "true", "0", "f", "false"};
+    if (flag.isSwitch)
+        return booleans.contains(value.toLower());
+    if (flag.name == u"ssh-port")
+        return value.toUShort() != 0;
+    if (isNumber(flag.fallback))
+        return isNumber(value);
+    // As in the original, an empty value resets a flag whose default is empty.
+    return !value.isEmpty() || flag.fallback.isEmpty();
+}
+
 } // namespace
 
 Result<Flags> Flags::take(const QList<Flag> &known, QStringList *words, bool anywhere)
@@ -42,7 +56,7 @@ Result<Flags> Flags::take(const QList<Flag> &known, QStringList *words, bool any
                 rest += parser.takeRest();
             continue;
         }
-        if (isNumber(known.at(token.specIndex).fallback) && !isNumber(token.value))
+        if (!isValidFor(known.at(token.specIndex), token.value))
             return fail(
                 code::badInput,
                 QStringLiteral("invalid argument \"%1\" for --%2").arg(token.value, token.name));
@@ -53,7 +67,7 @@ Result<Flags> Flags::take(const QList<Flag> &known, QStringList *words, bool any
     return out;
 }
 
-void Flags::heedEnvironment(const QList<Flag> &known)
+Result<void> Flags::heedEnvironment(const QList<Flag> &known)
 {
     for (const Flag &flag : known) {
         const QString name =
@@ -62,9 +76,14 @@ void Flags::heedEnvironment(const QList<Flag> &known)
         const QString value = qEnvironmentVariable(name.toUtf8().constData());
         if (value.isEmpty() || isSaid(flag.name))
             continue;
+        // FLEETCTL_VERSION often holds a version number for other purposes.
+        if (!isValidFor(flag, value) && flag.name != u"version")
+            return fail(
+                code::badInput, QStringLiteral("invalid value \"%1\" for %2").arg(value, name));
         m_values.insert(flag.name, value);
         m_said.append(flag.name);
     }
+    return {};
 }
 
 bool Flags::isOn(const QString &name) const

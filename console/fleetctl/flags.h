@@ -26,7 +26,7 @@ public:
     static Result<Flags> take(const QList<Flag> &known, QStringList *words, bool anywhere);
 
     /// The variable FLEETCTL_NAME counts where the command line says nothing (F82).
-    void heedEnvironment(const QList<Flag> &known);
+    Result<void> heedEnvironment(const QList<Flag> &known);
 
     bool isOn(const QString &name) const;
     QString text(const QString &name) const { return m_values.value(name); }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/fleetctl/http_fleetd.h"
 
+#include "shared/base/host_port.h"
 #include "shared/http/exchange.h"
 
 #include <QLocalSocket>
@@ -69,7 +70,7 @@ QByteArray requestText(
     const QUrl &endpoint, const QByteArray &method, const QString &path, const QByteArray &body)
 {
     const QByteArray host =
-        isLocal(endpoint) ? QByteArray("domain-sock") : endpoint.host().toUtf8();
+        isLocal(endpoint) ? QByteArray("domain-sock") : formatHost(endpoint.host()).toUtf8();
     QByteArray out = method + " /fleet/v1" + path.toUtf8() + " HTTP/1.1\r\nHost: " + host +
                      "\r\nUser-Agent: fleetctl/" QD_VERSION "\r\nConnection: close\r\n";
     if (!body.isEmpty())
@@ -112,7 +113,7 @@ Result<Reply> HttpFleetd::ask(const QByteArray &method, const QString &path, con
     if (!connected)
         return fail(
             code::unreachable, QStringLiteral("dial tcp %1:%2: %3")
-                                   .arg(url.host())
+                                   .arg(formatHost(url.host()))
                                    .arg(port)
                                    .arg(socket.errorString()));
     return converse(socket, request, m_setup.timeoutMs);

@@ -4,7 +4,6 @@
 #include "console/fleetctl/remote_run.h"
 
 #include <QFile>
-#include <QProcess>
 
 namespace qd::fleetctl {
 
@@ -42,7 +41,7 @@ int MachineView::journal(const StoredUnit &unit, const JournalWish &wish)
 int MachineView::runAt(const QString &machineId, const QStringList &words)
 {
     if (machineId == idOfThisMachine()) {
-        const int status = QProcess::execute(words.first(), words.mid(1));
+        const int status = runLocally(words);
         if (status >= 0)
             return status;
         m_tell(QStringLiteral("Error running local command: %1").arg(words.first()));
@@ -70,7 +69,7 @@ Result<int> MachineView::runOver(const QString &machineId, const QStringList &wo
     QStringList quoted;
     for (const QString &word : words)
         quoted.append(shellWord(word));
-    return runRemotely(**connection, quoted.join(QLatin1Char(' ')), false);
+    return runRemotely(**connection, quoted.join(QLatin1Char(' ')), false, RemoteOutput::Text);
 }
 
 } // namespace qd::fleetctl

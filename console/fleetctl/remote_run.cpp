@@ -3,7 +3,9 @@
 
 #include "console/fleetctl/terminal.h"
 #include "console/fleetctl/wait.h"
+#include "shared/base/terminal_filter.h"
 
+#include <QProcess>
 #include <QRegularExpression>
 #include <QSocketNotifier>
 #include <cstdio>
@@ -54,23 +56,31 @@ QString shellWord(const QString &text)
     return u'\'' + QString(text).replace(u'\'', QLatin1String("'\\''")) + u'\'';
 }
 
-Result<int> runRemotely(ssh::Connection &connection, const QString &command, bool lendsAgent)
+Result<int> runRemotely(
+    ssh::Connection &connection, const QString &command, bool lendsAgent, RemoteOutput output)
 {
+    const bool isEscaped = output == RemoteOutput::Text && ::isatty(STDOUT_FILENO) == 1;
+    const bool isSession = output == RemoteOutput::Session;
     ssh::Surroundings around;
     around.lendsAgent = lendsAgent;
     if (isAtTerminal()) {
-        around.terminal = qEnvironmentVariable("TERM", QStringLiteral("xterm-256color"));
+        // A dumb terminal turns off the colours and the pager of systemd's tools.
+        around.terminal = isEscaped
+                              ? QStringLiteral("dumb")
+                              : qEnvironmentVariable("TERM", QStringLiteral("xterm-256color"));
         around.size = terminalSize();
     }
     const auto channel = connection.run(command, around);
-    QObject::connect(channel.get(), &ssh::Channel::received, to(stdout));
-    QObject::connect(channel.get(), &ssh::Channel::complained, to(stderr));
+    QObject::connect(
+        channel.get(), &ssh::Channel::received, to(isSession ? unfiltered(stdout) : stdout));
+    QObject::connect(
+        channel.get(), &ssh::Channel::complained, to(isSession ? unfiltered(stderr) : stderr));
     QSocketNotifier input(STDIN_FILENO, QSocketNotifier::Read);
     passInput(*channel, input);
     std::optional<RawTerminal> raw;
     QTimer sizes;
     if (!around.terminal.isEmpty()) {
-        raw.emplace();
+        raw.emplace(isEscaped);
         QObject::connect(&sizes, &QTimer::timeout, [&channel, size = around.size]() mutable {
             if (const ssh::TerminalSize now = terminalSize(); now != size)
                 channel->resize(size = now);
@@ -81,6 +91,25 @@ Result<int> runRemotely(ssh::Connection &connection, const QString &command, boo
     if (!trouble.code.isEmpty())
         return fail(trouble);
     return status;
+}
+
+int runLocally(const QStringList &words)
+{
+    if (::isatty(STDOUT_FILENO) == 0)
+        return QProcess::execute(words.first(), words.mid(1));
+    Outcome<int> status;
+    QProcess process;
+    process.setInputChannelMode(QProcess::ForwardedInputChannel);
+    QObject::connect(&process, &QProcess::readyReadStandardOutput, [&process] {
+        to(stdout)(process.readAllStandardOutput());
+    });
+    QObject::connect(&process, &QProcess::readyReadStandardError, [&process] {
+        to(stderr)(process.readAllStandardError());
+    });
+    QObject::connect(&process, &QProcess::errorOccurred, [&status] { status.settle(-1); });
+    QObject::connect(&process, &QProcess::finished, [&status](int code) { status.settle(code); });
+    process.start(words.first(), words.mid(1));
+    return status.wait();
 }
 
 } // namespace qd::fleetctl

@@ -3,9 +3,9 @@
 
 #include "console/fleetctl/wait.h"
 #include "console/ssh/bridge.h"
+#include "shared/base/host_port.h"
 
 #include <QFileInfo>
-#include <QUrl>
 #include <cstdio>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -134,9 +134,7 @@ Result<std::unique_ptr<ssh::Connection>> Ssh::open(const ssh::Target &target)
     connection->open();
     const Error trouble = outcome.wait();
     if (!trouble.code.isEmpty())
-        return fail(
-            trouble.code,
-            sshTrouble(trouble, QStringLiteral("%1:%2").arg(target.host).arg(target.port)));
+        return fail(trouble.code, sshTrouble(trouble, formatHostPort(target.host, target.port)));
     return connection;
 }
 
@@ -149,14 +147,18 @@ Result<ssh::Connection *> Ssh::tunnel()
 {
     if (m_tunnel)
         return m_tunnel.get();
-    const QUrl place(QStringLiteral("ssh://") + m_global.text(kTunnel));
-    if (place.host().isEmpty())
+    const QString given = m_global.text(kTunnel);
+    const qsizetype at = given.lastIndexOf(u'@');
+    const auto place = parseHostPort(given.mid(at + 1), 22);
+    if (!place)
         return fail(
             code::badInput,
             QStringLiteral("\"%1\" is not of the form HOST[:PORT]").arg(m_global.text(kTunnel)));
-    const auto target = targetAt(place.host(), quint16(place.port(22)));
+    auto target = targetAt(place->host, place->port);
     if (!target)
         return fail(target.error());
+    if (at > 0)
+        target->user = given.left(at);
     auto connection = open(*target);
     if (!connection)
         return fail(connection.error());

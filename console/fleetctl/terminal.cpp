@@ -40,11 +40,13 @@ ssh::TerminalSize terminalSize()
     return {size.ws_col, size.ws_row};
 }
 
-RawTerminal::RawTerminal()
+RawTerminal::RawTerminal(bool translatesNewlines)
 {
     tcgetattr(STDIN_FILENO, &g_before);
     termios raw = g_before;
     cfmakeraw(&raw);
+    if (translatesNewlines)
+        raw.c_oflag = g_before.c_oflag;
     onEndingSignals(giveBack);
     tcsetattr(STDIN_FILENO, TCSANOW, &raw);
 }

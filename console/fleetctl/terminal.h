@@ -13,7 +13,8 @@ ssh::TerminalSize terminalSize();
 /// A signal that ends the program gives the terminal back, too.
 class RawTerminal {
 public:
-    RawTerminal();
+    /// `translatesNewlines`: the terminal keeps turning a written newline into CRLF.
+    explicit RawTerminal(bool translatesNewlines = false);
     ~RawTerminal();
     Q_DISABLE_COPY_MOVE(RawTerminal)
 };

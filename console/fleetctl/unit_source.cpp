@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/fleetctl/unit_source.h"
 
+#include "shared/base/text_file.h"
 #include "shared/unitfile/fleet_section.h"
 #include "shared/unitfile/known_keys.h"
 #include "shared/unitfile/unit_name.h"
 
-#include <QFile>
 #include <QFileInfo>
 
 namespace qd::fleetctl {
@@ -21,12 +21,12 @@ Source readFile(const QString &path)
         return fail(
             code::badInput, QStringLiteral("failed getting Unit(%1) from file: %2").arg(path, why));
     };
-    QFile file(path);
-    if (!QFileInfo(path).isFile())
+    if (const QFileInfo file(path); !file.exists() || file.isDir())
         return std::optional<unitfile::UnitFile>();
-    if (!file.open(QIODevice::ReadOnly))
-        return refuse(file.errorString());
-    const unitfile::UnitFile out = unitfile::parse(file.readAll());
+    const auto text = readTextFile(path, kMaxUnitFileBytes, LineEnds::Keep);
+    if (!text)
+        return refuse(text.error().cause->text());
+    const unitfile::UnitFile out = unitfile::parse(*text);
     for (const unitfile::Problem &problem : out.problems) {
         if (problem.severity == unitfile::Problem::Error)
             return refuse(QStringLiteral("line %1: %2").arg(problem.line).arg(problem.message));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/logs/log_text.h"
 
+#include "shared/base/terminal_filter.h"
 #include "shared/base/visible.h"
 #include "shared/journal/export_format.h"
 
@@ -158,12 +159,12 @@ QByteArray plain(const QByteArray &text)
 QByteArray colourOf(int priority)
 {
     if (priority <= 3)
-        return "\x1b[0;1;31m";
+        return trustedEscape() + "[0;1;31m";
     if (priority == 4)
-        return "\x1b[0;1;38;5;185m";
+        return trustedEscape() + "[0;1;38;5;185m";
     if (priority == 5)
-        return "\x1b[0;1;39m";
-    return priority == 7 ? "\x1b[0;38;5;245m" : "";
+        return trustedEscape() + "[0;1;39m";
+    return priority == 7 ? trustedEscape() + "[0;38;5;245m" : QByteArray();
 }
 
 /// Further lines begin below the first one.
@@ -174,7 +175,7 @@ QByteArray inLines(const QByteArray &text, qsizetype indent, const QByteArray &c
     for (const QByteArray &line : whole.split('\n')) {
         if (!out.isEmpty())
             out.append(indent, ' ');
-        out += colour.isEmpty() || line.isEmpty() ? line : colour + line + "\x1b[0m";
+        out += colour.isEmpty() || line.isEmpty() ? line : colour + line + trustedEscape() + "[0m";
         out += '\n';
     }
     return out;

@@ -4,6 +4,32 @@
 (function (global) {
     "use strict";
 
+    const checks = global.__checks; // argument_checks.js
+    delete global.__checks;
+    const is = checks.types;
+    const optional = is.optional;
+    const declared = JSON.parse(__host.methods());
+
+    function fieldsOf(method) { return checks.requestFields(declared.methods[method].fields); }
+
+    /** The options of a call: these fields of a control method, and any others in `more`. */
+    function optionsOf(method, names, more) {
+        const all = fieldsOf(method);
+        const fields = {};
+        names.forEach(function (name) { fields[name] = all[name]; });
+        return is.options(Object.assign(fields, more));
+    }
+
+    /** A request as JSON. Only the agent can check one for a method that is not declared. */
+    function encode(method, params) {
+        if (declared.methods.hasOwnProperty(method)) {
+            const routing = declared.methods[method].streams ? { node: optional(is.string) } : {};
+            const request = is.options(Object.assign(fieldsOf(method), routing));
+            checks.checkValue(method, "request", request, params);
+        }
+        return checks.encode(method, params);
+    }
+
     function freeze(value) {
         if (value !== null && typeof value === "object") {
             Object.keys(value).forEach(function (key) { freeze(value[key]); });
@@ -13,7 +39,7 @@
     }
 
     function ask(method, params, node, isPatient) {
-        const text = __host.call(method, JSON.stringify(params || {}), node || "", isPatient);
+        const text = __host.call(method, encode(method, params), node || "", isPatient);
         return freeze(JSON.parse(text));
     }
 
@@ -171,10 +197,17 @@
         return promise;
     };
 
+    checks.guard(global, "", {
+        table: { rows: is.any, columns: optional(is.either(is.list, is.strings)) },
+        sleep: { milliseconds: is.duration },
+        delay: { milliseconds: is.duration },
+        waitUntil: { condition: is.callback, seconds: optional(is.duration), what: is.any }
+    });
+
     function begin(method, params, node) {
         const failure = new Error(); // made here: it knows the line that asked
         return new Promise(function (resolve, reject) {
-            __host.begin(method, JSON.stringify(params || {}), node || "", function (error, text) {
+            __host.begin(method, encode(method, params), node || "", function (error, text) {
                 if (error) {
                     failure.message = error.message;
                     failure.code = error.code;
@@ -188,7 +221,7 @@
 
     /** Each line of a stream to a function, until its stop() is called. */
     function follow(method, params, onLine) {
-        const stream = __host.stream(method, JSON.stringify(params), function (text) {
+        const stream = __host.stream(method, encode(method, params), function (text) {
             onLine(freeze(JSON.parse(text)));
         });
         return Object.freeze({ stop: function () { __host.endStream(stream); } });
@@ -201,7 +234,8 @@
     /** A key's entry, and those below it: whole, however much they are. */
     function readStore(key, options) {
         const params = Object.assign({ key: key || "/" }, options);
-        return __host.readStream("store.read", JSON.stringify(params))
+        delete params.sorted; // the entries are always sorted
+        return __host.readStream("store.read", encode("store.read", params))
             .map(function (text) { return freeze(JSON.parse(text).entry); });
     }
 
@@ -210,6 +244,9 @@
         const known = cluster.nodes().filter(function (node) { return node.name === machine; });
         return { holder: known.length ? known[0].id : machine || "", group: group || "" };
     }
+
+    const linesOrCallback = optional(is.either(is.number, is.callback));
+    const stringOrList = is.either(is.string, is.strings);
 
     function unitObject(row) {
         const unit = Object.assign({}, row);
@@ -224,7 +261,35 @@
         unit.explain = function () { return call("unit.explain", { name: row.name }); };
         unit.refresh = function () { return cluster.unit(row.name); };
         unit.journal = function (lines) { return cluster.journal(row.name, lines); };
-        return Object.freeze(unit);
+        return Object.freeze(checks.guard(unit, "unit.", {
+            load: {}, start: {}, stop: {}, unload: {}, destroy: {}, cat: {}, status: {},
+            explain: {}, refresh: {}, journal: { lines: linesOrCallback }
+        }));
+    }
+
+    function engineSignatures() {
+        const unit = { unit: is.string };
+        const edit = { unit: is.string, text: is.string, full: optional(is.flag) };
+        const runOptions = optionsOf("nodeunit.run", ["wait", "pipe", "input", "terminal"], {
+            unit: optional(is.string),
+            settings: optional(stringOrList),
+            timer: optional(stringOrList)
+        });
+        return {
+            units: {}, jobs: {}, startup: {}, daemonReload: {},
+            status: unit, why: unit, files: unit, edit: edit, check: edit,
+            links: { units: optional(is.strings) },
+            cancel: { job: is.either(is.string, is.number) },
+            kill: {
+                unit: is.string,
+                signal: optional(is.either(is.string, is.number)),
+                pid: optional(is.number)
+            },
+            set: { unit: is.string, settings: stringOrList, runtime: optional(is.flag) },
+            run: { command: is.strings, options: runOptions },
+            on: { collection: is.string, onChange: is.callback, unit: optional(is.string) },
+            power: { verb: is.string }
+        };
     }
 
     /** One node's own units, whoever put them there; verbs wait for the end of their job. */
@@ -279,7 +344,7 @@
                 const wish = Object.assign({ pipe: true }, options, { command: command, node: id });
                 wish.settings = [].concat(wish.settings || []);
                 wish.timer = [].concat(wish.timer || []);
-                const params = JSON.stringify(wish);
+                const params = encode("nodeunit.run", wish);
                 const heard = __host.readStream("nodeunit.run", params)
                     .map(function (text) { return JSON.parse(text); });
                 function all(field) {
@@ -313,25 +378,37 @@
             /** "poweroff", "reboot", "halt", "suspend" or "hibernate": asked for, not awaited. */
             power: function (verb) { call("nodeunit.act", { verb: verb, name: "" }, id); }
         };
+        const signatures = engineSignatures();
         ("start stop restart reload isolate snapshot enable disable reenable preset mask unmask " +
             "revert resetFailed setDefault").split(" ").forEach(function (name) {
             const verb = name.replace(/[A-Z]/, function (c) { return "-" + c.toLowerCase(); });
             engine[name] = function (unit) { return act(verb, unit); };
+            signatures[name] = { unit: optional(is.string) };
         });
-        return Object.freeze(engine);
+        return Object.freeze(checks.guard(engine, "engine.", signatures));
     }
 
     /** A function for each declared control method: cluster.api.unit.start({name: "a.service"}). */
     function bindMethods() {
         const api = {};
-        JSON.parse(__host.methods()).forEach(function (method) {
-            const path = method.name.split(".");
-            api[path[0]] = api[path[0]] || {};
-            api[path[0]][path[1]] = method.streams
-                ? function (request, onLine, node) {
-                    return follow(method.name, Object.assign({ node: node }, request), onLine);
+        const request = optional(is.object);
+        const node = optional(is.string);
+        Object.keys(declared.methods).forEach(function (name) {
+            const method = declared.methods[name];
+            if (!method.isBound)
+                return;
+            const path = name.split(".");
+            const group = api[path[0]] = api[path[0]] || {};
+            group[path[1]] = method.streams
+                ? function (params, onLine, target) {
+                    return follow(name, Object.assign({ node: target }, params), onLine);
                 }
-                : function (request, node) { return call(method.name, request, node); };
+                : function (params, target) { return call(name, params, target); };
+            checks.guard(group, "cluster.api." + path[0] + ".", {
+                [path[1]]: method.streams
+                    ? { request: request, onLine: is.callback, node: node }
+                    : { request: request, node: node }
+            });
         });
         return freeze(api);
     }
@@ -378,7 +455,7 @@
         },
         /** Who may reboot: {available, max, holders, key, index}. Machines by name or id; `group`
             may be left out everywhere. */
-        rebootLock: Object.freeze({
+        rebootLock: {
             get: function (group) { return call("rebootlock.get", { group: group || "" }); },
             /** The fencing index of the slot. */
             lock: function (machine, group) {
@@ -395,7 +472,7 @@
                 const node = cluster.node(name).id;
                 call("rebootlock.reboot", { delay: delay || 0, group: group || "" }, node);
             }
-        }),
+        },
         /** A machine may join with it, once: {token, expires}. */
         joinToken: function () {
             const issued = call("cluster.token", { kind: "node" });
@@ -442,10 +519,12 @@
             const params = Object.assign({ lines: most }, wish, { follow: Boolean(take) });
             if (take)
                 return follow("log", params, take);
-            return __host.readStream("log", JSON.stringify(params))
+            if (wish && wish.follow)
+                checks.reject("cluster.journal: follow needs a callback");
+            return __host.readStream("log", encode("log", params))
                 .map(function (text) { return freeze(JSON.parse(text)); });
         },
-        store: Object.freeze({
+        store: {
             get: function (key, options) {
                 return readStore(key, options)[0];
             },
@@ -453,7 +532,13 @@
                 return readStore(key, options).slice(1);
             },
             set: function (key, value, options) {
-                const params = Object.assign({ key: key, value: String(value) }, options);
+                const isDir = Boolean(options && options.dir);
+                if (!isDir)
+                    checks.checkValue("cluster.store.set", "value", is.scalar, value);
+                else if (value)
+                    checks.reject("cluster.store.set: value must be empty with dir");
+                const text = isDir ? "" : String(value);
+                const params = Object.assign({ key: key, value: text }, options);
                 return call("store.set", params).entry;
             },
             rm: function (key, options) {
@@ -462,7 +547,7 @@
             /** What has happened to a key of late: {from, to, events}, oldest first. */
             history: function (key, options) {
                 const params = Object.assign({ key: key || "/" }, options);
-                const lines = __host.readStream("store.history", JSON.stringify(params))
+                const lines = __host.readStream("store.history", encode("store.history", params))
                     .map(function (text) { return JSON.parse(text); });
                 const events = lines.slice(1);
                 return freeze({ from: lines[0].from, to: lines[0].to, events: events });
@@ -472,16 +557,21 @@
             /** Writes an export; with {plan: true} only says what it would change. */
             import: function (text, options) {
                 const wish = options || {};
-                const file = typeof text === "string" ? text : JSON.stringify(text);
+                const file = typeof text === "string" ? text : checks.encode("store.import", text);
                 return freeze(JSON.parse(__host.importStore(file, wish.to || "", !wish.plan)));
             },
             watch: function (key, onEvent, options) {
                 return follow("store.watch", Object.assign({ key: key }, options), onEvent);
             }
-        }),
+        },
         /** Live rows: onChange({reset, rows, removed}) for nodes, units, raft. */
         on: function (collection, onChange, params) {
-            const id = __host.subscribe(collection, JSON.stringify(params || {}), function (text) {
+            if (declared.collections.hasOwnProperty(collection)) {
+                const fields = checks.requestFields(declared.collections[collection]);
+                checks.checkValue("cluster.on", "parameters", is.options(fields), params);
+            }
+            const request = checks.encode("cluster.on", params);
+            const id = __host.subscribe(collection, request, function (text) {
                 onChange(freeze(JSON.parse(text)));
             });
             return Object.freeze({ stop: function () { __host.unsubscribe(id); } });
@@ -489,6 +579,80 @@
         /** The same calls as promises, for task(): yield cluster.async("unit.start", {name: n}). */
         async: begin
     });
+
+    function guardCluster() {
+        const name = { name: is.string };
+        const request = {
+            method: is.string, request: optional(is.object), node: optional(is.string)
+        };
+        const query = Object.assign(fieldsOf("journal.read").query.fields, {
+            since: optional(is.string),
+            until: optional(is.string),
+            priority: optional(is.either(is.string, is.number)),
+            allFields: optional(is.boolean)
+        });
+        checks.guard(cluster, "cluster.", {
+            nodes: {}, raft: {}, alarms: {}, storeStatistics: {}, joinToken: {}, units: {},
+            node: name, engine: name, promote: name, removeNode: name, unit: name,
+            call: request, async: request,
+            transferLeadership: { name: optional(is.string) },
+            restartMembers: {
+                names: optional(is.strings),
+                options: is.options({ plan: optional(is.flag), seconds: optional(is.duration) })
+            },
+            submit: {
+                name: is.string, text: is.string,
+                options: optionsOf("unit.submit", ["replace", "known"])
+            },
+            journal: {
+                what: is.either(is.string, is.options(query)),
+                lines: linesOrCallback, onLine: optional(is.callback)
+            },
+            on: { collection: is.string, onChange: is.callback, parameters: optional(is.object) }
+        });
+    }
+
+    function guardRebootLock() {
+        const group = optional(is.string);
+        const slot = { machine: optional(is.string), group: group };
+        Object.freeze(checks.guard(cluster.rebootLock, "cluster.rebootLock.", {
+            get: { group: group }, lock: slot, unlock: slot,
+            setMax: { max: is.number, group: group },
+            reboot: { name: is.string, delay: optional(is.number), group: group }
+        }));
+    }
+
+    function guardStore() {
+        const key = optional(is.string);
+        const writeFields = ["dir", "prevValue", "prevIndex", "prevExist"];
+        const read = {
+            key: key, options: optionsOf("store.get", ["recursive", "quorum", "sorted"])
+        };
+        Object.freeze(checks.guard(cluster.store, "cluster.store.", {
+            get: read, ls: read, export: { key: key },
+            set: {
+                key: is.string, value: optional(is.scalar),
+                options: optionsOf("store.set", ["ttl"].concat(writeFields))
+            },
+            rm: {
+                key: is.string,
+                options: optionsOf("store.delete", ["recursive"].concat(writeFields))
+            },
+            history: { key: key, options: optionsOf("store.history", ["recursive"]) },
+            import: {
+                text: is.either(is.string, is.object),
+                options: is.options({ to: optional(is.string), plan: optional(is.flag) })
+            },
+            watch: {
+                key: is.string, onEvent: is.callback,
+                options: optionsOf("store.watch", ["recursive", "after"])
+            }
+        }));
+    }
+
+    guardCluster();
+    guardRebootLock();
+    guardStore();
     global.cluster = Object.freeze(cluster);
 
     /** Tells a person: the console shows it as a notification. */

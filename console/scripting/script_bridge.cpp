@@ -55,6 +55,17 @@ QJsonValue toScript(const QCborValue &value)
     return value.toJsonValue();
 }
 
+/// Maps each field of a record to the fields of its own record, or to null.
+QJsonValue fieldNames(const api::Schema &schema)
+{
+    if (schema.kind != api::Schema::Kind::Record)
+        return QJsonValue::Null;
+    QJsonObject fields;
+    for (const api::Schema &field : schema.children)
+        fields.insert(field.field, fieldNames(field));
+    return fields;
+}
+
 template <class Json>
 QString textOf(const Json &json)
 {
@@ -120,14 +131,20 @@ void ScriptBridge::alert(const QString &line)
 
 QString ScriptBridge::methods() const
 {
-    QJsonArray list;
-    for (const api::MethodInfo &method : api::catalog().methods) {
-        if (method.isForScripts())
-            list.append(QJsonObject{
-                {QStringLiteral("name"), method.name},
-                {QStringLiteral("streams"), method.returns != api::MethodInfo::Returns::Value}});
-    }
-    return textOf(list);
+    const api::Catalog catalog = api::catalog();
+    QJsonObject methods;
+    for (const api::MethodInfo &method : catalog.methods)
+        methods.insert(
+            method.name,
+            QJsonObject{
+                {QStringLiteral("isBound"), method.isForScripts()},
+                {QStringLiteral("streams"), method.returns != api::MethodInfo::Returns::Value},
+                {QStringLiteral("fields"), fieldNames(method.request)}});
+    QJsonObject collections;
+    for (const api::CollectionInfo &collection : catalog.collections)
+        collections.insert(collection.name, fieldNames(collection.parameters));
+    return textOf(QJsonObject{
+        {QStringLiteral("methods"), methods}, {QStringLiteral("collections"), collections}});
 }
 
 QCborMap ScriptBridge::parsed(const QString &params)

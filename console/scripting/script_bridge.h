@@ -18,7 +18,8 @@ public:
     bool isIdle() const { return m_callbacks.isEmpty() && m_holds == 0; }
 
     Q_INVOKABLE void print(const QString &line);
-    /// The declared methods that scripts can call, as JSON: [{name, streams}].
+    /// The declarations as JSON: {methods: {NAME: {isBound, streams, fields}}, collections: {NAME:
+    /// fields}}.
     Q_INVOKABLE QString methods() const;
     Q_INVOKABLE void alert(const QString &line);
     /// Blocks the script until the answer is there, with `isPatient` however long that takes;

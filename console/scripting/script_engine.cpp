@@ -8,6 +8,7 @@
 #include <QFile>
 #include <QRegularExpression>
 #include <QUrl>
+#include <algorithm>
 
 namespace qd::scripting {
 
@@ -15,6 +16,15 @@ namespace {
 
 /// A promise's next step takes the engine no more than this many.
 constexpr int kQuietRounds = 4;
+
+const QStringList kBuiltInFiles{QStringLiteral("argument_checks.js"), QStringLiteral("prelude.js")};
+
+bool isBuiltIn(const QString &file)
+{
+    return std::any_of(kBuiltInFiles.begin(), kBuiltInFiles.end(), [&file](const QString &name) {
+        return file.endsWith(name);
+    });
+}
 
 /// The engine knows ES2016 plus ?. and ??: a sentence for the mistake that newcomers make first.
 QString languageHint(const QString &text)
@@ -44,14 +54,17 @@ bool ScriptEngine::loadPrelude(const QStringList &arguments)
     QJSEngine::setObjectOwnership(m_bridge.get(), QJSEngine::CppOwnership);
     m_engine.globalObject().setProperty(QStringLiteral("__host"), host);
     m_engine.globalObject().setProperty(QStringLiteral("args"), m_engine.toScriptValue(arguments));
-    QFile prelude(QStringLiteral(":/quarterdeck/prelude.js"));
-    if (!prelude.open(QIODevice::ReadOnly))
-        return false;
-    const QJSValue loaded =
-        m_engine.evaluate(QString::fromUtf8(prelude.readAll()), QStringLiteral("prelude.js"));
-    if (loaded.isError())
-        report(loaded, {});
-    return !loaded.isError();
+    for (const QString &name : kBuiltInFiles) {
+        QFile file(QStringLiteral(":/quarterdeck/") + name);
+        if (!file.open(QIODevice::ReadOnly))
+            return false;
+        const QJSValue loaded = m_engine.evaluate(QString::fromUtf8(file.readAll()), name);
+        if (loaded.isError()) {
+            report(loaded, {});
+            return false;
+        }
+    }
+    return true;
 }
 
 void ScriptEngine::run(const QString &text, const QString &fileName)
@@ -111,7 +124,7 @@ void ScriptEngine::report(const QJSValue &error, const QStringList &stack)
             error.property(QStringLiteral("stack")).toString().split(QLatin1Char('\n'));
         for (const QString &one : frames) {
             const auto match = frame.match(one);
-            if (match.hasMatch() && !match.captured(1).endsWith(QLatin1String("prelude.js"))) {
+            if (match.hasMatch() && !isBuiltIn(match.captured(1))) {
                 file = match.captured(1);
                 line = match.captured(2).toInt();
                 break;

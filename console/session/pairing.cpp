@@ -2,6 +2,7 @@
 #include "console/session/pairing.h"
 
 #include "shared/api/methods/membership.h"
+#include "shared/base/host_port.h"
 #include "shared/security/authority.h"
 #include "shared/security/verify.h"
 
@@ -9,15 +10,9 @@ namespace qd::session {
 
 std::pair<QString, quint16> splitAddress(const QString &address)
 {
-    const qsizetype colon = address.lastIndexOf(QLatin1Char(':'));
-    const bool six = address.startsWith(QLatin1Char('['));
-    const bool bareSix = !six && address.count(QLatin1Char(':')) > 1;
-    bool ok = false;
-    const quint16 port = bareSix ? 0 : address.mid(colon + 1).toUShort(&ok);
-    QString host = ok && colon >= 0 ? address.left(colon) : address;
-    if (six && host.endsWith(QLatin1Char(']')))
-        host = host.mid(1, host.size() - 2);
-    return {host, ok && colon >= 0 ? port : rpc::kControlPort};
+    const HostPort parsed =
+        parseHostPort(address, rpc::kControlPort).value_or(HostPort{address, rpc::kControlPort});
+    return {parsed.host, parsed.port};
 }
 
 Pairing::Pairing(security::JoinToken token, QString address, QObject *parent)
@@ -29,6 +24,8 @@ Pairing::Pairing(security::JoinToken token, QString address, QObject *parent)
 
 void Pairing::begin(std::function<void(Result<QString>)> done)
 {
+    if (const auto valid = parseHostPort(m_address, rpc::kControlPort); !valid)
+        return done(fail(valid.error()));
     const auto [host, port] = splitAddress(m_address);
     m_client.connectTo(
         host, port, [this, done = std::move(done)](const Result<QSslCertificate> &authority) {

@@ -6,6 +6,7 @@
 #include "console/window/look.h"
 #include "console/window/options.h"
 #include "console/window/remote_connector.h"
+#include "shared/base/terminal_filter.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -116,6 +117,7 @@ int showLocal(const window::Options &options)
 
 int main(int argc, char **argv)
 {
+    qd::filterTerminalOutput();
     QCoreApplication::setApplicationName(QStringLiteral("quarterdeck"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
     if (const QStringList arguments(argv, argv + argc); window::requestsHelpOrVersion(arguments)) {

@@ -79,6 +79,10 @@ Result<Options> readOptions(const QStringList &arguments)
         return fail(
             code::badInput, QStringLiteral("\"%1\" is not an option; --help lists them.")
                                 .arg(parser.positionalArguments().constFirst()));
+    for (const QString &name : parser.optionNames()) {
+        if (parser.values(name).contains(QString()))
+            return fail(code::badInput, QStringLiteral("--%1 cannot be empty.").arg(name));
+    }
     const auto text = [&parser](const char *name, const QString &otherwise = {}) {
         const QString key = QString::fromLatin1(name);
         return parser.isSet(key) ? parser.value(key) : otherwise;

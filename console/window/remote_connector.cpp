@@ -149,9 +149,12 @@ Result<QString> RemoteConnector::keep(const Result<session::Paired> &paired)
 
 std::unique_ptr<models::ScriptRunner> RemoteConnector::scriptRunner(const QString &profile)
 {
-    return std::make_unique<HostedRunner>(
-        m_scriptProgram,
-        QStringList{QStringLiteral("--config"), m_folder, QStringLiteral("--profile"), profile});
+    QStringList options;
+    if (!m_folder.isEmpty())
+        options << QStringLiteral("--config") << m_folder;
+    if (!profile.isEmpty())
+        options << QStringLiteral("--profile") << profile;
+    return std::make_unique<HostedRunner>(m_scriptProgram, options);
 }
 
 } // namespace qd::window

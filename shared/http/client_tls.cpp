@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/http/client_tls.h"
 
-#include <QFile>
+#include "shared/base/text_file.h"
+
 #include <QSslCertificate>
 #include <QSslKey>
 
@@ -10,7 +11,12 @@ namespace {
 
 Result<QList<QSslCertificate>> certificatesOf(const QString &path)
 {
-    const QList<QSslCertificate> out = QSslCertificate::fromPath(path);
+    const auto pem = readTextFile(path, kMaxPemFileBytes);
+    if (!pem)
+        return fail(uncapitalized(pem.error())
+                        .during(QStringLiteral("%1 holds no certificate").arg(path))
+                        .as(code::badInput));
+    const QList<QSslCertificate> out = QSslCertificate::fromData(*pem);
     if (out.isEmpty())
         return fail(code::badInput, QStringLiteral("%1 holds no certificate").arg(path));
     return out;
@@ -18,12 +24,11 @@ Result<QList<QSslCertificate>> certificatesOf(const QString &path)
 
 Result<QSslKey> keyOf(const QString &path)
 {
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return fail(code::io, QStringLiteral("cannot read %1: %2").arg(path, file.errorString()));
-    const QByteArray pem = file.readAll();
+    const auto pem = readTextFile(path, kMaxPemFileBytes);
+    if (!pem)
+        return fail(uncapitalized(pem.error()));
     for (const QSsl::KeyAlgorithm algorithm : {QSsl::Ec, QSsl::Rsa}) {
-        const QSslKey key(pem, algorithm);
+        const QSslKey key(*pem, algorithm);
         if (!key.isNull())
             return key;
     }

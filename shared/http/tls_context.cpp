@@ -2,9 +2,9 @@
 #include "shared/http/tls_context.h"
 
 #include "shared/base/log.h"
+#include "shared/base/text_file.h"
 
 #include <QDateTime>
-#include <QFile>
 #include <QFileInfo>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -57,12 +57,19 @@ tl::unexpected<Error> bad(const QString &path, const char *what)
     return fail(code::badInput, path + QLatin1Char(' ') + QLatin1String(what));
 }
 
-Result<QByteArray> contents(const QString &path)
+/// Why OpenSSL has just rejected a well-formed certificate, such as one signed with SHA-1.
+QString rejectionOf(X509 *certificate)
 {
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return fail(code::io, QStringLiteral("cannot read %1: %2").arg(path, file.errorString()));
-    return file.readAll();
+    const char *const reason = ERR_reason_error_string(ERR_peek_last_error());
+    ERR_clear_error();
+    const bool isSha1 = X509_get_signature_nid(certificate) == NID_sha1WithRSAEncryption ||
+                        X509_get_signature_nid(certificate) == NID_ecdsa_with_SHA1;
+    return QStringLiteral("holds a certificate that OpenSSL rejects: %1 (signed with %2, %3-bit "
+                          "key); reissue it with SHA-256 and an EC or 2048-bit RSA key")
+        .arg(
+            QLatin1String(reason != nullptr ? reason : "unknown reason"),
+            QLatin1String(isSha1 ? "SHA-1" : OBJ_nid2ln(X509_get_signature_nid(certificate))))
+        .arg(EVP_PKEY_get_bits(X509_get0_pubkey(certificate)));
 }
 
 /// The protocol that we speak, if the client knows it; one that names others only is let in too,
@@ -81,10 +88,17 @@ int chooseProtocol(
 Result<void> present(SSL_CTX *context, const TlsIdentity &identity)
 {
     const std::vector<Certificate> chain = certificatesIn(identity.certificate);
-    if (chain.empty() || SSL_CTX_use_certificate(context, chain.front().get()) != 1)
+    if (chain.empty())
         return bad(identity.certificatePath, "holds no certificate in PEM");
-    for (size_t i = 1; i < chain.size(); ++i)
-        SSL_CTX_add1_chain_cert(context, chain[i].get());
+    if (SSL_CTX_use_certificate(context, chain.front().get()) != 1)
+        return fail(
+            code::badInput, identity.certificatePath + u' ' + rejectionOf(chain.front().get()));
+    for (size_t i = 1; i < chain.size(); ++i) {
+        if (SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1)
+            continue;
+        const QString reason = rejectionOf(chain[i].get());
+        qCWarning(lcHttp).noquote() << "Incomplete chain:" << identity.certificatePath << reason;
+    }
     const Bio from = reading(identity.key);
     const Key key(PEM_read_bio_PrivateKey(from.get(), nullptr, noPassphrase, nullptr));
     if (!key)
@@ -127,9 +141,9 @@ Result<TlsIdentity> TlsIdentity::read(
           std::pair{trustedPath, &out.trusted}}) {
         if (path.isEmpty())
             continue;
-        const auto read = contents(path);
+        const auto read = readTextFile(path, kMaxPemFileBytes);
         if (!read)
-            return fail(read.error());
+            return fail(uncapitalized(read.error()));
         *pem = *read;
     }
     return out;

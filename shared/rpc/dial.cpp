@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/rpc/dial.h"
 
+#include "shared/base/host_port.h"
+
 #include <QCborArray>
 
 namespace qd::rpc {
@@ -42,7 +44,7 @@ public:
 private:
     QString where() const
     {
-        return QStringLiteral("%1:%2: ").arg(m_target.address).arg(m_target.port);
+        return formatHostPort(m_target.address, m_target.port) + QStringLiteral(": ");
     }
 
     void greet()

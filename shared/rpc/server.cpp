@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/rpc/server.h"
 
+#include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/codec/error_codec.h"
 #include "shared/rpc/server_session.h"
@@ -13,7 +14,7 @@ constexpr int kHandshakeMs = 5'000;
 
 QString peerText(const QSslSocket &socket)
 {
-    return QStringLiteral("%1:%2").arg(socket.peerAddress().toString()).arg(socket.peerPort());
+    return formatHostPort(socket.peerAddress().toString(), socket.peerPort());
 }
 
 } // namespace
@@ -51,7 +52,7 @@ Result<void> Server::listen(const QHostAddress &address, quint16 port)
         return {};
     return fail(
         code::io, QStringLiteral("Cannot listen on %1:%2: %3")
-                      .arg(address.toString())
+                      .arg(formatHost(address.toString()))
                       .arg(port)
                       .arg(m_server.errorString()));
 }

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/yaml/yaml.h"
 
+#include "shared/yaml/yaml_graph.h"
+
 #include <QRegularExpression>
 #include <QSet>
+#include <algorithm>
+#include <iterator>
 #include <optional>
-#include <yaml.h>
 
 namespace qd {
 
 namespace {
-
-/// Aliases of aliases could make a small document a huge one.
-constexpr int kMostNodes = 100'000;
-constexpr int kDeepest = 100;
 
 YamlNode::Guess guessOf(const QByteArray &plain)
 {
@@ -21,10 +20,12 @@ YamlNode::Guess guessOf(const QByteArray &plain)
         "n", "N", "no",  "No",  "NO",  "false", "False", "FALSE", "off", "Off", "OFF"};
     if (booleans.contains(plain))
         return YamlNode::Guess::Boolean;
+    if (plain.isEmpty() || !QByteArrayView("0123456789+-.").contains(plain.front()))
+        return YamlNode::Guess::Text;
     static const QRegularExpression integer(
         QStringLiteral("^[-+]?(0b[01_]+|0x[0-9a-fA-F_]+|[0-9][0-9_]*)$"));
     static const QRegularExpression real(
-        QStringLiteral("^[-+]?([0-9][0-9_]*\\.?[0-9_]*|\\.[0-9_]+)([eE][-+]?[0-9]+)?$"));
+        QStringLiteral("^[-+]?([0-9][0-9_]*+\\.?[0-9_]*+|\\.[0-9_]++)([eE][-+]?[0-9]+)?$"));
     const QString text = QString::fromUtf8(plain);
     if (integer.match(text).hasMatch()) {
         bool fits = false;
@@ -39,49 +40,49 @@ bool isNull(const QByteArray &plain)
     return plain.isEmpty() || plain == "~" || plain == "null" || plain == "Null" || plain == "NULL";
 }
 
-/// Builds our nodes from libyaml's.
+/// Expands a graph into a tree.
 class Builder {
 public:
-    explicit Builder(yaml_document_t &document)
-        : m_document(document)
+    explicit Builder(const YamlGraph &graph)
+        : m_graph(graph)
     {
     }
-    YamlNode node(int id, int depth);
+    YamlNode node(size_t index);
     const std::optional<YamlError> &error() const { return m_error; }
 
 private:
-    YamlNode scalar(const yaml_node_t &source);
-    void addPair(YamlNode &map, const YamlNode &key, YamlNode value);
-    void refuse(const yaml_node_t &source, const QString &problem);
+    YamlNode scalar(const YamlGraph::Node &source);
+    YamlNode map(const YamlGraph::Node &source);
 
-    yaml_document_t &m_document;
+    const YamlGraph &m_graph;
     std::optional<YamlError> m_error;
-    int m_count = 0;
 };
 
-void Builder::refuse(const yaml_node_t &source, const QString &problem)
+/// Whether the text of a scalar decides its type. A tag such as !!str overrides the quoting style.
+bool isResolvedByText(const YamlGraph::Node &scalar)
 {
-    if (!m_error)
-        m_error = YamlError{int(source.start_mark.line) + 1, problem};
+    static const QSet<QByteArray> typed{
+        "tag:yaml.org,2002:null", "tag:yaml.org,2002:bool", "tag:yaml.org,2002:int",
+        "tag:yaml.org,2002:float"};
+    if (scalar.tag == "tag:yaml.org,2002:str" || scalar.tag == "!")
+        return false;
+    return scalar.isPlain || typed.contains(scalar.tag);
 }
 
-YamlNode Builder::scalar(const yaml_node_t &source)
+YamlNode Builder::scalar(const YamlGraph::Node &source)
 {
     YamlNode out;
     out.kind = YamlNode::Kind::Scalar;
-    out.text = QByteArray(
-        reinterpret_cast<const char *>(source.data.scalar.value),
-        qsizetype(source.data.scalar.length));
-    const QByteArray tag(reinterpret_cast<const char *>(source.tag));
-    if (tag == "tag:yaml.org,2002:binary") {
+    out.text = source.text;
+    if (source.tag == "tag:yaml.org,2002:binary") {
         const auto decoded = QByteArray::fromBase64Encoding(
             QByteArray(out.text).replace("\n", "").replace(" ", ""),
             QByteArray::AbortOnBase64DecodingErrors);
-        if (!decoded)
-            refuse(source, QStringLiteral("!!binary value contains invalid base64 data"));
-        else
+        if (decoded)
             out.text = *decoded;
-    } else if (source.data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
+        else if (!m_error)
+            m_error = {source.line, QStringLiteral("!!binary value contains invalid base64 data")};
+    } else if (isResolvedByText(source)) {
         if (isNull(out.text))
             out.kind = YamlNode::Kind::Nothing;
         else
@@ -90,77 +91,59 @@ YamlNode Builder::scalar(const yaml_node_t &source)
     return out;
 }
 
-/// "<<: *map", or a list of maps: their pairs, before which the own ones win.
-void Builder::addPair(YamlNode &map, const YamlNode &key, YamlNode value)
+/// "<<" merges a map or a list of maps. The last of equal keys wins, so merged maps are placed in
+/// reverse order, before the map's own keys.
+YamlNode Builder::map(const YamlGraph::Node &source)
 {
-    if (key.text != "<<") {
-        map.keys.append(QString::fromUtf8(key.text).replace(u'-', u'_'));
-        value.line = key.line;
-        map.items.push_back(std::move(value));
-        return;
-    }
-    const std::vector<YamlNode> sources =
-        value.kind == YamlNode::Kind::List ? value.items : std::vector<YamlNode>{value};
-    for (const YamlNode &source : sources) { // of several the first one wins: it comes last
-        map.keys = source.keys + map.keys;
-        map.items.insert(map.items.begin(), source.items.begin(), source.items.end());
-    }
-}
-
-YamlNode Builder::node(int id, int depth)
-{
-    const yaml_node_t *const source = yaml_document_get_node(&m_document, id);
-    YamlNode out;
-    if (source == nullptr)
-        return out;
-    if (++m_count > kMostNodes || depth > kDeepest) {
-        refuse(*source, QStringLiteral("the document is too large or too deep"));
-        return out;
-    }
-    if (source->type == YAML_SCALAR_NODE) {
-        out = scalar(*source);
-    } else if (source->type == YAML_SEQUENCE_NODE) {
-        out.kind = YamlNode::Kind::List;
-        for (auto *item = source->data.sequence.items.start;
-             item < source->data.sequence.items.top && !m_error; ++item)
-            out.items.push_back(node(*item, depth + 1));
-    } else if (source->type == YAML_MAPPING_NODE) {
-        out.kind = YamlNode::Kind::Map;
-        for (auto *pair = source->data.mapping.pairs.start;
-             pair < source->data.mapping.pairs.top && !m_error; ++pair) {
-            const YamlNode key = node(pair->key, depth + 1);
-            addPair(out, key, node(pair->value, depth + 1));
+    std::vector<YamlNode> parts(1);
+    for (size_t i = 0; i + 1 < source.children.size(); i += 2) {
+        const YamlNode key = node(source.children[i]);
+        YamlNode value = node(source.children[i + 1]);
+        if (key.text != "<<") {
+            value.line = key.line;
+            parts.front().keys.append(QString::fromUtf8(key.text).replace(u'-', u'_'));
+            parts.front().items.push_back(std::move(value));
+        } else if (value.kind == YamlNode::Kind::List) {
+            std::move(value.items.begin(), value.items.end(), std::back_inserter(parts));
+        } else {
+            parts.push_back(std::move(value));
         }
     }
-    out.line = int(source->start_mark.line) + 1;
+    YamlNode out;
+    out.kind = YamlNode::Kind::Map;
+    for (auto part = parts.rbegin(); part != parts.rend(); ++part) {
+        if (part->kind == YamlNode::Kind::List) {
+            if (!m_error)
+                m_error = {
+                    part->line,
+                    QStringLiteral("map merge requires map or sequence of maps as the value")};
+        } else if (out.items.empty()) {
+            out.keys = std::move(part->keys);
+            out.items = std::move(part->items);
+        } else {
+            out.keys += part->keys;
+            std::move(part->items.begin(), part->items.end(), std::back_inserter(out.items));
+        }
+    }
     return out;
 }
 
-struct Parser {
-    Parser() { yaml_parser_initialize(&parser); }
-    ~Parser() { yaml_parser_delete(&parser); }
-    Parser(const Parser &) = delete;
-    Parser &operator=(const Parser &) = delete;
-    yaml_parser_t parser;
-};
-
-struct Document {
-    Document() = default;
-    ~Document() { yaml_document_delete(&document); }
-    Document(const Document &) = delete;
-    Document &operator=(const Document &) = delete;
-    yaml_document_t document{};
-};
-
-YamlError errorOf(const yaml_parser_t &parser, const QByteArray &text)
+YamlNode Builder::node(size_t index)
 {
-    // Of a character that is none it tells the place in bytes.
-    const bool isReaders = parser.error == YAML_READER_ERROR;
-    const auto offset = qsizetype(parser.problem_offset);
-    return {
-        isReaders ? int(text.left(offset).count('\n')) + 1 : int(parser.problem_mark.line) + 1,
-        parser.problem != nullptr ? QString::fromUtf8(parser.problem)
-                                  : QStringLiteral("the document cannot be read")};
+    const YamlGraph::Node &source = m_graph.nodes[index];
+    YamlNode out;
+    if (source.kind == YamlNode::Kind::Scalar) {
+        out = scalar(source);
+    } else if (source.kind == YamlNode::Kind::Map) {
+        out = map(source);
+    } else {
+        out.kind = YamlNode::Kind::List;
+        out.items.reserve(source.children.size());
+        for (const size_t item : source.children)
+            out.items.push_back(node(item));
+    }
+    out.line = source.line;
+    return out;
 }
 
 } // namespace
@@ -184,17 +167,13 @@ bool isYamlTrue(const QByteArray &word)
 
 tl::expected<YamlNode, YamlError> readYaml(const QByteArray &text)
 {
-    Parser reader;
-    yaml_parser_set_input_string(
-        &reader.parser, reinterpret_cast<const unsigned char *>(text.constData()),
-        size_t(text.size()));
-    Document document;
-    if (yaml_parser_load(&reader.parser, &document.document) == 0)
-        return tl::unexpected(errorOf(reader.parser, text));
-    if (yaml_document_get_root_node(&document.document) == nullptr)
+    const auto graph = composeYaml(text);
+    if (!graph)
+        return tl::unexpected(graph.error());
+    if (graph->nodes.empty())
         return YamlNode{};
-    Builder builder(document.document);
-    YamlNode root = builder.node(1, 0);
+    Builder builder(*graph);
+    YamlNode root = builder.node(0);
     if (builder.error())
         return tl::unexpected(*builder.error());
     return root;

@@ -37,10 +37,16 @@ bool isYamlTrue(const QByteArray &word);
 struct YamlError {
     int line = 0;
     QString problem;
+    QString detail = {}; ///< the limit that was exceeded, if any
+
+    QString text() const
+    {
+        return detail.isEmpty() ? problem : problem + QStringLiteral(": ") + detail;
+    }
 };
 
-/// Reads the first document; an empty one is Nothing. Aliases are followed, within a limit of
-/// nodes.
+/// Reads the first document; an empty one is Nothing. Aliases are expanded, within the limits in
+/// yaml_graph.h.
 tl::expected<YamlNode, YamlError> readYaml(const QByteArray &text);
 
 } // namespace qd

@@ -1,6 +1,6 @@
 add_executable(qd_fuzz main.cpp memory_disk.cpp memory_disk.h mutator.cpp mutator.h run.cpp run.h target.h
     targets/all.cpp targets/bus_call.cpp targets/cloud_config.cpp targets/http.cpp targets/log_message.cpp
-    targets/command_line.cpp
+    targets/command_line.cpp targets/user_text.cpp
     targets/notification.cpp targets/peer.cpp targets/rpc.cpp targets/store.cpp targets/unit_file.cpp targets/wal.cpp)
 target_include_directories(qd_fuzz PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(qd_fuzz PRIVATE qd_base qd_raft qd_wal qd_store qd_replica qd_peer qd_etcd qd_http qd_rpc
@@ -12,7 +12,7 @@ set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-request form store-command keyspace rpc-frame)
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
-set(targets_base command-line)
+set(targets_base command-line user-text)
 set(all_targets)
 foreach(area store units cloudconfig base)
     set(seconds 12)

@@ -43,5 +43,6 @@ Target logMessageTarget();
 Target notificationTarget();
 Target busCallTarget();
 Target commandLineTarget();
+Target userTextTarget();
 
 } // namespace qd::fuzz

@@ -7,6 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/base/open_files.h"
 #include "shared/base/stop_signals.h"
+#include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
 #include <cstdio>
@@ -32,6 +33,7 @@ void openStandardStreams()
 int main(int argc, char **argv)
 {
     openStandardStreams();
+    qd::filterTerminalOutput();
     // A process group of its own: the kernel's automounter lets its members through to the place.
     (void)setpgid(0, 0);
     qd::reportCrashes();

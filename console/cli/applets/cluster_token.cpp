@@ -8,7 +8,7 @@ namespace {
 void issue(Invocation &run)
 {
     const QString kind = run.values().text(QStringLiteral("kind"));
-    const QString role = run.values().text(QStringLiteral("role"));
+    QString role = run.values().text(QStringLiteral("role"));
     if (kind.isEmpty()) {
         run.wrongUsage(QStringLiteral("--kind is missing: node or console."));
         return;
@@ -17,19 +17,27 @@ void issue(Invocation &run)
         run.wrongUsage(QStringLiteral("--role belongs to --kind console: a node has none."));
         return;
     }
-    run.then(run.api().clusterToken(kind, role), [&run](const session::IssuedToken &issued) {
-        if (run.json())
-            run.out().json(
-                {{QStringLiteral("token"), issued.token},
-                 {QStringLiteral("expires"), issued.expires.toMSecsSinceEpoch()}});
-        else
-            run.out().line(issued.token);
-        if (run.out().isTerminal() && !run.json())
-            run.out().note(QStringLiteral("It can be used once, until %1.")
-                               .arg(issued.expires.toLocalTime().toString(
-                                   QStringLiteral("yyyy-MM-dd HH:mm:ss"))));
-        run.finish();
-    });
+    const bool isDefaultRole = kind == QLatin1String("console") && role.isEmpty();
+    if (isDefaultRole)
+        role = QStringLiteral("viewer");
+    run.then(
+        run.api().clusterToken(kind, role),
+        [&run, isDefaultRole](const session::IssuedToken &issued) {
+            if (isDefaultRole)
+                run.out().note(QStringLiteral("The token has the read-only role viewer. For more, "
+                                              "add --role operator or --role admin."));
+            if (run.json())
+                run.out().json(
+                    {{QStringLiteral("token"), issued.token},
+                     {QStringLiteral("expires"), issued.expires.toMSecsSinceEpoch()}});
+            else
+                run.out().line(issued.token);
+            if (run.out().isTerminal() && !run.json())
+                run.out().note(QStringLiteral("It can be used once, until %1.")
+                                   .arg(issued.expires.toLocalTime().toString(
+                                       QStringLiteral("yyyy-MM-dd HH:mm:ss"))));
+            run.finish();
+        });
 }
 
 } // namespace
@@ -44,7 +52,7 @@ Applet clusterTokenApplet()
         {"kind", "KIND", "token type: node or console", {}, QStringList{"node", "console"}},
         {"role",
          "ROLE",
-         "role for a console token: viewer, operator or admin (default: chosen by the agent)",
+         "role for a console token: viewer, operator or admin (default: viewer)",
          {},
          QStringList{"viewer", "operator", "admin"}}};
     applet.examples = QStringList{

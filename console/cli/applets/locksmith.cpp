@@ -95,7 +95,7 @@ void setMax(Invocation &run)
 
 void reboot(Invocation &run)
 {
-    const int delay = int(run.values().number(QStringLiteral("delay"), 0));
+    const int delay = int(qMin<qint64>(run.values().number(QStringLiteral("delay"), 0), INT_MAX));
     const QString name = run.values().text(QStringLiteral("NODE"));
     withNode(run, name, [&run, delay](const Node &node, const QList<Node> &) {
         run.then(run.api().rebootUnderLock(node.id, delay, groupOf(run)), [&run, node] {
@@ -112,6 +112,7 @@ Applet applet(const char *verb, const char *summary, void (*act)(Invocation &))
     out.words = QStringList{"locksmith", QString::fromLatin1(verb)};
     out.summary = QString::fromLatin1(summary);
     out.options = {{"group", "GROUP", "lock group; each group of machines has its own lock"}};
+    out.options.last().mayBeEmpty = true; // the name of the default group
     out.examples = QStringList{QStringLiteral("qdctl locksmith ") + QLatin1String(verb)};
     out.run = act;
     return out;
@@ -128,9 +129,10 @@ Applet rebootApplet()
 {
     Applet out = applet("reboot", "Acquire the reboot lock and reboot a node.", reboot);
     out.details =
-        "Makes one attempt and does nothing if no slot is free. The node releases its slot\n"
-        "after it has booted. With --delay, the node holds the slot for that time, then checks\n"
-        "it again and does not reboot if the slot was released in the meantime.";
+        "Uses the slot that the node holds, if any. Otherwise, makes one attempt to acquire a\n"
+        "slot and does nothing if none is free. The node releases its slot after it has booted.\n"
+        "With --delay, the node holds the slot for that time, then checks it again and does not\n"
+        "reboot if the slot was released in the meantime.";
     out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.options.append({"delay", "SECONDS", "time to hold the slot before rebooting"});
     out.options.last().number = true;

@@ -2,9 +2,9 @@
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/scripting/script_supervisor.h"
+#include "shared/base/text_file.h"
 
 #include <QCoreApplication>
-#include <QFileInfo>
 
 namespace qd::cli {
 namespace {
@@ -38,10 +38,15 @@ void start(Invocation &run)
 {
     const Values &values = run.values();
     const QString file = values.text(QStringLiteral("FILE"));
-    if (!QFileInfo(file).isReadable()) {
-        run.fail({code::notFound, QStringLiteral("Cannot read %1.").arg(file), {}, nullptr});
-        return;
-    }
+    // Read here, because a pipe such as /dev/stdin is not the same in the script's process.
+    const auto text = readTextFile(file, kMaxScriptBytes);
+    if (!text)
+        return run.fail(text.error());
+    if (const int line = firstNonUtf8Line(*text); line > 0)
+        run.out().note(
+            QStringLiteral(
+                "%1:%2: warning: invalid UTF-8 is read as U+FFFD; save the file as UTF-8")
+                .arg(file, QString::number(line)));
     scripting::ScriptLimits limits;
     limits.turnMs = int(qMin<qint64>(values.number(QStringLiteral("seconds"), 30), 86'400) * 1000);
     limits.memoryMiB = int(qMin<qint64>(values.number(QStringLiteral("memory"), 512), 1 << 20));
@@ -54,7 +59,7 @@ void start(Invocation &run)
     QObject::connect(
         supervisor, &ScriptSupervisor::finished, &run, [&run](int status) { run.finish(status); });
     run.onInterrupt([supervisor] { supervisor->stop(); });
-    supervisor->start(file, values.all(QStringLiteral("ARGS")));
+    supervisor->startText(QString::fromUtf8(*text), file, values.all(QStringLiteral("ARGS")));
 }
 
 } // namespace

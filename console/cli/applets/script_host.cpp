@@ -3,10 +3,9 @@
 #include "console/cli/invocation.h"
 #include "console/scripting/fall.h"
 #include "console/scripting/script_supervisor.h"
+#include "shared/base/text_file.h"
 
-#include <QFile>
 #include <csignal>
-#include <cstdio>
 #include <sys/prctl.h>
 
 namespace qd::cli {
@@ -22,14 +21,12 @@ void belongToSupervisor()
 
 Result<QString> textOf(const Values &values)
 {
-    QFile in;
-    const QString file = values.text(QStringLiteral("FILE"));
-    in.setFileName(file);
-    const bool open = values.has(QStringLiteral("stdin")) ? in.open(stdin, QIODevice::ReadOnly)
-                                                          : in.open(QIODevice::ReadOnly);
-    if (!open)
-        return fail(code::io, QStringLiteral("Cannot read %1: %2.").arg(file, in.errorString()));
-    return QString::fromUtf8(in.readAll());
+    const auto text = values.has(QStringLiteral("stdin"))
+                          ? readStdinText(kMaxScriptBytes)
+                          : readTextFile(values.text(QStringLiteral("FILE")), kMaxScriptBytes);
+    if (!text)
+        return fail(text.error());
+    return QString::fromUtf8(*text);
 }
 
 void host(Invocation &run)

@@ -66,7 +66,7 @@ Applet storeHistoryApplet()
     applet.details =
         "The store keeps the last 1,000 events across all keys; older events are not available.\n"
         "Refreshing a TTL does not create an event.";
-    applet.arguments = {{"KEY", "key path, e.g. /app/colour"}};
+    applet.arguments = {{"KEY", "key path, e.g. /app/colour", Argument::Count::One, true}};
     applet.options = {{"recursive", {}, "include all keys below KEY", QLatin1Char('r')}};
     applet.examples =
         QStringList{"qdctl store history /app/colour", "qdctl store history -r /app --json"};

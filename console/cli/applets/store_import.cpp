@@ -3,9 +3,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/table.h"
-
-#include <QFile>
-#include <cstdio>
+#include "shared/base/text_file.h"
 
 namespace qd::cli {
 namespace {
@@ -16,15 +14,8 @@ using Plan = QList<ImportStep>;
 std::optional<session::StoreFile> fileOf(Invocation &run)
 {
     const QString path = run.values().text(QStringLiteral("FILE"));
-    QFile file(path);
-    const bool open = path == QLatin1String("-") ? file.open(stdin, QIODevice::ReadOnly)
-                                                 : file.open(QIODevice::ReadOnly);
-    if (!open) {
-        const QString why = QStringLiteral("Cannot read %1: %2.").arg(path, file.errorString());
-        run.fail({code::io, why, {}, nullptr});
-        return std::nullopt;
-    }
-    const auto parsed = session::storeFileFrom(file.readAll());
+    const auto text = readTextFileOrStdin(path, kMaxStoreExportBytes);
+    const auto parsed = text ? session::storeFileFrom(*text) : fail(text.error());
     if (!parsed) {
         run.fail(parsed.error());
         return std::nullopt;

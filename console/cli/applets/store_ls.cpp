@@ -63,7 +63,7 @@ Applet storeLsApplet()
     Applet applet;
     applet.words = QStringList{"store", "ls"};
     applet.summary = "List the keys in a directory; subdirectories end in a slash.";
-    applet.arguments = {{"KEY", "directory to list (default: /)", Argument::Count::Optional}};
+    applet.arguments = {{"KEY", "directory to list (default: /)", Argument::Count::Optional, true}};
     applet.options = {
         {"recursive", {}, "list subdirectories recursively", QLatin1Char('r')},
         {"long", {}, "also show the value, TTL and modified index", QLatin1Char('l')},

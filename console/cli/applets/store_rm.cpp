@@ -8,6 +8,8 @@ namespace {
 
 void remove(Invocation &run)
 {
+    if (const QString conflict = conditionConflict(run.values()); !conflict.isEmpty())
+        return run.wrongUsage(conflict);
     session::StoreWrite request = conditionsOf(run.values());
     request.recursive = run.values().has(QStringLiteral("recursive"));
     request.dir = run.values().has(QStringLiteral("dir")) || request.recursive;

@@ -2,12 +2,12 @@
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/store_answer.h"
-
-#include <QFile>
-#include <cstdio>
+#include "shared/base/text_file.h"
 
 namespace qd::cli {
 namespace {
+
+constexpr qsizetype kMaxStdinBytes = 1 << 20; ///< a control frame cannot hold more
 
 /// The value as a word, or what comes on stdin. nullopt: the usage was wrong.
 std::optional<QByteArray> valueOf(Invocation &run)
@@ -22,17 +22,19 @@ std::optional<QByteArray> valueOf(Invocation &run)
     }
     if (!piped)
         return values.text(QStringLiteral("VALUE")).toUtf8();
-    QFile in;
-    if (!in.open(stdin, QIODevice::ReadOnly)) {
-        run.fail({code::io, QStringLiteral("Cannot read stdin."), {}, nullptr});
+    const auto bytes = readStdinBytes(kMaxStdinBytes);
+    if (!bytes) {
+        run.fail(bytes.error());
         return std::nullopt;
     }
-    return in.readAll();
+    return *bytes;
 }
 
 void set(Invocation &run)
 {
     const Values &values = run.values();
+    if (const QString conflict = conditionConflict(run.values()); !conflict.isEmpty())
+        return run.wrongUsage(conflict);
     const auto value = valueOf(run);
     if (!value)
         return;
@@ -68,7 +70,7 @@ Applet storeSetApplet()
     applet.summary = "Set a key and print its new value.";
     applet.arguments = {
         {"KEY", "key path, e.g. /app/colour"},
-        {"VALUE", "value to store", Argument::Count::Optional}};
+        {"VALUE", "value to store", Argument::Count::Optional, true}};
     applet.options =
         QList<Option>{
             {"stdin", {}, "read the value verbatim from standard input"},

@@ -56,7 +56,7 @@ Applet storeWatchApplet()
     applet.summary = "Print changes to a key as they happen, until Ctrl+C.";
     applet.details =
         "Each line contains the action, key and value. With --json, each line is a JSON event.";
-    applet.arguments = {{"KEY", "key path, e.g. /app/colour"}};
+    applet.arguments = {{"KEY", "key path, e.g. /app/colour", Argument::Count::One, true}};
     applet.options = {
         {"recursive", {}, "include all keys below KEY", QLatin1Char('r')},
         {"after", "INDEX", "start with the first change after INDEX", {}, {}, true},

@@ -41,10 +41,12 @@ bool isListed(const NodeUnit &unit, const Values &values)
     const QStringList patterns = values.all(kPattern);
     if (!patterns.isEmpty() && !fitsOne(unit.name, patterns))
         return false;
-    const QStringList types = values.text(QStringLiteral("type")).split(u',', Qt::SkipEmptyParts);
+    const QStringList types =
+        values.all(QStringLiteral("type")).join(u',').split(u',', Qt::SkipEmptyParts);
     if (!types.isEmpty() && !types.contains(unit.name.section(u'.', -1)))
         return false;
-    QStringList states = values.text(QStringLiteral("state")).split(u',', Qt::SkipEmptyParts);
+    QStringList states =
+        values.all(QStringLiteral("state")).join(u',').split(u',', Qt::SkipEmptyParts);
     if (values.has(QStringLiteral("failed")))
         states.append(QStringLiteral("failed"));
     if (!states.isEmpty())
@@ -221,7 +223,11 @@ void kill(Invocation &run)
 {
     withEngine(run, [&run](const NodeUnitsApi &engine) {
         const Values &values = run.values();
-        const auto pid = qint32(values.number(QStringLiteral("pid"), 0));
+        const qint64 given = values.number(QStringLiteral("pid"), 0);
+        const auto pid = qint32(given);
+        if (values.has(QStringLiteral("pid")) &&
+            (pid == 0 || pid != given)) // 0 means all processes
+            return run.wrongUsage(QStringLiteral("--pid %1 is not a process ID.").arg(given));
         run.then(
             engine.kill(unitName(values.text(kUnit)), values.text(QStringLiteral("signal")), pid),
             [&run] { run.finish(); });

@@ -4,6 +4,7 @@
 #include "console/cli/edit_frame.h"
 #include "console/cli/named_node.h"
 #include "console/cli/unit_progress.h"
+#include "shared/base/text_file.h"
 
 #include <QFile>
 #include <QProcess>
@@ -29,6 +30,17 @@ QString editorCommand()
     }
     return QFile::exists(QStringLiteral("/usr/bin/editor")) ? QStringLiteral("editor")
                                                             : QStringLiteral("vi");
+}
+
+Result<QString> asUnitText(const QString &path, const Result<QByteArray> &bytes)
+{
+    if (!bytes)
+        return fail(bytes.error());
+    if (const int line = firstNonUtf8Line(*bytes); line > 0)
+        return fail(
+            code::badInput, QStringLiteral("%1:%2: invalid UTF-8; save the file as UTF-8")
+                                .arg(path, QString::number(line)));
+    return QString::fromUtf8(*bytes);
 }
 
 /// One edit: reads what there is, has it changed, and writes it only over what was read.
@@ -60,16 +72,10 @@ private:
         const QString path = m_run.values().text(kFile);
         if (path.isEmpty())
             return openEditor();
-        QFile in(path);
-        const bool isOpen = path == QLatin1String("-") ? in.open(stdin, QIODevice::ReadOnly)
-                                                       : in.open(QIODevice::ReadOnly);
-        if (!isOpen)
-            return m_run.fail(
-                {code::io,
-                 QStringLiteral("Cannot read %1: %2.").arg(path, in.errorString()),
-                 {},
-                 nullptr});
-        save(QString::fromUtf8(in.readAll()));
+        const auto text = asUnitText(path, readTextFileOrStdin(path, kMaxUnitFileBytes));
+        if (!text)
+            return m_run.fail(text.error());
+        save(*text);
     }
     void openEditor()
     {
@@ -104,8 +110,7 @@ private:
     }
     void editorEnded(int status)
     {
-        QFile file(m_written);
-        if (status != 0 || !file.open(QIODevice::ReadOnly))
+        if (status != 0)
             return m_run.fail(
                 {code::cancelled,
                  QStringLiteral("The editor \"%1\" ended with status %2: nothing is changed.")
@@ -113,8 +118,11 @@ private:
                      .arg(status),
                  {},
                  nullptr});
-        const QString text = QString::fromUtf8(file.readAll());
-        const QString wanted = m_full ? text : unframed(text);
+        const auto text =
+            asUnitText(m_written, readTextFile(m_written, kMaxUnitFileBytes, LineEnds::Keep));
+        if (!text)
+            return m_run.fail(text.error());
+        const QString wanted = m_full ? *text : unframed(*text);
         if (wanted.trimmed().isEmpty() || wanted == m_before) {
             m_run.out().note(QStringLiteral("Editing \"%1\" canceled: %2.")
                                  .arg(

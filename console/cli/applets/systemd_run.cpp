@@ -92,7 +92,9 @@ void tell(Invocation &run, const UnitRunNews &news)
     const bool isQuiet = run.values().has(kQuiet);
     if (!news.unit.isEmpty() && !isQuiet && !run.values().has(kPty)) // that screen is another's
         run.out().note(QStringLiteral("Running as unit: ") + news.unit);
-    if (!news.out.isEmpty())
+    if (run.values().has(kPty))
+        run.out().sessionBytes(news.out);
+    else if (!news.out.isEmpty())
         run.out().bytes(news.out);
     if (!news.err.isEmpty())
         run.out().errorBytes(news.err);
@@ -113,6 +115,9 @@ void start(Invocation &run)
 {
     if (run.values().has(kPty) && isatty(STDIN_FILENO) == 0)
         return run.wrongUsage(QStringLiteral("--pty wants a terminal here, too."));
+    if (run.values().has(QStringLiteral("timer-property")) && wishOf(run.values()).timer.isEmpty())
+        return run.wrongUsage(
+            QStringLiteral("--timer-property needs --on-calendar, --on-active or --on-boot."));
     withEngine(run, [&run](const session::NodeUnitsApi &engine) {
         auto stream = engine.run(wishOf(run.values()));
         InputFeed *const input = run.keep(std::make_unique<InputFeed>(*stream));

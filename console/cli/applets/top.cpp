@@ -3,6 +3,7 @@
 #include "console/cli/named_node.h"
 #include "console/cli/table.h"
 #include "console/cli/use_text.h"
+#include "shared/base/terminal_filter.h"
 
 #include <algorithm>
 
@@ -78,8 +79,8 @@ private:
         all = all.mid(0, m_run.values().number(kLines, kLinesUnlessTold));
         if (m_run.json())
             return m_run.out().jsonLine(listJson(m_rows->revision(), all));
-        if (m_run.out().isTerminal())
-            m_run.out().bytes("\x1b[H\x1b[2J"); // the next sample takes the place of this one
+        if (m_run.out().isTerminal()) // the next sample takes the place of this one
+            m_run.out().bytes(trustedEscape() + "[H" + trustedEscape() + "[2J");
         print(all);
     }
     void print(const QList<UnitUse> &units)

@@ -7,6 +7,23 @@
 namespace qd::cli {
 namespace {
 
+void beginRollout(
+    Invocation &run, const QString &name, const session::UnitRollout &how,
+    const QStringList &warnings)
+{
+    run.then(run.api().nodes(), [&run, name, how, warnings](const session::Listing<Node> &nodes) {
+        if (run.values().has(QStringLiteral("dry-run"))) {
+            printWarnings(run, warnings);
+            return showPlan(run, name, nodes.items, how.text);
+        }
+        const auto asked = run.api().unitRollout(name, how);
+        run.then(asked, [&run, warnings, all = nodes.items](const FleetTask &task) {
+            printWarnings(run, warnings);
+            followTask(run, task, all);
+        });
+    });
+}
+
 void rollout(Invocation &run)
 {
     const QString name = unitName(run.values().text(QStringLiteral("UNIT")));
@@ -23,19 +40,14 @@ void rollout(Invocation &run)
     how.pauseS = *pause;
     how.atOnce = int(run.values().number(QStringLiteral("at-once"), 1));
     how.rollback = !run.values().has(QStringLiteral("no-rollback"));
-    if (run.values().has(QStringLiteral("file"))) {
-        const auto file = readUnitFile(run.values().text(QStringLiteral("file")));
-        if (!file)
-            return run.fail(file.error());
-        how.text = file->text;
-    }
-    run.then(run.api().nodes(), [&run, name, how, dry](const session::Listing<Node> &nodes) {
-        if (dry)
-            return showPlan(run, name, nodes.items, how.text);
-        const auto asked = run.api().unitRollout(name, how);
-        run.then(asked, [&run, all = nodes.items](const FleetTask &task) {
-            followTask(run, task, all);
-        });
+    if (!run.values().has(QStringLiteral("file")))
+        return beginRollout(run, name, how, {});
+    const auto file = readUnitFile(run.values().text(QStringLiteral("file")));
+    if (!file)
+        return run.fail(file.error());
+    how.text = file->text;
+    findWarnings(run, {name, file->text}, [&run, name, how](const QStringList &warnings) {
+        beginRollout(run, name, how, warnings);
     });
 }
 

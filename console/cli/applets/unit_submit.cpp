@@ -27,19 +27,22 @@ void submitNext(Invocation &run, QList<UnitFile> files)
     }
     const UnitFile file = files.takeFirst();
     const bool replace = run.values().has(QStringLiteral("replace"));
-    run.settle(
-        run.api().unitSubmit(file.name, file.text, replace),
-        [&run, files, name = file.name](const Result<Unit> &unit) {
-            if (!unit) {
-                run.fail(unit.error().during(QStringLiteral("%1 was not submitted").arg(name)));
-                return;
-            }
-            if (run.json())
-                run.out().jsonLine(codec::toJson(*unit));
-            else
-                run.out().line(QStringLiteral("%1 submitted").arg(unit->name));
-            submitNext(run, files);
-        });
+    findWarnings(run, file, [&run, file, files, replace](const QStringList &warnings) {
+        run.settle(
+            run.api().unitSubmit(file.name, file.text, replace),
+            [&run, files, warnings, name = file.name](const Result<Unit> &unit) {
+                if (!unit) {
+                    run.fail(unit.error().during(QStringLiteral("%1 was not submitted").arg(name)));
+                    return;
+                }
+                printWarnings(run, warnings);
+                if (run.json())
+                    run.out().jsonLine(codec::toJson(*unit));
+                else
+                    run.out().line(QStringLiteral("%1 submitted").arg(unit->name));
+                submitNext(run, files);
+            });
+    });
 }
 
 void submit(Invocation &run)
@@ -59,7 +62,8 @@ Applet unitSubmitApplet()
     applet.words = QStringList{"unit", "submit"};
     applet.summary = "Submit unit files to the cluster without starting them.";
     applet.details =
-        "Each unit is named after its file. With --json, prints one line of JSON per unit.";
+        "Each unit is named after its file. Warnings about a file are printed to standard error.\n"
+        "With --json, prints one line of JSON per unit.";
     applet.arguments = {{"FILE", "unit file, e.g. hello.service", Argument::Count::Many}};
     applet.options = {{"replace", {}, "replace an existing unit of the same name"}};
     applet.examples = QStringList{

@@ -2,6 +2,7 @@
 #include "store_transfer.h"
 
 #include "console/models/common/words.h"
+#include "shared/base/text_file.h"
 
 #include <QDir>
 #include <QFile>
@@ -120,12 +121,8 @@ void StoreTransfer::plan(const QString &path, const QString &target)
 {
     if (!m_client || m_busy)
         return;
-    QFile file(wholePath(path));
-    if (!file.open(QIODevice::ReadOnly)) {
-        refuse(QStringLiteral("Cannot read %1: %2").arg(file.fileName(), file.errorString()));
-        return;
-    }
-    const auto parsed = session::storeFileFrom(file.readAll());
+    const auto text = readTextFile(wholePath(path), kMaxStoreExportBytes);
+    const auto parsed = text ? session::storeFileFrom(*text) : fail(text.error());
     if (!parsed) {
         refuse(parsed.error().text());
         return;

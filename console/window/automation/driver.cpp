@@ -3,6 +3,7 @@
 
 #include "console/window/automation/accessible_text.h"
 #include "console/window/automation/hands.h"
+#include "shared/base/text_file.h"
 
 #include <QFile>
 #include <QWindow>
@@ -28,10 +29,10 @@ Driver::Driver(QWindow *window, QString folder, QStringList lines, QObject *pare
 
 Result<QStringList> Driver::read(const QString &file)
 {
-    QFile in(file);
-    if (!in.open(QIODevice::ReadOnly))
-        return fail(code::io, QStringLiteral("Cannot read %1: %2.").arg(file, in.errorString()));
-    return QString::fromUtf8(in.readAll()).split(QLatin1Char('\n'));
+    const auto text = readTextFile(file, kMaxScriptBytes);
+    if (!text)
+        return fail(text.error());
+    return QString::fromUtf8(*text).split(QLatin1Char('\n'));
 }
 
 void Driver::play(Done done)

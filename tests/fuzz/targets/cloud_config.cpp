@@ -10,7 +10,7 @@ using namespace cloudconfig;
 
 Finding readCloudConfig(const QByteArray &input)
 {
-    const auto text = unpacked(input);
+    const auto text = userDataText(input);
     if (!text)
         return {{}, text.error().code.toLatin1()};
     const QList<cloudconfig::Finding> wrong = validate(*text);
@@ -48,7 +48,11 @@ QByteArrayList documents()
         "          content: \"[Service]\\n\"\n",
         "#cloud-config\na: &a [1, 2.5, off, ~, !!binary aGk=]\nb: *a\nusers:\n  - name: core\n"
         "    groups: [sudo, docker]\n    no-create-home: true\nmanage_etc_hosts: localhost\n",
-        "#!/bin/sh\ntrue\n", "{\"ignition\": {\"version\": \"2.0.0\"}}", ""};
+        "\xef\xbb\xbf#cloud-config\r\na: &a {b: !!str null}\r\nc: &c {<<: [*a], f: &a 1, d: !!int "
+        "'1'}\r\ne: *a\r\n",
+        "#!/bin/sh\ntrue\n",
+        "{\"ignition\": {\"version\": \"2.0.0\"}}",
+        ""};
 }
 
 } // namespace

@@ -233,7 +233,7 @@ private Q_SLOTS:
         const auto plan = planFor("coreos:\n  etcd2:\n    name: 'a\"b\\c%d'\n");
         QVERIFY(unitOf(*plan, "etcd2.service")
                     ->dropIns.first()
-                    .content.contains("\"ETCD_NAME=a\\\"b\\\\c%%d\""));
+                    .content.contains("\"ETCD_NAME=a\\\"b\\\\c%d\""));
     }
     void addressesComeIntoTheEnvironmentFile()
     {
