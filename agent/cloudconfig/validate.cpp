@@ -5,6 +5,7 @@
 #include "agent/cloudconfig/schema.h"
 #include "agent/cloudconfig/user_data.h"
 
+#include <QHash>
 #include <QRegularExpression>
 #include <QUrl>
 
@@ -38,7 +39,17 @@ public:
 
 private:
     void keys(const YamlNode &node, const Section &section);
+    bool isAllowed(const Field &field, const QString &text);
+
+    QHash<const Field *, QRegularExpression> m_patterns;
 };
+
+bool Walk::isAllowed(const Field &field, const QString &text)
+{
+    if (!m_patterns.contains(&field))
+        m_patterns.insert(&field, QRegularExpression(field.allowed));
+    return m_patterns[&field].match(text).hasMatch();
+}
 
 void Walk::structure(const QString &name, const YamlNode &node, Type type, const Section *inside)
 {
@@ -86,7 +97,7 @@ void Walk::values(const YamlNode &node, const Section &section)
             continue;
         const QString text = QString::fromUtf8(value.text);
         if (!field->allowed.isEmpty() && value.kind == Kind::Scalar && !text.isEmpty() &&
-            !QRegularExpression(field->allowed).match(text).hasMatch())
+            !isAllowed(*field, text))
             add(value.line, Finding::Kind::Error, QStringLiteral("invalid value %1").arg(text));
         if (field->type == Type::Map)
             values(value, *field->inside);

@@ -230,8 +230,8 @@ QByteArray shortText(const JournalRecord &record, const LogTextOptions &options)
     if (!message)
         return {};
     const QByteArray head = stamp(record, options) + speaker(record, options) + ": ";
-    if (options.all)
-        return head + inLines(message->value.left(message->value.indexOf('\0')), width(head), {});
+    if (options.all) // up to the first NUL, as journalctl does
+        return head + inLines(QByteArray(message->value.constData()), width(head), {});
     const QByteArray text = plain(message->value);
     if (!isPrintable(text))
         return head + blob(text.size()) + '\n';

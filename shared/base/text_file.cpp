@@ -13,6 +13,8 @@
 namespace qd {
 namespace {
 
+/// A pipe or device has to be buffered to find its size, so its limit is never higher than this.
+constexpr qsizetype kMaxStreamBytes = 64 << 20;
 constexpr qsizetype kReadChunkBytes = 256 << 10;
 constexpr QByteArrayView kUtf8Bom("\xef\xbb\xbf", 3);
 
@@ -28,6 +30,8 @@ Result<QByteArray> readUpToLimit(int fd, qsizetype maxBytes)
         return fail(errnoError());
     if (S_ISREG(status.st_mode) && status.st_size - ::lseek(fd, 0, SEEK_CUR) > maxBytes)
         return fail(sizeLimitError(maxBytes));
+    if (!S_ISREG(status.st_mode))
+        maxBytes = std::min(maxBytes, kMaxStreamBytes);
     QByteArray bytes;
     QByteArray chunk(kReadChunkBytes, Qt::Uninitialized);
     for (;;) {

@@ -9,6 +9,7 @@ import termios
 
 from local_cluster import LocalCluster
 from qdtest import Case, main, program, proves, wait_for
+from user_io import CONTROLS, RAW_CONTROLS, on_terminal
 
 PORT = "2222"
 NO_AGENT = ("Failed building SSH client: SSH_AUTH_SOCK environment variable is not set. Verify ssh-agent is running. "
@@ -200,6 +201,17 @@ class FleetctlSsh(Case):
         self.assertRegex(status.stdout, r"Main PID: \d+ \(sh\)")
         journal = self.run_fleetctl("journal", "--lines=3", "--output=cat", *place)
         self.assertEqual(journal.stdout, "Hello World\n" * 3, journal.stderr)
+
+    @proves()
+    def test_5b_a_remote_status_is_escaped_on_a_terminal(self):
+        self.add_key("user")
+        self.write("odd.service", f"[Unit]\nDescription={CONTROLS}\n[Service]\nExecStart=/bin/sleep 900\n")
+        self.assertEqual(self.run_fleetctl("start", self.path("odd.service")).returncode, 0)
+        self.addCleanup(self.run_fleetctl, "destroy", "odd.service")
+        shown = on_terminal(self.fleetctl, "--strict-host-key-checking=false", "status", "--ssh-port", PORT, "odd",
+                            env=self.environment())
+        self.assertIn(b"A\\x1b[2J", shown)
+        self.assertEqual([raw for raw in [b"\x1b", *RAW_CONTROLS] if raw in shown], [])
 
     @proves("F82")
     def test_6_a_tunnel_leads_to_what_its_server_can_reach(self):
