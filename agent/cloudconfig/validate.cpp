@@ -5,6 +5,7 @@
 #include "agent/cloudconfig/schema.h"
 #include "agent/cloudconfig/user_data.h"
 
+#include <QHash>
 #include <QRegularExpression>
 #include <QUrl>
 
@@ -38,7 +39,17 @@ public:
 
 private:
     void keys(const YamlNode &node, const Section &section);
+    bool isAllowed(const Field &field, const QString &text);
+
+    QHash<const Field *, QRegularExpression> m_patterns;
 };
+
+bool Walk::isAllowed(const Field &field, const QString &text)
+{
+    if (!m_patterns.contains(&field))
+        m_patterns.insert(&field, QRegularExpression(field.allowed));
+    return m_patterns[&field].match(text).hasMatch();
+}
 
 void Walk::structure(const QString &name, const YamlNode &node, Type type, const Section *inside)
 {
@@ -86,7 +97,7 @@ void Walk::values(const YamlNode &node, const Section &section)
             continue;
         const QString text = QString::fromUtf8(value.text);
         if (!field->allowed.isEmpty() && value.kind == Kind::Scalar && !text.isEmpty() &&
-            !QRegularExpression(field->allowed).match(text).hasMatch())
+            !isAllowed(*field, text))
             add(value.line, Finding::Kind::Error, QStringLiteral("invalid value %1").arg(text));
         if (field->type == Type::Map)
             values(value, *field->inside);
@@ -117,12 +128,19 @@ void checkFiles(const YamlNode &root, Walk &walk)
     const YamlNode *const files = child(&root, "write_files");
     if (files == nullptr)
         return;
+    UnpackBudget budget;
     for (const YamlNode &file : files->items) {
         const YamlNode *const content = child(&file, "content");
         const YamlNode *const encoding = child(&file, "encoding");
         if (content == nullptr || encoding == nullptr || encoding->text.isEmpty())
             continue;
-        if (!decoded(content->text, encoding->text))
+        const auto bytes = decoded(content->text, encoding->text, &budget);
+        if (!bytes && bytes.error().code == code::limit)
+            return walk.add(
+                content->line, Finding::Kind::Error,
+                QStringLiteral("write_files is too large; the limit is %1 MiB after decompression")
+                    .arg(budget.maxBytes >> 20));
+        if (!bytes)
             walk.add(
                 content->line, Finding::Kind::Error,
                 QStringLiteral("content cannot be decoded as \"%1\"")
@@ -189,7 +207,7 @@ QList<Finding> validateTree(const YamlNode &root)
 
 QList<Finding> validate(const QByteArray &userData)
 {
-    const auto text = unpacked(userData);
+    const auto text = userDataText(userData);
     if (!text)
         return {{1, Finding::Kind::Error, text.error().text()}};
     switch (kindOf(*text)) {
@@ -209,7 +227,7 @@ QList<Finding> validate(const QByteArray &userData)
         return {}; // nothing but the header
     QList<Finding> findings;
     if (!root)
-        findings.append({root.error().line, Finding::Kind::Error, root.error().problem});
+        findings.append({root.error().line, Finding::Kind::Error, root.error().text()});
     return findings + validateTree(root ? *root : YamlNode{});
 }
 
