@@ -21,6 +21,8 @@ struct NodePaths {
     QString bootId() const { return state + QStringLiteral("/boot_id"); }
     /// There while --force-new-cluster stays that has been done.
     QString madeAlone() const { return state + QStringLiteral("/made_alone"); }
+    /// Exists from the first start of a backup until its launched units are held.
+    QString restored() const { return state + QStringLiteral("/restored"); }
     QString lock() const { return state + QStringLiteral("/lock"); }
     QString unitBus() const { return run + QStringLiteral("/unitd.sock"); }
     QString fleetUnits() const { return run + QStringLiteral("/fleet/units"); }

@@ -9,7 +9,8 @@ namespace qd::fleet {
 
 namespace {
 
-constexpr qsizetype kMostRenewed = 1'000; ///< with one write
+/// All units are checked this often, in case a change was missed.
+constexpr int kResyncMs = 60'000;
 /// In the place of the id of the run before: no run has it, so whatever there is has run.
 const QString kNoRun = QStringLiteral("-");
 
@@ -55,15 +56,25 @@ FleetAgent::FleetAgent(
     , m_backend(backend)
     , m_leases(leases)
     , m_clock(clock)
+    , m_publisher(store, m_setup.ttlSeconds, clock)
 {
     m_roundTimer.setInterval(m_setup.roundMs);
-    m_sampleTimer.setInterval(m_setup.sampleMs);
+    m_tickTimer.setInterval(m_setup.tickMs);
+    m_resyncTimer.setInterval(kResyncMs);
     m_soon.setSingleShot(true);
     m_soon.setInterval(20);
     connect(&m_roundTimer, &QTimer::timeout, this, &FleetAgent::round);
-    connect(&m_sampleTimer, &QTimer::timeout, this, &FleetAgent::sample);
+    connect(&m_tickTimer, &QTimer::timeout, this, &FleetAgent::tick);
+    connect(&m_resyncTimer, &QTimer::timeout, this, [this] {
+        reconcileAll();
+        sampleAll();
+    });
     connect(&m_soon, &QTimer::timeout, this, &FleetAgent::sample);
-    connect(&m_backend, &UnitBackend::stirred, &m_soon, qOverload<>(&QTimer::start));
+    connect(&m_backend, &UnitBackend::stirred, this, [this] {
+        const QSet<QString> units = m_backend.takeChanged();
+        for (const QString &unit : units)
+            sampleSoon(unit);
+    });
     connect(&m_backend, &UnitBackend::connectionChanged, this, &FleetAgent::connectionChanged);
     connect(&m_backend, &UnitBackend::startEnded, this, &FleetAgent::startEnded);
     connect(&m_mirror, &StoreMirror::changed, this, [this](bool decisive) {
@@ -77,8 +88,28 @@ FleetAgent::FleetAgent(
 void FleetAgent::start()
 {
     m_roundTimer.start();
-    m_sampleTimer.start();
+    m_tickTimer.start();
+    m_resyncTimer.start();
     wake();
+}
+
+void FleetAgent::unitsChanged(const QSet<QString> &units, const QSet<QString> &stopped)
+{
+    for (const QString &unit : stopped) {
+        if (const auto found = m_found.find(unit); found != m_found.end())
+            found->mustStop = true;
+    }
+    m_toReconcile.unite(units);
+    for (const QString &unit : units) {
+        if (!m_toSample.contains(unit) && !m_inSample.contains(unit))
+            publish(unit);
+    }
+}
+
+void FleetAgent::setHoldAll(bool hold)
+{
+    m_holdAll = hold;
+    reconcileAll();
 }
 
 void FleetAgent::connectionChanged(bool connected)
@@ -97,6 +128,9 @@ void FleetAgent::connectionChanged(bool connected)
     m_complaints.clear();
     m_removing.clear();
     m_done.clear();
+    m_samples.clear();
+    m_inSample.clear();
+    m_publisher.releaseAll();
     if (connected)
         wake();
 }
@@ -145,10 +179,15 @@ void FleetAgent::adopted(
             job != nullptr && !ours && !job->need.global && job->desired == Unit::Target::Loaded;
         // One that has run to its end in this engine's life, on our word, was launched too.
         const bool hasRun = !state.invocationId.isEmpty() || hasEndedUnseen(it.key(), state);
-        const bool launched = state.isAlive() ? !others : ours && hasRun;
-        m_found.insert(it.key(), {it.value(), launched, false});
-        const StartOutcome told =
-            job != nullptr ? job->states.value(m_setup.machineId).start : StartOutcome();
+        const StateDocument last =
+            job != nullptr ? job->states.value(m_setup.machineId) : StateDocument();
+        const StartOutcome &told = last.start;
+        const bool wasRefused = told.isRefusal() && (!state.isAlive() || !state.hiddenBy.isEmpty());
+        const bool launched = !wasRefused && (state.isAlive() ? !others : ours && hasRun);
+        // Without a record of what was acknowledged, a request is not run: it may have been.
+        const QString requestId = last.requestId.value_or(m_mirror.state().requestOf(it.key()).id);
+        m_found.insert(it.key(), {it.value(), launched, false, false, requestId});
+        m_acknowledged.insert(it.key(), requestId);
         if (launched && told.result.isEmpty())
             m_runBefore.insert(it.key(), kNoRun); // its start may have ended while nobody looked
         else if (job != nullptr)                  // what the agent before has told is true still
@@ -162,8 +201,8 @@ void FleetAgent::adopted(
         if (m_leases.hasLapsed(it.key()))
             endRun(it.key());
     }
-    round();
-    sample();
+    reconcileAll();
+    sampleAll();
 }
 
 bool FleetAgent::hasEndedUnseen(const QString &unit, const BackendState &state) const
@@ -199,7 +238,19 @@ bool FleetAgent::isAheadOfStore() const
 
 void FleetAgent::wake()
 {
-    QTimer::singleShot(0, this, &FleetAgent::round);
+    if (std::exchange(m_wakePending, true))
+        return;
+    QTimer::singleShot(0, this, [this] {
+        m_wakePending = false;
+        round();
+    });
+}
+
+void FleetAgent::reconcileAll()
+{
+    const QStringList units = m_found.keys() + m_mirror.state().wantedOn(m_setup.machineId).keys();
+    m_toReconcile.unite(QSet<QString>(units.begin(), units.end()));
+    wake();
 }
 
 void FleetAgent::round()
@@ -215,15 +266,27 @@ void FleetAgent::round()
         return;
     }
     if (m_fenced && !m_leaving)
-        return;
-    noticeNewRuns();
-    const auto wanted =
-        m_leaving ? QMap<QString, WantedUnit>() : m_mirror.state().wantedOn(m_setup.machineId);
-    for (auto it = m_found.begin(); it != m_found.end(); ++it) {
-        if (!it->launched && wanted.value(it.key()).target != Unit::Target::Launched)
-            m_outcomes.remove(it.key()); // it is not to be started any more
+        return m_toReconcile.clear(); // unfence() and handOver() start with all units
+    const QSet<QString> units = std::exchange(m_toReconcile, {});
+    noticeNewRuns(units);
+    auto wanted = m_mirror.state().wantedOn(m_setup.machineId, m_leaving ? QSet<QString>() : units);
+    for (WantedUnit &unit : wanted)
+        unit.isHeld = unit.isHeld || m_holdAll;
+    QMap<QString, FoundUnit> found;
+    for (const QString &unit : units) {
+        const auto have = m_found.constFind(unit);
+        if (have == m_found.constEnd())
+            continue;
+        found.insert(unit, *have);
+        const bool isToRun = wanted.value(unit).target == Unit::Target::Launched;
+        if (!have->launched && !isToRun && m_outcomes.remove(unit) > 0)
+            sampleSoon(unit); // it is not to be started any more
     }
-    m_tasks = agentTasks(wanted, m_found, m_stale);
+    m_tasks = agentTasks(wanted, found, m_stale);
+    for (const AgentTask &task : std::as_const(m_tasks)) {
+        if (!task.unit.isEmpty())
+            m_toReconcile.insert(task.unit); // until a round finds nothing left to do
+    }
     m_again = false;
     m_working = true;
     runNext();
@@ -231,22 +294,21 @@ void FleetAgent::round()
 
 /// A job whose result has been taken away is to run anew, also when the word to stop it was over
 /// before it was heard.
-void FleetAgent::noticeNewRuns()
+void FleetAgent::noticeNewRuns(const QSet<QString> &units)
 {
     const ClusterState &state = m_mirror.state();
-    const QSet<QString> before = std::exchange(m_done, {});
-    QStringList anew;
-    for (auto it = m_found.begin(); it != m_found.end(); ++it) {
-        const ClusterState::Job *job = it->launched ? state.job(it.key()) : nullptr;
+    for (const QString &unit : units) {
+        const bool wasDone = m_done.remove(unit);
+        const auto found = m_found.find(unit);
+        const bool isLaunched = found != m_found.end() && found->launched;
+        const ClusterState::Job *job = isLaunched ? state.job(unit) : nullptr;
         if (job == nullptr || job->desired != Unit::Target::Launched)
             continue;
-        if (state.resultOf(it.key()) != nullptr)
-            m_done.insert(it.key());
-        else if (before.contains(it.key()))
-            anew.append(it.key());
+        if (state.resultOf(unit) != nullptr)
+            m_done.insert(unit);
+        else if (wasDone)
+            found->mustStop = true;
     }
-    for (const QString &unit : std::as_const(anew))
-        endRun(unit);
 }
 
 void FleetAgent::runNext()
@@ -287,7 +349,7 @@ void FleetAgent::complain(const QString &unit, const Error &why)
 void FleetAgent::keepOutcome(const QString &unit, const StartOutcome &outcome)
 {
     m_outcomes.insert(unit, {outcome, m_sampleNumber + 1});
-    m_soon.start();
+    sampleSoon(unit);
 }
 
 void FleetAgent::startRefused(const QString &unit, const Error &why)
@@ -332,7 +394,9 @@ FleetAgent::outcomeOf(const QString &unit, qint64 number, const BackendState &st
         return {};
     StartOutcome out = kept->start;
     const bool failed = state.activeState == QLatin1String("failed");
-    if (state.isAlive()) // it was restarted, or started by another
+    if (!state.hiddenBy.isEmpty())
+        out.error = hiddenMessage(state.hiddenBy);
+    else if (state.isAlive()) // it was restarted, or started by another
         out.error.clear();
     else if (failed && out.result == QLatin1String("failed"))
         out.error.clear(); // it did run, and its state says the rest
@@ -345,9 +409,9 @@ FleetAgent::outcomeOf(const QString &unit, qint64 number, const BackendState &st
 
 void FleetAgent::run(const AgentTask &task, UnitBackend::Done done)
 {
-    static const QStringList verbs{
-        QStringLiteral("unloads"), QStringLiteral("loads"), QStringLiteral("reloads"),
-        QStringLiteral("stops"), QStringLiteral("starts")};
+    static const QStringList verbs{QStringLiteral("unloads"), QStringLiteral("loads"),
+                                   QStringLiteral("reloads"), QStringLiteral("stops"),
+                                   QStringLiteral("starts"),  QStringLiteral("restarts")};
     qCInfo(lcFleet).noquote() << "agent" << verbs.value(task.kind) << task.unit << "because"
                               << task.reason;
     const QPointer<FleetAgent> self(this);
@@ -355,7 +419,7 @@ void FleetAgent::run(const AgentTask &task, UnitBackend::Done done)
     case AgentTask::Unload:
         return beginUnload(task.unit, std::move(done));
     case AgentTask::Load:
-        return loadUnit(task.unit, std::move(done));
+        return loadUnit(task, std::move(done));
     case AgentTask::Reload:
         return m_backend.reload([self, done = std::move(done)](const Result<void> &result) {
             if (self && result)
@@ -363,14 +427,21 @@ void FleetAgent::run(const AgentTask &task, UnitBackend::Done done)
             done(result);
         });
     case AgentTask::Stop:
-        return stopUnit(task.unit, std::move(done));
+        return stopUnit(
+            task.unit, [self, task, done = std::move(done)](const Result<void> &result) {
+                if (self && result && self->m_found.contains(task.unit))
+                    self->m_found[task.unit].requestId = task.requestId;
+                done(result);
+            });
     case AgentTask::Start:
-        return startUnit(task.unit, std::move(done));
+    case AgentTask::Restart:
+        return startUnit(task, std::move(done));
     }
 }
 
-void FleetAgent::loadUnit(const QString &unit, UnitBackend::Done done)
+void FleetAgent::loadUnit(const AgentTask &task, UnitBackend::Done done)
 {
+    const QString unit = task.unit;
     const QString hash = m_mirror.state().hashOn(m_setup.machineId, unit);
     const auto text = m_mirror.state().text(hash);
     if (!text) {
@@ -382,44 +453,68 @@ void FleetAgent::loadUnit(const QString &unit, UnitBackend::Done done)
     const QPointer<FleetAgent> self(this);
     m_backend.load(
         unit, isSingle ? m_leases.guarded(text->toUtf8()) : text->toUtf8(),
-        [self, unit, hash, isSingle, done = std::move(done)](const Result<void> &result) {
+        [self, task, unit, hash, isSingle, done = std::move(done)](const Result<void> &result) {
             if (self && result) {
                 if (isSingle)
                     self->m_leases.want(unit);
-                self->m_found.insert(unit, {hash, false, false});
+                self->m_found.insert(unit, {hash, false, false, false, task.requestId});
+                self->m_acknowledged.insert(unit, task.requestId);
                 self->m_stale = true;
-                self->m_soon.start();
+                // The state of a unit that is about to start is not worth a write.
+                if (!self->m_tasks.contains(AgentTask{AgentTask::Start, unit, {}}))
+                    self->sampleSoon(unit);
             }
             done(result);
         });
 }
 
-void FleetAgent::startUnit(const QString &unit, UnitBackend::Done done)
+void FleetAgent::startUnit(const AgentTask &task, UnitBackend::Done done)
 {
+    const QString &unit = task.unit;
     const ClusterState::Job *const job = m_mirror.state().job(unit);
     const bool isTooLate = m_ending && job != nullptr && job->need.runOnce;
     if (m_fenced || isTooLate || !m_found.contains(unit) || !m_leases.allows(unit)) {
+        if (!m_samples.contains(unit))
+            sampleSoon(unit);
         done({});
         return;
     }
     m_starting = unit;
     const QPointer<FleetAgent> self(this);
-    m_backend.start(unit, [self, unit, done = std::move(done)](const Result<void> &result) {
+    const auto answered = [self, task, done = std::move(done)](const Result<void> &result) {
         if (self)
-            self->m_starting.clear();
-        if (self && !result && self->m_found.contains(unit))
-            self->startRefused(unit, result.error());
-        if (self && result && self->m_found.contains(unit)) {
-            self->m_outcomes.remove(unit);
-            self->m_runBefore.insert(unit, self->m_runs.value(unit));
-            self->m_found[unit].launched = true;
-            self->m_startedAfter.insert(unit, self->m_sampleNumber + 1);
-            self->m_soon.start();
-            if (self->m_lost) // while the engine was being asked
-                self->stopAll();
-        }
+            self->startAnswered(task, result);
         done(result);
-    });
+    };
+    if (task.kind == AgentTask::Restart)
+        m_backend.restart(unit, answered);
+    else
+        m_backend.start(unit, answered);
+}
+
+void FleetAgent::startAnswered(const AgentTask &task, const Result<void> &result)
+{
+    const QString &unit = task.unit;
+    m_starting.clear();
+    const auto found = m_found.find(unit);
+    if (found == m_found.end() || (!result && result.error().code == code::unreachable))
+        return;
+    if (std::exchange(found->requestId, task.requestId) != task.requestId)
+        sampleSoon(unit);
+    if (task.kind == AgentTask::Restart)
+        found->mustStop = false;
+    if (!result) {
+        // A unit that is still running stays launched, so that it is stopped when it must be.
+        found->launched = found->launched && m_samples.value(unit).state.isAlive();
+        return startRefused(unit, result.error());
+    }
+    found->launched = true;
+    m_outcomes.remove(unit);
+    m_runBefore.insert(unit, m_runs.value(unit));
+    m_startedAfter.insert(unit, m_sampleNumber + 1);
+    sampleSoon(unit);
+    if (m_lost) // while the engine was being asked
+        stopAll();
 }
 
 void FleetAgent::stopUnit(const QString &unit, UnitBackend::Done done)
@@ -428,14 +523,21 @@ void FleetAgent::stopUnit(const QString &unit, UnitBackend::Done done)
     m_outcomes.remove(unit);
     m_runBefore.remove(unit);
     const QPointer<FleetAgent> self(this);
-    m_backend.stop(unit, [self, unit, done = std::move(done)](const Result<void> &result) {
+    const auto stopped = [self, unit, done = std::move(done)](const Result<void> &result) {
         const bool ok = result || result.error().code == code::notFound;
         if (self && ok && self->m_found.contains(unit)) {
             self->m_found[unit].launched = false;
-            self->m_soon.start();
+            self->m_found[unit].mustStop = false;
+            self->m_toReconcile.insert(unit);
+            self->sampleSoon(unit);
         }
         done(ok ? Result<void>{} : result);
-    });
+    };
+    // What runs under the name of a hidden unit belongs to the node.
+    if (!m_found.value(unit).launched && !m_samples.value(unit).state.hiddenBy.isEmpty())
+        QTimer::singleShot(0, this, [stopped] { stopped({}); });
+    else
+        m_backend.stop(unit, stopped);
 }
 
 void FleetAgent::beginUnload(const QString &unit, UnitBackend::Done done)
@@ -444,6 +546,8 @@ void FleetAgent::beginUnload(const QString &unit, UnitBackend::Done done)
     stopUnit(unit, [self, unit, done = std::move(done)](const Result<void> &result) {
         if (self && result && self->m_found.contains(unit)) {
             self->m_found[unit].unloading = true;
+            self->m_publisher.release(self->keys().state(unit, self->m_setup.machineId));
+            self->m_publisher.release(self->keys().legacyState(unit));
             self->m_endsAfter.insert(unit, self->m_sampleNumber + 1);
         }
         done(result);
@@ -461,6 +565,7 @@ void FleetAgent::finishUnload(const QString &unit)
         if (!result) {
             qCWarning(lcFleet).noquote() << "agent:" << unit << result.error().text();
             self->m_endsAfter.insert(unit, self->m_sampleNumber + 1);
+            self->m_toSample.insert(unit);
             return;
         }
         self->m_leases.giveBack(unit);
@@ -469,6 +574,10 @@ void FleetAgent::finishUnload(const QString &unit)
         self->m_outcomes.remove(unit);
         self->m_runBefore.remove(unit);
         self->m_runs.remove(unit);
+        self->m_samples.remove(unit);
+        self->m_acknowledged.remove(unit);
+        self->m_done.remove(unit);
+        self->m_toReconcile.insert(unit);
         self->m_stale = true;
         self->takeBackStates(unit);
         self->wake();
@@ -480,11 +589,11 @@ void FleetAgent::takeBackStates(const QString &unit)
     const auto whatever = [](const Result<store::Event> &) {}; // else they run out
     const QString shared = keys().legacyState(unit);
     store::WriteRequest request = deleteRequest(shared);
-    request.prevValue = m_published.take(shared).document; // the next machine may have written it
+    request.prevValue = m_publisher.take(shared); // the next machine may have written it
     if (!request.prevValue->isEmpty())
         m_store.write(request, whatever);
     const QString own = keys().state(unit, m_setup.machineId);
-    m_published.remove(own);
+    m_publisher.take(own);
     const QPointer<FleetAgent> self(this);
     m_store.write(deleteRequest(own), [self, unit](const Result<store::Event> &gone) {
         if (self && gone)
@@ -518,6 +627,7 @@ void FleetAgent::fence()
 {
     m_fenced = true;
     m_lost = true;
+    m_publisher.releaseAll();
     if (m_backend.isConnected() && m_adopted)
         stopAll(); // else when it is known what there is
 }
@@ -537,9 +647,9 @@ void FleetAgent::unfence()
 {
     m_fenced = false;
     m_lost = false;
-    m_published.clear();
-    wake();
-    sample();
+    m_publisher.releaseAll();
+    reconcileAll();
+    sampleAll();
 }
 
 void FleetAgent::handOver(std::function<void()> done)
@@ -550,83 +660,7 @@ void FleetAgent::handOver(std::function<void()> done)
         std::exchange(m_handedOver, {})();
         return;
     }
-    wake();
-}
-
-void FleetAgent::sample()
-{
-    if (!m_adopted || m_sampling || m_found.isEmpty() || !m_backend.isConnected())
-        return;
-    m_sampling = true;
-    const qint64 number = ++m_sampleNumber;
-    const QPointer<FleetAgent> self(this);
-    m_backend.query(
-        m_found.keys(), [self, number](const Result<QMap<QString, BackendState>> &states) {
-            if (!self)
-                return;
-            self->m_sampling = false;
-            if (states && self->m_adopted)
-                self->sampled(number, *states);
-        });
-}
-
-void FleetAgent::sampled(qint64 number, const QMap<QString, BackendState> &states)
-{
-    QStringList ended;
-    for (auto it = m_endsAfter.begin(); it != m_endsAfter.end(); ++it) {
-        if (number >= it.value() && !states.value(it.key()).isAlive())
-            ended.append(it.key());
-    }
-    for (const QString &unit : ended)
-        finishUnload(unit);
-    if (!m_fenced)
-        publish(number, states);
-}
-
-qint64 FleetAgent::renewalMs() const
-{
-    const qint64 ttl = qint64(m_setup.ttlSeconds) * 1000;
-    return m_setup.ttlSeconds <= 10 ? ttl / 2 : ttl * 4 / 5;
-}
-
-void FleetAgent::publish(qint64 number, const QMap<QString, BackendState> &states)
-{
-    for (auto it = m_found.begin(); it != m_found.end(); ++it) {
-        const auto state = states.constFind(it.key());
-        // A look from before the start would show what is over.
-        const bool stale = number < m_startedAfter.value(it.key());
-        if (state == states.constEnd() || it->unloading || stale)
-            continue;
-        noticeNoRun(it.key(), number, *state);
-        m_runs.insert(it.key(), state->invocationId);
-        const StateDocument told{
-            state->loadState,  state->activeState, state->subState,
-            m_setup.machineId, it->hash,           state->invocationId,
-            state->mainPid,    state->sinceUs,     outcomeOf(it.key(), number, *state)};
-        const QByteArray document = encode(told);
-        say(keys().state(it.key(), m_setup.machineId), document);
-        // What follows is one key for all machines: who has lost the unit leaves it to the next.
-        const ClusterState::Job *job = m_mirror.state().job(it.key());
-        const bool isOurs = job != nullptr && job->target == m_setup.machineId;
-        if (isOurs || (job != nullptr && job->need.global))
-            say(keys().legacyState(it.key()), document);
-        if (!isOurs || !it->launched || job->desired != Unit::Target::Launched)
-            continue;
-        if (!state->queued || state->isAlive())
-            sayLaunched(it.key(), job->launchedOn);
-        if (!state->queued && job->need.runOnce)
-            keepResult(it.key(), told);
-    }
-    renewWhatIsSaid();
-}
-
-/// `known`: who has said so last. Another machine, late, may have written over our word.
-void FleetAgent::sayLaunched(const QString &unit, const QString &known)
-{
-    const QString key = keys().heartbeat(unit);
-    if (known != m_setup.machineId)
-        m_published.remove(key);
-    say(key, m_setup.machineId.toLatin1());
+    reconcileAll();
 }
 
 /// Of a job that has ended well, for good: whatever becomes of this machine, it is not to be
@@ -645,81 +679,21 @@ void FleetAgent::keepResult(const QString &unit, const StateDocument &state)
     if (result.sinceUs == 0) // the engine has forgotten when
         result.sinceUs = state.start.endedUs;
     const QPointer<FleetAgent> self(this);
-    m_store.write(putRequest(key, encode(result)), [self, key](const Result<store::Event> &) {
-        if (self)
-            self->m_inFlight.remove(key);
-    });
-}
-
-/// Writes the key when it says something else than before.
-void FleetAgent::say(const QString &key, const QByteArray &value)
-{
-    const qint64 now = m_clock.monotonicMs();
-    const auto before = m_published.constFind(key);
-    if (m_inFlight.contains(key))
-        return;
-    if (before != m_published.constEnd() && before->document == value) {
-        m_said.append(key);
-        return;
-    }
-    m_inFlight.insert(key);
-    const QPointer<FleetAgent> self(this);
     m_store.write(
-        putRequest(key, value, m_setup.ttlSeconds),
-        [self, key, value, now](const Result<store::Event> &event) {
+        putRequest(key, encode(result)), [self, key, unit](const Result<store::Event> &kept) {
             if (!self)
                 return;
             self->m_inFlight.remove(key);
-            if (event)
-                self->m_published.insert(key, {value, now});
-            else
-                self->m_published.remove(key);
+            if (!kept)
+                self->m_toSample.insert(unit); // retried with the next tick
         });
-}
-
-/// As soon as the time of one key runs out, that of all begins anew, with one write: a machine at
-/// rest costs the cluster the same however many units it has.
-void FleetAgent::renewWhatIsSaid()
-{
-    const qint64 now = m_clock.monotonicMs();
-    QStringList keys = std::exchange(m_said, {});
-    const auto isOlder = [&](const QString &key, qint64 ms) {
-        return now - m_published.value(key).atMs >= ms;
-    };
-    if (std::none_of(keys.begin(), keys.end(), [&](const QString &key) {
-            return isOlder(key, renewalMs());
-        }))
-        return;
-    keys.removeIf([&](const QString &key) { return !isOlder(key, renewalMs() / 2); });
-    keys = keys.mid(0, kMostRenewed);
-    const QString first = keys.takeFirst();
-    store::WriteRequest request =
-        refreshRequest(first, m_published.value(first).document, m_setup.ttlSeconds);
-    request.renews = keys;
-    keys.append(first);
-    m_inFlight.unite(QSet<QString>(keys.begin(), keys.end()));
-    const QPointer<FleetAgent> self(this);
-    m_store.write(request, [self, keys, now](const Result<store::Event> &event) {
-        if (!self)
-            return;
-        // A store that refuses has forgotten some of it: the next look says all of it whole.
-        const bool refuses = !event && event.error().code.startsWith(QLatin1String("etcd."));
-        for (const QString &key : keys) {
-            self->m_inFlight.remove(key);
-            const auto said = self->m_published.find(key);
-            if (event && said != self->m_published.end())
-                said->atMs = now;
-            else if (refuses)
-                self->m_published.remove(key);
-        }
-    });
 }
 
 /// The unit is no longer launched here.
 void FleetAgent::forget(const QString &unit)
 {
     const QString key = keys().heartbeat(unit);
-    m_published.remove(key);
+    m_publisher.take(key);
     store::WriteRequest request = deleteRequest(key);
     request.prevValue = m_setup.machineId.toLatin1();
     m_store.write(request, [](const Result<store::Event> &) {});

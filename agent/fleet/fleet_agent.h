@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/fleet/lease_holder.h"
+#include "agent/fleet/state_publisher.h"
 #include "agent/fleet/store_mirror.h"
 #include "agent/systemd/unit_backend.h"
 #include "shared/base/clock.h"
@@ -10,6 +11,8 @@ namespace qd::fleet {
 
 /// The agent of this machine: gives the unit engine what is scheduled here, takes away what is not,
 /// and reports how the units fare (F5, F72, F74). It never starts a process itself.
+///
+/// It works only on units that have changed, in the store or in the unit engine.
 class FleetAgent : public QObject {
     Q_OBJECT
 public:
@@ -19,8 +22,8 @@ public:
     struct Setup {
         QString machineId;
         int ttlSeconds = 30; ///< of states and heartbeats
-        int roundMs = 5'000;
-        int sampleMs = 1'000;
+        int roundMs = 5'000; ///< until a failed task is retried
+        int tickMs = 1'000;  ///< until a failed query or write is retried
         HasEndedWell hasEndedWell = {};
     };
     FleetAgent(
@@ -28,6 +31,10 @@ public:
         LeaseHolder &leases, const Clock &clock, QObject *parent = nullptr);
 
     void start();
+    /// These units have changed in the store. `stopped`: ClusterState::takeStopped().
+    void unitsChanged(const QSet<QString> &units, const QSet<QString> &stopped);
+    /// While set, every unit is treated as held.
+    void setHoldAll(bool hold);
     /// The machine counts as lost: stops what runs, starts nothing (the split-brain rule).
     void fence();
     /// The machine is there again, as of this index of the store.
@@ -47,9 +54,9 @@ private:
         StartOutcome start;
         qint64 fromSample = 0; ///< the first look that shows the unit as the start has left it
     };
-    struct Published {
-        QByteArray document;
-        qint64 atMs = 0;
+    struct Sample {
+        BackendState state;
+        qint64 number = 0;
     };
     void connectionChanged(bool connected);
     void adopt();
@@ -67,27 +74,30 @@ private:
     StartOutcome outcomeOf(const QString &unit, qint64 number, const BackendState &state) const;
     void complain(const QString &unit, const Error &why);
     void round();
-    void noticeNewRuns();
+    void reconcileAll();
+    void noticeNewRuns(const QSet<QString> &units);
     void runNext();
     void run(const AgentTask &task, UnitBackend::Done done);
-    void loadUnit(const QString &unit, UnitBackend::Done done);
+    void loadUnit(const AgentTask &task, UnitBackend::Done done);
     void stopUnit(const QString &unit, UnitBackend::Done done);
     void stopAll();
     void endRun(const QString &unit);
-    void startUnit(const QString &unit, UnitBackend::Done done);
+    void startUnit(const AgentTask &task, UnitBackend::Done done);
+    void startAnswered(const AgentTask &task, const Result<void> &result);
     void beginUnload(const QString &unit, UnitBackend::Done done);
     void finishUnload(const QString &unit);
     void takeBackStates(const QString &unit);
     void tidyAfter(const QString &unit);
+    void tick();
+    void sampleSoon(const QString &unit);
+    void sampleAll();
     void sample();
     void sampled(qint64 number, const QMap<QString, BackendState> &states);
-    void publish(qint64 number, const QMap<QString, BackendState> &states);
-    void say(const QString &key, const QByteArray &value);
-    void sayLaunched(const QString &unit, const QString &known);
-    void renewWhatIsSaid();
+    void publish(const QString &unit);
+    void publishLaunch(const QString &unit, const BackendState &state, const StateDocument &told);
+    QString acknowledgedRequest(const QString &unit, const BackendState &state);
     void keepResult(const QString &unit, const StateDocument &state);
     void forget(const QString &unit);
-    qint64 renewalMs() const;
     const Keys &keys() const { return m_mirror.state().keys(); }
 
     Setup m_setup;
@@ -97,7 +107,8 @@ private:
     LeaseHolder &m_leases;
     const Clock &m_clock;
     QTimer m_roundTimer;
-    QTimer m_sampleTimer;
+    QTimer m_tickTimer;
+    QTimer m_resyncTimer;
     QTimer m_soon;
     QMap<QString, FoundUnit> m_found;
     QMap<QString, qint64>
@@ -110,9 +121,13 @@ private:
     QSet<QString> m_done;                ///< jobs here that have ended well, as of the last round
     QSet<QString> m_removing;            ///< its files are being taken away
     QList<AgentTask> m_tasks;
-    QMap<QString, Published> m_published; ///< by key
-    QSet<QString> m_inFlight;             ///< keys that are being written
-    QStringList m_said;                   ///< keys that say what is true, as of the last look
+    StatePublisher m_publisher;
+    QHash<QString, Sample> m_samples;
+    QHash<QString, QString> m_acknowledged; ///< the ID of the RunRequest in each unit's state
+    QSet<QString> m_toReconcile;            ///< units for the next round
+    QSet<QString> m_toSample;
+    QSet<QString> m_inSample;
+    QSet<QString> m_inFlight; ///< result keys that are being written
     std::function<void()> m_handedOver;
     bool m_leaving = false; ///< hands over, and takes nothing any more
     bool m_ending = false;
@@ -126,6 +141,9 @@ private:
     bool m_fenced = true; ///< until the machine is there
     bool m_lost = false;  ///< it was, or should have been, and is no longer
     bool m_sampling = false;
+    bool m_pinging = false;
+    bool m_wakePending = false;
+    bool m_holdAll = false;
 };
 
 } // namespace qd::fleet

@@ -92,7 +92,7 @@ void LeaseHolder::ask(const QString &unit, qint64 nowMs)
     const QString key = m_keys.unitLease(unit);
     const QByteArray holder = holderOf(unit);
     const bool isRenewal = m_leases.isHeld(unit) || holder == self;
-    if (!isRenewal && !holder.isEmpty()) {
+    if (!isRenewal && (!holder.isEmpty() || nowMs < m_notBeforeMs.value(key))) {
         m_leases.refused(unit);
         return;
     }
@@ -102,9 +102,55 @@ void LeaseHolder::ask(const QString &unit, qint64 nowMs)
         request.prevExist = false;
     const QPointer<LeaseHolder> here(this);
     m_store.write(request, [here, unit, nowMs](const Result<store::Event> &event) {
-        if (here && here->m_leases.awaits(unit, nowMs))
+        if (!here || !here->m_leases.awaits(unit, nowMs))
+            return;
+        if (!event && event.error().code == code::noSpace && here->m_leases.isHeld(unit))
+            here->confirm(unit, nowMs);
+        else
             here->answered(unit, event);
     });
+}
+
+/// A store that is out of space stops expiring keys, so the lease may still have time left.
+void LeaseHolder::confirm(const QString &unit, qint64 askedMs)
+{
+    const QPointer<LeaseHolder> here(this);
+    m_store.get(
+        store::GetRequest{m_keys.unitLease(unit), false, false, true},
+        [here, unit, askedMs](const Result<store::Event> &event) {
+            if (here && here->m_leases.awaits(unit, askedMs))
+                here->confirmed(unit, event);
+        });
+}
+
+void LeaseHolder::confirmed(const QString &unit, const Result<store::Event> &event)
+{
+    if (!event)
+        return answered(unit, event);
+    if (event->node.value != m_setup.machineId.toLatin1())
+        return answered(unit, fail(store::etcdErrorCode(kCompareFailed), QString()));
+    m_leases.refused(unit); // the next look tries to renew it again
+    const auto end = m_leases.extension(unit, event->node.ttl.value_or(0), m_clock.monotonicMs());
+    if (!end)
+        return;
+    LeaseEnds ends = m_leases.ends();
+    ends.insert(unit, *end);
+    if (arm(ends) && m_leases.extend(unit, *end, m_clock.monotonicMs()))
+        Q_EMIT gained(unit);
+}
+
+void LeaseHolder::deferTakeovers()
+{
+    const qint64 now = m_clock.monotonicMs();
+    m_notBeforeMs.removeIf([now](const auto &entry) { return entry.value() <= now; });
+    const auto leases =
+        m_store.getLocal(store::GetRequest{m_keys.unitLease({}), false, false, false});
+    if (!leases)
+        return;
+    for (const store::Node &lease : leases->node.children) {
+        if (lease.value != m_setup.machineId.toLatin1())
+            m_notBeforeMs.insert(lease.key, now + m_setup.terms.part(100));
+    }
 }
 
 /// The guard knows first: a lease that it has not heard of is none.

@@ -40,6 +40,9 @@ public:
     {
         return m_leases.wants(unit) && !m_leases.isHeld(unit);
     }
+    /// While the store rejects writes, other machines extend their leases by reading them, and its
+    /// clock can jump when a new leader resumes. Their leases are not taken for one TTL from now.
+    void deferTakeovers();
 
 Q_SIGNALS:
     /// The unit may be started.
@@ -52,6 +55,8 @@ private:
     QByteArray holderOf(const QString &unit) const;
     void ask(const QString &unit, qint64 nowMs);
     void answered(const QString &unit, const Result<store::Event> &event);
+    void confirm(const QString &unit, qint64 askedMs);
+    void confirmed(const QString &unit, const Result<store::Event> &event);
     bool arm(const LeaseEnds &ends) { return m_guard != nullptr && m_guard->arm(ends); }
 
     Setup m_setup;
@@ -61,6 +66,7 @@ private:
     const Clock &m_clock;
     LeaseEnds m_known; ///< of an agent before this one
     UnitLeases m_leases;
+    QHash<QString, qint64> m_notBeforeMs; ///< by key
     QTimer m_timer;
 };
 

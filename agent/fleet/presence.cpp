@@ -97,6 +97,11 @@ void Presence::beat()
         if (!self)
             return;
         self->m_inFlight = false;
+        const bool isFull = !event && event.error().code == code::noSpace;
+        if (isFull || (!event && !self->m_there))
+            Q_EMIT self->storeUnwritable();
+        if (isFull)
+            return self->confirm();
         self->m_failed = !event;
         if (!event) {
             qCDebug(lcFleet).noquote() << "presence:" << event.error().text();
@@ -107,13 +112,36 @@ void Presence::beat()
             return;
         }
         self->m_written = document;
-        self->m_validFromMs = sent;
-        self->m_saidLost = false;
-        if (std::exchange(self->m_there, true))
-            return;
-        self->tellCapacity();
-        Q_EMIT self->there(event->node.modifiedIndex);
+        self->confirmed(sent, event->node.modifiedIndex);
     });
+}
+
+/// A store that is out of space rejects renewals, but also stops expiring keys. The machine is
+/// therefore present for as long as a linearizable read finds its key.
+void Presence::confirm()
+{
+    m_inFlight = true;
+    const QPointer<Presence> self(this);
+    m_store.get(
+        store::GetRequest{m_keys.machineObject(m_self.id), false, false, true},
+        [self, sent = m_clock.monotonicMs()](const Result<store::Event> &event) {
+            if (!self)
+                return;
+            self->m_inFlight = false;
+            self->m_failed = true; // the key's TTL runs again as soon as there is space
+            if (event)
+                self->confirmed(sent, 0); // the read has brought this member up to date
+        });
+}
+
+void Presence::confirmed(qint64 sentMs, quint64 index)
+{
+    m_validFromMs = sentMs;
+    m_saidLost = false;
+    if (std::exchange(m_there, true))
+        return;
+    tellCapacity();
+    Q_EMIT there(index);
 }
 
 /// Once for each time that the machine comes: it is kept without a time to live.

@@ -42,10 +42,14 @@ Q_SIGNALS:
     /// The key's time is nearly over, and it could not be renewed: others will take the units. Also
     /// when it could not be made for so long after the start.
     void lost();
+    /// A renewal was rejected for lack of space, or has failed while the machine is not there.
+    void storeUnwritable();
 
 private:
     void tick();
     void beat();
+    void confirm();
+    void confirmed(qint64 sentMs, quint64 index);
     void tellCapacity();
     void endPause();
     qint64 ttlMs() const { return qint64(m_ttl) * 1000; }

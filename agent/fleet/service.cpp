@@ -52,6 +52,7 @@ Service::Service(
     , m_leases(leaseSetup(m_setup), store, Keys(), m_guard.get(), clock)
     , m_agent(agentSetup(m_setup), store, m_mirror, *m_backend, m_leases, clock)
     , m_engine(engineSetup(m_setup), store, m_mirror, clock, m_readNames)
+    , m_restoreHold(m_setup.restoreMarker, store)
 {
     m_presence.setCapacity(m_setup.capacity);
     connect(&m_mirror, &StoreMirror::changed, this, &Service::mirrorChanged);
@@ -62,6 +63,11 @@ Service::Service(
     });
     connect(m_backend.get(), &UnitBackend::connectionChanged, &m_presence, &Presence::setAble);
     connect(&m_presence, &Presence::lost, &m_agent, &FleetAgent::fence);
+    connect(&m_presence, &Presence::storeUnwritable, &m_leases, &LeaseHolder::deferTakeovers);
+    connect(&m_restoreHold, &RestoreHold::written, this, [this](quint64 index) {
+        m_mirror.whenSeen(
+            index, &m_agent, [this] { m_agent.setHoldAll(false); }, 0);
+    });
 }
 
 Service::~Service() = default;
@@ -69,6 +75,10 @@ Service::~Service() = default;
 void Service::start()
 {
     m_mirror.start();
+    if (m_restoreHold.isPending()) {
+        m_agent.setHoldAll(true);
+        m_restoreHold.start();
+    }
     m_backend->open();
     m_agent.start();
     m_presence.setAble(m_backend->isConnected());
@@ -108,12 +118,14 @@ void Service::leave(std::function<void()> done)
     });
 }
 
-void Service::mirrorChanged()
+void Service::mirrorChanged(bool decisive)
 {
-    m_loads.clear();
+    if (decisive)
+        m_loads.clear();
     if (m_mirror.isReady() && !state().machines().contains(m_setup.machineId))
         m_presence.renewLost();
     QSet<QString> units = m_mirror.takeChanged();
+    m_agent.unitsChanged(units, m_mirror.takeStopped());
     const auto names = m_readNames ? m_readNames() : QMap<QString, QString>();
     if (names != m_names) {
         m_names = names;
@@ -140,11 +152,12 @@ std::optional<QString> Service::text(const QString &unit) const
 }
 
 /// This one, or else the first.
-QString Service::machineWithGlobal(const Requirements &need) const
+QString Service::machineWithGlobal(const QString &unit, const Requirements &need) const
 {
     const auto runsOn = [&](const QString &id) {
         const auto machine = state().machine(id, {});
-        return machine && hasMetadata(*machine, need);
+        return machine && hasMetadata(*machine, need) &&
+               !state().excludedGlobals(*machine).contains(unit);
     };
     if (runsOn(m_setup.machineId))
         return m_setup.machineId;
@@ -162,7 +175,7 @@ Result<QString> Service::placeOf(const QString &unit) const
         return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(unit));
     QString machine = job->target;
     if (job->need.global && job->desired != Unit::Target::Inactive)
-        machine = machineWithGlobal(job->need);
+        machine = machineWithGlobal(unit, job->need);
     if (machine.isEmpty())
         return fail(
             code::notFound, QStringLiteral("%1 is on no machine: it is %2.")

@@ -5,6 +5,7 @@
 #include "agent/fleet/fleet_agent.h"
 #include "agent/fleet/loss_watch.h"
 #include "agent/fleet/presence.h"
+#include "agent/fleet/restore_hold.h"
 #include "agent/fleet/task_registry.h"
 #include "agent/fleet/unit_registry.h"
 #include "shared/model/placement.h"
@@ -26,6 +27,7 @@ public:
         int presenceTtl = 30;    ///< seconds; the engine's and the agent's pace follow from it
         Resources capacity = {}; ///< that the machine has for units; zeros: it does not say
         FleetAgent::HasEndedWell hasEndedWell = {};
+        QString restoreMarker = {}; ///< see RestoreHold
     };
     /// `store` and `clock` must outlive it. `names`: how the members are called, lost ones too.
     /// Without a guard no unit with SingleInstance=true is started.
@@ -78,8 +80,8 @@ Q_SIGNALS:
     void tasksChanged();
 
 private:
-    void mirrorChanged();
-    QString machineWithGlobal(const Requirements &need) const;
+    void mirrorChanged(bool decisive);
+    QString machineWithGlobal(const QString &unit, const Requirements &need) const;
 
     Setup m_setup;
     store::StoreClient &m_store;
@@ -96,6 +98,7 @@ private:
     LeaseHolder m_leases;
     FleetAgent m_agent;
     EngineRunner m_engine;
+    RestoreHold m_restoreHold;
     std::unique_ptr<LossWatch> m_losses;
     std::function<void()> m_left;
     mutable QMap<QString, int> m_loads; ///< by machine id: those asked for since the last change

@@ -22,6 +22,7 @@ public:
     bool isReady() const { return m_mirror.isReady(); }
     const ClusterState &state() const { return m_state; }
     QSet<QString> takeChanged() { return m_state.takeChanged(); }
+    QSet<QString> takeStopped() { return m_state.takeStopped(); }
     ClusterState::PlanChanges takePlanChanges() { return m_state.takePlanChanges(); }
     /// The store's index up to which `state` has everything.
     quint64 index() const { return m_mirror.index(); }

@@ -94,7 +94,7 @@ void TaskRegistry::write(
 void TaskRegistry::cordon(const QString &machineId, Done done)
 {
     const auto edit = [machineId, since = now()](const std::optional<FleetTask> &now) {
-        if (now && now->stage != Stage::Cancelled)
+        if (now && now->cordonsNode())
             return *now;
         FleetTask task;
         task.id = machineId;
@@ -128,6 +128,10 @@ void TaskRegistry::cancel(const QString &id, Done done)
             giveUp(task, ended); // else it would begin anew
             return task;
         }
+        if (now && task.kind == FleetTask::Kind::Drain && task.stage != Stage::Running) {
+            task.uncordoned = true;
+            return task;
+        }
         task.id = id;
         task.stage = Stage::Cancelled;
         task.ended = ended;
@@ -148,8 +152,8 @@ void TaskRegistry::setRebalancePolicy(
 
 store::WriteRequest taskRequest(const Keys &keys, const FleetTask &task)
 {
-    const bool isOver = task.isCordon() ? task.stage == Stage::Cancelled
-                                        : task.stage != Stage::Running && !isGivenUp(task);
+    const bool isOver =
+        task.isCordon() ? !task.cordonsNode() : task.stage != Stage::Running && !isGivenUp(task);
     return putRequest(keys.task(task.id), encode(task), isOver ? kRememberSeconds : 0);
 }
 

@@ -50,6 +50,7 @@ Result<Unit::Target> targetAfter(Verb verb, Unit::Target now, const QString &uni
 {
     switch (verb) {
     case Verb::Start:
+    case Verb::Restart:
         return Unit::Target::Launched;
     case Verb::Unload:
         return Unit::Target::Inactive;
@@ -236,7 +237,7 @@ void UnitRegistry::apply(Verb verb, const QString &unit, Done done)
         if (!next)
             done(fail(next.error()));
         else
-            setTarget(unit, *next, before, done);
+            carryOut(verb, unit, *next, before, done);
     });
 }
 
@@ -249,6 +250,8 @@ void UnitRegistry::desire(const QString &unit, Unit::Target target, Done done)
     read(unit, [this, unit, target, done](const Result<std::optional<Stored>> &stored) {
         if (!stored || !*stored)
             done(stored ? noUnit(unit) : fail(stored.error()));
+        else if ((*stored)->desired == target && m_mirror.state().isHeld(unit))
+            remove(keys().held(unit), done);
         else if ((*stored)->desired == target)
             settle((*stored)->objectIndex, done);
         else
@@ -274,15 +277,24 @@ void UnitRegistry::instantiate(Verb verb, const QString &unit, Done done)
     const QString model = unitfile::templateOf(unit);
     const ClusterState::Job *job = m_mirror.state().job(model);
     const auto text = job != nullptr ? m_mirror.state().text(job->hash) : std::nullopt;
-    if (!text || model == unit || (verb != Verb::Load && verb != Verb::Start)) {
+    if (!text || model == unit || verb == Verb::Stop || verb == Verb::Unload) {
         done(noUnit(unit));
         return;
     }
-    submit(unit, *text, {}, [this, verb, unit, done](const Result<void> &stored) {
-        if (stored)
-            apply(verb, unit, done);
-        else
-            done(stored);
+    keepText(unit, *text, [this, verb, unit, done](const Result<QString> &hash) {
+        if (!hash)
+            return done(fail(hash.error()));
+        store::WriteRequest request = putRequest(keys().jobObject(unit), encodeJob(unit, *hash));
+        request.prevExist = false;
+        write(request, [this, verb, unit, done](const Result<quint64> &written) {
+            const auto target = verb == Verb::Load ? Unit::Target::Loaded : Unit::Target::Launched;
+            if (written)
+                setTarget(unit, target, std::nullopt, done);
+            else if (isEtcdError(written.error(), kExists))
+                apply(verb, unit, done); // another caller has just created it
+            else
+                done(fail(written.error()));
+        });
     });
 }
 
@@ -299,7 +311,9 @@ void UnitRegistry::setTarget(
     if (!first || asNew)
         request.prevExist = !first;
     write(request, [this, unit, asNew, done](const Result<quint64> &written) {
-        if (written)
+        if (written && m_mirror.state().isHeld(unit))
+            remove(keys().held(unit), done);
+        else if (written)
             settle(*written, done);
         else if (asNew && isEtcdError(written.error(), kExists))
             done({}); // another was quicker: its word stands
@@ -325,6 +339,10 @@ void UnitRegistry::destroy(const QString &unit, Done done)
         m_store.write(deleteRequest(keys().reason(unit)), whatever);
         m_store.write(deleteEmptyRequest(keys().states(unit)), whatever);
         forgetRun(unit);
+        if (m_mirror.state().isHeld(unit))
+            m_store.write(deleteRequest(keys().held(unit)), whatever);
+        if (!m_mirror.state().requestOf(unit).id.isEmpty())
+            m_store.write(deleteRequest(keys().request(unit)), whatever);
         settle(*written, done);
     });
 }

@@ -6,7 +6,7 @@
 namespace qd::fleet {
 
 /// What an operator wants of a unit (ch4-6-fleet-cases.md 2.6.1).
-enum class Verb { Load, Start, Stop, Unload };
+enum class Verb { Load, Start, Stop, Unload, Restart };
 
 /// The desired state that the verb leads to from this one; code::conflict when it does not apply.
 Result<Unit::Target> targetAfter(Verb verb, Unit::Target now, const QString &unit);
@@ -34,7 +34,8 @@ public:
     using Kept = std::function<void(const Result<QString> &)>;
     void keepText(const QString &unit, const QString &text, const Kept &done);
     /// code::notFound, code::badInput for a template. An instance that is not stored is made from
-    /// its template (F41).
+    /// its template (F41). Start, Stop and Restart act on the unit's real state, also when its
+    /// desired state does not change.
     void apply(Verb verb, const QString &unit, Done done);
     /// The same without asking whether the step may be taken: what fleet's API does.
     /// code::notFound, code::badInput for a template that is to be more than inactive.
@@ -58,6 +59,12 @@ private:
     void instantiate(Verb verb, const QString &unit, Done done);
     void setTarget(
         const QString &unit, Unit::Target target, std::optional<Unit::Target> before, Done done);
+    void carryOut(
+        Verb verb, const QString &unit, Unit::Target target, std::optional<Unit::Target> before,
+        const Done &done);
+    void request(const QString &unit, RunRequest::Action action, const Done &done);
+    void runAgain(const QString &unit, const Done &done);
+    void remove(const QString &key, const Done &done);
     void forgetRun(const QString &unit);
     void settle(quint64 index, Done done);
     const Keys &keys() const { return m_mirror.state().keys(); }

@@ -149,6 +149,14 @@ Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity
     const auto before = log->membership();
     if (!before)
         return fail(before.error());
+    // A backup has a new member ID, which its log does not know.
+    if (!raft::isMember(*before, identity.self.id)) {
+        QSaveFile mark(paths.restored());
+        if (!mark.open(QIODevice::WriteOnly) || !mark.commit())
+            return fail(
+                code::io,
+                QStringLiteral("cannot write %1: %2").arg(mark.fileName(), mark.errorString()));
+    }
     const raft::Membership after = onlyOf(*before, identity.self);
     if (after == *before)
         return {};

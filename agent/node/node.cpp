@@ -227,6 +227,7 @@ void Node::makeReplica()
 {
     peer::Network::Receivers receivers;
     receivers.frame = [this](raft::NodeId from, store::PeerKind kind, QByteArrayView payload) {
+        m_heardLeader = m_heardLeader || from == m_replica->leader();
         m_replica->receive(from, kind, payload);
     };
     receivers.snapshot = [this](const raft::Message &message, const QByteArray &state) {
@@ -390,7 +391,15 @@ Result<void> Node::startServices()
 
 void Node::tick()
 {
-    m_replica->tick();
+    for (int due = m_ticks.interval() / tickMs(m_config); due > 0; --due)
+        m_replica->tick();
+    // Wake-ups are most of the cost at rest. With a live leader, one per heartbeat is enough.
+    const bool hasLeader = std::exchange(m_heardLeader, false) || m_replica->isLeader();
+    const bool isAtRest = hasLeader && m_replica->isIdle() && !m_stopped;
+    const int intervalMs =
+        tickMs(m_config) * (isAtRest ? qMax(1, m_config.heartbeatMs / tickMs(m_config)) : 1);
+    if (intervalMs != m_ticks.interval())
+        m_ticks.setInterval(intervalMs);
     if (!m_stopped)
         return;
     // Writes that still wait here go to the next leader.
@@ -412,6 +421,7 @@ void Node::stop(std::function<void()> done)
     if (m_services)
         m_services->fleet().release();
     m_stopped = std::move(done);
+    m_ticks.setInterval(tickMs(m_config));
     m_stopTicks = kHandoverMs / m_ticks.interval();
     if (m_replica->isLeader())
         m_replica->transferLeadership(raft::kNobody, [this](const Result<raft::NodeId> &next) {

@@ -73,7 +73,8 @@ private:
     qint64 m_dateAheadMs = 0;        ///< of the monotonic clock, at the last look
     std::function<void()> m_stopped; ///< set: leadership is on its way to another member
     int m_stopTicks = 0;
-    bool m_isAlone = false; ///< nobody takes the lead
+    bool m_heardLeader = false; ///< since the last tick()
+    bool m_isAlone = false;     ///< nobody takes the lead
 
     // In the order in which they need each other.
     std::unique_ptr<StateLock> m_lock;

@@ -73,13 +73,8 @@ fleet::Service::Setup fleetSetup(const Config &config, const MemberInfo &self)
                             journalFolder(config, self)](const QString &unit, const QString &run) {
         return hasEndedWell(folder, unit, run);
     };
-    return {self.machineId,
-            self.address,
-            config.metadata,
-            QStringLiteral(QD_VERSION),
-            config.presenceTtl,
-            capacityOfMachine(),
-            ended};
+    return {self.machineId,     self.address,        config.metadata, QStringLiteral(QD_VERSION),
+            config.presenceTtl, capacityOfMachine(), ended,           config.paths.restored()};
 }
 
 /// Empty: the machine's message bus.

@@ -33,6 +33,12 @@ QMap<QString, QString> textsOf(const QVariantMap &properties)
     return out;
 }
 
+bool isUnknownUnit(const Error &error)
+{
+    return error.code == code::notFound || error.code == code::badInput ||
+           systemd::errorName(error).endsWith(QLatin1String(".UnknownObject"));
+}
+
 /// A command's file, as a unit without a PATH of its own would find it.
 Result<QString> programOf(const QString &command)
 {
@@ -190,7 +196,7 @@ void NodeUnitMethods::links(const rpc::CallOf<api::kNodeUnitLinks> &call)
             [engine, all, unit, call](const Result<QVariantMap> &properties) {
                 if (properties)
                     all->found.append(linksOf(unit, *properties));
-                else if (properties.error().code == code::nodeUnreachable)
+                else if (!isUnknownUnit(properties.error()))
                     call.reply(fail(properties.error()));
                 if (--all->left == 0)
                     call.reply(api::Items<UnitLinks>{all->found});

@@ -228,7 +228,8 @@ bool take(const QString &key, const QString &value, Requirements &out)
     return true;
 }
 
-/// Global makes every other requirement but the metadata void (F39): no error, a warning.
+/// Global makes every other requirement but the metadata and Conflicts void (F39): no error, a
+/// warning.
 void applyGlobal(Requirements &need)
 {
     if (!need.global)
@@ -239,7 +240,6 @@ void applyGlobal(Requirements &need)
     need.movesOnFailure = 0;
     need.machineId.clear();
     need.peers.clear();
-    need.conflicts.clear();
     need.replaces.clear();
 }
 

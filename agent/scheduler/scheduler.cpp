@@ -5,6 +5,8 @@
 #include "shared/model/node.h"
 #include "shared/unitfile/unit_name.h"
 
+#include <QSet>
+
 namespace qd::fleet {
 
 namespace {
@@ -36,6 +38,25 @@ QString crowdObstacle(const Workload &workload, const Tenants &there)
     return QStringLiteral("%1 of %2 are there, MaxPerNode is %3").arg(others).arg(model).arg(most);
 }
 
+/// Whether a conflict keeps this global unit off the machine, as ClusterState::excludedGlobals()
+/// decides it.
+bool isExcludedGlobal(const QString &global, const Tenants &there)
+{
+    QSet<QString> admitted;
+    there.each([&](const QString &name, const Requirements &need) {
+        if (!need.global || name > global)
+            return;
+        bool isExcluded = false;
+        there.each([&](const QString &otherName, const Requirements &other) {
+            const bool runs = !other.global || admitted.contains(otherName);
+            isExcluded = isExcluded || (runs && areInConflict(name, need, otherName, other));
+        });
+        if (!isExcluded)
+            admitted.insert(name);
+    });
+    return !admitted.contains(global);
+}
+
 QString localObstacle(const Workload &workload, const Tenants &there)
 {
     for (const QString &peer : workload.need.peers) {
@@ -48,7 +69,8 @@ QString localObstacle(const Workload &workload, const Tenants &there)
     there.each([&](const QString &name, const Requirements &need) {
         if (!why.isEmpty() || name == workload.name)
             return;
-        if (anyMatches(workload.need.conflicts, name) || anyMatches(need.conflicts, workload.name))
+        if (areInConflict(workload.name, workload.need, name, need) &&
+            !(need.global && isExcludedGlobal(name, there)))
             why = QStringLiteral("found conflict with locally-scheduled Unit(%1)").arg(name);
         else if (isReplaced(workload.name, workload.need, name, need))
             why = QStringLiteral("replaced by locally-scheduled Unit(%1)").arg(name);
@@ -100,6 +122,14 @@ bool isReplaced(
     const Requirements &other)
 {
     return anyMatches(other.replaces, name) && !anyMatches(need.replaces, otherName);
+}
+
+bool areInConflict(
+    const QString &name, const Requirements &need, const QString &otherName,
+    const Requirements &other)
+{
+    return name != otherName &&
+           (anyMatches(need.conflicts, otherName) || anyMatches(other.conflicts, name));
 }
 
 bool hasMetadata(const Machine &machine, const Requirements &need)

@@ -61,6 +61,11 @@ Choice schedule(const Workload &workload, const Snapshot &snapshot);
 
 /// Whether the machine has the metadata that is asked for.
 bool hasMetadata(const Machine &machine, const Requirements &need);
+
+/// Whether Conflicts= of either unit matches the other. A unit never conflicts with itself.
+bool areInConflict(
+    const QString &name, const Requirements &need, const QString &otherName,
+    const Requirements &other);
 /// Whether the other one, and only it, replaces this one.
 bool isReplaced(
     const QString &name, const Requirements &need, const QString &otherName,

@@ -5,9 +5,11 @@
 
 #include <QDBusConnection>
 #include <QDBusMessage>
+#include <QDeadlineTimer>
 #include <QHash>
 #include <QTimer>
 #include <QVariantMap>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -24,6 +26,7 @@ Q_SIGNALS:
 /// An asynchronous client of org.freedesktop.systemd1, as served by systemd or quarterdeck-unitd.
 ///
 /// Callbacks never run from inside the call that takes them, nor after the client is destroyed.
+/// Calls are sent in order, at most kMaxCallsInFlight at a time; the others wait in a queue.
 class Client : public QObject {
     Q_OBJECT
 public:
@@ -39,8 +42,12 @@ public:
     };
     using ReplyHandler = std::function<void(const Result<QVariantList> &)>;
     using PropertiesHandler = std::function<void(const Result<QVariantMap> &)>;
+    using ValueHandler = std::function<void(const Result<QVariant> &)>;
     using JobQueuedHandler = std::function<void(const Result<quint32> &id)>;
     using JobFinishedHandler = std::function<void(quint32 id, const Result<QString> &result)>;
+
+    /// The system bus rejects a connection's calls beyond 128 pending replies.
+    static constexpr int kMaxCallsInFlight = 64;
 
     Client(Setup setup, Subscription subscription, QObject *parent = nullptr);
     ~Client() override;
@@ -59,6 +66,9 @@ public:
     void manager(const QString &method, const QVariantList &arguments, ReplyHandler done);
     /// Reads one property of the Manager interface.
     void managerProperty(const QString &name, ReplyHandler done);
+    /// Reads one property of an object.
+    void objectProperty(
+        const QString &path, const QString &interface, const QString &name, ValueHandler done);
     /// Reads all properties of an object's interface; an empty name means all interfaces.
     void properties(const QString &path, const QString &interface, PropertiesHandler done);
     /// Calls a Manager method that returns a job. If `queued` gets an ID, `finished` follows with
@@ -85,11 +95,19 @@ protected:
     virtual Error translateError(const Error &error) const { return error; }
 
 private:
+    struct QueuedCall {
+        QDBusMessage message;
+        ReplyHandler done;
+        QDeadlineTimer deadline; ///< for leaving the queue
+    };
     void subscribe();
     void releaseConnection();
     void dispatch(const QDBusMessage &message);
     void finishJob(quint32 id, const QString &unit, const QString &result);
     void call(const QDBusMessage &message, ReplyHandler done);
+    void sendQueued();
+    void send(const QDBusMessage &message, ReplyHandler done);
+    void failLater(ReplyHandler done);
 
     Setup m_setup;
     Subscription m_subscription;
@@ -97,6 +115,8 @@ private:
     std::unique_ptr<QDBusConnection> m_bus;
     std::unique_ptr<SignalReceiver> m_receiver; ///< set from connected() until lost()
     QTimer m_retry{this};
+    std::deque<QueuedCall> m_queue;
+    int m_callsInFlight = 0;
     std::multimap<quint32, JobFinishedHandler> m_jobs;
     /// QtDBus may deliver JobRemoved before the reply with the job's ID, so results are kept while
     /// any such reply is pending.

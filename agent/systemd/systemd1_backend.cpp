@@ -7,26 +7,21 @@
 
 #include <QDir>
 #include <QSaveFile>
+#include <algorithm>
 #include <csignal>
 
 namespace qd::fleet {
 
 namespace {
 
-/// So many units get a fresh look at their details each time although nothing seems to have
-/// changed: a service that was restarted between two looks shows only there.
-constexpr qsizetype kDetailsEachTime = 50;
+constexpr int kDeferredReloadMs = 5'000;
 
 void fillDetails(BackendState &state, const QVariantMap &properties)
 {
-    const auto text = [&](const char *name) {
-        return properties.value(QLatin1String(name)).toString();
-    };
-    // One answer, one moment: these three as the rest.
+    // One moment: these two as the rest.
     if (properties.contains(QStringLiteral("ActiveState"))) {
-        state.loadState = text("LoadState");
-        state.activeState = text("ActiveState");
-        state.subState = text("SubState");
+        state.activeState = properties.value(QStringLiteral("ActiveState")).toString();
+        state.subState = properties.value(QStringLiteral("SubState")).toString();
     }
     const QByteArray id = properties.value(QStringLiteral("InvocationID")).toByteArray();
     state.invocationId = QString::fromLatin1(id.toHex());
@@ -38,9 +33,24 @@ void fillDetails(BackendState &state, const QVariantMap &properties)
     state.sinceUs = qint64(sinceUs(properties, state.activeState));
 }
 
-bool hasInstallSection(const QByteArray &text)
+/// Whether enabling the unit has no effect before the next boot.
+bool installsForBootOnly(const unitfile::UnitFile &file)
 {
-    return unitfile::parse(text).sections.contains(QStringLiteral("Install"));
+    return std::all_of(file.options.begin(), file.options.end(), [](const unitfile::Option &each) {
+        const bool isBootTarget = each.value == QLatin1String("multi-user.target") ||
+                                  each.value == QLatin1String("default.target") ||
+                                  each.value == QLatin1String("timers.target") ||
+                                  each.value == QLatin1String("sockets.target");
+        return each.section != QLatin1String("Install") ||
+               (each.name == QLatin1String("WantedBy") && isBootTarget);
+    });
+}
+
+bool isFileExistsError(const Error &error)
+{
+    const QString name = systemd::errorName(error);
+    return name.endsWith(QLatin1String(".UnitExists")) ||
+           name.endsWith(QLatin1String(".FileExists"));
 }
 
 } // namespace
@@ -49,15 +59,44 @@ Systemd1Backend::Systemd1Backend(Setup setup, QObject *parent)
     : UnitBackend(parent)
     , m_setup(std::move(setup))
     , m_client(
-          {m_setup.socket, m_setup.retryMs, m_setup.callMs},
-          systemd::Client::Subscription::JobResults)
+          {m_setup.socket, m_setup.retryMs, m_setup.callMs}, systemd::Client::Subscription::All)
 {
-    connect(&m_client, &systemd::Client::connected, this, &Systemd1Backend::introduce);
-    connect(&m_client, &systemd::Client::lost, this, &Systemd1Backend::resetState);
-    connect(&m_client, &systemd::Client::jobRemoved, this, [this](quint32, const QString &unit) {
-        m_touched.insert(unit);
+    using systemd::Client;
+    connect(&m_client, &Client::connected, this, &Systemd1Backend::introduce);
+    connect(&m_client, &Client::lost, this, &Systemd1Backend::resetState);
+    connect(&m_client, &Client::jobRemoved, this, [this](quint32, const QString &unit) {
+        m_cache.noteJobFinished(unit);
+        noteChange(unit);
+    });
+    connect(
+        &m_client, &Client::changed, this,
+        [this](const QString &path, const QString &, const QVariantMap &values) {
+            const QString unit = unitOfObjectPath(path);
+            if (m_cache.applySignal(unit, values))
+                noteChange(unit);
+        });
+    connect(&m_client, &Client::reloaded, this, [this] {
+        m_cache.forgetFragmentPaths();
+        const QStringList all = m_cache.units();
+        m_changed.unite(QSet<QString>(all.begin(), all.end()));
         Q_EMIT stirred();
     });
+    m_deferredReload.setSingleShot(true);
+    m_deferredReload.setInterval(kDeferredReloadMs);
+    connect(&m_deferredReload, &QTimer::timeout, this, [this] {
+        reloadNow([](const Result<void> &reloaded) {
+            if (!reloaded)
+                qCWarning(lcFleet).noquote()
+                    << "Cannot reload the unit engine:" << reloaded.error().text();
+        });
+    });
+}
+
+void Systemd1Backend::noteChange(const QString &unit)
+{
+    if (m_cache.isTracked(unit))
+        m_changed.insert(unit);
+    Q_EMIT stirred();
 }
 
 Systemd1Backend::~Systemd1Backend()
@@ -87,8 +126,9 @@ void Systemd1Backend::introduce()
 
 void Systemd1Backend::resetState()
 {
-    m_known.clear();
-    m_touched.clear();
+    m_cache.clear();
+    m_changed.clear();
+    m_needsReload = true;
     m_kept.clear();
     m_starts.clear();
     if (std::exchange(m_connected, false)) {
@@ -133,7 +173,7 @@ QMap<QString, QByteArray> Systemd1Backend::files() const
 
 void Systemd1Backend::load(const QString &unit, const QByteArray &text, Done done)
 {
-    const QString path = m_setup.unitsFolder + u'/' + unit;
+    const QString path = fileOf(unit);
     QSaveFile file(path);
     if (!QDir().mkpath(m_setup.unitsFolder) || !file.open(QIODevice::WriteOnly) ||
         file.write(text) != text.size() || !file.commit()) {
@@ -141,23 +181,34 @@ void Systemd1Backend::load(const QString &unit, const QByteArray &text, Done don
         QTimer::singleShot(0, this, [done, why] { done(fail(code::io, why)); });
         return;
     }
-    link(unit, path, hasInstallSection(text)).spawn(this, std::move(done));
+    link(unit, text).spawn(this, std::move(done));
 }
 
 /// Links the unit file and optionally enables it. If enabling fails, the unit is removed again.
-Task<> Systemd1Backend::link(QString unit, QString path, bool enable)
+Task<> Systemd1Backend::link(QString unit, QByteArray text)
 {
     const auto addFile = [this](const QString &method, const QString &file) {
         return fromCallback<QVariantList>([this, method, file](const Answer &done) {
             manager(method, {QStringList{file}, true, true}, done);
         });
     };
-    auto linking = addFile(QStringLiteral("LinkUnitFiles"), path);
+    auto linking = addFile(QStringLiteral("LinkUnitFiles"), fileOf(unit));
     const auto linked = co_await linking;
-    if (!linked)
+    // A local file in the link's place hides the unit, which its state and its start report.
+    if (!linked && !isFileExistsError(linked.error()))
         co_return fail(linked.error());
-    if (!enable)
+    auto checking = fromCallback<bool>(
+        [&](const auto &done) { checkInMemory(unit, [done](bool found) { done(found); }); });
+    const auto isInMemory = co_await checking;
+    if (!*isInMemory)
+        m_cache.trackNew(unit);
+    const unitfile::UnitFile file = unitfile::parse(text);
+    if (!linked || !file.sections.contains(QStringLiteral("Install")))
         co_return {};
+    if (installsForBootOnly(file))
+        m_deferredReload.start();
+    else
+        m_needsReload = true;
     auto enabling = addFile(QStringLiteral("EnableUnitFiles"), unit);
     const auto enabled = co_await enabling;
     if (enabled)
@@ -176,8 +227,21 @@ void Systemd1Backend::unlink(const QString &unit, Done done)
                 done(fail(disabled.error()));
                 return;
             }
-            QFile::remove(m_setup.unitsFolder + u'/' + unit);
-            done({});
+            QFile::remove(fileOf(unit));
+            checkInMemory(unit, [done](bool) { done({}); });
+        });
+}
+
+/// Call after a unit's file has changed. The unit engine reads a unit's file when the unit is first
+/// used, so only a unit that is in its memory calls for a reload, which rereads all units.
+void Systemd1Backend::checkInMemory(const QString &unit, std::function<void(bool)> done)
+{
+    manager(
+        QStringLiteral("GetUnit"), {unit},
+        [this, done = std::move(done)](const Result<QVariantList> &found) {
+            const bool isInMemory = found || found.error().code != code::notFound;
+            m_needsReload = m_needsReload || isInMemory;
+            done(isInMemory);
         });
 }
 
@@ -189,35 +253,68 @@ void Systemd1Backend::unload(const QString &unit, Done done)
     manager(
         QStringLiteral("ResetFailedUnit"), {unit},
         [this, unit, done = std::move(done)](const Result<QVariantList> &) {
-            m_known.remove(unit);
+            m_cache.remove(unit);
             unlink(unit, done);
         });
 }
 
 void Systemd1Backend::reload(Done done)
 {
+    if (m_needsReload)
+        reloadNow(std::move(done));
+    else
+        QTimer::singleShot(0, this, [done = std::move(done)] { done({}); });
+}
+
+void Systemd1Backend::reloadNow(Done done)
+{
+    m_needsReload = false;
+    m_deferredReload.stop();
     manager(
-        QStringLiteral("Reload"), {}, [done = std::move(done)](const Result<QVariantList> &answer) {
+        QStringLiteral("Reload"), {},
+        [this, done = std::move(done)](const Result<QVariantList> &answer) {
+            m_needsReload = m_needsReload || !answer;
             done(answer ? Result<void>{} : fail(answer.error()));
         });
 }
 
 void Systemd1Backend::start(const QString &unit, Done done)
 {
+    startJob(QStringLiteral("StartUnit"), unit, std::move(done));
+}
+
+void Systemd1Backend::restart(const QString &unit, Done done)
+{
+    startJob(QStringLiteral("RestartUnit"), unit, std::move(done));
+}
+
+void Systemd1Backend::startJob(const QString &method, const QString &unit, Done done)
+{
     keep(unit);
+    m_cache.track(unit);
+    if (!isSubmitted(unit))
+        return enqueue(method, unit, std::move(done));
+    checkStartable(unit).spawn(
+        this, [this, method, unit, done = std::move(done)](const Result<void> &startable) {
+            if (startable)
+                enqueue(method, unit, done);
+            else
+                done(startable);
+        });
+}
+
+void Systemd1Backend::enqueue(const QString &method, const QString &unit, Done done)
+{
     m_client.runJob(
-        QStringLiteral("StartUnit"), {unit, QStringLiteral("replace")},
+        method, {unit, QStringLiteral("replace")},
         guarded([this, unit, done = std::move(done)](const Result<quint32> &id) {
             if (id)
                 m_starts.insert(*id, unit);
-            m_touched.insert(unit);
             done(id ? Result<void>{} : fail(id.error()));
         }),
-        [this, unit](quint32 id, const Result<QString> &result) {
-            if (!result)
-                return;
-            m_touched.insert(unit);
-            tellStart(id, *result);
+        [this](quint32 id, const Result<QString> &result) {
+            if (result)
+                tellStart(id, *result);
         });
 }
 
@@ -228,9 +325,14 @@ void Systemd1Backend::keep(const QString &unit)
     if (m_kept.contains(unit))
         return;
     m_kept.insert(unit);
-    const auto whatever = [](const Result<QVariantList> &) {}; // it works without, but tells less
-    manager(QStringLiteral("UnrefUnit"), {unit}, whatever);    // of an agent before this one
-    manager(QStringLiteral("RefUnit"), {unit}, whatever);
+    // Releases a reference of an earlier agent; it fails if there is none.
+    manager(QStringLiteral("UnrefUnit"), {unit}, [](const Result<QVariantList> &) {});
+    manager(QStringLiteral("RefUnit"), {unit}, [this, unit](const Result<QVariantList> &held) {
+        if (held || systemd::errorName(held.error()).endsWith(QLatin1String(".UnknownMethod")))
+            return;
+        m_kept.remove(unit); // the next query tries again
+        qCWarning(lcFleet).noquote() << "RefUnit failed for" << unit + u':' << held.error().text();
+    });
 }
 
 void Systemd1Backend::stop(const QString &unit, Done done)
@@ -260,38 +362,17 @@ void Systemd1Backend::tellStart(quint32 id, const QString &result)
 
 void Systemd1Backend::query(const QStringList &units, States done)
 {
-    const auto take = [this, units, done](const Result<QVariantList> &answer) {
+    for (const QString &unit : units)
+        m_cache.track(unit);
+    const QSet<QString> wanted(units.begin(), units.end());
+    const auto take = [this, wanted, done](const Result<QVariantList> &answer) {
         if (!answer) {
             done(fail(answer.error()));
             return;
         }
-        auto states = std::make_shared<QMap<QString, BackendState>>();
-        QStringList fresh;
-        const auto rows = qdbus_cast<QList<UnitListRow>>(answer->value(0));
-        for (const UnitListRow &row : rows) {
-            if (!units.contains(row.name))
-                continue;
-            BackendState state = m_known.value(row.name);
-            if (m_touched.remove(row.name) || state.queued != (row.job != 0) ||
-                state.loadState != row.load || state.activeState != row.active ||
-                state.subState != row.sub)
-                fresh.append(row.name);
-            state.loadState = row.load;
-            state.activeState = row.active;
-            state.subState = row.sub;
-            state.queued = row.job != 0;
-            if (state.isAlive())
-                keep(row.name); // also what an agent before this one, or another unit, has started
-            states->insert(row.name, state);
-        }
-        const QStringList all = states->keys();
-        for (qsizetype i = 0; i < std::min(kDetailsEachTime, all.size()); ++i) {
-            const QString &name = all.at((m_turn + i) % all.size());
-            if (!fresh.contains(name))
-                fresh.append(name);
-        }
-        m_turn += kDetailsEachTime;
-        details(states, fresh, done);
+        auto rows = qdbus_cast<QList<UnitListRow>>(answer->value(0));
+        rows.removeIf([&wanted](const UnitListRow &row) { return !wanted.contains(row.name); });
+        complete(rows, done);
     };
     manager(
         QStringLiteral("ListUnitsByNames"), {units},
@@ -306,25 +387,61 @@ void Systemd1Backend::query(const QStringList &units, States done)
         });
 }
 
-void Systemd1Backend::details(
-    const std::shared_ptr<QMap<QString, BackendState>> &states, const QStringList &units,
-    const States &done)
+/// Adds to the rows what only properties show. Fails if any of them cannot be read.
+void Systemd1Backend::complete(const QList<UnitListRow> &rows, const States &done)
 {
-    if (units.isEmpty()) {
-        done(*states);
-        return;
+    struct Progress {
+        qsizetype left = 0;
+        Result<void> result;
+    };
+    const auto progress = std::make_shared<Progress>(Progress{rows.size() + 1, {}});
+    const Done step = [this, rows, progress, done](const Result<void> &refreshed) {
+        if (!refreshed)
+            progress->result = refreshed;
+        if (--progress->left > 0)
+            return;
+        if (!progress->result)
+            return done(fail(progress->result.error()));
+        QMap<QString, BackendState> states;
+        for (const UnitListRow &row : rows) {
+            const BackendState &state = *states.insert(row.name, stateOf(row));
+            if (state.isAlive())
+                keep(row.name); // also what an agent before this one, or another unit, has started
+        }
+        done(states);
+    };
+    for (const UnitListRow &row : rows)
+        refresh(row, step);
+    step({});
+}
+
+/// Reads what the cache lacks, which is normally nothing.
+void Systemd1Backend::refresh(const UnitListRow &row, const Done &done)
+{
+    const QString unit = row.name;
+    if (m_cache.matches(unit, row.active, row.sub)) {
+        if (m_cache.fragmentPath(unit) || !isSubmitted(unit))
+            return done({});
+        return readFragmentPath(unit, done);
     }
-    const auto left = std::make_shared<qsizetype>(units.size());
-    for (const QString &unit : units) {
-        unitProperties(unit, [this, states, unit, left, done](const Result<QVariantMap> &answer) {
-            if (answer)
-                fillDetails((*states)[unit], *answer);
-            if (--*left > 0)
-                return;
-            m_known = *states;
-            done(*states);
-        });
-    }
+    m_cache.beginRead(unit);
+    unitProperties(unit, [this, unit, done](const Result<QVariantMap> &answer) {
+        if (answer)
+            m_cache.applyRead(unit, *answer);
+        done(answer ? Result<void>{} : fail(answer.error()));
+    });
+}
+
+BackendState Systemd1Backend::stateOf(const UnitListRow &row) const
+{
+    BackendState state;
+    state.loadState = row.load;
+    state.activeState = row.active;
+    state.subState = row.sub;
+    state.queued = row.job != 0;
+    state.hiddenBy = hidingFile(row.name);
+    fillDetails(state, m_cache.values(row.name));
+    return state;
 }
 
 void Systemd1Backend::properties(const QString &unit, Properties done)

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "agent/systemd/client.h"
+#include "agent/systemd/property_cache.h"
+#include "agent/systemd/systemd1_wire.h"
 #include "agent/systemd/unit_backend.h"
 #include "shared/base/task.h"
 
@@ -31,9 +33,11 @@ public:
     void unload(const QString &unit, Done done) override;
     void reload(Done done) override;
     void start(const QString &unit, Done done) override;
+    void restart(const QString &unit, Done done) override;
     void stop(const QString &unit, Done done) override;
     void kill(const QString &unit, Done done) override;
     void query(const QStringList &units, States done) override;
+    QSet<QString> takeChanged() override { return std::exchange(m_changed, {}); }
     void properties(const QString &unit, Properties done) override;
     void processes(const QString &unit, Processes done) override;
 
@@ -47,20 +51,34 @@ private:
     void unitProperties(const QString &unit, systemd::Client::PropertiesHandler done);
     void keep(const QString &unit);
     void tellStart(quint32 id, const QString &result);
-    void details(
-        const std::shared_ptr<QMap<QString, BackendState>> &states, const QStringList &units,
-        const States &done);
-    Task<> link(QString unit, QString path, bool enable);
+    void noteChange(const QString &unit);
+    void complete(const QList<UnitListRow> &rows, const States &done);
+    void refresh(const UnitListRow &row, const Done &done);
+    BackendState stateOf(const UnitListRow &row) const;
+    Task<> link(QString unit, QByteArray text);
     void unlink(const QString &unit, Done done);
+    void checkInMemory(const QString &unit, std::function<void(bool)> done);
+    void reloadNow(Done done);
+    void startJob(const QString &method, const QString &unit, Done done);
+    void enqueue(const QString &method, const QString &unit, Done done);
+    Task<> checkStartable(QString unit);
+    Task<> checkNotHidden(QString unit);
+    Task<> checkTriggeredUnits(QString unit);
+    void readFragmentPath(const QString &unit, Done done);
+    QString fileOf(const QString &unit) const { return m_setup.unitsFolder + u'/' + unit; }
+    bool isSubmitted(const QString &unit) const;
+    bool usesSubmittedFile(const QString &unit) const;
+    QString hidingFile(const QString &unit) const;
 
     Setup m_setup;
     systemd::Client m_client;
     bool m_connected = false;
-    QMap<QString, BackendState> m_known; ///< of the last query
-    QSet<QString> m_kept;                ///< that the engine does not forget although they rest
-    QSet<QString> m_touched;             ///< a job of theirs has ended: their details come next
-    QMap<quint32, QString> m_starts;     ///< by job: units whose start runs
-    qsizetype m_turn = 0;                ///< whose details come next although nothing changed
+    bool m_needsReload = true;
+    QTimer m_deferredReload;
+    systemd::PropertyCache m_cache;
+    QSet<QString> m_changed;
+    QSet<QString> m_kept;            ///< that the engine does not forget although they rest
+    QMap<quint32, QString> m_starts; ///< by job: units whose start runs
 };
 
 } // namespace qd::fleet

@@ -78,7 +78,7 @@ bool isNewOutcome(const Unit &before, const Unit &now)
 Progress progressOf(const QString &verb, const Earlier &before, const Unit &now)
 {
     const auto when = [](bool done) { return done ? Progress::Done : Progress::Pending; };
-    if (verb == QLatin1String("start"))
+    if (verb == QLatin1String("start") || verb == QLatin1String("restart"))
         return started(before, now);
     if (verb == QLatin1String("load"))
         return when(now.global || now.current != Target::Inactive);

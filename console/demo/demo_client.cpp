@@ -156,7 +156,7 @@ Result<QCborMap> DemoClient::actOnUnit(const QString &verb, const QString &name)
         return QCborMap{};
     }
     Unit unit = *found;
-    const bool start = verb == QLatin1String("start");
+    const bool start = verb == QLatin1String("start") || verb == QLatin1String("restart");
     const bool unload = verb == QLatin1String("unload");
     unit.desired = start    ? Unit::Target::Launched
                    : unload ? Unit::Target::Inactive

@@ -213,7 +213,7 @@
 
     function unitObject(row) {
         const unit = Object.assign({}, row);
-        ["load", "start", "stop", "unload"].forEach(function (verb) {
+        ["load", "start", "stop", "restart", "unload"].forEach(function (verb) {
             unit[verb] = function () {
                 return unitObject(call("unit." + verb, { name: row.name }).unit);
             };

@@ -18,6 +18,7 @@ UiDialog {
     readonly property var glyphs: ({
             "start": "play",
             "stop": "stop",
+            "restart": "refresh",
             "load": "download",
             "unload": "eject"
         })
@@ -50,7 +51,7 @@ UiDialog {
         const unit = commands.session.units.current;
         const may = verb => commands.session.mayOperate
             && commands.session.units.allows(unit, verb);
-        return ["start", "stop", "load", "unload"].filter(may).map(verb => ({
+        return ["start", "stop", "restart", "load", "unload"].filter(may).map(verb => ({
                     "text": verb[0].toUpperCase() + verb.slice(1) + " " + unit.name,
                     "note": "unit",
                     "glyph": commands.glyphs[verb],

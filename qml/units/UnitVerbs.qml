@@ -27,7 +27,7 @@ Row {
 
     UiButton {
         objectName: "unitStart"
-        visible: !verbs.launched
+        visible: verbs.session.units.allows(verbs.unit, "start")
         enabled: verbs.may
         primary: true
         glyph: "play"
@@ -43,6 +43,14 @@ Row {
         text: "Stop"
         hint: "Stop it, and keep its place (T)"
         onClicked: verbs.act("stop")
+    }
+    UiButton {
+        objectName: "unitRestart"
+        visible: verbs.session.units.allows(verbs.unit, "restart")
+        enabled: verbs.may
+        glyph: "refresh"
+        hint: "Restart it on its node"
+        onClicked: verbs.act("restart")
     }
     UiButton {
         objectName: "unitLoad"

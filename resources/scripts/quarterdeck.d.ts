@@ -172,6 +172,8 @@ interface ClusterUnit extends Unit {
     start(): ClusterUnit;
     /** Stops the unit. */
     stop(): ClusterUnit;
+    /** Restarts the unit, or starts it if it is not running. */
+    restart(): ClusterUnit;
     /** Stops and unschedules the unit. */
     unload(): ClusterUnit;
     /** Removes the unit from the cluster. */

@@ -55,6 +55,7 @@ struct FleetTask {
     Q_PROPERTY(bool rollback MEMBER rollback)
     Q_PROPERTY(bool goesBack MEMBER goesBack)
     Q_PROPERTY(QString reason MEMBER reason)
+    Q_PROPERTY(bool uncordoned MEMBER uncordoned)
 
 public:
     /// Cordon: the machine takes no new units, what runs there stays. Drain: the same, and its
@@ -77,17 +78,20 @@ public:
     QDateTime since;
     QDateTime deadline; ///< invalid: none
     QDateTime ended;
-    qint32 atOnce = 1;     ///< so many units of one template may be on their way
-    QList<UnitMove> moves; ///< of a rollout: the instances, or copies; they stay where they are
-    QString hash;          ///< of a rollout: the new text; of a failover: the one that fails
-    qint32 pause = 0;      ///< seconds between two steps
-    QDateTime next;        ///< when the pause is over
-    bool rollback = true;  ///< a rollout goes back when one does not run with the new text
-    bool goesBack = false; ///< a rollout: those that have the new text get the earlier one again
-    QString reason;        ///< why it goes back, cannot go on, or has begun by itself
+    qint32 atOnce = 1;       ///< so many units of one template may be on their way
+    QList<UnitMove> moves;   ///< of a rollout: the instances, or copies; they stay where they are
+    QString hash;            ///< of a rollout: the new text; of a failover: the one that fails
+    qint32 pause = 0;        ///< seconds between two steps
+    QDateTime next;          ///< when the pause is over
+    bool rollback = true;    ///< a rollout goes back when one does not run with the new text
+    bool goesBack = false;   ///< a rollout: those that have the new text get the earlier one again
+    QString reason;          ///< why it goes back, cannot go on, or has begun by itself
+    bool uncordoned = false; ///< a drain had ended when its node was uncordoned; `stage` says how
 
     /// It keeps new units away from a machine.
     bool isCordon() const { return kind == Kind::Cordon || kind == Kind::Drain; }
+    /// Whether its node is still cordoned.
+    bool cordonsNode() const { return isCordon() && stage != Stage::Cancelled && !uncordoned; }
     /// It gives a global unit another text, machine by machine. Else a rollout is of a template,
     /// which has nothing between the @ of its name and its type.
     bool isOfCopies() const

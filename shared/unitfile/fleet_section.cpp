@@ -13,7 +13,7 @@ const QString kSection = QStringLiteral("X-Fleet");
 /// Whether it asks for something that a unit on every machine cannot have.
 bool contradictsGlobal(const QString &key, const QString &value)
 {
-    static const QStringList lists{"MachineID", "MachineOf", "Conflicts", "Replaces"};
+    static const QStringList lists{"MachineID", "MachineOf", "Replaces"};
     if (key == QLatin1String("RunOnce") || key == QLatin1String("SingleInstance"))
         return isFleetYes(value);
     if (key == QLatin1String("MaxPerNode") || key == QLatin1String("MovesOnFailure"))

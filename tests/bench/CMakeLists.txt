@@ -12,3 +12,4 @@ qd_python_test(bench_store SCRIPT store/bench.py
 qd_python_test(bench_units SCRIPT units/bench.py
     ARGS --alone --starts 3 --programs 20 --units 50 --lines 2000 --rate 20000 --services 5 TIMEOUT 120 LABEL bench
     AREA units)
+qd_python_test(bench_cluster SCRIPT cluster/bench.py ARGS --units 30 --seconds 2 TIMEOUT 180 LABEL bench AREA fleet)

@@ -121,7 +121,8 @@ class FleetScenarios(FleetCase):
         policy = f"{FLEET}/policy/validation"
         put(self.cluster.endpoint(1), policy, "strict")
         self.addCleanup(call, self.cluster.endpoint(1), "DELETE", f"/v2/keys{policy}")
-        wait_for(lambda: submit("Conflicts", "web*") == (400, "Global cannot be used with Conflicts"), 10, "a refusal")
+        wait_for(lambda: submit("Replaces", "web*") == (400, "Global cannot be used with Replaces"), 10, "a refusal")
+        self.assertEqual(submit("Conflicts", "web*"), (201, ""))
         self.assertEqual(submit("MachineOf", "a.service"), (400, "Global cannot be used with Peers"))
         self.assertEqual(submit("MachineID", self.ids[1]), (400, "MachineID cannot be used with Global"))
         self.assertEqual(submit("MachineMetadata", "role=web"), (201, ""))

@@ -1,7 +1,40 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/agent_plan.h"
 
+#include <optional>
+
 namespace qd::fleet {
+
+namespace {
+
+/// The stop, start or restart that a loaded unit needs.
+std::optional<AgentTask> runTask(const QString &unit, const WantedUnit &want, const FoundUnit &have)
+{
+    using Action = RunRequest::Action;
+    const Action requested = want.request.id != have.requestId ? want.request.action : Action::None;
+    const bool mustStop = have.mustStop || requested == Action::Stop;
+    const auto task = [&](AgentTask::Kind kind, const char *reason) {
+        return AgentTask{kind, unit, QLatin1String(reason), want.request.id};
+    };
+    if (want.target != Unit::Target::Launched) {
+        if (have.launched)
+            return task(AgentTask::Stop, "unit currently launched but desired state is loaded");
+        if (mustStop)
+            return task(AgentTask::Stop, "a stop was requested");
+        return std::nullopt;
+    }
+    if (want.isOver || want.isHeld)
+        return std::nullopt;
+    if (mustStop || requested == Action::Restart)
+        return task(AgentTask::Restart, "a restart was requested");
+    if (!have.launched)
+        return task(AgentTask::Start, "unit currently loaded but desired state is launched");
+    if (requested == Action::Start)
+        return task(AgentTask::Start, "a start was requested");
+    return std::nullopt;
+}
+
+} // namespace
 
 QList<AgentTask> agentTasks(
     const QMap<QString, WantedUnit> &wanted, const QMap<QString, FoundUnit> &found, bool stale)
@@ -25,24 +58,16 @@ QList<AgentTask> agentTasks(
     }
     for (auto it = wanted.begin(); it != wanted.end(); ++it) {
         const auto have = found.constFind(it.key());
-        const bool launch = it->target == Unit::Target::Launched;
-        if (have == found.constEnd()) {
+        const bool isNew = have == found.constEnd();
+        if (isNew)
             load.append(
-                {AgentTask::Load, it.key(), QStringLiteral("unit scheduled here but not loaded")});
-        } else if (have->unloading || have->hash != it->hash) {
+                {AgentTask::Load, it.key(), QStringLiteral("unit scheduled here but not loaded"),
+                 it->request.id});
+        else if (have->unloading || have->hash != it->hash)
             continue;
-        } else if (have->launched && !launch) {
-            stop.append(
-                {AgentTask::Stop, it.key(),
-                 QStringLiteral("unit currently launched but desired state is loaded")});
-            continue;
-        } else if (have->launched) {
-            continue;
-        }
-        if (launch && !it->isOver)
-            start.append(
-                {AgentTask::Start, it.key(),
-                 QStringLiteral("unit currently loaded but desired state is launched")});
+        const FoundUnit fresh{it->hash, false, false, false, it->request.id};
+        if (const auto task = runTask(it.key(), *it, isNew ? fresh : *have))
+            (task->kind == AgentTask::Stop ? stop : start).append(*task);
     }
     QList<AgentTask> out = unload + load;
     if (stale || !load.isEmpty())

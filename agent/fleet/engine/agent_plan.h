@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/engine/run_request.h"
 #include "shared/model/unit.h"
 
 #include <QList>
@@ -15,6 +16,8 @@ struct WantedUnit {
     QString hash;
     Unit::Target target = Unit::Target::Loaded;
     bool isOver = false; ///< a job that has ended well: it is not started again
+    bool isHeld = false; ///< restored from a backup: neither started nor stopped
+    RunRequest request = {};
 
     bool operator==(const WantedUnit &) const = default;
 };
@@ -24,15 +27,19 @@ struct FoundUnit {
     QString hash;
     bool launched = false;  ///< has been started, and not stopped since, on fleet's word
     bool unloading = false; ///< its stop runs; its file goes after that
+    /// Its desired state has left `launched`, even if it has returned since.
+    bool mustStop = false;
+    QString requestId = {}; ///< the last RunRequest that was run
 
     bool operator==(const FoundUnit &) const = default;
 };
 
 struct AgentTask {
-    enum Kind { Unload, Load, Reload, Stop, Start };
+    enum Kind { Unload, Load, Reload, Stop, Start, Restart };
     Kind kind = Unload;
     QString unit; ///< empty for Reload
     QString reason;
+    QString requestId = {}; ///< the RunRequest that this task completes or supersedes
 
     bool operator==(const AgentTask &other) const
     {

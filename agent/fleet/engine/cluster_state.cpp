@@ -165,6 +165,9 @@ void ClusterState::clear()
     m_results.clear();
     m_globals.clear();
     m_failed.clear();
+    m_rivals.clear();
+    m_requests.clear();
+    m_held.clear();
     m_lease.reset();
     m_tasks.clear();
     m_words.clear();
@@ -195,6 +198,10 @@ bool ClusterState::apply(const QString &key, const std::optional<QByteArray> &va
     }
     if (path[0] == QLatin1String("result"))
         return applyResult(path.mid(1), value);
+    if (path[0] == QLatin1String("request"))
+        return applyRequest(path.mid(1), value);
+    if (path[0] == QLatin1String("held"))
+        return applyHeld(path.mid(1), value);
     if (path[0] == QLatin1String("task"))
         return applyTask(path.mid(1), value);
     if (path[0] == QLatin1String("reason") && path.size() == 2) {
@@ -334,6 +341,7 @@ bool ClusterState::applyJob(const QStringList &path, const std::optional<QByteAr
             Job old = m_jobs.take(name);
             setTarget(name, old.target, {});
             m_globals.remove(name);
+            noteConflicts(name);
             m_jobs[name].states = old.states; // these two stand in folders of their own
             m_jobs[name].reason = old.reason;
             forgetIfEmpty(name);
@@ -355,7 +363,9 @@ bool ClusterState::applyJob(const QStringList &path, const std::optional<QByteAr
             m_textless.insert(job.hash, name);
         noteGlobal(name, job);
     } else if (what == QLatin1String("target-state")) {
-        job.desired = targetOf(textOf(value));
+        const Unit::Target before = std::exchange(job.desired, targetOf(textOf(value)));
+        if (before == Unit::Target::Launched && job.desired != before)
+            m_stopped.insert(name);
     } else if (what == QLatin1String("target")) {
         setTarget(name, job.target, once(textOf(value)));
     } else {
@@ -365,6 +375,7 @@ bool ClusterState::applyJob(const QStringList &path, const std::optional<QByteAr
         return false;
     }
     m_planChanges.units.insert(name);
+    rivalChanged(name);
     return true;
 }
 
@@ -406,6 +417,7 @@ bool ClusterState::applyResult(const QStringList &path, const std::optional<QByt
     m_planChanges.all = m_planChanges.all || name.isEmpty();
     m_planChanges.units.insert(name);
     m_changed.insert(name);
+    rivalChanged(name);
     return true;
 }
 
@@ -444,7 +456,7 @@ Node::Cordon ClusterState::cordonOf(const QString &machineId) const
 {
     using Stage = FleetTask::Stage;
     const auto task = m_tasks.constFind(machineId);
-    if (task == m_tasks.constEnd() || task->stage == Stage::Cancelled)
+    if (task == m_tasks.constEnd() || task->stage == Stage::Cancelled || task->uncordoned)
         return Node::Cordon::None;
     if (task->kind == FleetTask::Kind::Cordon || task->stage == Stage::DeadlinePassed)
         return Node::Cordon::Cordoned;
@@ -475,6 +487,7 @@ void ClusterState::setTarget(const QString &name, QString &target, const QString
 
 void ClusterState::noteGlobal(const QString &name, const Job &job)
 {
+    noteConflicts(name);
     if (!job.exists() || !job.need.global) {
         m_globals.remove(name);
         return;
@@ -595,8 +608,11 @@ std::optional<PlannedUnit> ClusterState::planned(const QString &name, const Job 
     if (!job.exists() || !job.hasText)
         return std::nullopt;
     PlannedUnit out{name, job.need, job.desired, job.target, healthOf(job), job.hash};
-    if (const auto task = m_tasks.constFind(name); task != m_tasks.constEnd() && task->isOfCopies())
+    if (const auto task = m_tasks.constFind(name);
+        task != m_tasks.constEnd() && task->isOfCopies()) {
         out.copies = copiesOf(name, job);
+        out.excludedFrom = machinesExcluding(name);
+    }
     if (resultOf(name) != nullptr) {
         out.need = whenOver(job.need);
         out.health = Health::Well;
@@ -659,8 +675,9 @@ void ClusterState::eachOn(const QString &machineId, Visit visit) const
     for (const QString &name : scheduled)
         visitIf(name, false);
     const std::optional<Machine> self = machine(machineId, {});
+    const QSet<QString> excluded = self ? excludedGlobals(*self) : QSet<QString>();
     for (auto it = m_globals.begin(); self && it != m_globals.end(); ++it) {
-        if (hasMetadata(*self, m_jobs.constFind(it.key())->need))
+        if (hasMetadata(*self, m_jobs.constFind(it.key())->need) && !excluded.contains(it.key()))
             visitIf(it.key(), true);
     }
 }
@@ -670,9 +687,7 @@ QMap<QString, WantedUnit> ClusterState::wantedOn(const QString &machineId) const
     QMap<QString, WantedUnit> out;
     eachOn(machineId, [&](const QString &name, const Job &job) {
         if (job.hasText)
-            out.insert(
-                name, {job.need.global ? hashOn(machineId, name) : job.hash, job.desired,
-                       resultOf(name) != nullptr});
+            out.insert(name, wanted(machineId, name, job));
     });
     return out;
 }
@@ -698,12 +713,15 @@ void ClusterState::fillGlobal(Unit &unit, const Job &job, const QMap<QString, QS
     const QString which = job.need.metadata.isEmpty()
                               ? QString()
                               : QStringLiteral(", those with ") + metadataText(job.need);
+    const qsizetype excluded = machinesExcluding(unit.name).size();
     unit.reason = unit.desired == Unit::Target::Inactive
                       ? QStringLiteral("Stored only: neither loaded nor started.")
                       : QStringLiteral("Global: on %1 of %2 machines%3.")
-                            .arg(m_globals.value(unit.name))
+                            .arg(m_globals.value(unit.name) - excluded)
                             .arg(m_machines.size())
                             .arg(which);
+    if (excluded > 0)
+        unit.reason += QStringLiteral(" A conflicting unit keeps it off %1.").arg(excluded);
     if (job.states.isEmpty())
         return;
     const StateDocument &state = mostTelling(job.states);
@@ -727,6 +745,7 @@ ClusterState::row(const QString &name, const QMap<QString, QString> &names) cons
     out.desired = job->desired;
     if (job->need.global) {
         fillGlobal(out, *job, names);
+        showRequestAndHold(out, *job);
         return out;
     }
     out.machineId = job->target;
@@ -757,6 +776,7 @@ ClusterState::row(const QString &name, const QMap<QString, QString> &names) cons
         out.reason = (failoverText(*task, job->need) + u' ' + out.reason).trimmed();
     if (reported)
         out.reason = withStart(state->start, {}, out.reason);
+    showRequestAndHold(out, *job);
     return out;
 }
 

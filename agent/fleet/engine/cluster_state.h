@@ -88,6 +88,15 @@ public:
     QString hashOn(const QString &machineId, const QString &unit) const;
     /// What a machine is to have.
     QMap<QString, WantedUnit> wantedOn(const QString &machineId) const;
+    /// The same for some units only, at a cost that does not depend on the others.
+    QMap<QString, WantedUnit> wantedOn(const QString &machineId, const QSet<QString> &units) const;
+    /// The global units that a conflict keeps off the machine. A unit that is scheduled there takes
+    /// precedence over a global unit; among global units, the first name does.
+    QSet<QString> excludedGlobals(const Machine &machine) const;
+    RunRequest requestOf(const QString &unit) const { return m_requests.value(unit); }
+    bool isHeld(const QString &unit) const { return m_held.contains(unit); }
+    /// Units whose desired state has left `launched` since the last call.
+    QSet<QString> takeStopped() { return std::exchange(m_stopped, {}); }
     /// Nothing for a unit that is not in the store.
     std::optional<Unit> row(const QString &name, const QMap<QString, QString> &names) const;
     /// Number of units that a machine has to carry.
@@ -112,6 +121,13 @@ private:
     bool applyState(const QStringList &path, const std::optional<QByteArray> &value);
     bool applyResult(const QStringList &path, const std::optional<QByteArray> &value);
     bool applyTask(const QStringList &path, const std::optional<QByteArray> &value);
+    bool applyRequest(const QStringList &path, const std::optional<QByteArray> &value);
+    bool applyHeld(const QStringList &path, const std::optional<QByteArray> &value);
+    void showRequestAndHold(Unit &unit, const Job &job) const;
+    WantedUnit wanted(const QString &machineId, const QString &name, const Job &job) const;
+    void noteConflicts(const QString &name);
+    void rivalChanged(const QString &name);
+    QStringList machinesExcluding(const QString &global) const;
     void readText(const QString &name, Job &job) const;
     QMap<QString, UnitCopy> copiesOf(const QString &name, const Job &job) const;
     void forgetUnitLists();
@@ -150,6 +166,10 @@ private:
     QHash<QString, qsizetype> m_globals;       ///< unit -> how many machines have its metadata
     QMap<QString, StateDocument> m_results;    ///< by unit name
     QSet<QString> m_failed;                    ///< of the units that go elsewhere then
+    QMap<QString, QSet<QString>> m_rivals;     ///< global unit -> the units that it conflicts with
+    QHash<QString, RunRequest> m_requests;     ///< by unit name
+    QSet<QString> m_held;
+    QSet<QString> m_stopped;
     std::optional<LeaseDocument> m_lease;
     QMap<QString, FleetTask> m_tasks; ///< by id
     QSet<QString> m_words; ///< ids, hashes and words that stand in many keys: each is held once

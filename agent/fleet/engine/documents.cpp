@@ -136,7 +136,9 @@ QByteArray encode(const StateDocument &document)
            ",\"sinceUSec\":" + QByteArray::number(document.sinceUs) +
            ",\"startResult\":" + jsonText(document.start.result) +
            ",\"startError\":" + jsonText(document.start.error) +
-           ",\"startEndedUSec\":" + QByteArray::number(document.start.endedUs) + '}';
+           ",\"startEndedUSec\":" + QByteArray::number(document.start.endedUs) +
+           (document.requestId ? ",\"requestID\":" + jsonText(*document.requestId) : QByteArray()) +
+           '}';
 }
 
 std::optional<StateDocument> readState(const QByteArray &json)
@@ -156,6 +158,8 @@ std::optional<StateDocument> readState(const QByteArray &json)
     out.start.result = field(*object, "startResult");
     out.start.error = field(*object, "startError");
     out.start.endedUs = object->value(QLatin1String("startEndedUSec")).toInteger();
+    if (object->contains(QLatin1String("requestID")))
+        out.requestId = field(*object, "requestID");
     return out;
 }
 
@@ -187,16 +191,29 @@ std::optional<ReasonDocument> readReason(const QByteArray &json)
     return ReasonDocument{field(*object, "MachineID"), field(*object, "Sentence")};
 }
 
+/// Older agents consider a node cordoned until its task is cancelled. A finished drain is therefore
+/// stored as cancelled after an uncordon, with its real stage in "endedAs".
 QByteArray encode(const FleetTask &task)
 {
-    return QJsonDocument(codec::toJson(task)).toJson(QJsonDocument::Compact);
+    QJsonObject object = codec::toJson(task);
+    if (task.uncordoned) {
+        FleetTask cancelled;
+        cancelled.stage = FleetTask::Stage::Cancelled;
+        const QLatin1String stage("stage");
+        const QJsonValue endedAs = object.value(stage);
+        object.insert(QLatin1String("endedAs"), endedAs);
+        object.insert(stage, codec::toJson(cancelled).value(stage));
+    }
+    return QJsonDocument(object).toJson(QJsonDocument::Compact);
 }
 
 std::optional<FleetTask> readTask(const QByteArray &json)
 {
-    const auto object = parsed(json);
+    auto object = parsed(json);
     if (!object)
         return std::nullopt;
+    if (const QJsonValue endedAs = object->take(QLatin1String("endedAs")); endedAs.isString())
+        object->insert(QLatin1String("stage"), endedAs);
     const auto task = codec::fromJson<FleetTask>(*object);
     return task ? std::optional(*task) : std::nullopt;
 }

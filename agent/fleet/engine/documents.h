@@ -51,6 +51,10 @@ public:
     QString reason(const QString &name) const { return below("reason", name); }
     /// Ours: how a unit that runs once has ended well, as its state said then.
     QString result(const QString &name) const { return below("result", name); }
+    /// Ours: the latest RunRequest.
+    QString request(const QString &name) const { return below("request", name); }
+    /// Ours: the unit was launched in a restored backup, and is not started while this key exists.
+    QString held(const QString &name) const { return below("held", name); }
     /// Ours: what an operator has asked of a machine.
     QString task(const QString &id) const { return below("task", id); }
     /// Ours: what the machine has for units.
@@ -105,6 +109,7 @@ struct StartOutcome {
     QString error;      ///< why it does not run; empty after "done"
     qint64 endedUs = 0; ///< wall clock
 
+    bool isRefusal() const { return result == QLatin1String("refused"); }
     bool operator==(const StartOutcome &) const = default;
 };
 
@@ -120,6 +125,8 @@ struct StateDocument {
     qint32 mainPid = 0;
     qint64 sinceUs = 0; ///< wall clock of the last change of the active state; 0 = unknown
     StartOutcome start; ///< of the last start that fleet has asked for
+    /// The last RunRequest that the node has run. Absent: its agent is too old to run any.
+    std::optional<QString> requestId = {};
 
     bool operator==(const StateDocument &) const = default;
 };

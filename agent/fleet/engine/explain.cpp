@@ -11,14 +11,20 @@ namespace {
 /// So many fit well into one answer.
 constexpr qsizetype kMostTold = 500;
 
-/// A global unit heeds the metadata alone.
+/// A global unit heeds only the metadata and conflicts.
 QMap<QString, QString> refusalsOfGlobal(Workload workload, const Snapshot &snapshot)
 {
     QMap<QString, QString> out;
     workload.need.uses = {};
     for (Machine machine : snapshot.machines) {
         machine.cordoned = false;
-        const QString why = obstacle(workload, machine, {});
+        Tenants rivals;
+        snapshot.on(machine.id).each([&](const QString &name, const Requirements &need) {
+            if (areInConflict(workload.name, workload.need, name, need) &&
+                (!need.global || name < workload.name))
+                rivals.insert(name, need);
+        });
+        const QString why = obstacle(workload, machine, rivals);
         if (!why.isEmpty())
             out.insert(machine.id, why);
     }

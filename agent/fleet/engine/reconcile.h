@@ -35,6 +35,8 @@ struct PlannedUnit {
     /// is to have there.
     QMap<QString, UnitCopy> copies = {};
     QString invocationId = {}; ///< of the run that goes on at its place; empty: none, or not ours
+    /// Of a global unit that a rollout changes: the machines that a conflict keeps it off.
+    QStringList excludedFrom = {};
 
     bool operator==(const PlannedUnit &) const = default;
 };

@@ -6,6 +6,8 @@
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
+#include <algorithm>
+#include <utility>
 
 namespace qd::fleet {
 
@@ -113,6 +115,29 @@ void UnitLeases::refused(const QString &unit)
 {
     if (const auto lease = m_leases.find(unit); lease != m_leases.end())
         lease->asks = lease->renewed = false;
+}
+
+std::optional<LeaseEnd> UnitLeases::extension(const QString &unit, qint64 ttl, qint64 nowMs) const
+{
+    const Lease lease = m_leases.value(unit);
+    if (!lease.held || nowMs >= lease.end.stopMs ||
+        ttl * 100 < qint64(m_terms.ttl) * m_terms.killAt)
+        return std::nullopt;
+    // The store's clock never runs faster than real time, so the key lasts at least this long.
+    LeaseTerms left = m_terms;
+    left.ttl = int(std::min<qint64>(ttl, m_terms.ttl)) - 1;
+    return LeaseEnd{
+        std::max(lease.end.stopMs, lease.askedMs + left.part(left.stopAt)),
+        std::max(lease.end.killMs, lease.askedMs + left.part(left.killAt))};
+}
+
+bool UnitLeases::extend(const QString &unit, const LeaseEnd &end, qint64 nowMs)
+{
+    const auto lease = m_leases.find(unit);
+    if (lease == m_leases.end() || nowMs >= lease->end.stopMs)
+        return false;
+    lease->end = end;
+    return !std::exchange(lease->granted, true);
 }
 
 void UnitLeases::lost(const QString &unit)

@@ -4,6 +4,7 @@
 #include <QByteArray>
 #include <QMap>
 #include <QStringList>
+#include <optional>
 
 /// The right to run a unit that must never run twice (SingleInstance=true). Pure.
 ///
@@ -76,6 +77,12 @@ public:
     /// True: the unit may be started, as it could not before.
     bool granted(const QString &unit, qint64 nowMs);
     void refused(const QString &unit);
+    /// The store has rejected a renewal for lack of space, and a linearizable read sent after
+    /// that shows that the key still has `ttl` seconds (rounded up). Returns the extended end,
+    /// or nothing if the key is running out. The guard must know it before extend() is called.
+    std::optional<LeaseEnd> extension(const QString &unit, qint64 ttl, qint64 nowMs) const;
+    /// True: the unit may be started, as it could not before.
+    bool extend(const QString &unit, const LeaseEnd &end, qint64 nowMs);
     /// The machine has not had it any more, whatever its clock says: that stood still, perhaps,
     /// while the machine was paused. The unit ends at once.
     void lost(const QString &unit);

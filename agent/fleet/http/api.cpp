@@ -182,7 +182,7 @@ void Api::unit(const Request &request, const QString &name, const Reply &reply)
         return putUnit(request, name, reply);
     if (request.method != Method::Get && request.method != Method::Delete)
         return refuse(reply, 405);
-    const auto json = unitJson(m_service.state(), name);
+    const auto json = unitJson(m_service.state(), name, m_recentStops->poll(name));
     if (!json)
         return refuse(reply, 404, QStringLiteral("unit does not exist"));
     if (request.method == Method::Get)
@@ -232,7 +232,18 @@ void Api::putUnit(const Request &request, const QString &name, const Reply &repl
     if (!wanted->desired)
         return refuse(
             reply, 409, QStringLiteral("must provide DesiredState to update existing unit"));
-    registry.desire(name, *wanted->desired, whenDone(reply, 204));
+    const bool isStop = *wanted->desired == Unit::Target::Loaded && !job->need.global &&
+                        m_service.unit(name)->current == Unit::Target::Launched;
+    registry.desire(
+        name, *wanted->desired,
+        [stops = m_recentStops, name, isStop,
+         done = whenDone(reply, 204)](const Result<void> &set) {
+            if (set && isStop)
+                stops->add(name);
+            else
+                stops->remove(name);
+            done(set);
+        });
 }
 
 void Api::states(const Request &request, const QString &, const Reply &reply)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/http/recent_stops.h"
 #include "agent/fleet/service.h"
 #include "shared/http/message.h"
 
@@ -49,6 +50,7 @@ private:
     UnitRegistry::Done whenDone(const Reply &reply, int status) const;
 
     QString m_version;
+    std::shared_ptr<RecentStops> m_recentStops = std::make_shared<RecentStops>();
     Service &m_service;
     store::StoreClient &m_store;
     std::function<bool()> m_inTouch;

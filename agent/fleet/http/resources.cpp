@@ -40,13 +40,14 @@ QByteArrayList optionsOf(const ClusterState &state, const ClusterState::Job &job
     return out;
 }
 
-QByteArray unitJson(const ClusterState &state, const QString &name, OfGlobal ofGlobal)
+QByteArray unitJson(
+    const ClusterState &state, const QString &name, OfGlobal ofGlobal, bool wasJustStopped = false)
 {
     const ClusterState::Job &job = *state.job(name);
     // A job that has ended well stays launched, also when its machine is gone.
     const Unit::Target current =
-        state.resultOf(name) != nullptr
-            ? job.desired
+        state.resultOf(name) != nullptr || (wasJustStopped && job.desired == Unit::Target::Loaded)
+            ? Unit::Target::Launched
             : currentState(job.target, job.states.contains(job.target), job.launchedOn);
     const bool tellsState = !job.need.global || ofGlobal == OfGlobal::Inactive;
     return JsonFields()
@@ -98,11 +99,12 @@ QByteArray unitsJson(const ClusterState &state, int page)
     return listJson("units", items, rows);
 }
 
-std::optional<QByteArray> unitJson(const ClusterState &state, const QString &name)
+std::optional<QByteArray>
+unitJson(const ClusterState &state, const QString &name, bool wasJustStopped)
 {
     if (state.job(name) == nullptr)
         return std::nullopt;
-    return unitJson(state, name, OfGlobal::Left);
+    return unitJson(state, name, OfGlobal::Left, wasJustStopped);
 }
 
 QByteArray statesJson(const ClusterState &state, const StateFilter &filter, int page)

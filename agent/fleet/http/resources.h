@@ -14,8 +14,9 @@ QByteArray machinesJson(const ClusterState &state, int page);
 
 /// {"units":[...],"nextPageToken":...}; `{}` without any.
 QByteArray unitsJson(const ClusterState &state, int page);
-/// Nothing: there is none of that name.
-std::optional<QByteArray> unitJson(const ClusterState &state, const QString &name);
+/// Nothing: there is none of that name. `wasJustStopped`: see RecentStops.
+std::optional<QByteArray>
+unitJson(const ClusterState &state, const QString &name, bool wasJustStopped = false);
 
 /// Which states are wanted; empty: any.
 struct StateFilter {

@@ -69,6 +69,7 @@ void UnitMethods::addTo(rpc::Methods &methods)
     rpc::serve(methods, api::kUnitLoad, apply(Verb::Load));
     rpc::serve(methods, api::kUnitStart, apply(Verb::Start));
     rpc::serve(methods, api::kUnitStop, apply(Verb::Stop));
+    rpc::serve(methods, api::kUnitRestart, apply(Verb::Restart));
     rpc::serve(methods, api::kUnitUnload, apply(Verb::Unload));
     rpc::serve(methods, api::kUnits, m_units);
 }

@@ -432,12 +432,13 @@ Command Replica::timed()
 /// Time passes for the store only through entries that carry the leader's.
 void Replica::commitClock()
 {
-    if (!isLeader())
-        return;
     const qint64 now = m_world.clock.monotonicMs();
+    // Also on a follower, whose clock would otherwise jump ahead if it became the leader.
     if (!findRoom())
         return m_time.stand(now); // with the writes: who cannot renew a key does not lose it
-    leaderClockUs();              // it goes on, also while nobody needs it
+    if (!isLeader())
+        return;
+    leaderClockUs(); // it goes on, also while nobody needs it
     if (now - m_lastClockMs < m_options.clockEveryMs || !m_world.machine.hasExpirations())
         return;
     m_lastClockMs = now;

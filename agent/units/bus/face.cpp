@@ -128,7 +128,11 @@ Result<Node> Face::unitNode(const QString &, const QString &name)
          [this, unit] { return unitProperties(m_context, *unit); },
          &m_unitMethods,
          {},
-         [this, unit] { return changedUnitProperties(m_context, *unit).values; }});
+         [this, unit] {
+             QVariantMap out = changedUnitProperties(m_context, *unit).values;
+             out[QStringLiteral("FragmentPath")] = unit->fragmentPath; // read before every start
+             return out;
+         }});
     node.interfaces.push_back(
         {typeInterface(unit->id),
          [this, unit] {

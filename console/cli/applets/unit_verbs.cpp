@@ -2,6 +2,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/unit_progress.h"
+#include "console/session/calls.h"
 #include "shared/api/methods/units.h"
 
 #include <QTimer>
@@ -34,6 +35,10 @@ private:
             return api.unitLoad(name);
         if (m_verb == QLatin1String("start"))
             return api.unitStart(name);
+        if (m_verb == QLatin1String("restart"))
+            return session::mapResult(
+                session::call(m_run.client(), api::kUnitRestart, {name}),
+                [](const api::UnitReply &reply) { return reply.unit; });
         if (m_verb == QLatin1String("stop"))
             return api.unitStop(name);
         return api.unitUnload(name);
@@ -219,6 +224,7 @@ QList<Applet> unitVerbApplets()
         verbApplet("load", "Schedule units to nodes without starting them."),
         verbApplet("start", "Start units on nodes chosen by the scheduler."),
         verbApplet("stop", "Stop units but keep them on their nodes."),
+        verbApplet("restart", "Restart units on their nodes, or start them if they are stopped."),
         verbApplet("unload", "Unschedule units but keep them in the cluster.")};
 }
 

@@ -167,10 +167,15 @@ bool UnitsModel::allows(const QVariantMap &unit, const QString &verb) const
     if (unit.isEmpty())
         return false;
     const QString desired = unit.value(QStringLiteral("desired")).toString().toLower();
+    const QString active = unit.value(QStringLiteral("activeState")).toString();
+    const bool isDown = active == QLatin1String("inactive") || active == QLatin1String("failed");
+    const bool isUp = !active.isEmpty() && !isDown && desired != QLatin1String("inactive");
     if (verb == QLatin1String("start"))
-        return desired != QLatin1String("launched");
+        return desired != QLatin1String("launched") || isDown;
     if (verb == QLatin1String("stop"))
-        return desired == QLatin1String("launched");
+        return desired == QLatin1String("launched") || isUp;
+    if (verb == QLatin1String("restart"))
+        return isUp;
     if (verb == QLatin1String("load"))
         return desired == QLatin1String("inactive");
     if (verb == QLatin1String("unload"))

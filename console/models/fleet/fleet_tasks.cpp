@@ -69,8 +69,7 @@ QVariantMap FleetTasks::rowOf(const FleetTask &task) const
         {QStringLiteral("ofCopies"), task.isOfCopies()},
         {QStringLiteral("reason"), task.reason},
         {QStringLiteral("cancels"), cancelledText(task)},
-        {QStringLiteral("keepsAway"),
-         task.isCordon() && task.stage != FleetTask::Stage::Cancelled}};
+        {QStringLiteral("keepsAway"), task.cordonsNode()}};
 }
 
 QVariantList FleetTasks::rows() const

@@ -118,9 +118,8 @@ Tone::Value toneOf(const FleetTask &task)
 QString cancelledText(const FleetTask &task)
 {
     if (task.isCordon())
-        return task.stage == Stage::Cancelled
-                   ? QString()
-                   : QStringLiteral("The node takes units again; a drain ends");
+        return !task.cordonsNode() ? QString()
+                                   : QStringLiteral("The node takes units again; a drain ends");
     const bool isOpen = task.stage == Stage::Running && !(task.goesBack && task.isOfCopies());
     if (!isOpen)
         return {};

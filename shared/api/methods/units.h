@@ -59,6 +59,8 @@ inline constexpr Method<Name, UnitReply> kUnitLoad{
 inline constexpr Method<Name, UnitReply> kUnitStart{
     "unit.start", Access::Operator, "Schedule and start a unit."};
 inline constexpr Method<Name, UnitReply> kUnitStop{"unit.stop", Access::Operator, "Stop a unit."};
+inline constexpr Method<Name, UnitReply> kUnitRestart{
+    "unit.restart", Access::Operator, "Restart a unit, or start it if it is not running."};
 inline constexpr Method<Name, UnitReply> kUnitUnload{
     "unit.unload", Access::Operator, "Stop and unschedule a unit."};
 inline constexpr Method<Name, void> kUnitDestroy{

@@ -16,3 +16,5 @@ qd_test(tst_fleet_api SOURCES fake_machine.h fleet_node.h tst_fleet_api.cpp
     LINKS qd_fleet_methods qd_control qd_replica TIMEOUT 120)
 qd_test(tst_systemd1_backend SOURCES tst_systemd1_backend.cpp LINKS qd_fleet qd_units_bus)
 qd_test(tst_fleet_v1 SOURCES fake_machine.h fleet_node.h tst_fleet_v1.cpp LINKS qd_fleet_http qd_replica)
+qd_test(tst_fleet_requests SOURCES fake_machine.h fleet_cluster.h fleet_node.h tst_fleet_requests.cpp
+    LINKS qd_fleet qd_replica TIMEOUT 120)

@@ -23,6 +23,7 @@ struct FakeMachine {
     QStringList startsNothing; ///< names: no run, no word of the job's end, an unmet assertion
     QMap<QString, QString> refusesToStart; ///< names, and why
     QMap<QString, QString> startsEndAs;    ///< names, and the result of a job that starts nothing
+    QStringList queried;                   ///< units whose state was read
     int lastPid = 100;
 
     bool runs(const QString &unit) const
@@ -72,6 +73,12 @@ public:
     explicit FakeBackend(FakeMachine &machine)
         : m_machine(machine)
     {
+        // Stands in for the unit engine's signals: tests change the machine directly.
+        connect(&m_watch, &QTimer::timeout, this, [this] {
+            if (!changedUnits().isEmpty())
+                Q_EMIT stirred();
+        });
+        m_watch.start(1'000);
     }
     void open() override { setConnected(true); }
     void setConnected(bool connected)
@@ -134,6 +141,18 @@ public:
             return {};
         });
     }
+    void restart(const QString &unit, Done done) override
+    {
+        stop(unit, [this, unit, done = std::move(done)](const Result<void> &) {
+            start(unit, done);
+        });
+    }
+    QSet<QString> takeChanged() override
+    {
+        QSet<QString> changed = changedUnits();
+        m_reported = m_machine.units;
+        return changed;
+    }
     void stop(const QString &unit, Done done) override
     {
         answer("stop", unit, std::move(done), [this, unit]() -> Result<void> {
@@ -157,6 +176,7 @@ public:
     void query(const QStringList &units, States done) override
     {
         QTimer::singleShot(0, this, [this, units, done = std::move(done)] {
+            m_machine.queried += units;
             QMap<QString, BackendState> out;
             for (const QString &unit : units) {
                 if (m_machine.units.contains(unit))
@@ -191,6 +211,15 @@ public:
     void stir() { Q_EMIT stirred(); }
 
 private:
+    QSet<QString> changedUnits() const
+    {
+        QSet<QString> changed;
+        for (const QString &unit : m_machine.units.keys() + m_reported.keys()) {
+            if (m_machine.units.value(unit).state != m_reported.value(unit).state)
+                changed.insert(unit);
+        }
+        return changed;
+    }
     static tl::unexpected<Error> gone()
     {
         return fail(code::unreachable, QStringLiteral("The unit engine cannot be reached."));
@@ -210,6 +239,8 @@ private:
     }
 
     FakeMachine &m_machine;
+    QMap<QString, FakeMachine::OnDisk> m_reported;
+    QTimer m_watch;
     bool m_connected = false;
 };
 

@@ -689,7 +689,7 @@ private Q_SLOTS:
         QVERIFY(submit(one, needy).has_value());
         QVERIFY(apply(one, Verb::Start, needy).has_value());
         QTRY_COMPARE(one.unit(needy).startResult, QStringLiteral("refused"));
-        QCOMPARE(one.unit(needy).current, Target::Loaded);
+        QTRY_COMPARE(one.unit(needy).current, Target::Launched);
         QVERIFY(one.unit(needy).reason.startsWith(
             QStringLiteral("Not started: Unit absent.service not found. On node-1")));
         QVERIFY(submit(one, kHello).has_value());

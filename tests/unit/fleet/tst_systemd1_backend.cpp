@@ -33,6 +33,7 @@ public:
     QString refuses; ///< a method that fails
     std::function<void()> beforeItAnswers;
     bool silent = false;
+    int fullReads = 0; ///< GetAll calls
 
     QString introspect(const QString &) const override { return {}; }
     bool handleMessage(const QDBusMessage &message, const QDBusConnection &connection) override
@@ -42,10 +43,13 @@ public:
         const Call call(message, connection);
         const QString method = message.member();
         if (method == QLatin1String("Get")) {
-            call.reply({QVariant::fromValue(QDBusVariant(QStringLiteral("252")))});
+            const QVariantMap unit = units.value(unitOfPath(call.path()).value_or(QString()));
+            const QVariant value = unit.value(call.text(1), QStringLiteral("252"));
+            call.reply({QVariant::fromValue(QDBusVariant(value))});
             return true;
         }
         if (method == QLatin1String("GetAll")) {
+            ++fullReads;
             call.reply({units.value(unitOfPath(call.path()).value_or(QString()))});
             return true;
         }
@@ -78,6 +82,8 @@ private:
             call.reply({true, changes});
         else if (method == QLatin1String("StartUnit") || method == QLatin1String("StopUnit"))
             startOrStop(call);
+        else if (method == QLatin1String("GetUnit") && !units.contains(call.text(0)))
+            call.fail(error::noSuchUnit, QStringLiteral("Unit %1 not loaded.").arg(call.text(0)));
         else if (method == QLatin1String("ListUnitsByNames"))
             call.reply({QVariant::fromValue(rows(call.texts(0)))});
         else if (method == QLatin1String("ListUnits"))
@@ -173,6 +179,19 @@ class TestSystemd1Backend : public QObject {
             QStringLiteral("JobRemoved"),
             {id, QVariant::fromValue(QDBusObjectPath(jobPath(id))), kHello, result});
     }
+    void changeMainPid(const QString &unit, quint32 pid)
+    {
+        m_engine->units[unit].insert(QStringLiteral("MainPID"), pid);
+        QDBusMessage signal = QDBusMessage::createSignal(
+            unitPath(unit), QStringLiteral("org.freedesktop.DBus.Properties"),
+            QStringLiteral("PropertiesChanged"));
+        signal.setArguments(
+            {QStringLiteral("org.freedesktop.systemd1.Service"),
+             QVariantMap{{QStringLiteral("MainPID"), pid}}, QStringList()});
+        QSignalSpy stirred(m_backend.get(), &UnitBackend::stirred);
+        m_bus->broadcast(signal);
+        QTRY_COMPARE(stirred.size(), 1);
+    }
     Result<void> load(const QString &unit, const QByteArray &text)
     {
         return await<void>([&](auto done) { m_backend->load(unit, text, done); });
@@ -207,6 +226,7 @@ private Q_SLOTS:
         QCOMPARE(m_backend->files().value(kHello), text);
         QVERIFY(await<void>([&](auto done) { m_backend->reload(done); }).has_value());
         m_engine->units.insert(kHello, running(42));
+        m_engine->units[kHello].insert(QStringLiteral("FragmentPath"), unitFile(kHello));
         QVERIFY(await<void>([&](auto done) { m_backend->start(kHello, done); }).has_value());
         QVERIFY(await<void>([&](auto done) { m_backend->stop(kHello, done); }).has_value());
         QVERIFY(await<void>([&](auto done) { m_backend->unload(kHello, done); }).has_value());
@@ -215,14 +235,64 @@ private Q_SLOTS:
             m_engine->asked,
             (QStringList{
                 QStringLiteral("LinkUnitFiles %1 true true").arg(unitFile(kHello)),
-                QStringLiteral("Reload"),
+                QStringLiteral("GetUnit hello.service"), QStringLiteral("Reload"),
                 // What has run and ended is not forgotten as long as the unit is here.
                 QStringLiteral("UnrefUnit hello.service"), QStringLiteral("RefUnit hello.service"),
                 QStringLiteral("StartUnit hello.service replace"),
                 QStringLiteral("StopUnit hello.service replace"),
                 QStringLiteral("UnrefUnit hello.service"),
                 QStringLiteral("ResetFailedUnit hello.service"),
-                QStringLiteral("DisableUnitFiles hello.service true")}));
+                QStringLiteral("DisableUnitFiles hello.service true"),
+                QStringLiteral("GetUnit hello.service")}));
+    }
+
+    void onlyAUnitInMemoryCausesAReload()
+    {
+        const auto reloads = [this] {
+            const auto reloaded = await<void>([&](auto done) { m_backend->reload(done); });
+            return reloaded ? m_engine->asked.count(QStringLiteral("Reload")) : -1;
+        };
+        const QByteArray text = "[Service]\nExecStart=/bin/true\n";
+        QCOMPARE(reloads(), 1); // what has changed before the connection is unknown
+        QVERIFY(load(QStringLiteral("new.service"), text).has_value());
+        QCOMPARE(reloads(), 1);
+        m_engine->units.insert(kHello, running(42));
+        QVERIFY(load(kHello, text).has_value());
+        QCOMPARE(reloads(), 2);
+        QVERIFY(load(QStringLiteral("part.service"), text + "[Install]\nWantedBy=hello.service\n"));
+        QCOMPARE(reloads(), 3);
+    }
+
+    void propertiesAreReadOnceAndThenFollowedBySignals()
+    {
+        QStringList names;
+        for (int i = 0; i < 200; ++i) {
+            names.append(QStringLiteral("u%1.service").arg(i));
+            m_engine->units.insert(names.last(), running(42));
+        }
+        using Found = QMap<QString, BackendState>;
+        const auto query = [&] {
+            return await<Found>([&](auto done) { m_backend->query(names, done); })
+                .value_or(Found());
+        };
+        QCOMPARE(query().size(), 200);
+        QCOMPARE(m_engine->fullReads, 200);
+        changeMainPid(names.last(), 43);
+        QCOMPARE(m_backend->takeChanged(), QSet<QString>{names.last()});
+        QCOMPARE(query().value(names.last()).mainPid, 43);
+        QCOMPARE(m_engine->fullReads, 200);
+    }
+
+    void aFailedRefUnitIsRepeated()
+    {
+        m_engine->units.insert(kHello, running(42));
+        m_engine->refuses = QStringLiteral("RefUnit");
+        using Found = QMap<QString, BackendState>;
+        const auto attempts = [this] {
+            (void)await<Found>([&](auto done) { m_backend->query({kHello}, done); });
+            return m_engine->asked.count(QStringLiteral("RefUnit hello.service"));
+        };
+        QTRY_VERIFY(attempts() > 1);
     }
 
     void oneWithAnInstallSectionIsEnabledAsWell()
@@ -273,7 +343,7 @@ private Q_SLOTS:
         QCOMPARE(look().value(kHello), expected);
         QCOMPARE(look().value(absent).loadState, QStringLiteral("not-found"));
         // Restarted between two looks: only the details tell.
-        m_engine->units.insert(kHello, running(43));
+        changeMainPid(kHello, 43);
         QCOMPARE(look().value(kHello).mainPid, 43);
         // An engine before systemd 230.
         m_engine->unknownMethods.insert(QStringLiteral("ListUnitsByNames"));
@@ -352,7 +422,6 @@ private Q_SLOTS:
 
     void aShortRunShowsAmongManyUnits()
     {
-        // More than get a fresh look each time; the one that ran is the last in turn.
         QStringList names;
         QVariantMap idle = running(0);
         idle[QStringLiteral("ActiveState")] = QStringLiteral("inactive");

@@ -243,13 +243,13 @@ private Q_SLOTS:
         write(
             path,
             "[Service]\nExecStart=/bin/true\n[X-Fleet]\nGlobal=true\nMachineMetadata=role=web\n"
-            "Conflicts=a*\nConflicts=b*\nRunOnce=no\nConditionMachineID=1\n");
+            "Replaces=a*\nReplaces=b*\nRunOnce=no\nConditionMachineID=1\n");
         QCOMPARE(fleetctl(("submit " + path.toLatin1()).constData()), 0);
         QVERIFY(m_pages.contains(QStringLiteral("/units/all.service")));
         QCOMPARE(
             m_err,
             (QStringList{
-                "WARNING: Unit all.service: Conflicts has no effect together with Global=true",
+                "WARNING: Unit all.service: Replaces has no effect together with Global=true",
                 "WARNING: Unit all.service: unrecognized requirement in [X-Fleet] section: "
                 "\"ConditionMachineID\""}));
     }

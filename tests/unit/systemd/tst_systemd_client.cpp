@@ -30,6 +30,8 @@ public:
     QStringList calls;
     QMap<QString, QString> errors; ///< D-Bus error name by method
     std::function<void()> beforeReply;
+    bool holdsReplies = false;
+    std::vector<units::bus::Call> held;
 
     QString introspect(const QString &) const override { return {}; }
     bool handleMessage(const QDBusMessage &message, const QDBusConnection &connection) override
@@ -41,7 +43,9 @@ public:
         if (beforeReply)
             beforeReply();
         const units::bus::Call call(message, connection);
-        if (errors.contains(message.member()))
+        if (holdsReplies)
+            held.push_back(call);
+        else if (errors.contains(message.member()))
             call.fail(errors.value(message.member()), "rejected");
         else
             call.reply({jobPath()});
@@ -101,6 +105,43 @@ private Q_SLOTS:
         QVERIFY(m_server->listen(socket()).has_value());
     }
     void cleanup() { m_server.reset(); }
+
+    void callsInFlightAreBoundedAndKeepTheirOrder()
+    {
+        constexpr int kCalls = 200;
+        constexpr int kLimit = systemd::Client::kMaxCallsInFlight;
+        systemd::Client client({socket()}, systemd::Client::Subscription::JobResults);
+        QVERIFY(client.open());
+        m_engine->holdsReplies = true;
+        QStringList expected;
+        for (int i = 0; i < kCalls; ++i) {
+            expected.append(QStringLiteral("s:RefUnit %1").arg(i));
+            client.manager("RefUnit", {QString::number(i)}, [this](const auto &reply) {
+                m_events.append(outcome(reply));
+            });
+        }
+        for (int answered = 0; answered < kCalls; answered += kLimit) {
+            QTRY_COMPARE(int(m_engine->held.size()), std::min(kLimit, kCalls - answered));
+            for (const units::bus::Call &call : std::exchange(m_engine->held, {}))
+                call.reply();
+        }
+        QTRY_COMPARE(m_events.count("ok"), kCalls);
+        QCOMPARE(m_engine->calls, expected);
+    }
+
+    void queuedCallsFailWhenTheConnectionCloses()
+    {
+        systemd::Client client({socket()}, systemd::Client::Subscription::JobResults);
+        QVERIFY(client.open());
+        m_engine->holdsReplies = true;
+        for (int i = 0; i < systemd::Client::kMaxCallsInFlight; ++i)
+            client.manager("RefUnit", {}, [](const auto &) {});
+        client.manager(
+            "StartUnit", {}, [this](const auto &reply) { m_events.append(outcome(reply)); });
+        QVERIFY(client.open());
+        QTRY_COMPARE(m_events, QStringList{code::unreachable});
+        QVERIFY(!m_engine->calls.contains(":StartUnit"));
+    }
 
     void everyRequestOfAMergedJobGetsItsResult()
     {

@@ -38,7 +38,7 @@ public:
     {
         QList<FleetTask> now = tasks.values();
         for (FleetTask &task : now) {
-            if (task.isCordon() && task.stage != Stage::Cancelled && hasLeft(task.id))
+            if (task.cordonsNode() && hasLeft(task.id))
                 endTask(task, Stage::Cancelled, m_now);
             if (isRunning(task))
                 follow(task);

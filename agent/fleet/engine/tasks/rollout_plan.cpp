@@ -66,6 +66,7 @@ void followCopies(FleetTask &task, const PlannedUnit &unit, const ClusterView &v
     if (unit.desired != Unit::Target::Inactive) {
         const QStringList machines = machinesOf(unit.need, view.machines);
         left = QSet<QString>(machines.begin(), machines.end());
+        left -= QSet<QString>(unit.excludedFrom.begin(), unit.excludedFrom.end());
     }
     task.moves.removeIf([&left](const UnitMove &move) { return !left.remove(move.to); });
     const QStringList added = task.goesBack ? QStringList() : left.values();

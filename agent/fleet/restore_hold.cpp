@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/fleet/restore_hold.h"
+
+#include "agent/fleet/store_mirror.h"
+#include "shared/base/log.h"
+
+#include <QFile>
+#include <QTimer>
+#include <algorithm>
+#include <utility>
+
+namespace qd::fleet {
+
+namespace {
+
+constexpr int kHoldRetryMs = 1'000;
+constexpr int kNoSuchKey = 100;
+
+QStringList launchedUnits(const store::Node &jobs, const Keys &keys)
+{
+    QStringList units;
+    for (const store::Node &job : jobs.children) {
+        const QString unit = job.key.section(u'/', -1);
+        const auto isLaunched = [&](const store::Node &node) {
+            return node.key == keys.targetState(unit) && node.value == "launched";
+        };
+        if (std::any_of(job.children.begin(), job.children.end(), isLaunched))
+            units.append(unit);
+    }
+    return units;
+}
+
+} // namespace
+
+RestoreHold::RestoreHold(QString markerFile, store::StoreClient &store)
+    : m_markerFile(std::move(markerFile))
+    , m_store(store)
+{
+}
+
+bool RestoreHold::isPending() const
+{
+    return !m_markerFile.isEmpty() && QFile::exists(m_markerFile);
+}
+
+void RestoreHold::start()
+{
+    holdLaunchedUnits().spawn(this, [this](const Result<quint64> &index) {
+        if (index) {
+            Q_EMIT written(*index);
+            return;
+        }
+        qCWarning(lcFleet).noquote()
+            << "Cannot hold the units of the restored backup; retrying:" << index.error().text();
+        QTimer::singleShot(kHoldRetryMs, this, &RestoreHold::start);
+    });
+}
+
+Task<quint64> RestoreHold::holdLaunchedUnits()
+{
+    auto reading = fromCallback<store::Event>([this](const auto &done) {
+        m_store.get(store::GetRequest{m_keys.job({}), true, false, true}, done);
+    });
+    const auto jobs = co_await reading;
+    if (!jobs && !isEtcdError(jobs.error(), kNoSuchKey))
+        co_return fail(jobs.error());
+    const QStringList units = jobs ? launchedUnits(jobs->node, m_keys) : QStringList();
+    quint64 index = 0;
+    for (const QString &unit : units) {
+        auto writing = fromCallback<store::Event>([&](const auto &done) {
+            m_store.write(putRequest(m_keys.held(unit), "restored"), done);
+        });
+        const auto event = co_await writing;
+        if (!event)
+            co_return fail(event.error());
+        index = event->node.modifiedIndex;
+    }
+    if (!QFile::remove(m_markerFile) && isPending())
+        co_return fail(code::io, QStringLiteral("cannot remove %1").arg(m_markerFile));
+    if (!units.isEmpty())
+        qCWarning(lcFleet).noquote()
+            << "Restored from a backup:" << units.size()
+            << "launched units are held. If the original cluster is gone, start them with "
+               "`qdctl store rm --recursive /_coreos.com/fleet/held`.";
+    co_return index;
+}
+
+} // namespace qd::fleet
