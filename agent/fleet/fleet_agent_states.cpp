@@ -28,7 +28,8 @@ void FleetAgent::tick()
     m_publisher.retry();
     if (m_pinging || !m_publisher.isRenewalDue())
         return;
-    // States are renewed only while the unit engine responds: a hung one sends no signals.
+    m_publisher.renew();
+    // A hung unit engine sends no signals, so it must answer a query before the next renewal.
     m_pinging = true;
     const QPointer<FleetAgent> self(this);
     m_backend.query({}, [self](const Result<QMap<QString, BackendState>> &states) {
@@ -36,7 +37,9 @@ void FleetAgent::tick()
             return;
         self->m_pinging = false;
         if (states)
-            self->m_publisher.renew();
+            return;
+        self->m_publisher.releaseAll();
+        self->sampleAll();
     });
 }
 

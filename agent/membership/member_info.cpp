@@ -138,7 +138,13 @@ QByteArray contextOf(const MemberInfo &member)
 
 QList<MemberInfo> membersOf(const raft::Membership &membership)
 {
-    QList<MemberInfo> out;
+    // Called many times a second, nearly always with the same membership.
+    thread_local raft::Membership decodedFrom;
+    thread_local QList<MemberInfo> out;
+    if (membership == decodedFrom)
+        return out;
+    decodedFrom = membership;
+    out.clear();
     for (const auto &context : membership.contexts) {
         const auto decoded = memberFromMap(QCborValue::fromCbor(context.bytes).toMap());
         MemberInfo member = decoded.value_or(MemberInfo{});

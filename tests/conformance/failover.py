@@ -154,6 +154,7 @@ class Failover(FleetCase):
     def see_one_copy_move(self, harm, mend):
         """The machine that runs the unit is harmed for as long as it takes until another one does."""
         number = wait_for(lambda: next(filter(self.runs_on, self.ids), 0), 40, "a copy")
+        wait_for(lambda: os.path.exists(self.file()), 20, "its first output")
         before = len(self.copies())
         wait_for(lambda: len(self.copies()) > before, 20, "its word before the harm")
         began = time.monotonic()

@@ -11,6 +11,8 @@ namespace qd::cli {
 namespace {
 
 constexpr qint64 kWaitSeconds = 30;
+constexpr int kSequentialRequests = 8;
+constexpr int kMaxRequestsInFlight = 32;
 
 /// One verb on some units: asks for it, then waits until each is there.
 class VerbRun : public QObject {
@@ -75,22 +77,24 @@ private:
         m_deadline.start(int(qMin<qint64>(seconds, 86'400) * 1000));
     }
 
+    /// The first requests are sent one at a time, so that an error stops a short command at that
+    /// unit. The rest of a long list overlap, which lets the store commit them together.
     void askNext()
     {
-        if (m_left.isEmpty()) {
-            finishIfDone();
-            return;
+        const bool overlaps = m_names.size() - m_left.size() - m_asking >= kSequentialRequests;
+        while (!m_left.isEmpty() && m_asking < (overlaps ? kMaxRequestsInFlight : 1)) {
+            ++m_asking;
+            m_run.then(ask(m_left.takeFirst()), [this](const Unit &unit) {
+                --m_asking;
+                if (m_live)
+                    m_waiting.append(unit.name);
+                else
+                    report(unit);
+                look(unit);
+                askNext();
+            });
         }
-        m_asking = true;
-        m_run.then(ask(m_left.takeFirst()), [this](const Unit &unit) {
-            m_asking = false;
-            if (m_live)
-                m_waiting.append(unit.name);
-            else
-                report(unit);
-            look(unit);
-            askNext();
-        });
+        finishIfDone();
     }
 
     void take(const QList<QCborMap> &rows)
@@ -150,7 +154,7 @@ private:
 
     void finishIfDone()
     {
-        if (m_left.isEmpty() && !m_asking && m_waiting.isEmpty())
+        if (m_left.isEmpty() && m_asking == 0 && m_waiting.isEmpty())
             m_run.finish(m_status);
     }
 
@@ -191,8 +195,8 @@ private:
     QMap<QString, Unit> m_now;
     std::unique_ptr<session::Subscription> m_live; ///< null: nothing is waited for
     QTimer m_deadline;
-    bool m_asked = false;  ///< what was before is known
-    bool m_asking = false; ///< a call is on its way
+    bool m_asked = false; ///< what was before is known
+    int m_asking = 0;     ///< calls in flight
     int m_status = exit_status::done;
 };
 
