@@ -2,6 +2,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/unit_progress.h"
+#include "console/session/calls.h"
 #include "shared/api/methods/units.h"
 
 #include <QTimer>
@@ -10,6 +11,8 @@ namespace qd::cli {
 namespace {
 
 constexpr qint64 kWaitSeconds = 30;
+constexpr int kSequentialRequests = 8;
+constexpr int kMaxRequestsInFlight = 32;
 
 /// One verb on some units: asks for it, then waits until each is there.
 class VerbRun : public QObject {
@@ -34,6 +37,10 @@ private:
             return api.unitLoad(name);
         if (m_verb == QLatin1String("start"))
             return api.unitStart(name);
+        if (m_verb == QLatin1String("restart"))
+            return session::mapResult(
+                session::call(m_run.client(), api::kUnitRestart, {name}),
+                [](const api::UnitReply &reply) { return reply.unit; });
         if (m_verb == QLatin1String("stop"))
             return api.unitStop(name);
         return api.unitUnload(name);
@@ -70,22 +77,24 @@ private:
         m_deadline.start(int(qMin<qint64>(seconds, 86'400) * 1000));
     }
 
+    /// The first requests are sent one at a time, so that an error stops a short command at that
+    /// unit. The rest of a long list overlap, which lets the store commit them together.
     void askNext()
     {
-        if (m_left.isEmpty()) {
-            finishIfDone();
-            return;
+        const bool overlaps = m_names.size() - m_left.size() - m_asking >= kSequentialRequests;
+        while (!m_left.isEmpty() && m_asking < (overlaps ? kMaxRequestsInFlight : 1)) {
+            ++m_asking;
+            m_run.then(ask(m_left.takeFirst()), [this](const Unit &unit) {
+                --m_asking;
+                if (m_live)
+                    m_waiting.append(unit.name);
+                else
+                    report(unit);
+                look(unit);
+                askNext();
+            });
         }
-        m_asking = true;
-        m_run.then(ask(m_left.takeFirst()), [this](const Unit &unit) {
-            m_asking = false;
-            if (m_live)
-                m_waiting.append(unit.name);
-            else
-                report(unit);
-            look(unit);
-            askNext();
-        });
+        finishIfDone();
     }
 
     void take(const QList<QCborMap> &rows)
@@ -145,7 +154,7 @@ private:
 
     void finishIfDone()
     {
-        if (m_left.isEmpty() && !m_asking && m_waiting.isEmpty())
+        if (m_left.isEmpty() && m_asking == 0 && m_waiting.isEmpty())
             m_run.finish(m_status);
     }
 
@@ -186,8 +195,8 @@ private:
     QMap<QString, Unit> m_now;
     std::unique_ptr<session::Subscription> m_live; ///< null: nothing is waited for
     QTimer m_deadline;
-    bool m_asked = false;  ///< what was before is known
-    bool m_asking = false; ///< a call is on its way
+    bool m_asked = false; ///< what was before is known
+    int m_asking = 0;     ///< calls in flight
     int m_status = exit_status::done;
 };
 
@@ -219,6 +228,7 @@ QList<Applet> unitVerbApplets()
         verbApplet("load", "Schedule units to nodes without starting them."),
         verbApplet("start", "Start units on nodes chosen by the scheduler."),
         verbApplet("stop", "Stop units but keep them on their nodes."),
+        verbApplet("restart", "Restart units on their nodes, or start them if they are stopped."),
         verbApplet("unload", "Unschedule units but keep them in the cluster.")};
 }
 
