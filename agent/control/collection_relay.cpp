@@ -16,12 +16,14 @@ QByteArray encoded(const QCborValue &row)
 } // namespace
 
 CollectionRelay::CollectionRelay(
-    NodeLinks &links, QString nodeId, QString collection, QCborMap params, QString keyField)
+    NodeLinks &links, QString nodeId, QString collection, QCborMap params, QString keyField,
+    security::Role role)
     : m_links(links)
     , m_nodeId(std::move(nodeId))
     , m_collection(std::move(collection))
     , m_params(std::move(params))
     , m_keyField(std::move(keyField))
+    , m_role(role)
 {
     m_again.setSingleShot(true);
     m_again.setInterval(kAgainMs);
@@ -64,7 +66,8 @@ void CollectionRelay::subscribe()
                 self->answered(answer);
             else if (answer) // nobody wants it any more, but the node has begun
                 links.unsubscribe(node, answer->value(QLatin1String("sub")).toInteger());
-        });
+        },
+        m_role);
 }
 
 void CollectionRelay::answered(const Result<QCborMap> &answer)

@@ -12,9 +12,10 @@ class CollectionRelay : public rpc::LiveCollection {
     Q_OBJECT
 public:
     /// `params`: the collection's; `keyField`: how the key is called in a row. `links` must outlive
-    /// it.
+    /// it. `role`: that the subscriber is known to have.
     CollectionRelay(
-        NodeLinks &links, QString nodeId, QString collection, QCborMap params, QString keyField);
+        NodeLinks &links, QString nodeId, QString collection, QCborMap params, QString keyField,
+        security::Role role = security::Role::Viewer);
     ~CollectionRelay() override;
 
     using Ready = std::function<void(const Result<void> &)>;
@@ -32,6 +33,7 @@ private:
     QString m_collection;
     QCborMap m_params;
     QString m_keyField;
+    security::Role m_role;
     Ready m_ready;
     qint64 m_sub = 0;                 ///< there; 0: none
     QMap<QString, QByteArray> m_page; ///< of a snapshot that is not complete

@@ -7,6 +7,7 @@
 
 namespace qd::control {
 
+class EventSink;
 class NodeLinks;
 
 /// What a feature may use of the agent. The objects outlive the feature; this struct does not.
@@ -18,6 +19,7 @@ struct FeatureContext {
     QString machineId;
     QString journalDirectory; ///< empty: journald's
     QString engineSocket;     ///< the unit engine's; empty: the system bus
+    EventSink &events;        ///< agent/control/event_sink.h
 };
 
 /// Owns a feature's state until the agent stops. Null if the feature has none.

@@ -130,8 +130,13 @@ void NodeLinks::ended(const QString &nodeId)
 }
 
 void NodeLinks::subscribe(
-    const QString &nodeId, const QCborMap &params, const Feed &feed, const rpc::Answer &answer)
+    const QString &nodeId, const QCborMap &params, const Feed &feed, const rpc::Answer &answer,
+    security::Role role)
 {
+    QCborMap extra;
+    if (role != security::Role::Viewer)
+        extra.insert(
+            QStringLiteral("as"), QCborMap{{QStringLiteral("role"), security::roleName(role)}});
     const QString name = nameOf(nodeId);
     const auto told = [this, nodeId, name, feed, answer](const Result<QCborMap> &result) {
         if (!result && result.error().code == code::notFound) {
@@ -146,10 +151,10 @@ void NodeLinks::subscribe(
         }
     };
     withConnection(
-        nodeId,
-        [name, params, told, answer](const Result<std::shared_ptr<rpc::Connection>> &connection) {
+        nodeId, [name, params, extra, told,
+                 answer](const Result<std::shared_ptr<rpc::Connection>> &connection) {
             if (connection)
-                (*connection)->call(QStringLiteral("subscribe"), params, kSubscribeMs, told);
+                (*connection)->call(QStringLiteral("subscribe"), params, kSubscribeMs, told, extra);
             else
                 answer(fail(notReached(connection.error(), name)));
         });
@@ -206,7 +211,10 @@ void NodeLinks::pass(
 {
     const QCborMap extra{
         {QStringLiteral("as"),
-         QCborMap{{QStringLiteral("role"), security::roleName(call->caller().role)}}}};
+         QCborMap{
+             {QStringLiteral("role"), security::roleName(call->caller().role)},
+             {QStringLiteral("caller"), call->caller().text()},
+             {QStringLiteral("audited"), true}}}};
     // Whether it becomes a stream only the answer tells; until then it is held here.
     const auto far = std::make_shared<std::shared_ptr<rpc::Stream>>();
     *far = to->open(

@@ -9,7 +9,7 @@
 namespace qd::control {
 
 /// This agent's connections to the other agents, one each, made when needed and kept. Calls that
-/// name another node go through them with the role of the one who asked.
+/// name another node go through them with the caller's role and identity.
 class NodeLinks : public QObject {
     Q_OBJECT
 public:
@@ -34,9 +34,11 @@ public:
         std::function<void()> lost;
     };
     /// `answer`: what the node says to a `subscribe` with these params. Errors as of route(), and
-    /// code::unsupported by a node whose agent has no such collection.
+    /// code::unsupported by a node whose agent has no such collection. The other node checks
+    /// `role`.
     void subscribe(
-        const QString &nodeId, const QCborMap &params, const Feed &feed, const rpc::Answer &answer);
+        const QString &nodeId, const QCborMap &params, const Feed &feed, const rpc::Answer &answer,
+        security::Role role = security::Role::Viewer);
     void unsubscribe(const QString &nodeId, qint64 sub);
     void setCredentials(const security::Credentials &credentials) { m_credentials = credentials; }
 

@@ -36,11 +36,11 @@ Feature startFleetUnits(const FeatureContext &context, fleet::Service &fleet)
 
 Feature startNodeUnits(const FeatureContext &context)
 {
-    const auto relay = [&links = context.links](
+    const auto relay = [&links = context.links, &methods = context.methods](
                            const QString &nodeId, const QString &collection, const QCborMap &params,
                            const QString &keyField, const rpc::CollectionDone &done) {
-        const auto rows =
-            std::make_shared<control::CollectionRelay>(links, nodeId, collection, params, keyField);
+        const auto rows = std::make_shared<control::CollectionRelay>(
+            links, nodeId, collection, params, keyField, methods.collectionRole(collection));
         rows->start([rows, done](const Result<void> &started) {
             done(started ? Result<rpc::CollectionPtr>(rows) : fail(started.error()));
         });

@@ -198,6 +198,9 @@ Services::Services(
     , m_control(
           controlSetup(identity, credentials, authority), core.store, core.membership, m_raftWindow,
           core.clock)
+    , m_events(
+          {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue"},
+          m_control.methods(), core.store, core.clock)
     , m_fleet(
           fleetSetup(config, identity.self), core.store, unitBackend(config), m_fleetClock,
           namesOf(core.membership), leaseGuard(config))
@@ -235,8 +238,9 @@ Result<void> Services::start()
     m_core.membership.addMethods(m_control.methods());
     m_features = startFeatures(
         {m_control.methods(), m_core.store, m_control.links(), m_core.clock, m_machineId,
-         m_journalFolder, engineSocket(m_config)},
+         m_journalFolder, engineSocket(m_config), m_events},
         {m_fleet, m_fleetApi, m_rebooter});
+    m_events.start();
     addAgentMethods();
     watchBoot();
     if (const auto used = useFixture(); !used)

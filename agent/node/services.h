@@ -6,6 +6,7 @@
 #include "agent/control/feature.h"
 #include "agent/etcd/discovery/token_pages.h"
 #include "agent/etcd/service.h"
+#include "agent/events/service.h"
 #include "agent/fleet/http/api.h"
 #include "agent/fleet/http/server.h"
 #include "agent/fleet/leases/boot_clock.h"
@@ -80,6 +81,7 @@ private:
     RaftWindow m_raftWindow;
     ClusterView m_clusterView;
     control::ControlService m_control;
+    events::Service m_events;
     fleet::BootClock m_fleetClock;
     fleet::Service m_fleet;
     std::vector<control::Feature> m_features;

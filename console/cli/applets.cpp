@@ -19,8 +19,8 @@ const QList<Applet> &applets()
         unitVerbApplets() +
         QList<Applet>{unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
                       fleetApplet(),       runApplet(),     scriptHostApplet()} +
-        systemctlApplets() + systemctlAskApplets() + systemctlWebApplets() +
-        systemctlNodeApplets() +
+        QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
+        systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets();
     return all;
 }

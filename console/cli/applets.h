@@ -53,6 +53,8 @@ Applet unitDestroyApplet();
 Applet unitCatApplet();
 Applet unitStatusApplet();
 Applet journalApplet();
+Applet eventsApplet();
+Applet auditApplet();
 /// fleetctl, as an applet of its own.
 Applet fleetApplet();
 Applet runApplet();

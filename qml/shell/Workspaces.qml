@@ -110,4 +110,9 @@ StackLayout {
         shortcut: "Ctrl+9"
         session: stack.session
     }
+    EventsWorkspace {
+        name: "events"
+        glyph: "M8 2 a6 6 0 1 0 0.01 0 z M8 4.8 v3.4 l2.3 1.5"
+        session: stack.session
+    }
 }

@@ -25,6 +25,7 @@ struct CollectionInfo {
     QString help;
     Schema parameters;
     Schema row;
+    Access access = Access::Viewer;
 };
 
 /// The declarations as run-time data.
@@ -50,7 +51,7 @@ struct Catalog {
     {
         collections.push_back(
             {collection.name, collection.keyField, collection.help, Wire<Parameters>::schema(),
-             Wire<Row>::schema()});
+             Wire<Row>::schema(), collection.access});
     }
 
 private:

@@ -14,6 +14,13 @@ enum class Access {
     Newcomer, ///< only callers without a certificate, who present a join token
 };
 
+/// Whether a method changes anything. The audit log records changes and omits reads.
+enum class Effect {
+    FromAccess, ///< a read if viewers may call it, otherwise a change
+    Read,
+    Change,
+};
+
 /// Reply types of methods that continue as a stream.
 struct JsonLines {};
 struct RawBytes {};
@@ -30,9 +37,15 @@ struct Method {
     const char *name;
     Access access;
     const char *help;
+    Effect effect = Effect::FromAccess;
+
+    constexpr bool isChange() const
+    {
+        return effect == Effect::FromAccess ? access != Access::Viewer : effect == Effect::Change;
+    }
 };
 
-/// A live collection: a snapshot, then deltas. Every role may subscribe.
+/// A live collection: a snapshot, then deltas.
 template <class RowType, class ParametersType = NoParameters>
 struct Collection {
     using Row = RowType;
@@ -41,6 +54,7 @@ struct Collection {
     const char *name;
     const char *keyField;
     const char *help;
+    Access access = Access::Viewer; ///< Viewer, Operator or Admin
 };
 
 /// The rows of a collection at one revision.

@@ -115,12 +115,13 @@ QString protocolTables(const Catalog &catalog)
         text += tableRow(
             {'`' + method.name + '`', accessName(method.access), method.help,
              codeCell(method.request), replyCell(method)});
-    text += "\n### Collections\n\n| Collection | Contents | Parameters | Row | Key |\n"
-            "|---|---|---|---|---|\n";
+    text += "\n### Collections\n\n| Collection | Role | Contents | Parameters | Row | Key |\n"
+            "|---|---|---|---|---|---|\n";
     for (const CollectionInfo &collection : catalog.collections)
         text += tableRow(
-            {'`' + collection.name + '`', collection.help, codeCell(collection.parameters),
-             codeCell(collection.row), '`' + collection.keyField + '`'});
+            {'`' + collection.name + '`', accessName(collection.access), collection.help,
+             codeCell(collection.parameters), codeCell(collection.row),
+             '`' + collection.keyField + '`'});
     text += "\n### Records\n\n";
     const Records records = recordsOf(catalog);
     for (const Schema &record : records)
@@ -139,8 +140,8 @@ QString typeScriptDeclarations(const Catalog &catalog)
                 writer.fields(record).join(";\n    readonly ") + ";\n}\n\n";
     text += "interface Collections {\n";
     for (const CollectionInfo &collection : catalog.collections)
-        text += "    /** " + collection.help + " */\n    " + collection.name +
-                ": {row: " + collection.row.typeName +
+        text += "    /** " + collection.help + " Role: " + accessName(collection.access) +
+                ". */\n    " + collection.name + ": {row: " + collection.row.typeName +
                 ", parameters: " + TypeWriter{true, true}.type(collection.parameters) + "};\n";
     QMap<QString, QString> groups;
     for (const MethodInfo &method : catalog.methods) {

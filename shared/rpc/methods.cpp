@@ -30,6 +30,8 @@ void Call::reply(const Result<QCborMap> &result)
     if (m_settled)
         return;
     m_settled = true;
+    if (m_observer)
+        m_observer(result);
     if (m_connection) {
         QByteArray frame =
             result
@@ -67,6 +69,8 @@ void Call::abandon()
     if (m_settled)
         return;
     m_settled = true;
+    if (m_observer)
+        m_observer(fail(code::cancelled, QStringLiteral("The caller stopped waiting.")));
     if (m_onSettled)
         m_onSettled();
     if (m_cancelled)
@@ -103,6 +107,40 @@ void Methods::addCollection(const QString &name, CollectionMaker make)
 void Methods::addAskedCollection(const QString &name, CollectionAsker ask)
 {
     m_askedCollections.insert(name, std::move(ask));
+}
+
+void Methods::describe(const QString &name, bool isChange, const QStringList &fields)
+{
+    if (const auto it = m_methods.find(name); it != m_methods.end()) {
+        it->isChange = isChange;
+        it->fields = fields;
+    }
+}
+
+void Methods::setCollectionRole(const QString &name, Role needed)
+{
+    m_collectionRoles.insert(name, needed);
+}
+
+Role Methods::collectionRole(const QString &name) const
+{
+    return m_collectionRoles.value(name, Role::Viewer);
+}
+
+Result<void> Methods::checkSubscriber(const QString &name, const Caller &caller) const
+{
+    return allowed({collectionRole(name)}, caller, QStringLiteral("The collection ") + name);
+}
+
+void Methods::observe(Call &call) const
+{
+    const auto it = m_methods.constFind(call.method());
+    if (!m_changeObserver || it == m_methods.constEnd() || !it->isChange || call.caller().isAudited)
+        return;
+    const bool isAllowed = allowed(*it, call.caller(), call.method()).has_value();
+    if (isAllowed && it->nodes)
+        return;
+    call.m_observer = m_changeObserver({call, it->fields, it->needed, isAllowed && !it->newcomers});
 }
 
 void Methods::setRouter(const QString &self, Handler router)

@@ -16,8 +16,13 @@ namespace qd::rpc {
 struct Caller {
     security::Identity identity;
     security::Role role = security::Role::None;
-    QString text() const { return identity.text(); }
+    QString origin = {};    ///< of a routed call: the original caller, as text
+    bool isAudited = false; ///< of a routed call: the routing node records it
+    QString text() const { return origin.isEmpty() ? identity.text() : origin; }
 };
+
+/// Receives a call's result, once. An abandoned call ends with code::cancelled.
+using ResultObserver = std::function<void(const Result<QCborMap> &)>;
 
 /// One call that waits for its answer. Handlers keep it until they reply; it is answered for them
 /// when they drop it.
@@ -43,6 +48,7 @@ public:
     bool isSettled() const { return m_settled; }
 
 private:
+    friend class Methods;
     friend class ServerSession;
     void abandon();
 
@@ -55,6 +61,7 @@ private:
     int m_deadlineMs;
     std::function<void()> m_cancelled;
     std::function<void()> m_onSettled;
+    ResultObserver m_observer;
     bool m_settled = false;
 };
 using CallPtr = std::shared_ptr<Call>;
@@ -64,6 +71,15 @@ using CollectionMaker = std::function<Result<CollectionPtr>(const QCborMap &para
 using CollectionDone = std::function<void(const Result<CollectionPtr> &)>;
 /// Calls `done` once, now or later: it has to ask somebody first.
 using CollectionAsker = std::function<void(const QCborMap &params, CollectionDone done)>;
+
+/// A call of a method that changes something, before it runs or is refused.
+struct ChangeAttempt {
+    const Call &call;
+    const QStringList &fields; ///< that the method's request declares
+    security::Role needed;
+    bool isAuthorized; ///< false also for a newcomer, whose token has not been checked yet
+};
+using ChangeObserver = std::function<ResultObserver(const ChangeAttempt &)>;
 
 /// What a server can be asked: methods with the role that each needs, and live collections.
 class Methods {
@@ -77,6 +93,18 @@ public:
     /// A collection with parameters is made for each subscriber, and ends with it.
     void addCollection(const QString &name, CollectionMaker make);
     void addAskedCollection(const QString &name, CollectionAsker ask);
+    /// Declares whether a registered method is a change, and the fields of its request.
+    void describe(const QString &name, bool isChange, const QStringList &fields);
+    /// The role needed to subscribe. The default is viewer.
+    void setCollectionRole(const QString &name, security::Role needed);
+    security::Role collectionRole(const QString &name) const;
+    /// code::denied if the caller's role is too low for the collection.
+    Result<void> checkSubscriber(const QString &name, const Caller &caller) const;
+    /// Reports every change to `observer`, except those that another node records: routed calls,
+    /// and the steps that agents request from each other.
+    void setChangeObserver(ChangeObserver observer) { m_changeObserver = std::move(observer); }
+    /// Passes the call to the change observer. Must precede any reply.
+    void observe(Call &call) const;
     /// Takes the calls whose `node` is another machine than `self`.
     void setRouter(const QString &self, Handler router);
 
@@ -93,12 +121,16 @@ private:
         bool newcomers = false;
         bool nodes = false;
         Handler handler;
+        bool isChange = needed != security::Role::Viewer;
+        QStringList fields = {};
     };
     Result<void> allowed(const Method &method, const Caller &caller, const QString &name) const;
 
     QMap<QString, Method> m_methods;
     QHash<QString, CollectionMaker> m_collections;
     QHash<QString, CollectionAsker> m_askedCollections;
+    QHash<QString, security::Role> m_collectionRoles;
+    ChangeObserver m_changeObserver;
     QString m_self;
     Handler m_router;
 };

@@ -19,4 +19,22 @@ void addWithAccess(Methods &methods, const char *name, api::Access access, Handl
     }
 }
 
+void describeMethod(Methods &methods, const char *name, bool isChange, const api::Schema &request)
+{
+    QStringList fields;
+    for (const api::Schema &field : request.children)
+        fields.append(field.field);
+    methods.describe(name, isChange, fields);
+}
+
+void restrictCollection(Methods &methods, const char *name, api::Access access)
+{
+    using security::Role;
+    if (access == api::Access::Viewer)
+        methods.setCollectionRole(name, Role::Viewer);
+    else
+        methods.setCollectionRole(
+            name, access == api::Access::Operator ? Role::Operator : Role::Admin);
+}
+
 } // namespace qd::rpc

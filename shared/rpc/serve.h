@@ -50,6 +50,8 @@ using CallOf = TypedCall<
     typename std::remove_cvref_t<decltype(kMethod)>::Reply>;
 
 void addWithAccess(Methods &methods, const char *name, api::Access access, Handler handler);
+void describeMethod(Methods &methods, const char *name, bool isChange, const api::Schema &request);
+void restrictCollection(Methods &methods, const char *name, api::Access access);
 
 /// Calls `handler` with a TypedCall once the caller's role and the request have been checked.
 template <class Request, class Reply, class TypedHandler>
@@ -62,6 +64,7 @@ void serve(Methods &methods, const api::Method<Request, Reply> &method, TypedHan
         else
             call->reply(fail(request.error()));
     });
+    describeMethod(methods, method.name, method.isChange(), api::Wire<Request>::schema());
 }
 
 /// The same for a member function. `object` must outlive the calls.
@@ -77,6 +80,7 @@ void serve(Methods &methods, const api::Method<Request, Reply> &method, Object *
 template <class Row>
 void serve(Methods &methods, const api::Collection<Row> &collection, Collection<Row> &rows)
 {
+    restrictCollection(methods, collection.name, collection.access);
     methods.addCollection(collection.name, rows);
 }
 
@@ -84,6 +88,7 @@ void serve(Methods &methods, const api::Collection<Row> &collection, Collection<
 template <class Row, class Parameters, class Open>
 void serveEach(Methods &methods, const api::Collection<Row, Parameters> &collection, Open open)
 {
+    restrictCollection(methods, collection.name, collection.access);
     methods.addAskedCollection(
         collection.name, [open](const QCborMap &params, const CollectionDone &done) {
             const auto parameters = api::fromCbor<Parameters>(params);

@@ -87,6 +87,11 @@ Caller ServerSession::effectiveCaller(const QCborMap &frame) const
     Caller out = m_caller;
     out.role = security::roleFromName(as.value(QLatin1String("role")).toString())
                    .value_or(security::Role::None);
+    // Older agents send only the role, and keep no audit log.
+    out.origin = as.value(QLatin1String("caller")).toString();
+    out.isAudited = as.value(QLatin1String("audited")).toBool();
+    if (out.origin.isEmpty())
+        out.origin = QStringLiteral("%1 via %2").arg(security::roleName(out.role), m_caller.text());
     return out;
 }
 
@@ -117,6 +122,7 @@ Result<QCborMap> ServerSession::hello(const Call &call)
 void ServerSession::begin(const CallPtr &call)
 {
     const qint64 id = call->m_id;
+    m_methods.observe(*call);
     if (m_calls.size() >= m_connection->limits().callsInFlight) {
         call->reply(fail(
             code::limit, QStringLiteral("More than %1 calls are in flight on this connection.")
@@ -172,11 +178,15 @@ void ServerSession::subscribe(const CallPtr &call)
             QStringLiteral("More than %1 subscriptions on this connection.").arg(most)));
         return;
     }
+    const QString name = call->params().value(QLatin1String("collection")).toString();
+    if (const auto allowed = m_methods.checkSubscriber(name, call->caller()); !allowed) {
+        call->reply(fail(allowed.error()));
+        return;
+    }
     ++m_subscribing;
     const QPointer<ServerSession> self(this);
     m_methods.askCollection(
-        call->params().value(QLatin1String("collection")).toString(),
-        call->params().value(QLatin1String("params")).toMap(),
+        name, call->params().value(QLatin1String("params")).toMap(),
         [self, call](const Result<CollectionPtr> &found) {
             if (!self)
                 return;

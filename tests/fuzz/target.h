@@ -34,6 +34,7 @@ Target snapshotShipTarget();
 Target raftMessageTarget();
 Target httpRequestTarget();
 Target formTarget();
+Target logSegmentTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();
 Target rpcFrameTarget();

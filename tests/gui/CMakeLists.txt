@@ -7,5 +7,6 @@ qd_test(tst_store_window SOURCES tst_store_window.cpp desk.h LINKS ${window} LAB
 qd_test(tst_members_window SOURCES tst_members_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_node_units_window SOURCES tst_node_units_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_journal_window SOURCES tst_journal_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_events_window SOURCES tst_events_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_fleet_window SOURCES tst_fleet_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_terminal_window SOURCES tst_terminal_window.cpp desk.h ssh_server.h LINKS ${window} LABEL gui TIMEOUT 240)

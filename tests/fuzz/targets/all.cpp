@@ -5,10 +5,11 @@ namespace qd::fuzz {
 
 std::vector<Target> targets()
 {
-    return {walTarget(),         walSnapshotTarget(),  peerFrameTarget(), snapshotShipTarget(),
-            raftMessageTarget(), httpRequestTarget(),  formTarget(),      storeCommandTarget(),
-            keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),  cloudConfigTarget(),
-            logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget()};
+    return {logSegmentTarget(),   walTarget(),         walSnapshotTarget(),  peerFrameTarget(),
+            snapshotShipTarget(), raftMessageTarget(), httpRequestTarget(),  formTarget(),
+            storeCommandTarget(), keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),
+            cloudConfigTarget(),  logMessageTarget(),  notificationTarget(), busCallTarget(),
+            commandLineTarget()};
 }
 
 } // namespace qd::fuzz

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/events/engine/audit_rules.h"
+
+#include "agent/events/engine/segment.h"
+
+#include <QCborArray>
+#include <array>
+
+namespace qd::events {
+namespace {
+
+using Outcome = AuditRecord::Outcome;
+
+constexpr qsizetype kMaxParameterLength = 256;
+constexpr qsizetype kMaxListItems = 16;
+
+/// The allow-list. The first of these that a request has is its target; the others are details.
+constexpr std::array kTargetFields{"name", "names", "key",   "unit",   "path",  "nodeId",
+                                   "id",   "job",   "group", "raftId", "holder"};
+constexpr std::array kDetailFields{
+    "verb", "method", "act",      "kind",    "role",      "machineId", "address", "signal",
+    "whom", "pid",    "ttl",      "dir",     "recursive", "replace",   "full",    "runtime",
+    "max",  "delay",  "deadline", "atOnce",  "pause",     "rollback",  "rotate",  "threshold",
+    "size", "files",  "age",      "command", "settings"};
+
+QString scalarText(const QCborValue &value)
+{
+    if (value.isString())
+        return elided(value.toString(), kMaxParameterLength);
+    if (value.isInteger() || value.isDouble())
+        return value.toVariant().toString();
+    return value.isTrue() ? QStringLiteral("true") : QString();
+}
+
+/// Empty for a value that is absent, empty or false.
+QString parameterText(QLatin1String field, const QCborValue &value, const NodeNames &names)
+{
+    if (field == u"command") // the program without its arguments
+        return scalarText(value.toArray().at(0)).section(u' ', 0, 0);
+    if (field == u"path")
+        return scalarText(value).section(u'?', 0, 0);
+    if (field == u"nodeId" && !value.toString().isEmpty())
+        return names(scalarText(value));
+    if (field != u"names" && field != u"settings")
+        return scalarText(value);
+    const QCborArray list = value.toArray();
+    QStringList items;
+    for (qsizetype i = 0; i < std::min(list.size(), kMaxListItems); ++i) {
+        const QString item = scalarText(list.at(i));
+        if (field == u"names")
+            items.append(item);
+        else if (item.contains(u'=')) // the setting's name without its value
+            items.append(item.section(u'=', 0, 0));
+    }
+    if (list.size() > kMaxListItems)
+        items.append(QStringLiteral("…"));
+    return items.join(u',');
+}
+
+Outcome outcomeOf(const QString &errorCode)
+{
+    if (errorCode == code::denied)
+        return Outcome::Refused;
+    const bool isUnknown = errorCode == code::unknownOutcome || errorCode == code::deadline ||
+                           errorCode == code::cancelled;
+    return isUnknown ? Outcome::Unknown : Outcome::Failed;
+}
+
+} // namespace
+
+void describeRequest(
+    AuditRecord &record, const QCborMap &params, const QStringList &fields, const NodeNames &names)
+{
+    QStringList details;
+    const auto add = [&](const char *name, bool mayBeTarget) {
+        const QLatin1String field(name);
+        if (!fields.contains(field))
+            return;
+        const QString text = parameterText(field, params.value(field), names);
+        if (mayBeTarget && record.target.isEmpty())
+            record.target = text;
+        else if (!text.isEmpty())
+            details.append(field + u'=' + text);
+    };
+    for (const char *name : kTargetFields)
+        add(name, true);
+    for (const char *name : kDetailFields)
+        add(name, false);
+    record.details = details.join(u' ');
+}
+
+void describeResult(AuditRecord &record, const Result<QCborMap> &reply)
+{
+    record.result = reply ? Outcome::Ok : outcomeOf(reply.error().code);
+    record.error = reply ? QString() : reply.error().code;
+    if (!reply)
+        return;
+    // These methods have more of their result in a successful reply.
+    if (record.action == u"fleet.write") {
+        describeStatus(record, int(reply->value(QLatin1String("status")).toInteger()));
+    } else if (record.action == u"cluster.pair") {
+        record.details = "role=" + reply->value(QLatin1String("role")).toString();
+    } else if (record.action == u"nodeunit.act") {
+        const QString job = reply->value(QLatin1String("result")).toString();
+        if (!job.isEmpty() && job != u"done" && job != u"skipped") {
+            record.result = Outcome::Failed;
+            record.error = "job." + job;
+        }
+    }
+}
+
+void describeStatus(AuditRecord &record, int status)
+{
+    if (status >= 200 && status < 300)
+        record.result = Outcome::Ok;
+    else if (status == 401 || status == 403)
+        record.result = Outcome::Refused;
+    else if (status >= 300 && status < 500)
+        record.result = Outcome::Failed;
+    else // no response, or a server error: a write that timed out may still be committed
+        record.result = Outcome::Unknown;
+    record.error = record.result == Outcome::Ok ? QString() : QStringLiteral("http.%1").arg(status);
+}
+
+bool isOrdinaryKeyWrite(const AuditRecord &record)
+{
+    return record.action.startsWith(u"store.") && !(u'/' + record.target).contains(u"/_") &&
+           !record.target.endsWith(u'…');
+}
+
+} // namespace qd::events

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/events/service.h"
+
+#include "shared/api/methods/cluster.h"
+#include "shared/api/methods/events.h"
+#include "shared/base/random.h"
+#include "shared/rpc/serve.h"
+
+namespace qd::events {
+namespace {
+
+QCborMap decodedRow(const rpc::CollectionPtr &collection, const QString &key)
+{
+    return collection ? QCborValue::fromCbor(collection->rows().value(key)).toMap() : QCborMap();
+}
+
+} // namespace
+
+Service::Service(
+    const Setup &setup, rpc::Methods &methods, store::StoreClient &store, const Clock &clock)
+    : m_machineId(setup.machineId)
+    , m_runId(QString::fromLatin1(SystemRandom::bytes(6).toHex()))
+    , m_methods(methods)
+    , m_events(
+          {setup.nodeName, m_runId, setup.queueDirectory,
+           std::bind_front(&Service::machineName, this),
+           std::bind_front(&Service::memberName, this)},
+          store, clock)
+    , m_audit(
+          {setup.nodeName, m_runId, setup.queueDirectory,
+           std::bind_front(&Service::machineName, this)},
+          store, clock)
+{
+}
+
+Service::~Service()
+{
+    m_methods.setChangeObserver({});
+}
+
+void Service::start()
+{
+    m_nodes = m_methods.collection(api::kNodes.name, {}).value_or(nullptr);
+    m_raft = m_methods.collection(api::kRaft.name, {}).value_or(nullptr);
+    if (m_raft)
+        connect(m_raft.get(), &rpc::LiveCollection::advanced, this, &Service::readRaftStatus);
+    m_events.start();
+    m_audit.start();
+    m_methods.setChangeObserver(std::bind_front(&AuditLog::observe, &m_audit));
+    rpc::serveEach(m_methods, api::kEvents, [this](const auto &, const auto &done) {
+        m_events.subscribe(done);
+    });
+    rpc::serveEach(m_methods, api::kAudit, [this](const auto &, const auto &done) {
+        m_audit.subscribe(done);
+    });
+}
+
+void Service::readRaftStatus()
+{
+    if (const auto status = codec::fromCbor<RaftStatus>(decodedRow(m_raft, m_machineId)))
+        m_events.setRaftStatus(*status);
+}
+
+QString Service::machineName(const QString &machineId) const
+{
+    return shownName(
+        decodedRow(m_nodes, machineId).value(QLatin1String("name")).toString(), machineId);
+}
+
+QString Service::memberName(const QString &raftId) const
+{
+    const QStringList machines = m_raft->keys();
+    for (const QString &machineId : machines) {
+        if (decodedRow(m_raft, machineId).value(QLatin1String("raftId")).toString() == raftId)
+            return machineName(machineId);
+    }
+    return raftId;
+}
+
+} // namespace qd::events
