@@ -19,6 +19,7 @@ QCborMap decodedRow(const rpc::CollectionPtr &collection, const QString &key)
 Service::Service(
     const Setup &setup, rpc::Methods &methods, store::StoreClient &store, const Clock &clock)
     : m_machineId(setup.machineId)
+    , m_readNames(setup.memberNames)
     , m_runId(QString::fromLatin1(SystemRandom::bytes(6).toHex()))
     , m_methods(methods)
     , m_events(
@@ -40,7 +41,6 @@ Service::~Service()
 
 void Service::start()
 {
-    m_nodes = m_methods.collection(api::kNodes.name, {}).value_or(nullptr);
     m_raft = m_methods.collection(api::kRaft.name, {}).value_or(nullptr);
     if (m_raft)
         connect(m_raft.get(), &rpc::LiveCollection::advanced, this, &Service::readRaftStatus);
@@ -61,13 +61,13 @@ void Service::readRaftStatus()
         m_events.setRaftStatus(*status);
 }
 
-QString Service::machineName(const QString &machineId) const
+QString Service::machineName(const QString &machineId)
 {
-    return shownName(
-        decodedRow(m_nodes, machineId).value(QLatin1String("name")).toString(), machineId);
+    m_names.insert(m_readNames());
+    return shownName(m_names.value(machineId), machineId);
 }
 
-QString Service::memberName(const QString &raftId) const
+QString Service::memberName(const QString &raftId)
 {
     const QStringList machines = m_raft->keys();
     for (const QString &machineId : machines) {

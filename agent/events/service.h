@@ -15,8 +15,9 @@ public:
         QString machineId;
         QString nodeName;
         QString queueDirectory;
+        std::function<QMap<QString, QString>()> memberNames; ///< by machine ID
     };
-    /// `methods` serves the collections `nodes` and `raft`. All three must outlive the service.
+    /// `methods` serves the collection `raft`. All three references must outlive the service.
     Service(
         const Setup &setup, rpc::Methods &methods, store::StoreClient &store, const Clock &clock);
     ~Service() override;
@@ -27,14 +28,15 @@ public:
     void audit(const HttpChange &change) { m_audit.record(change); }
 
 private:
-    QString machineName(const QString &machineId) const;
-    QString memberName(const QString &raftId) const;
+    QString machineName(const QString &machineId);
+    QString memberName(const QString &raftId);
     void readRaftStatus();
 
     QString m_machineId;
+    std::function<QMap<QString, QString>()> m_readNames;
+    QMap<QString, QString> m_names; ///< includes members that were removed
     QString m_runId;
     rpc::Methods &m_methods;
-    rpc::CollectionPtr m_nodes;
     rpc::CollectionPtr m_raft;
     EventLog m_events;
     AuditLog m_audit;

@@ -199,7 +199,8 @@ Services::Services(
           controlSetup(identity, credentials, authority), core.store, core.membership, m_raftWindow,
           core.clock)
     , m_events(
-          {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue"},
+          {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue",
+           namesOf(core.membership)},
           m_control.methods(), core.store, core.clock)
     , m_fleet(
           fleetSetup(config, identity.self), core.store, unitBackend(config), m_fleetClock,

@@ -87,11 +87,12 @@ Caller ServerSession::effectiveCaller(const QCborMap &frame) const
     Caller out = m_caller;
     out.role = security::roleFromName(as.value(QLatin1String("role")).toString())
                    .value_or(security::Role::None);
-    // Older agents send only the role, and keep no audit log.
+    // Older agents and `quarterdeckd token` send only the role, and keep no audit log.
     out.origin = as.value(QLatin1String("caller")).toString();
     out.isAudited = as.value(QLatin1String("audited")).toBool();
     if (out.origin.isEmpty())
-        out.origin = QStringLiteral("%1 via %2").arg(security::roleName(out.role), m_caller.text());
+        out.origin =
+            QStringLiteral("%1 via %2").arg(security::roleName(out.role), m_caller.identity.name);
     return out;
 }
 

@@ -63,6 +63,7 @@ class Events(QdctlCase):
                          r"^TIME +CALLER +ACTION +TARGET +RESULT +DETAILS\n.* unit.start +quiet.service +ok +-\n$")
         self.assertEqual(self.expect(DONE, "audit", "--until", "-1h").stdout, "No audit records\n")
         self.expect(USAGE, "events", "--since", "banana")
+        self.assertLessEqual({row["node"] for row in self.stored("events")}, {"node-1", "node-2", "node-3"})
 
     @proves()
     def test_2_pairing_and_refusals_are_recorded_and_viewers_cannot_read_them(self):
@@ -118,7 +119,7 @@ class Events(QdctlCase):
         self.stored("events", "--kind", "task.ended")
         self.assertEqual([row["kind"] for row in self.rows("events", "--kind", "task")], ["task.begun", "task.ended"])
         wait_for(lambda: any(row["count"] > 1 for row in self.rows("events", "--subject", "loop")), 40, "a summary")
-        self.expect(DONE, "unit", "destroy", "loop.service", "--yes")
+        self.expect(DONE, "unit", "destroy", "loop.service")
         self.assertLessEqual(len(self.rows("events", "--subject", "loop", "--kind", "unit.restarting")), 10)
         wait_for(follower.lines, 15, "a followed event")
         self.assertEqual(follower.end(), DONE)
@@ -159,6 +160,13 @@ class Events(QdctlCase):
         wait_for(lambda: self.ctl("run", probe, config=config).stdout not in ("", before), 30, "the restart")
         row, = self.stored("audit", "--action", "agent.restart", config=self.at(2))
         self.assertEqual(row["result"], "Ok")
+
+    @proves()
+    def test_8_a_node_records_its_own_removal(self):
+        self.ctl("node", "remove", "node-3", config=self.at(3))
+        other = self.at(1)
+        row, = wait_for(lambda: self.rows("audit", "--action", "node.remove", config=other), 30, "the record")
+        self.assertEqual((row["node"], row["target"]), ("node-3", "node-3"))
 
 
 if __name__ == "__main__":
