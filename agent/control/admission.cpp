@@ -4,6 +4,7 @@
 #include "shared/api/methods/cluster.h"
 #include "shared/base/log.h"
 #include "shared/security/join_token.h"
+#include "shared/security/trust.h"
 #include "shared/security/verify.h"
 
 #include <QHostAddress>
@@ -83,6 +84,17 @@ void Admission::addMethods(rpc::Methods &methods)
     });
 }
 
+void Admission::setAuthority(security::Authority authority, bool replaced)
+{
+    m_authority = std::move(authority);
+    m_replaced = replaced;
+}
+
+Result<void> Admission::mayIssue() const
+{
+    return m_hooks.mayIssue ? m_hooks.mayIssue() : Result<void>();
+}
+
 void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer done)
 {
     const bool console = kind == kConsole;
@@ -93,12 +105,15 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
                            "operator or admin.")));
         return;
     }
+    if (const auto may = mayIssue(); !may)
+        return done(fail(may.error()));
     const QSslCertificate root(m_authority.certificatePem());
     const auto token = security::JoinToken::make(security::keyFingerprint(root));
     store::WriteRequest request;
     request.key = tokenKey(token.secret);
     request.value = QJsonDocument(QJsonObject{
                                       {QStringLiteral("kind"), kind},
+                                      {QStringLiteral("ca"), security::keyId(root)},
                                       {QStringLiteral("role"), console ? role : QString()}})
                         .toJson(QJsonDocument::Compact);
     request.ttl = kTokenSeconds;
@@ -137,6 +152,15 @@ void Admission::take(
                     QStringLiteral("The token is for a %1, not for a %2.").arg(grant.kind, kind)));
                 return;
             }
+            if (const auto may = mayIssue(); !may)
+                return done(fail(may.error()));
+            // Tokens of older agents name no CA. They predate any rotation.
+            const QSslCertificate root(m_authority.certificatePem());
+            const QString ca = json.value(QLatin1String("ca")).toString();
+            if (ca.isEmpty() ? m_replaced : ca != security::keyId(root))
+                return done(fail(
+                    code::denied, QStringLiteral("The token was created before the cluster's CA "
+                                                 "was replaced. Create a new token.")));
             store::WriteRequest remove;
             remove.kind = store::WriteRequest::Kind::Delete;
             remove.key = key;
@@ -225,11 +249,20 @@ void Admission::pair(const CallOf<api::kClusterPair> &call)
                 refuse(call, certificate.error());
                 return;
             }
-            qCInfo(lcControl).noquote() << "paired" << name << "as" << grant->role;
-            call.reply(api::PairReply{
+            const api::PairReply reply{
                 QString::fromLatin1(*certificate),
                 QString::fromLatin1(m_authority.certificatePem()), m_about.clusterId,
-                m_about.clusterName, grant->role});
+                m_about.clusterName, grant->role};
+            const auto recorded = [call, reply](const Result<void> &result) {
+                if (!result)
+                    return refuse(call, result.error());
+                qCInfo(lcControl).noquote() << "paired" << call->name << "as" << reply.role;
+                call.reply(reply);
+            };
+            if (m_hooks.record)
+                m_hooks.record(*certificate, recorded);
+            else
+                recorded({});
         });
 }
 

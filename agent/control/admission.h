@@ -24,6 +24,17 @@ public:
 
     void addMethods(rpc::Methods &methods);
 
+    struct Hooks {
+        /// An error while the CA must not issue certificates.
+        std::function<Result<void>()> mayIssue;
+        /// Records a console's certificate before the console receives it.
+        std::function<void(const QByteArray &certificatePem, std::function<void(Result<void>)>)>
+            record;
+    };
+    void setHooks(Hooks hooks) { m_hooks = std::move(hooks); }
+    /// `replaced`: it is not the cluster's first CA.
+    void setAuthority(security::Authority authority, bool replaced);
+
     using TokenAnswer = std::function<void(Result<QString>)>;
     /// For cluster.token and `quarterdeckd token`. `kind`: node or console; `role` of a console.
     void makeToken(const QString &kind, const QString &role, TokenAnswer done);
@@ -35,11 +46,14 @@ private:
     };
     void
     take(const QByteArray &secret, const QString &kind, std::function<void(Result<Grant>)> done);
+    Result<void> mayIssue() const;
     void join(const rpc::CallOf<api::kClusterJoin> &call);
     void pair(const rpc::CallOf<api::kClusterPair> &call);
 
     security::Authority m_authority;
     About m_about;
+    Hooks m_hooks;
+    bool m_replaced = false;
     store::StoreClient &m_store;
     Membership &m_membership;
 };

@@ -38,6 +38,7 @@ public:
     quint16 port() const { return m_server.port(); }
     /// For `quarterdeckd token`, and for the composition's own use.
     Admission &admission() { return m_admission; }
+    rpc::Server &server() { return m_server; }
     NodeLinks &links() { return m_links; }
     rpc::Collection<Node> &nodes() { return m_nodes; }
     rpc::Collection<RaftStatus> &raft() { return m_raftRows; }

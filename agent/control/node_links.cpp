@@ -3,7 +3,7 @@
 
 #include "shared/base/log.h"
 #include "shared/model/node.h"
-#include "shared/security/verify.h"
+#include "shared/security/trust.h"
 
 namespace qd::control {
 namespace {
@@ -77,9 +77,9 @@ void NodeLinks::withConnection(const QString &nodeId, Ready ready)
     target.tls = security::clientTls(m_credentials, security::alpnControl);
     target.client = QStringLiteral("agent ") + m_self;
     target.timeoutMs = kConnectMs;
-    target.verify = [root = m_credentials.authority,
+    target.verify = [credentials = m_credentials,
                      nodeId](const QSslSocket &socket) -> Result<void> {
-        const auto node = security::verifyNode(socket.peerCertificate(), root);
+        const auto node = security::verifyServer(socket.peerCertificateChain(), credentials);
         if (!node)
             return fail(node.error());
         if (node->nodeId != nodeId)

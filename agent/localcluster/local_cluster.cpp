@@ -50,6 +50,18 @@ Result<QString> ask(const QStringList &command, int timeoutMs = kProgramTimeoutM
     return finished->output.trimmed();
 }
 
+/// Removes the profile "local" if the cluster refuses its certificate for its dates.
+bool dropOutdatedProfile(const QString &config)
+{
+    const QStringList qdctl{
+        ownProgram(QStringLiteral("qdctl")), QStringLiteral("--config"), config};
+    const auto probe = ask(qdctl + QStringList{"--profile", "local", "node", "list"});
+    const QString refusal = probe ? QString() : probe.error().message;
+    const bool outdated = refusal.contains(QLatin1String("\" expired on ")) ||
+                          refusal.contains(QLatin1String("\" is valid only from "));
+    return outdated && ask(qdctl + QStringList{"profile", "remove", "local"});
+}
+
 /// The last lines of a node's logs, for an error's reader.
 QString tailOf(const NodeSpec &spec)
 {
@@ -282,8 +294,9 @@ Result<void> LocalCluster::pairConsole()
 {
     const QString config = dir + QStringLiteral("/console");
     const QString marker = config + QStringLiteral("/local.paired");
-    if (QFile::exists(marker))
+    if (QFile::exists(marker) && !dropOutdatedProfile(config))
         return {};
+    QFile::remove(marker);
     const NodeSpec &first = nodes.front();
     const auto token = ask(
         {ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("token"),

@@ -242,6 +242,14 @@ void Bootstrap::askNext()
         if (dialled)
             return welcomed(*dialled);
         m_refusal = dialled.error();
+        if (m_refusal.detail.value(QStringLiteral("reason")) == security::reason::notMember)
+            m_refusal = {
+                code::badInput,
+                QStringLiteral(
+                    "unmatched member while checking PeerURLs: no member was added at %1")
+                    .arg(urlsOf(m_config.etcd.advertisePeer).join(QLatin1Char(','))),
+                {},
+                nullptr};
         askNext();
     });
 }

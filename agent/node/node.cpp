@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/node.h"
 
+#include "agent/access/service.h"
 #include "agent/membership/recovery.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/heap.h"
@@ -19,6 +20,7 @@ namespace {
 constexpr int kTicksPerHeartbeat = 5;
 constexpr int kHandoverMs = 1'000;
 constexpr int kFarewellMs = 500;
+constexpr int kRepairCheckMs = 2'000;
 
 int tickMs(const Config &config)
 {
@@ -77,6 +79,20 @@ bool hasCome(const raft::Membership &membership, raft::NodeId id)
     });
 }
 
+access::Roster rosterOf(const ClusterMembership &membership, const store::Replica &replica)
+{
+    const raft::Membership &committed = replica.appliedMembership();
+    access::Roster roster;
+    roster.removed = QSet<quint64>(committed.removed.begin(), committed.removed.end());
+    QSet<quint64> listed = roster.removed;
+    for (const MemberInfo &member : membership.known() + membersOf(committed)) {
+        if (!listed.contains(member.id))
+            roster.members.append({member.id, member.machineId, member.name, member.learner});
+        listed.insert(member.id);
+    }
+    return roster;
+}
+
 } // namespace
 
 Node::Node(Config config)
@@ -86,9 +102,14 @@ Node::Node(Config config)
     m_ticks.setInterval(tickMs(m_config));
     connect(&m_ticks, &QTimer::timeout, this, &Node::tick);
     connect(&m_looksAtCertificate, &QTimer::timeout, this, &Node::lookAtCertificate);
+    connect(&m_repairTimer, &QTimer::timeout, this, &Node::repairCertificate);
 }
 
-Node::~Node() = default;
+Node::~Node()
+{
+    if (m_access)
+        m_access->stop(); // it uses the services, which are destroyed first
+}
 
 /// Nothing in the folder is read that counts, let alone written, before it is ours.
 Result<void> Node::enterStateFolder()
@@ -176,6 +197,8 @@ security::Subject Node::subject() const
 Result<void> Node::renewCertificate()
 {
     const security::PkiFolder pki(m_config.paths.pki());
+    if (const auto finished = pki.finishInstall(subject()); !finished)
+        return fail(finished.error().during(QStringLiteral("Cannot install the new CA")));
     const auto renewed = pki.renewIfDue(subject(), QDateTime::currentDateTimeUtc());
     if (!renewed) // the old one lasts for months yet, and a disk may be full
         qCWarning(lcNode).noquote() << "the node's certificate:" << renewed.error().text();
@@ -203,11 +226,15 @@ void Node::lookAtCertificate()
         return;
     if (m_services && !m_services->mayRestart())
         return; // there is time: it looks again
-    const QSslCertificate &mine = m_credentials.certificate;
+    if (!m_access)
+        return;
+    const QSslCertificate &mine = m_access->credentials().certificate;
     const qint64 life = mine.effectiveDate().secsTo(mine.expiryDate());
     const qint64 wait = life / 12 * qint64(m_identity.self.id % 1'000) / 1'000;
-    const auto renewed = security::PkiFolder(m_config.paths.pki())
-                             .renewIfDue(subject(), QDateTime::currentDateTimeUtc().addSecs(-wait));
+    const QDateTime delayed = QDateTime::currentDateTimeUtc().addSecs(-wait);
+    if (!security::isRenewalDue(mine, delayed))
+        return;
+    const auto renewed = security::PkiFolder(m_config.paths.pki()).renewIfDue(subject(), delayed);
     if (!renewed)
         qCWarning(lcNode).noquote() << "the node's certificate:" << renewed.error().text();
     if (!renewed || !*renewed)
@@ -215,6 +242,65 @@ void Node::lookAtCertificate()
     qCInfo(lcNode) << "the node's certificate was renewed: the agent starts anew with it";
     m_looksAtCertificate.stop();
     Q_EMIT restartAsked();
+}
+
+/// A certificate that was issued under a wrong clock is not valid once the clock is corrected.
+void Node::repairCertificate()
+{
+    const QSslCertificate &mine = m_access->credentials().certificate;
+    const QDateTime now = QDateTime::currentDateTimeUtc();
+    if (now >= mine.effectiveDate() && now <= mine.expiryDate())
+        return;
+    const auto repaired =
+        security::PkiFolder(m_config.paths.pki()).renewIfDue(subject(), now).and_then([this](bool) {
+            return m_access->reloadCertificate();
+        });
+    if (!repaired) {
+        qCWarning(lcNode).noquote()
+            << "Cannot reissue the node's certificate:" << repaired.error().text();
+        return;
+    }
+    qCWarning(lcNode) << "Reissued the node's certificate: it was not valid at the current time";
+    // The certificate of --auto-tls has the same dates, and is issued only at startup.
+    if (m_config.etcd.clientTls.isAutomatic && m_services->mayRestart())
+        Q_EMIT restartAsked();
+}
+
+Result<void> Node::startAccess()
+{
+    const access::Service::Cluster cluster{
+        *m_store, *m_network, m_clock, [this] { return rosterOf(*m_membership, *m_replica); },
+        [this] { return m_replica->leader(); }};
+    m_access = std::make_unique<access::Service>(
+        access::LocalCa::Setup{
+            m_config.paths.pki(), m_identity.clusterName, subject(), m_identity.self.id},
+        cluster);
+    if (const auto started = m_access->start(m_services->control()); !started)
+        return started;
+    m_repairTimer.start(kRepairCheckMs);
+    return {};
+}
+
+/// A removed member learns that it was removed, and has no other effect on this one.
+void Node::answerRemoved(
+    raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted)
+{
+    if (kind == store::PeerKind::Asks)
+        return m_replica->receive(from, kind, payload);
+    if (kind != store::PeerKind::Raft)
+        return;
+    const auto message = raft::decodeMessage(payload);
+    if (!message || message->type == raft::MessageType::Removed)
+        return;
+    // A leader that removed itself hands over with this message.
+    if (message->type == raft::MessageType::TimeoutNow && wasAccepted)
+        return m_replica->receive(from, kind, payload);
+    raft::Message notice;
+    notice.type = raft::MessageType::Removed;
+    notice.from = m_identity.self.id;
+    notice.to = from;
+    notice.term = m_replica->term();
+    m_network->send(from, kind, raft::encodeMessage(notice));
 }
 
 void Node::schedulePump()
@@ -235,6 +321,7 @@ void Node::makeReplica()
     receivers.memberOf = [this](const QString &machineId) {
         return m_membership->memberOf(machineId);
     };
+    receivers.removedFrame = std::bind_front(&Node::answerRemoved, this);
     m_network = std::make_unique<peer::Network>(
         m_credentials, m_identity.cluster, m_identity.self.id, std::move(receivers));
     m_keyspace = std::make_unique<store::Keyspace>(
@@ -339,6 +426,8 @@ void Node::membersChanged()
             peers[member.id] = places;
     }
     m_network->setPeers(peers);
+    if (m_access)
+        m_access->membersChanged();
 }
 
 void Node::hasDiverged(const Error &why)
@@ -382,6 +471,8 @@ Result<void> Node::startServices()
     m_services =
         std::make_unique<Services>(m_config, m_identity, m_credentials, *authority, *tls, core);
     connect(m_services.get(), &Services::restartAsked, this, &Node::restartAsked);
+    if (const auto started = startAccess(); !started)
+        return started;
     if (const auto started = m_services->start(); !started)
         return started;
     m_membership->start();

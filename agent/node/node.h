@@ -10,6 +10,10 @@
 
 #include <QTimer>
 
+namespace qd::access {
+class Service;
+}
+
 namespace qd::node {
 
 /// The agent put together: one thread owns consensus, the tree and the sockets; another one syncs
@@ -54,6 +58,10 @@ private:
     security::Subject subject() const;
     Result<void> renewCertificate();
     void lookAtCertificate();
+    void repairCertificate();
+    Result<void> startAccess();
+    void answerRemoved(
+        raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted);
     void makeReplica();
     void membersChanged();
     Result<void> rememberStart();
@@ -70,6 +78,7 @@ private:
     SeededRandom m_numbers{m_random.next()}; ///< for each write one: the kernel's take too long
     QTimer m_ticks;
     QTimer m_looksAtCertificate;
+    QTimer m_repairTimer;
     qint64 m_dateAheadMs = 0;        ///< of the monotonic clock, at the last look
     std::function<void()> m_stopped; ///< set: leadership is on its way to another member
     int m_stopTicks = 0;
@@ -85,6 +94,7 @@ private:
     std::unique_ptr<store::Replica> m_replica;
     std::unique_ptr<store::LocalStore> m_store;
     std::unique_ptr<ClusterMembership> m_membership;
+    std::unique_ptr<access::Service> m_access;
     std::unique_ptr<Services> m_services;
 };
 

@@ -3,7 +3,7 @@
 
 #include "shared/base/log.h"
 #include "shared/base/signs_of_life.h"
-#include "shared/security/verify.h"
+#include "shared/security/trust.h"
 
 namespace qd::peer {
 
@@ -74,6 +74,15 @@ void Link::setAddresses(const QList<Address> &addresses)
     lost();
 }
 
+void Link::setCredentials(const security::Credentials &credentials)
+{
+    m_credentials = credentials;
+    if (!m_up || security::verifyServer(m_socket.peerCertificateChain(), m_credentials))
+        return;
+    hangUp();
+    lost();
+}
+
 /// Without hearing of it.
 void Link::hangUp()
 {
@@ -83,7 +92,7 @@ void Link::hangUp()
 
 void Link::encrypted()
 {
-    const auto node = security::verifyNode(m_socket.peerCertificate(), m_credentials.authority);
+    const auto node = security::verifyServer(m_socket.peerCertificateChain(), m_credentials);
     if (!node) {
         qCWarning(lcPeer).noquote()
             << "member at" << address().host << address().port

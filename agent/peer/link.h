@@ -47,6 +47,8 @@ public:
     std::optional<store::Shipment> shipment() const;
     /// Where it is from now on. A connection to a place that is still among them goes on.
     void setAddresses(const QList<Address> &addresses);
+    /// Used from the next connection on. Ends the present one if they do not accept its server.
+    void setCredentials(const security::Credentials &credentials);
 
 private:
     struct Shipping {

@@ -8,6 +8,11 @@
 
 namespace qd::peer {
 
+namespace {
+/// How long a refused connection stays open, so that a removed member can learn of its removal.
+constexpr int kNoticeMs = 1'000;
+} // namespace
+
 Network::Network(
     const security::Credentials &credentials, quint64 cluster, raft::NodeId self,
     Receivers receivers)
@@ -70,6 +75,49 @@ void Network::setPeers(const std::map<raft::NodeId, QList<Address>> &peers)
                 },
                 [this](const Frame &frame) { takeAnswer(frame); });
     }
+}
+
+void Network::setCredentials(const security::Credentials &credentials)
+{
+    m_credentials = credentials;
+    for (const auto &server : m_servers)
+        server->setSslConfiguration(security::serverTls(m_credentials, {security::alpnRaft}));
+    for (const auto &[id, link] : m_links)
+        link->setCredentials(m_credentials);
+}
+
+void Network::recheck()
+{
+    for (const auto &each : m_incoming) {
+        if (const auto from = each.lock())
+            passesGate(*from, from->sender);
+    }
+}
+
+QList<security::Peer> Network::peers() const
+{
+    QList<security::Peer> out;
+    for (const auto &each : m_incoming) {
+        if (const auto from = each.lock(); from && !from->refused)
+            out.append(from->node);
+    }
+    return out;
+}
+
+bool Network::passesGate(Incoming &from, raft::NodeId sender)
+{
+    if (from.refused)
+        return false;
+    const auto accepted = m_gate ? m_gate->acceptsFrames(from.node, sender) : Result<bool>(true);
+    if (accepted)
+        return *accepted;
+    from.refused = true;
+    const QString reason = accepted.error().detail.value(QStringLiteral("reason"));
+    qCWarning(lcPeer).noquote() << "refused" << from.socket->peerAddress().toString() << reason
+                                << accepted.error().message;
+    QTimer::singleShot(kNoticeMs, from.socket, &QSslSocket::abort);
+    Q_EMIT refused(reason);
+    return false;
 }
 
 QByteArray Network::framed(raft::NodeId to, quint8 type, const QByteArray &payload) const
@@ -136,7 +184,11 @@ void Network::welcome(security::TlsServer &server)
     while (server.hasPendingConnections()) {
         auto *const socket = static_cast<QSslSocket *>(server.nextPendingConnection());
         connect(socket, &QSslSocket::disconnected, socket, &QObject::deleteLater);
-        const auto node = security::verifyNode(socket->peerCertificate(), m_credentials.authority);
+        const QList<QSslCertificate> chain = socket->peerCertificateChain();
+        auto node =
+            m_gate ? m_gate->identify(chain) : security::identify(chain, m_credentials.authority);
+        if (const auto isNode = node ? security::requireNode(*node) : Result<void>(); !isNode)
+            node = fail(isNode.error());
         if (!node) {
             turnAway(
                 *socket, node.error().detail.value(QStringLiteral("reason")), node.error().message);
@@ -147,7 +199,11 @@ void Network::welcome(security::TlsServer &server)
         auto from = std::make_shared<Incoming>();
         from->socket = socket;
         if (m_receivers.memberOf)
-            from->member = m_receivers.memberOf(node->nodeId);
+            from->member = m_receivers.memberOf(node->identity.nodeId);
+        from->node = *node;
+        std::erase_if(m_incoming, [](const auto &each) { return each.expired(); });
+        m_incoming.push_back(from);
+        passesGate(*from, raft::kNobody);
         connect(socket, &QSslSocket::readyRead, this, [this, from] { read(from); });
         read(from);
     }
@@ -168,6 +224,14 @@ void Network::read(const std::shared_ptr<Incoming> &from)
 bool Network::take(const std::shared_ptr<Incoming> &caller, const Frame &frame)
 {
     Incoming &from = *caller;
+    if (frame.cluster == m_cluster && frame.to == m_self && !passesGate(from, frame.from)) {
+        if (m_gate->wasRemoved(frame.from) && m_receivers.removedFrame) {
+            m_callers[frame.from] = caller;
+            m_receivers.removedFrame(
+                frame.from, store::PeerKind(frame.type), frame.payload, from.sender == frame.from);
+        }
+        return true;
+    }
     QString wrong;
     if (frame.cluster != m_cluster)
         wrong = QStringLiteral("cluster");
@@ -186,6 +250,7 @@ bool Network::take(const std::shared_ptr<Incoming> &caller, const Frame &frame)
                 .arg(m_cluster, 0, 16));
         return false;
     }
+    from.sender = frame.from;
     if (frame.type >= quint8(store::PeerKind::Raft) &&
         frame.type <= quint8(store::PeerKind::Last)) {
         m_callers[frame.from] = caller;

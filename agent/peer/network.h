@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/peer/gate.h"
 #include "agent/peer/link.h"
 #include "agent/peer/snapshot_inbox.h"
 #include "agent/store/replica/peer_transport.h"
@@ -23,6 +24,10 @@ public:
         std::function<void(const raft::Message &, const QByteArray &state)> snapshot;
         /// Which member a node's certificate speaks for; unset: any node may be any member.
         std::function<raft::NodeId(const QString &nodeId)> memberOf;
+        /// Gets the frames of a removed member in place of `frame`. `wasAccepted`: its connection
+        /// is older than the removal.
+        std::function<void(raft::NodeId, store::PeerKind, QByteArrayView, bool wasAccepted)>
+            removedFrame = {};
     };
 
     Network(
@@ -35,6 +40,15 @@ public:
     quint16 port() const; ///< the first one's
     /// Where each of the others may be found; they are tried in turn.
     void setPeers(const std::map<raft::NodeId, QList<Address>> &peers);
+
+    /// The gate must stay valid while the event loop runs.
+    void setGate(const Gate &gate) { m_gate = &gate; }
+    /// New connections use these.
+    void setCredentials(const security::Credentials &credentials);
+    /// Closes the connections that the gate no longer accepts.
+    void recheck();
+    /// The nodes that are connected to this one.
+    QList<security::Peer> peers() const;
 
     void send(raft::NodeId to, store::PeerKind kind, const QByteArray &payload) override;
     void sendSnapshot(
@@ -52,11 +66,15 @@ private:
         QSslSocket *socket = nullptr;
         raft::NodeId member = raft::kNobody; ///< by its certificate; nobody = any
         QByteArray buffer;
+        security::Peer node;
+        raft::NodeId sender = raft::kNobody; ///< of the last frame that was accepted
+        bool refused = false;                ///< it is about to be closed
     };
 
     void welcome(security::TlsServer &server);
     void read(const std::shared_ptr<Incoming> &from);
     bool take(const std::shared_ptr<Incoming> &caller, const Frame &frame);
+    bool passesGate(Incoming &from, raft::NodeId sender);
     void takeAnswer(const Frame &frame);
     Result<void> takeSnapshot(Incoming &from, const Frame &frame);
     void turnAway(QSslSocket &socket, const QString &reason, const QString &text);
@@ -66,6 +84,8 @@ private:
     quint64 m_cluster;
     raft::NodeId m_self;
     Receivers m_receivers;
+    const Gate *m_gate = nullptr;
+    std::vector<std::weak_ptr<Incoming>> m_incoming;
     std::vector<std::unique_ptr<security::TlsServer>> m_servers;
     SnapshotInbox m_inbox;
     std::map<raft::NodeId, std::unique_ptr<Link>> m_links;

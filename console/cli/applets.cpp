@@ -9,7 +9,7 @@ const QList<Applet> &applets()
         QList<Applet>{pairApplet(),          profileListApplet(),  profileRemoveApplet(),
                       clusterHealthApplet(), clusterTokenApplet(), nodeListApplet(),
                       nodeRemoveApplet()} +
-        nodeTaskApplets() +
+        nodeTaskApplets() + accessApplets() +
         QList<Applet>{raftStatusApplet(),   raftAlarmsApplet(),   raftPromoteApplet(),
                       raftTransferApplet(), raftRestartApplet(),  storeGetApplet(),
                       storeSetApplet(),     storeLsApplet(),      storeRmApplet(),

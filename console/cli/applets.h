@@ -17,6 +17,8 @@ Applet nodeListApplet();
 Applet nodeRemoveApplet();
 /// What is asked of the machines that run units: cordon, uncordon, drain, rebalance.
 QList<Applet> nodeTaskApplets();
+/// Certificates: list, revoke, rotate-ca.
+QList<Applet> accessApplets();
 Applet raftAlarmsApplet();
 Applet raftStatusApplet();
 Applet raftPromoteApplet();

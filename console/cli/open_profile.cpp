@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/program.h"
 #include "console/session/remote_client.h"
+#include "console/session/renewal.h"
 #include "console/session/user_profiles.h"
 
 namespace qd::cli {
@@ -23,12 +24,13 @@ Result<Opened> openProfile(const QString &config, const QString &profile)
     QObject::connect(
         client.get(), &session::RemoteClient::addressesLearnt, client.get(),
         [profiles, known = *chosen](const QStringList &addresses) {
-            auto more = known;
+            auto more = profiles->store().load(known.name).value_or(known); // it may be renewed
             more.addresses = addresses;
             // A folder that cannot be written costs the memory of an address, not the command.
             if (const auto kept = profiles->store().update(more); !kept)
                 qWarning("%s", qPrintable(kept.error().text()));
         });
+    session::Renewal::attach(*client, profiles, chosen->name);
     Opened out{client, chosen->name, int(qMax<qsizetype>(1, chosen->addresses.size()))};
     // After the caller has connected to its signals.
     QMetaObject::invokeMethod(

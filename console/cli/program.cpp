@@ -2,6 +2,7 @@
 #include "console/cli/program.h"
 
 #include "console/cli/help.h"
+#include "console/session/renewal.h"
 
 namespace qd::cli {
 namespace {
@@ -37,6 +38,12 @@ void Program::run(const QStringList &words)
         return;
     }
     m_opened = *opened;
+    if (const auto *renewal = session::Renewal::of(m_opened.client.get())) {
+        connect(renewal, &session::Renewal::finished, this, [this](const QString &warning) {
+            if (!warning.isEmpty())
+                m_out.error(QStringLiteral("Warning: ") + visible(warning));
+        });
+    }
     const bool there = m_opened.client->state() == session::Client::State::Connected;
     if (there || m_line.values.has(m_line.applet->patientWith))
         begin();
@@ -116,6 +123,13 @@ void Program::end(int status)
     if (m_over)
         return;
     m_over = true;
+    const auto *renewal = session::Renewal::of(m_opened.client.get());
+    if (renewal && renewal->isRunning() && status != exit_status::interrupted) {
+        connect(
+            renewal, &session::Renewal::finished, this, [this, status] { Q_EMIT finished(status); },
+            Qt::SingleShotConnection);
+        return;
+    }
     Q_EMIT finished(status);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console_session.h"
 
+#include "console/session/renewal.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/units.h"
 
@@ -117,6 +118,12 @@ void ConsoleSession::connectTo(const QString &profile)
         m_trouble = error.text();
         Q_EMIT linkChanged();
     });
+    if (const auto *renewal = session::Renewal::of(m_client.get())) {
+        connect(renewal, &session::Renewal::finished, this, [this](const QString &warning) {
+            if (!warning.isEmpty())
+                Q_EMIT failed(QStringLiteral("Certificate not renewed"), warning);
+        });
+    }
     attachModels();
     takeState(m_client->state());
 }

@@ -7,7 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/codec/codec.h"
 #include "shared/model/node.h"
-#include "shared/security/verify.h"
+#include "shared/security/trust.h"
 
 #include <QFutureWatcher>
 
@@ -91,9 +91,8 @@ void RemoteClient::tryNext()
     target.client = m_setup.clientName;
     target.timeoutMs = m_setup.connectMs;
     target.limits = m_setup.limits;
-    target.verify = [root =
-                         m_setup.credentials.authority](const QSslSocket &socket) -> Result<void> {
-        const auto node = security::verifyNode(socket.peerCertificate(), root);
+    target.verify = [credentials = m_setup.credentials](const QSslSocket &socket) -> Result<void> {
+        const auto node = security::verifyServer(socket.peerCertificateChain(), credentials);
         if (!node)
             return fail(node.error());
         return {};

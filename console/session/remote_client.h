@@ -37,6 +37,14 @@ public:
     /// All addresses that are known by now: those given, then those learnt from node.list.
     QStringList addresses() const { return m_addresses; }
     QString connectedTo() const { return m_connectedTo; }
+    /// Changes apply from the next connection on.
+    security::Credentials &credentials() { return m_setup.credentials; }
+    /// Empty without a connection.
+    QList<QSslCertificate> serverChain() const
+    {
+        return m_connection ? m_connection->socket().peerCertificateChain()
+                            : QList<QSslCertificate>();
+    }
 
     State state() const override { return m_state; }
     QCborMap welcome() const override { return m_welcome; }

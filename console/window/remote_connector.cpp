@@ -3,6 +3,7 @@
 
 #include "console/scripting/script_supervisor.h"
 #include "console/session/remote_client.h"
+#include "console/session/renewal.h"
 #include "shared/base/log.h"
 #include "shared/security/join_token.h"
 #include "shared/security/verify.h"
@@ -79,11 +80,12 @@ Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &pr
     QObject::connect(
         client.get(), &session::RemoteClient::addressesLearnt, client.get(),
         [profiles = m_profiles, known = *chosen](const QStringList &addresses) {
-            session::Profile more = known;
+            auto more = profiles->store().load(known.name).value_or(known); // it may be renewed
             more.addresses = addresses;
             if (const auto kept = profiles->store().update(more); !kept)
                 qCWarning(lcSession).noquote() << kept.error().text();
         });
+    session::Renewal::attach(*client, m_profiles, chosen->name);
     client->connectToCluster();
     return std::unique_ptr<session::Client>(std::move(client));
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Compiles the nouns' meta-objects.
+#include "shared/model/access_entry.h"
 #include "shared/model/alarm.h"
 #include "shared/model/fleet_task.h"
 #include "shared/model/journal_line.h"

@@ -16,6 +16,7 @@ namespace qd::rpc {
 struct Caller {
     security::Identity identity;
     security::Role role = security::Role::None;
+    QByteArray certificatePem = {}; ///< of the connection on which the call arrived
     QString text() const { return identity.text(); }
 };
 

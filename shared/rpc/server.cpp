@@ -6,10 +6,16 @@
 #include "shared/rpc/server_session.h"
 #include "shared/security/verify.h"
 
+#include <QPointer>
+
 namespace qd::rpc {
 namespace {
 
 constexpr int kHandshakeMs = 5'000;
+/// What is buffered for a connection while the gate decides.
+constexpr qint64 kUnadmittedBytes = 64 * 1024;
+/// A caller that revoked or removed itself still gets the reply. New calls are refused at once.
+constexpr int kLastReplyMs = 500;
 
 QString peerText(const QSslSocket &socket)
 {
@@ -66,49 +72,91 @@ qsizetype Server::sessions() const
     return findChildren<ServerSession *>(QString(), Qt::FindDirectChildrenOnly).size();
 }
 
-Result<Caller> Server::callerOf(const QSslSocket &socket) const
+Result<security::Peer> Server::peerOf(const QSslSocket &socket) const
 {
     const QByteArray protocol = socket.sslConfiguration().nextNegotiatedProtocol();
     if (protocol == security::alpnJoin)
-        return Caller{};
+        return security::Peer{};
     if (protocol != security::alpnControl)
         return fail(
             code::denied, QStringLiteral("The peer speaks neither qd-ctl/1 nor qd-join/1."));
-    auto who = security::verifyPeer(socket.peerCertificate(), m_credentials.authority);
-    if (!who)
-        return fail(who.error());
-    if (who->kind == security::Identity::Kind::Person && who->role == security::Role::None)
+    const QList<QSslCertificate> chain = socket.peerCertificateChain();
+    auto peer =
+        m_gate ? m_gate->identify(chain) : security::identify(chain, m_credentials.authority);
+    if (!peer)
+        return peer;
+    const security::Identity &who = peer->identity;
+    if (who.kind == security::Identity::Kind::Person && who.role == security::Role::None)
         return fail(Error{
             code::denied,
             QStringLiteral("The certificate of \"%1\" has a role that this cluster does not know.")
-                .arg(who->name),
+                .arg(who.name),
             {{QStringLiteral("reason"), security::reason::wrongRole}},
             nullptr});
-    // A node asks for itself only what a viewer may; more comes with the role of whom it speaks
-    // for.
-    const auto role =
-        who->kind == security::Identity::Kind::Node ? security::Role::Viewer : who->role;
-    return Caller{*who, role};
+    return peer;
 }
 
 void Server::welcomeNext()
 {
     while (m_server.hasPendingConnections()) {
-        std::unique_ptr<QSslSocket> socket(
-            static_cast<QSslSocket *>(m_server.nextPendingConnection()));
-        auto caller = callerOf(*socket);
-        if (!caller) {
-            refuse(*socket, caller.error());
-            socket->setParent(&m_server);
-            QSslSocket *const leaving = socket.release();
-            connect(leaving, &QSslSocket::disconnected, leaving, &QObject::deleteLater);
-            leaving->disconnectFromHost();
+        // A child of m_server until it has a session.
+        const QPointer socket(static_cast<QSslSocket *>(m_server.nextPendingConnection()));
+        socket->setParent(&m_server);
+        const auto peer = peerOf(*socket);
+        if (!peer) {
+            refuse(*socket, peer.error());
+        } else if (!m_gate || peer->key.isEmpty()) {
+            openSession(*socket, *peer);
+        } else {
+            socket->setReadBufferSize(kUnadmittedBytes);
+            m_gate->admit(*peer, [this, socket, peer = *peer](const Result<void> &admitted) {
+                if (!socket)
+                    return;
+                socket->setReadBufferSize(0);
+                if (socket->state() != QAbstractSocket::ConnectedState)
+                    socket->deleteLater();
+                else if (admitted)
+                    openSession(*socket, peer);
+                else
+                    refuse(*socket, admitted.error());
+            });
+        }
+    }
+}
+
+void Server::openSession(QSslSocket &socket, const security::Peer &peer)
+{
+    // A node asks for itself only what a viewer may; more comes with the role of whom it speaks
+    // for.
+    const bool isNode = peer.identity.kind == security::Identity::Kind::Node;
+    Caller caller{peer.identity, isNode ? security::Role::Viewer : peer.identity.role};
+    if (!peer.key.isEmpty())
+        caller.certificatePem = socket.peerCertificate().toPem();
+    qCInfo(lcControl).noquote() << "connected" << peerText(socket) << "as" << caller.text();
+    auto connection = std::make_unique<Connection>(std::unique_ptr<QSslSocket>(&socket), m_limits);
+    // The session owns itself by way of the server and leaves when its connection ends.
+    auto *const session =
+        new ServerSession(std::move(connection), std::move(caller), m_about, m_methods, this);
+    if (!m_gate || peer.key.isEmpty())
+        return;
+    session->setFilter(
+        [gate = m_gate, peer](const Call &call) { return gate->permit(peer, call); });
+    m_peers.insert(session, peer);
+    connect(session, &QObject::destroyed, this, [this, session] { m_peers.remove(session); });
+}
+
+void Server::recheck()
+{
+    for (auto it = m_peers.begin(); it != m_peers.end();) {
+        const auto accepted = m_gate->check(it.value());
+        if (accepted) {
+            ++it;
             continue;
         }
-        qCInfo(lcControl).noquote() << "connected" << peerText(*socket) << "as" << caller->text();
-        auto connection = std::make_unique<Connection>(std::move(socket), m_limits);
-        // The session owns itself by way of the server and leaves when its connection ends.
-        new ServerSession(std::move(connection), *std::move(caller), m_about, m_methods, this);
+        ServerSession *const session = it.key();
+        QTimer::singleShot(
+            kLastReplyMs, session, [session, why = accepted.error()] { session->close(why); });
+        it = m_peers.erase(it);
     }
 }
 
@@ -120,6 +168,8 @@ void Server::refuse(QSslSocket &socket, const Error &why)
     const QCborMap sorry{
         {QStringLiteral("id"), 1}, {QStringLiteral("error"), codec::errorToCbor(why)}};
     socket.write(encodeFrame(sorry));
+    connect(&socket, &QSslSocket::disconnected, &socket, &QObject::deleteLater);
+    socket.disconnectFromHost();
 }
 
 } // namespace qd::rpc

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/rpc/gate.h"
 #include "shared/rpc/methods.h"
 #include "shared/security/tls.h"
 #include "shared/security/tls_server.h"
@@ -34,17 +35,26 @@ public:
     /// New connections use these; for a certificate that was renewed.
     void setCredentials(const security::Credentials &credentials);
     qsizetype sessions() const;
+    /// Set it before the first connection. It must outlive the server.
+    void setGate(Gate &gate) { m_gate = &gate; }
+    /// Closes the connections that the gate no longer accepts.
+    void recheck();
+    /// The holders of the open connections that the gate admitted.
+    QList<security::Peer> peers() const { return m_peers.values(); }
 
 private:
     void welcomeNext();
     void refuse(QSslSocket &socket, const Error &why);
-    Result<Caller> callerOf(const QSslSocket &socket) const;
+    Result<security::Peer> peerOf(const QSslSocket &socket) const;
+    void openSession(QSslSocket &socket, const security::Peer &peer);
 
     security::TlsServer m_server;
     security::Credentials m_credentials;
     About m_about;
     const Methods &m_methods;
     Limits m_limits;
+    Gate *m_gate = nullptr;
+    QHash<ServerSession *, security::Peer> m_peers;
 };
 
 } // namespace qd::rpc

@@ -75,6 +75,10 @@ bool ServerSession::incoming(const QCborMap &frame)
             m_connection->close(welcome.error());
         return true;
     }
+    if (const auto permitted = m_filter ? m_filter(*call) : Result<void>(); !permitted) {
+        call->reply(fail(permitted.error()));
+        return true;
+    }
     begin(call);
     return true;
 }

@@ -15,6 +15,11 @@ public:
         const Methods &methods, Server *parent);
     ~ServerSession() override;
 
+    /// Runs before each call after the hello; an error becomes the call's reply.
+    using Filter = std::function<Result<void>(const Call &)>;
+    void setFilter(Filter filter) { m_filter = std::move(filter); }
+    void close(const Error &why) { m_connection->close(why); }
+
 private:
     struct Watch {
         CollectionPtr collection;
@@ -46,6 +51,7 @@ private:
     qint64 m_nextSub = 1;
     int m_subscribing = 0; ///< that are not answered yet
     bool m_greeted = false;
+    Filter m_filter;
 };
 
 } // namespace qd::rpc

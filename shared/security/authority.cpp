@@ -178,8 +178,10 @@ Result<Authority> Authority::create(const QString &clusterName, const Validity &
     const ssl::Certificate out(X509_new());
     X509 *made = out.get();
     X509_NAME *name = X509_get_subject_name(made);
+    // The random OU gives each CA of a cluster its own subject. See also predatesKeyRecords().
     const bool ok = X509_set_version(made, 2) && setSerial(made) && setValidity(made, validity) &&
                     addText(name, "O", QStringLiteral("Quarterdeck")) &&
+                    addText(name, "OU", QString::fromLatin1(SystemRandom::bytes(8).toHex())) &&
                     addText(name, "CN", clusterName + QStringLiteral(" cluster")) &&
                     X509_set_issuer_name(made, name) && X509_set_pubkey(made, key->get()) &&
                     addExtension(made, made, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
@@ -226,6 +228,34 @@ Result<QByteArray> Authority::issueForRequest(
     if (!key || X509_REQ_verify(request->get(), key) != 1)
         return fail(bad(QStringLiteral("The certificate request is not signed by its own key.")));
     return issue(*this, key, subject, validity);
+}
+
+Result<QByteArray>
+Authority::reissue(const QByteArray &certificatePem, const Subject &subject) const
+{
+    const auto old = ssl::certificateFromPem(certificatePem);
+    if (!old)
+        return fail(old.error());
+    return issue(*this, X509_get0_pubkey(old->get()), subject, Validity::days(kCertificateDays));
+}
+
+Result<QByteArray> Authority::crossSign(const Authority &successor) const
+{
+    const auto issuer = ssl::certificateFromPem(m_certificate);
+    const auto key = ssl::keyFromPem(m_key);
+    if (!issuer || !key)
+        return fail(!issuer ? issuer.error() : key.error());
+    const auto copy = ssl::certificateFromPem(successor.m_certificate);
+    if (!copy)
+        return fail(copy.error());
+    X509 *made = copy->get();
+    const bool ok = setSerial(made) &&
+                    X509_set_issuer_name(made, X509_get_subject_name(issuer->get())) &&
+                    addExtension(made, issuer->get(), NID_authority_key_identifier, "keyid") &&
+                    X509_sign(made, key->get(), EVP_sha256()) > 0;
+    if (!ok)
+        return fail(ssl::lastError(QStringLiteral("Cross-signing the new CA")));
+    return ssl::toPem(made);
 }
 
 } // namespace qd::security

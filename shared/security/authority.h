@@ -44,6 +44,11 @@ public:
         const QByteArray &requestPem, const Subject &subject,
         const Validity &validity = Validity::days(kCertificateDays)) const;
 
+    /// A certificate for the public key of an existing one.
+    Result<QByteArray> reissue(const QByteArray &certificatePem, const Subject &subject) const;
+    /// A certificate for the key and subject of `successor`, signed by this CA.
+    Result<QByteArray> crossSign(const Authority &successor) const;
+
     const QByteArray &certificatePem() const { return m_certificate; }
     const QByteArray &keyPem() const { return m_key; }
 

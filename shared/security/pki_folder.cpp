@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/security/pki_folder.h"
 
+#include "shared/security/trust.h"
+
 #include <QDir>
 #include <QFile>
 #include <QSaveFile>
@@ -13,6 +15,22 @@ constexpr auto kAuthorityCertificate = "ca.crt";
 constexpr auto kAuthorityKey = "ca.key";
 constexpr auto kNodeCertificate = "node.crt";
 constexpr auto kNodeKey = "node.key";
+constexpr auto kHistory = "ca-history.crt";
+/// The new CA's key, its certificate and its history, while they are being installed.
+constexpr auto kInstall = "ca-install.pem";
+
+QByteArray stagedName(const QByteArray &certificatePem)
+{
+    return "ca-next-" + keyId(QSslCertificate(certificatePem)).toLatin1() + ".key";
+}
+
+QByteArray joinedPem(const QList<QSslCertificate> &certificates)
+{
+    QByteArray out;
+    for (const QSslCertificate &certificate : certificates)
+        out += certificate.toPem();
+    return out;
+}
 
 Result<void> first(const Result<void> &a, const Result<void> &b)
 {
@@ -102,6 +120,7 @@ Result<Credentials> PkiFolder::node() const
     auto out = Credentials::fromPem(*certificate, *key, *authorityPem);
     if (!out)
         return fail(out.error().during(QStringLiteral("Cannot use the keys in %1").arg(m_path)));
+    out->history = QSslCertificate::fromData(read(kHistory).value_or(QByteArray()));
     return out;
 }
 
@@ -128,9 +147,10 @@ Result<bool> PkiFolder::renewIfDue(const Subject &node, const QDateTime &now) co
     const auto current = this->node();
     if (!current)
         return fail(current.error());
-    const QDateTime from = current->certificate.effectiveDate();
-    const qint64 life = from.secsTo(current->certificate.expiryDate());
-    if (from.secsTo(now) < life / 3 * 2 || !QFile::exists(file(kAuthorityKey)))
+    // A certificate from the future was issued while the clock was ahead.
+    const bool due =
+        isRenewalDue(current->certificate, now) || now < current->certificate.effectiveDate();
+    if (!due || !QFile::exists(file(kAuthorityKey)))
         return false;
     const auto issuer = authority();
     const auto key = read(kNodeKey);
@@ -142,6 +162,57 @@ Result<bool> PkiFolder::renewIfDue(const Subject &node, const QDateTime &now) co
     if (const auto saved = saveNode(*renewed, *key); !saved)
         return fail(saved.error());
     return true;
+}
+
+Result<void> PkiFolder::stageAuthority(const Authority &next) const
+{
+    return write(stagedName(next.certificatePem()).constData(), next.keyPem());
+}
+
+Result<Authority> PkiFolder::stagedAuthority(const QByteArray &certificatePem) const
+{
+    const auto key = read(stagedName(certificatePem).constData());
+    if (!key)
+        return fail(key.error());
+    return Authority::load(certificatePem, *key);
+}
+
+Result<void> PkiFolder::installAuthority(
+    const Authority &next, const QList<QSslCertificate> &history, const Subject &node) const
+{
+    const auto begun = write(kInstall, next.keyPem() + next.certificatePem() + joinedPem(history));
+    return begun ? finishInstall(node) : begun;
+}
+
+Result<void> PkiFolder::finishInstall(const Subject &node) const
+{
+    if (!QFile::exists(file(kInstall)))
+        return {};
+    const auto bundle = read(kInstall);
+    const auto nodeKey = read(kNodeKey);
+    if (!bundle || !nodeKey)
+        return fail(!bundle ? bundle.error() : nodeKey.error());
+    const QList<QSslCertificate> certificates = QSslCertificate::fromData(*bundle);
+    const auto next = Authority::load(
+        certificates.value(0).toPem(), bundle->left(bundle->indexOf("-----BEGIN CERTIFICATE")));
+    if (!next)
+        return fail(next.error().during(QStringLiteral("Cannot use %1").arg(file(kInstall))));
+    const auto certificate = next->issueForKey(*nodeKey, node);
+    if (!certificate)
+        return fail(certificate.error());
+    auto saved = write(kHistory, joinedPem(certificates.mid(1)));
+    if (saved)
+        saved = saveAuthority(next->certificatePem(), next->keyPem());
+    if (saved)
+        saved = write(kNodeCertificate, *certificate);
+    if (!saved)
+        return saved;
+    QDir directory(m_path);
+    for (const QString &staged : directory.entryList({QStringLiteral("ca-next-*.key")}))
+        directory.remove(staged);
+    if (!QFile::remove(file(kInstall)))
+        return fail(code::io, QStringLiteral("Cannot delete %1.").arg(file(kInstall)));
+    return {};
 }
 
 } // namespace qd::security

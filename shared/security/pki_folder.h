@@ -35,8 +35,19 @@ public:
     /// For `init`: a new authority, and the first node's certificate from it.
     Result<Credentials> create(const QString &clusterName, const Subject &node) const;
     /// Issues the node's certificate anew (same key, same names) once two thirds of its life are
-    /// over and the authority's key is here. True: it was renewed.
+    /// over, or if it is not valid yet, and the authority's key is here. True: it was renewed.
     Result<bool> renewIfDue(const Subject &node, const QDateTime &now) const;
+
+    /// Keeps the key of a CA that is not in use yet.
+    Result<void> stageAuthority(const Authority &next) const;
+    /// code::notFound if the key for this CA certificate was not staged.
+    Result<Authority> stagedAuthority(const QByteArray &certificatePem) const;
+    /// Replaces the CA and its history, reissues the node's certificate and deletes the staged
+    /// keys. After a crash, either nothing has changed or finishInstall() completes the change.
+    Result<void> installAuthority(
+        const Authority &next, const QList<QSslCertificate> &history, const Subject &node) const;
+    /// Does nothing unless installAuthority() was interrupted.
+    Result<void> finishInstall(const Subject &node) const;
 
 private:
     QString file(const char *name) const;

@@ -15,6 +15,11 @@ QSslConfiguration base(const QList<QByteArray> &protocols)
     return tls;
 }
 
+QList<QSslCertificate> chainOf(const Credentials &credentials)
+{
+    return QList{credentials.certificate, credentials.authority} + credentials.history;
+}
+
 } // namespace
 
 Result<Credentials> Credentials::fromPem(
@@ -42,7 +47,7 @@ Result<Credentials> Credentials::fromPem(
 QSslConfiguration serverTls(const Credentials &credentials, const QList<QByteArray> &protocols)
 {
     QSslConfiguration tls = base(protocols);
-    tls.setLocalCertificateChain({credentials.certificate, credentials.authority});
+    tls.setLocalCertificateChain(chainOf(credentials));
     tls.setPrivateKey(credentials.key);
     tls.setCaCertificates({credentials.authority});
     return tls;
@@ -51,7 +56,7 @@ QSslConfiguration serverTls(const Credentials &credentials, const QList<QByteArr
 QSslConfiguration clientTls(const Credentials &credentials, const QByteArray &protocol)
 {
     QSslConfiguration tls = base({protocol});
-    tls.setLocalCertificateChain({credentials.certificate, credentials.authority});
+    tls.setLocalCertificateChain(chainOf(credentials));
     tls.setPrivateKey(credentials.key);
     tls.setCaCertificates({credentials.authority});
     return tls;

@@ -7,6 +7,7 @@
 #include <QSslCertificate>
 #include <QSslConfiguration>
 #include <QSslKey>
+#include <functional>
 
 namespace qd::security {
 
@@ -20,6 +21,10 @@ struct Credentials {
     QSslCertificate certificate;
     QSslKey key;
     QSslCertificate authority;
+    /// A node's CA history (trust.h), sent after `authority`. Empty if the CA was never replaced.
+    QList<QSslCertificate> history = {};
+    /// Optional. Replaces the default check of verifyServer().
+    std::function<Result<void>(const QList<QSslCertificate> &chain)> checkServer = {};
 
     /// code::badInput when a PEM does not load, or the key is not the certificate's.
     static Result<Credentials> fromPem(

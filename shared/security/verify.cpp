@@ -85,6 +85,21 @@ QString fingerprintText(const QByteArray &fingerprint)
     return out;
 }
 
+Identity claimedIdentity(const QSslCertificate &certificate)
+{
+    const ssl::Certificate parsed = ssl::certificateFromDer(certificate.toDer());
+    Identity identity = parsed ? identityOf(parsed.get()) : Identity();
+    identity.name = commonName(certificate);
+    return identity;
+}
+
+bool isSignedBy(const QSslCertificate &certificate, const QSslCertificate &authority)
+{
+    const ssl::Certificate parsed = ssl::certificateFromDer(certificate.toDer());
+    const ssl::Certificate issuer = ssl::certificateFromDer(authority.toDer());
+    return parsed && issuer && signedBy(parsed.get(), issuer.get());
+}
+
 Result<Identity> verifyPeer(
     const QSslCertificate &certificate, const QSslCertificate &authority, const QDateTime &now)
 {
@@ -155,6 +170,12 @@ Result<QSslCertificate> verifyByFingerprint(
     for (const QSslCertificate &authority : chain) {
         if (!sameBytes(keyFingerprint(authority), fingerprint))
             continue;
+        // After the server's own certificate and its CA comes the CA history.
+        if (chain.indexOf(authority) > 1 && !isSignedBy(chain.first(), authority))
+            return refuse(
+                reason::replacedAuthority,
+                QStringLiteral("The token was created before the cluster's CA was replaced. "
+                               "Create a new token. Nothing was sent."));
         const auto node = verifyNode(chain.first(), authority, now);
         if (!node)
             return fail(node.error());
@@ -164,7 +185,9 @@ Result<QSslCertificate> verifyByFingerprint(
         reason::wrongFingerprint,
         QStringLiteral("The server's authority has the fingerprint %1; the token names %2. "
                        "Nothing was sent.")
-            .arg(fingerprintText(keyFingerprint(chain.last())), fingerprintText(fingerprint)));
+            .arg(
+                fingerprintText(keyFingerprint(chain.value(1, chain.first()))),
+                fingerprintText(fingerprint)));
 }
 
 } // namespace qd::security

@@ -26,7 +26,15 @@ inline const QString notYetValid = QStringLiteral("not_yet_valid");
 inline const QString wrongKind = QStringLiteral("wrong_kind");
 inline const QString wrongRole = QStringLiteral("wrong_role");
 inline const QString wrongFingerprint = QStringLiteral("wrong_fingerprint");
+inline const QString revoked = QStringLiteral("revoked");
+inline const QString notMember = QStringLiteral("not_member");
+inline const QString replacedAuthority = QStringLiteral("replaced_authority");
 } // namespace reason
+
+/// The identity that a certificate names. Nothing is verified.
+Identity claimedIdentity(const QSslCertificate &certificate);
+/// Whether `authority` signed `certificate`. Dates are not checked.
+bool isSignedBy(const QSslCertificate &certificate, const QSslCertificate &authority);
 
 /// Whom the certificate speaks for, if the cluster's authority signed it and its time is now. The
 /// TLS layer has proved already that the peer holds its key. Error code::denied, see `reason`.

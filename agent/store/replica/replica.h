@@ -144,6 +144,7 @@ public:
     quint64 leaderChanges() const { return m_leaderChanges; }
     /// As raft has it: the newest in the log. Empty before a newcomer has heard of any.
     const raft::Membership &membership() const { return m_knownMembership; }
+    const raft::Membership &appliedMembership() const { return m_appliedMembership; }
     raft::Index applied() const { return m_applied; }
     raft::Index committed() const { return m_raft ? m_raft->commitIndex() : 0; }
     raft::Term term() const { return m_raft ? m_raft->term() : 0; }

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/access/gatekeeper.h"
+#include "agent/access/local_ca.h"
+#include "agent/access/registry.h"
+#include "shared/rpc/methods.h"
+
+#include <QObject>
+#include <QTimer>
+
+namespace qd::control {
+class ControlService;
+}
+namespace qd::peer {
+class Network;
+}
+
+namespace qd::access {
+
+/// Connects the module to both TLS ports and serves the access.* methods.
+class Service : public QObject {
+    Q_OBJECT
+public:
+    struct Cluster {
+        store::StoreClient &store;
+        peer::Network &network;
+        const Clock &clock;
+        std::function<Roster()> roster;
+        std::function<quint64()> leader;
+    };
+    Service(LocalCa::Setup setup, const Cluster &cluster);
+
+    /// Call it before the event loop accepts a connection. `control` must stay valid until stop().
+    Result<void> start(control::ControlService &control);
+    void stop();
+
+    void membersChanged() { m_registry.refreshRoster(); }
+    /// Puts the node's certificate on disk into use, without a restart.
+    Result<void> reloadCertificate() { return m_ca.load(); }
+    const security::Credentials &credentials() const { return m_ca.credentials(); }
+
+private:
+    void addMethods(rpc::Methods &methods);
+    void useCredentials();
+    void enforce();
+    void noteConnections();
+    void publish();
+    api::CaRotation progress() const;
+    Result<security::Peer> consoleOf(const rpc::Caller &caller) const;
+    qint64 now() const { return m_clock.wallUs() / 1'000'000; }
+
+    Task<api::Listing<AccessEntry>> list(rpc::Caller caller);
+    Task<api::Revocation> revoke(api::RevokeRequest request);
+    Task<api::RenewedCertificate> renew(rpc::Caller caller);
+    Task<api::CaRotation> rotate(rpc::Caller caller);
+    Result<api::CaKey> handOverKey(const rpc::Caller &caller, const QString &caId) const;
+    Task<> recordPairing(QByteArray certificatePem);
+
+    peer::Network &m_network;
+    const Clock &m_clock;
+    QString m_machineId;
+    control::ControlService *m_control = nullptr;
+    Registry m_registry;
+    Gatekeeper m_gate;
+    LocalCa m_ca;
+    rpc::Collection<AccessEntry> m_rows;
+    QTimer m_rosterTimer;
+    QTimer m_seenTimer;
+    QTimer m_publishTimer;
+    QObject m_calls; ///< owns the running handlers; declared last, so they are cancelled first
+};
+
+} // namespace qd::access
