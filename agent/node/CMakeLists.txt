@@ -3,4 +3,5 @@ qd_library(qd_node
           qd_fleet qd_fleet_methods qd_fleet_http qd_journal_reader qd_membership qd_nodeunits qd_update qd_config
           qd_enginelink
           qd_events
+          qd_access
           Qt6::Core Qt6::Network PkgConfig::SYSTEMD)

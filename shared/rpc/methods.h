@@ -16,8 +16,9 @@ namespace qd::rpc {
 struct Caller {
     security::Identity identity;
     security::Role role = security::Role::None;
-    QString origin = {};    ///< of a routed call: the original caller, as text
-    bool isAudited = false; ///< of a routed call: the routing node records it
+    QByteArray certificatePem = {}; ///< of the connection on which the call arrived
+    QString origin = {};            ///< of a routed call: the original caller, as text
+    bool isAudited = false;         ///< of a routed call: the routing node records it
     QString text() const { return origin.isEmpty() ? identity.text() : origin; }
 };
 
