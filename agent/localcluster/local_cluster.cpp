@@ -292,6 +292,8 @@ Result<void> LocalCluster::pairConsole()
          QStringLiteral("admin")});
     if (!token)
         return fail(token.error().during(QStringLiteral("pairing the console")));
+    // The key stays in a file. Later, the marker keeps qdctl from moving it to the keychain.
+    qputenv("QD_KEYCHAIN", "off");
     const auto paired = ask(
         {ownProgram(QStringLiteral("qdctl")), QStringLiteral("--config"), config,
          QStringLiteral("pair"), *token, QStringLiteral("--address"), first.address,

@@ -37,6 +37,23 @@ void Program::run(const QStringList &words)
         return;
     }
     m_opened = *opened;
+    if (!m_opened.prepare)
+        return useClient();
+    m_opened.prepare(
+        m_line.values.has(m_line.applet->patientWith), this, [this](const auto &client) {
+            if (m_over)
+                return;
+            if (!client) {
+                m_out.error(explain(client.error()));
+                return end(statusOf(client.error()));
+            }
+            m_opened.client = *client;
+            useClient();
+        });
+}
+
+void Program::useClient()
+{
     const bool there = m_opened.client->state() == session::Client::State::Connected;
     if (there || m_line.values.has(m_line.applet->patientWith))
         begin();

@@ -10,6 +10,10 @@ struct Opened {
     std::shared_ptr<session::Client> client;
     QString cluster;  ///< for messages
     int attempts = 1; ///< after so many troubles it is clear that nobody answers
+    /// If set, `client` is null and this supplies it, after the keychain and the jump host.
+    /// `patient`: the command keeps retrying, so an unreachable jump host is no error yet.
+    using Ready = std::function<void(const Result<std::shared_ptr<session::Client>> &)>;
+    std::function<void(bool patient, QObject *context, const Ready &)> prepare = {};
 };
 
 /// From one command line to one exit status.
@@ -32,6 +36,7 @@ Q_SIGNALS:
 
 private:
     bool answerAtOnce(const CommandLine &line);
+    void useClient();
     void awaitConnection();
     void begin();
     void end(int status);

@@ -16,9 +16,11 @@ void DemoConnector::forget(const QString &profile)
 }
 
 void DemoConnector::beginPairing(
-    const QString &token, const QString &address, std::function<void(const Result<QString> &)> done)
+    const QString &token, const QString &address, const QString &via,
+    std::function<void(const Result<QString> &)> done)
 {
     m_pairingAddress = address;
+    m_pairingVia = via;
     if (!token.startsWith(QLatin1String("qd1."))) {
         done(fail(code::badInput, QStringLiteral("This is not a join token: it begins with qd1.")));
         return;
@@ -30,7 +32,7 @@ void DemoConnector::confirmPairing(
     const QString &profileName, std::function<void(const Result<QString> &)> done)
 {
     const QString name = profileName.isEmpty() ? QStringLiteral("harbour-2") : profileName;
-    m_profiles.append({name, QStringLiteral("harbour"), m_pairingAddress});
+    m_profiles.append({name, QStringLiteral("harbour"), m_pairingAddress, m_pairingVia});
     done(name);
 }
 

@@ -43,7 +43,7 @@ public:
     Result<std::unique_ptr<session::Client>> open(const QString &profile) override;
     void forget(const QString &profile) override;
     void beginPairing(
-        const QString &token, const QString &address,
+        const QString &token, const QString &address, const QString &via,
         std::function<void(const Result<QString> &)> done) override;
     void confirmPairing(
         const QString &profileName, std::function<void(const Result<QString> &)> done) override;
@@ -60,6 +60,7 @@ private:
     DemoClock m_clock;
     QString m_kind;
     QString m_pairingAddress;
+    QString m_pairingVia;
     QList<models::ProfileEntry> m_profiles{
         {QStringLiteral("harbour"), QStringLiteral("harbour"), QStringLiteral("127.0.0.11")},
         {QStringLiteral("staging"), QStringLiteral("quay-staging"),

@@ -83,6 +83,7 @@ Result<ssh::Target> Ssh::targetAt(const QString &host, quint16 port) const
     ssh::Target out;
     out.host = host;
     out.port = port;
+    out.prompter = ssh::promptOnTerminal;
     out.user = m_global.text(QStringLiteral("ssh-username"));
     out.timeoutMs = int(m_global.text(QStringLiteral("ssh-timeout")).toDouble() * 1000);
     out.keyFile = ssh::fullPath(m_global.text(QStringLiteral("ssh-key-file")));

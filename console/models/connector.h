@@ -12,7 +12,8 @@ namespace qd::models {
 struct ProfileEntry {
     QString name;
     QString clusterName;
-    QString address; ///< the first one that is tried
+    QString address;  ///< the first one that is tried
+    QString via = {}; ///< the SSH jump host, if any
 };
 
 /// Where a window's clients come from: the user's profiles and pairing, or a test's invention.
@@ -21,13 +22,20 @@ public:
     virtual ~Connector() = default;
 
     virtual QList<ProfileEntry> profiles() const = 0;
+    using Done = std::function<void(const Result<void> &)>;
+    /// Precedes open(): reads the key from the keychain and logs in to the jump host. It replaces
+    /// an earlier call, and may call `done` at once.
+    virtual void prepare(const QString & /*profile*/, const Done &done) { done({}); }
+    /// Precedes forget(): deletes the key from the keychain.
+    virtual void removeKey(const QString & /*profile*/, const Done &done) { done({}); }
     /// A client that has begun to connect.
     virtual Result<std::unique_ptr<session::Client>> open(const QString &profile) = 0;
     virtual void forget(const QString &profile) = 0;
 
     /// Connects and answers with the authority's fingerprint; no secret has left.
+    /// `via` is an SSH jump host or empty.
     virtual void beginPairing(
-        const QString &token, const QString &address,
+        const QString &token, const QString &address, const QString &via,
         std::function<void(const Result<QString> &)> done) = 0;
     /// The user has agreed: asks for a certificate and answers with the new profile's name.
     virtual void confirmPairing(

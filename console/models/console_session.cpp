@@ -88,6 +88,7 @@ QVariantList ConsoleSession::profiles() const
         out.append(QVariantMap{
             {QStringLiteral("name"), profile.name},
             {QStringLiteral("clusterName"), profile.clusterName},
+            {QStringLiteral("via"), profile.via},
             {QStringLiteral("address"), profile.address}});
     return out;
 }
@@ -101,7 +102,17 @@ void ConsoleSession::setNotice(const QString &notice)
 void ConsoleSession::connectTo(const QString &profile)
 {
     disconnectFrom();
-    auto client = m_connector.open(profile);
+    setNotice(QStringLiteral("Connecting to %1 …").arg(profile));
+    m_connector.prepare(profile, [self = QPointer(this), profile](const Result<void> &prepared) {
+        if (self)
+            self->openProfile(profile, prepared);
+    });
+}
+
+void ConsoleSession::openProfile(const QString &profile, const Result<void> &prepared)
+{
+    setNotice({});
+    auto client = prepared.and_then([&] { return m_connector.open(profile); });
     if (!client) {
         m_trouble = client.error().text();
         Q_EMIT linkChanged();
@@ -203,8 +214,15 @@ void ConsoleSession::takeState(session::Client::State state)
 
 void ConsoleSession::forget(const QString &profile)
 {
-    m_connector.forget(profile);
-    Q_EMIT profilesChanged();
+    m_connector.removeKey(profile, [self = QPointer(this), profile](const Result<void> &removed) {
+        if (self && !removed)
+            Q_EMIT self->failed(
+                QStringLiteral("Cannot forget %1").arg(profile), removed.error().text());
+        if (!self || !removed)
+            return;
+        self->m_connector.forget(profile);
+        Q_EMIT self->profilesChanged();
+    });
 }
 
 void ConsoleSession::setPairing(Pairing pairing, const QString &trouble)
@@ -214,13 +232,14 @@ void ConsoleSession::setPairing(Pairing pairing, const QString &trouble)
     Q_EMIT pairingChanged();
 }
 
-void ConsoleSession::beginPairing(const QString &token, const QString &address)
+void ConsoleSession::beginPairing(const QString &token, const QString &address, const QString &via)
 {
     m_fingerprint.clear();
     setPairing(Asking);
     const QPointer<ConsoleSession> self(this);
     m_connector.beginPairing(
-        token.trimmed(), address.trimmed(), [self](const Result<QString> &fingerprint) {
+        token.trimmed(), address.trimmed(), via.trimmed(),
+        [self](const Result<QString> &fingerprint) {
             if (!self || self->m_pairing != Asking)
                 return;
             if (fingerprint)

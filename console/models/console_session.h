@@ -81,7 +81,7 @@ public:
     /// What the program does before there is a cluster to connect to, or why it could not.
     QString notice() const { return m_notice; }
     void setNotice(const QString &notice);
-    /// {name, clusterName, address} each.
+    /// {name, clusterName, address, via} each.
     QVariantList profiles() const;
     Pairing pairing() const { return m_pairing; }
     QString fingerprint() const { return m_fingerprint; }
@@ -110,7 +110,8 @@ public:
     Q_INVOKABLE void connectTo(const QString &profile);
     Q_INVOKABLE void disconnectFrom();
     Q_INVOKABLE void forget(const QString &profile);
-    Q_INVOKABLE void beginPairing(const QString &token, const QString &address);
+    Q_INVOKABLE void
+    beginPairing(const QString &token, const QString &address, const QString &via = {});
     Q_INVOKABLE void confirmPairing(const QString &profileName);
     Q_INVOKABLE void cancelPairing();
     /// load, start, stop, unload, destroy.
@@ -141,6 +142,7 @@ Q_SIGNALS:
     void failed(const QString &what, const QString &why);
 
 private:
+    void openProfile(const QString &profile, const Result<void> &prepared);
     void takeState(session::Client::State state);
     void setRestarting(bool restarting);
     void restart(const session::RestartScope &scope);

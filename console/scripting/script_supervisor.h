@@ -23,6 +23,10 @@ public:
     /// A text that is in no file; `shownName` is what errors call it.
     void startText(const QString &text, const QString &shownName, const QStringList &arguments);
     void stop();
+    void setEnvironment(const QProcessEnvironment &values)
+    {
+        m_process.setProcessEnvironment(values);
+    }
     bool isRunning() const { return m_process.state() != QProcess::NotRunning; }
     qint64 processId() const { return m_process.processId(); }
 

@@ -27,6 +27,12 @@ Pairing::Pairing(security::JoinToken token, QString address, QObject *parent)
 {
 }
 
+void Pairing::setRoute(const Route &route)
+{
+    m_via = route.via();
+    m_client.setTunnel(route.tunnel());
+}
+
 void Pairing::begin(std::function<void(Result<QString>)> done)
 {
     const auto [host, port] = splitAddress(m_address);
@@ -65,6 +71,7 @@ void Pairing::confirm(
             profile.clusterName = answer->value(QLatin1String("clusterName")).toString();
             profile.name = profileName.isEmpty() ? profile.clusterName : profileName;
             profile.addresses = {m_address};
+            profile.via = m_via;
             profile.authority = answer->value(QLatin1String("ca")).toString().toLatin1();
             profile.certificate = answer->value(QLatin1String("certificate")).toString().toLatin1();
             const auto usable =

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/session/profile.h"
+#include "console/session/route.h"
 #include "shared/rpc/join_client.h"
 
 namespace qd::session {
@@ -21,6 +22,8 @@ public:
     /// `address`: "host" or "host:port".
     Pairing(security::JoinToken token, QString address, QObject *parent = nullptr);
 
+    /// Call it before `begin`. The profile keeps the route.
+    void setRoute(const Route &route);
     /// The fingerprint, for the user to compare.
     void begin(std::function<void(Result<QString>)> done);
     /// `profileName` empty: the cluster's name; `userName` goes into the certificate.
@@ -30,6 +33,7 @@ public:
 
 private:
     QString m_address;
+    QString m_via;
     rpc::JoinClient m_client;
 };
 

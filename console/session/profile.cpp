@@ -28,6 +28,7 @@ Result<Profile> readProfile(const QString &path)
         out.addresses.append(address.toString());
     out.authority = json.value(QLatin1String("authority")).toString().toLatin1();
     out.certificate = json.value(QLatin1String("certificate")).toString().toLatin1();
+    out.via = json.value(QLatin1String("via")).toString();
     if (out.name.isEmpty() || out.authority.isEmpty() || out.certificate.isEmpty())
         return fail(code::corrupt, QStringLiteral("%1 is not a profile.").arg(path));
     return out;
@@ -79,13 +80,15 @@ Result<void> ProfileStore::update(const Profile &profile)
 {
     if (profile.name.isEmpty())
         return fail(code::badInput, QStringLiteral("A profile needs a name."));
-    const QJsonObject json{
+    QJsonObject json{
         {QStringLiteral("name"), profile.name},
         {QStringLiteral("clusterId"), profile.clusterId},
         {QStringLiteral("clusterName"), profile.clusterName},
         {QStringLiteral("addresses"), QJsonArray::fromStringList(profile.addresses)},
         {QStringLiteral("authority"), QString::fromLatin1(profile.authority)},
         {QStringLiteral("certificate"), QString::fromLatin1(profile.certificate)}};
+    if (!profile.via.isEmpty())
+        json.insert(QStringLiteral("via"), profile.via);
     return writePrivately(file(profile.name), QJsonDocument(json).toJson());
 }
 

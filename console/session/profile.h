@@ -18,6 +18,7 @@ struct Profile {
     QStringList addresses;  ///< "host" or "host:port"; the first is tried first
     QByteArray authority;   ///< PEM
     QByteArray certificate; ///< PEM
+    QString via;            ///< SSH jump host as "[user@]host[:port]"; empty: none
     bool operator==(const Profile &) const = default;
 };
 

@@ -91,6 +91,7 @@ void RemoteClient::tryNext()
     target.client = m_setup.clientName;
     target.timeoutMs = m_setup.connectMs;
     target.limits = m_setup.limits;
+    target.tunnel = m_setup.tunnel;
     target.verify = [root =
                          m_setup.credentials.authority](const QSslSocket &socket) -> Result<void> {
         const auto node = security::verifyNode(socket.peerCertificate(), root);

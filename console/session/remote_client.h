@@ -28,6 +28,7 @@ public:
         int firstPauseMs = 200;
         int longestPauseMs = 5'000;
         rpc::Limits limits;
+        rpc::Tunnel tunnel; ///< for every node; empty: connect directly
     };
     explicit RemoteClient(Setup setup, QObject *parent = nullptr);
     ~RemoteClient() override;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/session/user_profiles.h"
 
+#include <QFile>
+
 namespace qd::session {
 namespace {
 
@@ -9,12 +11,28 @@ QString inside(const QString &folder, const QString &name)
     return (folder.isEmpty() ? configFolder() : folder) + QLatin1Char('/') + name;
 }
 
+/// `quarterdeckd local up` leaves this marker. Deleting such a cluster's directory must not leave
+/// keychain entries behind.
+bool belongsToLocalCluster(const QString &folder)
+{
+    return QFile::exists(inside(folder, QStringLiteral("local.paired")));
+}
+
 } // namespace
 
 UserProfiles::UserProfiles(const QString &folder)
-    : m_secrets(inside(folder, QStringLiteral("keys")))
+    : m_secrets(inside(folder, QStringLiteral("keys")), belongsToLocalCluster(folder))
     , m_store(inside(folder, QStringLiteral("profiles")), m_secrets)
 {
+}
+
+void UserProfiles::add(
+    const Profile &profile, const QByteArray &keyPem, const KeyStore::Stored &done)
+{
+    m_secrets.store(profile.name, keyPem, [this, profile, done](const Result<QString> &warning) {
+        const auto saved = warning ? m_store.update(profile) : Result<void>();
+        done(saved ? warning : fail(saved.error()));
+    });
 }
 
 Result<Profile> UserProfiles::choose(const QString &name) const

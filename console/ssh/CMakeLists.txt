@@ -1,3 +1,3 @@
-# SSH as a client: a connection, what runs through it, and who the server is. It owns no terminal and asks nobody.
+# SSH as a client: connections and channels, host key checks, authentication, ssh_config and jump hosts.
 qd_library(qd_ssh
     LINKS qd_base Qt6::Core Qt6::Network PkgConfig::SSH)

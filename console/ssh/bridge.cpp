@@ -16,7 +16,13 @@ void bridge(
         socket->write(bytes);
     });
     QObject::connect(socket, &QLocalSocket::disconnected, channel, &Channel::endInput);
-    QObject::connect(channel, &Channel::ended, channel, &QObject::deleteLater);
+    QObject::connect(channel, &Channel::ended, channel, [channel, socket] {
+        // Deliver the last bytes before the socket is destroyed.
+        QObject::connect(socket, &QLocalSocket::disconnected, channel, &QObject::deleteLater);
+        socket->disconnectFromServer();
+        if (socket->state() == QLocalSocket::UnconnectedState)
+            channel->deleteLater();
+    });
     if (socket->state() != QLocalSocket::ConnectedState)
         channel->endInput(); // nobody is there
     else if (socket->bytesAvailable() > 0)

@@ -106,6 +106,7 @@ bool Channel::step()
         } else {
             m_steps.pop_front();
             m_isOpen = true;
+            tellSoon();
         }
     }
     if (m_isOver)
@@ -159,7 +160,9 @@ void Channel::tell()
     const QPointer<Channel> self(this); // whoever hears of it may be done with it
     const QByteArray out = std::exchange(m_out, {});
     const QByteArray errors = std::exchange(m_errors, {});
-    if (!out.isEmpty())
+    if (m_isOpen && !std::exchange(m_reportedOpen, true))
+        Q_EMIT opened();
+    if (self && !out.isEmpty())
         Q_EMIT received(out);
     if (self && !errors.isEmpty())
         Q_EMIT complained(errors);

@@ -36,8 +36,11 @@ public:
     /// Nothing more will be written.
     void endInput();
     void resize(const TerminalSize &size);
+    bool isOpen() const { return m_isOpen; }
 
 Q_SIGNALS:
+    /// The server has accepted the channel. Precedes received().
+    void opened();
     void received(const QByteArray &bytes);
     /// Standard error, where there is no terminal.
     void complained(const QByteArray &bytes);
@@ -74,6 +77,7 @@ private:
     QByteArray m_errors;
     bool m_hasWritten = false;
     bool m_isOver = false;
+    bool m_reportedOpen = false;
     bool m_toldEnd = false;
     bool m_tells = false;
     int m_status = 0;

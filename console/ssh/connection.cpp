@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ssh/connection.h"
 
+#include "console/ssh/authenticator.h"
 #include "console/ssh/bridge.h"
 #include "shared/base/signs_of_life.h"
 
@@ -17,17 +18,26 @@ constexpr int kAgainMs = 20;
 /// Who has a shell on a machine that has died hears of it after so long.
 constexpr int kSilentSeconds = 30;
 
-HostKey::Standing standingOf(ssh_session session)
+PublicKey serverKey(ssh_session session)
 {
-    switch (ssh_session_is_known_server(session)) {
-    case SSH_KNOWN_HOSTS_OK:
-        return HostKey::Standing::Known;
-    case SSH_KNOWN_HOSTS_CHANGED:
-    case SSH_KNOWN_HOSTS_OTHER: // it is asked for a key of a kind that the file has
-        return HostKey::Standing::Changed;
-    default:
-        return HostKey::Standing::New;
+    PublicKey out;
+    ssh_key key = nullptr;
+    if (ssh_get_server_publickey(session, &key) != SSH_OK)
+        return out;
+    if (char *text = nullptr; ssh_pki_export_pubkey_base64(key, &text) == SSH_OK) {
+        out = {ssh_key_type_to_char(ssh_key_type(key)), text};
+        ssh_string_free_char(text);
     }
+    ssh_key_free(key);
+    return out;
+}
+
+/// The host and port under which known_hosts lists the server. An alias has no port.
+std::pair<QString, quint16> listedAs(const Target &target)
+{
+    if (target.hostKeyAlias.isEmpty())
+        return {target.host, target.port};
+    return {target.hostKeyAlias, Target().port};
 }
 
 QByteArray hashOf(ssh_key key, ssh_publickey_hash_type type)
@@ -41,9 +51,10 @@ QByteArray hashOf(ssh_key key, ssh_publickey_hash_type type)
     return out;
 }
 
-HostKey shownKey(ssh_session session, const Target &target)
+HostKey shownKey(ssh_session session, const Target &target, const KnownKeys &known)
 {
-    HostKey out{hostText(target.host, target.port), {}, {}, standingOf(session), {}};
+    const QString name = std::apply(hostText, listedAs(target));
+    HostKey out{name, {}, {}, known.standingOf(serverKey(session)), {}};
     ssh_key key = nullptr;
     if (ssh_get_server_publickey(session, &key) != SSH_OK)
         return out;
@@ -88,7 +99,7 @@ Connection::~Connection()
     m_writable.reset();
     ssh_event_free(m_event);
     ssh_free(m_session); // with its socket, whoever has made that
-    if (m_step == Step::Closed && m_target.descriptor >= 0)
+    if (m_callbacks->userdata == nullptr && m_target.descriptor >= 0) // never configured
         ::close(m_target.descriptor);
 }
 
@@ -101,8 +112,10 @@ void Connection::configure()
     set(SSH_OPTIONS_HOST, isPlainIpv6 ? QStringLiteral("[%1]").arg(m_target.host) : m_target.host);
     set(SSH_OPTIONS_USER, m_target.user);
     set(SSH_OPTIONS_GLOBAL_KNOWNHOSTS, QStringLiteral("/dev/null"));
-    if (!m_target.knownHosts.isEmpty())
-        set(SSH_OPTIONS_KNOWNHOSTS, m_target.knownHosts);
+    set(SSH_OPTIONS_KNOWNHOSTS, QStringLiteral("/dev/null")); // see known_hosts.h
+    set(SSH_OPTIONS_HOSTKEYS, QString::fromLatin1(m_knownKeys.preferredAlgorithms()));
+    if (!m_target.proxyCommand.isEmpty()) // libssh expands the tokens once more
+        set(SSH_OPTIONS_PROXYCOMMAND, QString(m_target.proxyCommand).replace(u'%', "%%"));
     const int port = m_target.port;
     ssh_options_set(m_session, SSH_OPTIONS_PORT, &port);
     const int atOnce = 1;
@@ -122,6 +135,14 @@ void Connection::configure()
 
 void Connection::open()
 {
+    if (!m_target.knownHosts.isEmpty()) {
+        const auto [host, port] = listedAs(m_target);
+        const auto known =
+            readKnownHosts(QStringList{m_target.knownHosts} + m_target.extraKnownHosts, host, port);
+        if (!known)
+            return lose(known.error().code, known.error().message);
+        m_knownKeys = *known;
+    }
     configure();
     m_step = Step::Reaching;
     m_limit.start(m_target.timeoutMs);
@@ -155,7 +176,7 @@ void Connection::judgeServer()
     m_step = Step::Proving;
     if (m_target.knownHosts.isEmpty())
         return;
-    const HostKey key = shownKey(m_session, m_target);
+    const HostKey key = shownKey(m_session, m_target, m_knownKeys);
     if (key.standing == HostKey::Standing::Known)
         return;
     m_step = Step::Asking;
@@ -164,6 +185,8 @@ void Connection::judgeServer()
         this, [this, key] { Q_EMIT hostKeyShown(key); }, Qt::QueuedConnection);
     if (key.standing == HostKey::Standing::Changed)
         lose(codeHostKey, QStringLiteral("host key mismatch"));
+    if (key.standing == HostKey::Standing::Revoked)
+        lose(codeHostKey, QStringLiteral("host key is revoked"));
 }
 
 bool Connection::trust()
@@ -172,36 +195,32 @@ bool Connection::trust()
         return false;
     m_step = Step::Proving;
     m_limit.start(m_target.timeoutMs);
-    const bool isKept = ssh_session_update_known_hosts(m_session) == SSH_OK;
+    const bool isKept = appendKnownHost(
+        m_target.knownHosts, std::apply(hostText, listedAs(m_target)), serverKey(m_session),
+        m_target.hashKnownHosts);
     QMetaObject::invokeMethod(this, &Connection::drive, Qt::QueuedConnection);
     return isKept;
 }
 
-/// Shows the keys that the agent has, or the one of the file.
-int Connection::tryKey()
-{
-    if (m_target.keyFile.isEmpty())
-        return ssh_userauth_agent(m_session, nullptr);
-    ssh_key key = nullptr;
-    const QByteArray path = m_target.keyFile.toLocal8Bit();
-    if (ssh_pki_import_privkey_file(path.constData(), nullptr, nullptr, nullptr, &key) != SSH_OK) {
-        lose(code::io, QStringLiteral("cannot read the private key %1").arg(m_target.keyFile));
-        return SSH_AUTH_AGAIN;
-    }
-    const int result = ssh_userauth_publickey(m_session, nullptr, key);
-    ssh_key_free(key);
-    return result;
-}
-
 void Connection::proveUser()
 {
-    const int result = tryKey();
-    if (result == SSH_AUTH_AGAIN)
+    if (!m_authenticator) {
+        m_authenticator = std::make_unique<Authenticator>(m_session, m_target);
+        connect(m_authenticator.get(), &Authenticator::resumed, this, [this] {
+            m_step = Step::Proving;
+            m_limit.start(m_target.timeoutMs);
+            drive();
+        });
+    }
+    const auto progress = m_authenticator->step();
+    if (!progress)
+        return lose(progress.error().code, progress.error().message);
+    if (*progress == Authenticator::Progress::WaitingForUser) {
+        m_step = Step::Unlocking;
+        m_limit.stop();
+    }
+    if (*progress != Authenticator::Progress::Done)
         return;
-    if (result == SSH_AUTH_ERROR)
-        return lose(code::unreachable, QString::fromUtf8(ssh_get_error(m_session)));
-    if (result != SSH_AUTH_SUCCESS)
-        return lose(code::denied, QStringLiteral("the server accepts none of the keys"));
     m_step = Step::Ready;
     m_limit.stop();
     m_event = ssh_event_new();
@@ -228,7 +247,8 @@ void Connection::serve()
 void Connection::watch()
 {
     const int descriptor = ssh_get_fd(m_session);
-    const bool isOn = descriptor >= 0 && m_step != Step::Asking && m_step != Step::Over;
+    const bool isOn = descriptor >= 0 && m_step != Step::Asking && m_step != Step::Unlocking &&
+                      m_step != Step::Over;
     if (isOn && !m_readable) {
         using Notifier = QSocketNotifier;
         m_readable = std::make_unique<Notifier>(descriptor, Notifier::Read);

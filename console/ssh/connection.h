@@ -3,6 +3,8 @@
 
 #include "console/ssh/channel.h"
 #include "console/ssh/host_key.h"
+#include "console/ssh/known_hosts.h"
+#include "console/ssh/prompt.h"
 
 #include <QPointer>
 #include <QSocketNotifier>
@@ -14,15 +16,29 @@ struct ssh_callbacks_struct;
 
 namespace qd::ssh {
 
+class Authenticator;
+
 /// A server, and how one comes in.
 struct Target {
     QString host;
     quint16 port = 22;
     QString user;
     QString knownHosts;     ///< the file; empty: whatever key the server shows will do
-    QString keyFile;        ///< a private key without a passphrase; none: the agent's will do
+    QString keyFile;        ///< the only key to offer; none: the agent's and identityFiles
     int timeoutMs = 10'000; ///< until it is ready, but for the time that a person needs
     int descriptor = -1;    ///< of a stream that leads there already; it is taken over
+    Prompter prompter;      ///< asks for passphrases
+
+    // The remaining settings come from ssh_config(5).
+    enum class NewHostKeys { Ask, Accept, Reject };
+    NewHostKeys newHostKeys = NewHostKeys::Ask; ///< applied by the handler of hostKeyShown()
+    QStringList extraKnownHosts;                ///< read, but never written
+    QString hostKeyAlias;
+    bool hashKnownHosts = false;
+    QStringList identityFiles;
+    bool identitiesOnly = false;
+    std::optional<QString> agentSocket; ///< default: SSH_AUTH_SOCK; empty: no agent
+    QString proxyCommand;
 };
 
 /// "~/x" is below the home of whoever runs this.
@@ -39,7 +55,7 @@ struct Surroundings {
 inline const QString codeHostKey = QStringLiteral("ssh.host_key");
 
 /// A connection to an SSH server. Its calls wait for nothing but the agent and, for a name, the
-/// resolver. It asks no one: whether the server is the right one, its owner finds out. Signals come
+/// resolver. Whether the server is the right one, its owner finds out. Signals come
 /// from the event loop, never from inside a call.
 class Connection : public QObject {
     Q_OBJECT
@@ -64,13 +80,12 @@ Q_SIGNALS:
     void ended(const qd::Error &error);
 
 private:
-    enum class Step { Closed, Reaching, Asking, Proving, Ready, Over };
+    enum class Step { Closed, Reaching, Asking, Proving, Unlocking, Ready, Over };
     void configure();
     void drive();
     bool reachServer();
     void judgeServer();
     void proveUser();
-    int tryKey();
     void serve();
     void watch();
     void lose(const QString &code, const QString &why);
@@ -81,6 +96,8 @@ private:
     ssh_session_struct *m_session;
     ssh_event_struct *m_event = nullptr;
     std::unique_ptr<ssh_callbacks_struct> m_callbacks;
+    KnownKeys m_knownKeys;
+    std::unique_ptr<Authenticator> m_authenticator;
     Step m_step = Step::Closed;
     bool m_lendsAgent = false;
     QList<QPointer<Channel>> m_channels;

@@ -46,6 +46,12 @@ QString trustedNote(const HostKey &key)
 QString changedWarning(const HostKey &key, const QString &file)
 {
     const QString line(59, u'@');
+    if (key.standing == HostKey::Standing::Revoked)
+        return QStringLiteral(
+                   "%1\n@       WARNING: REVOKED HOST KEY DETECTED!               @\n%1\n"
+                   "The %2 host key for %3 is marked as revoked in %4.\n"
+                   "A stolen key may be in use to impersonate this host.")
+            .arg(line, key.algorithm, key.host, file);
     return line +
            QStringLiteral("\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\n") +
            line +

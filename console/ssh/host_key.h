@@ -11,6 +11,7 @@ struct HostKey {
         Known,
         New,     ///< a person has to say whether it is the right one
         Changed, ///< the file has another one: perhaps it is somebody else
+        Revoked, ///< the file marks it as @revoked
     };
     QString host;        ///< as in such a file: "10.0.0.1", "[10.0.0.1]:2222"
     QString algorithm;   ///< "RSA", "ECDSA", "ssh-ed25519"
@@ -29,7 +30,7 @@ QString trustQuestion(const HostKey &key);
 bool isYes(const QString &answer);
 /// After a yes.
 QString trustedNote(const HostKey &key);
-/// `file`: of the known hosts.
+/// For a changed or revoked key. `file`: of the known hosts.
 QString changedWarning(const HostKey &key, const QString &file);
 
 } // namespace qd::ssh

@@ -44,6 +44,7 @@ RemoteShell *Shells::add(const QString &address, const QString &name)
     target.host = address;
     target.port = quint16(m_port);
     target.user = m_user;
+    target.prompter = m_prompts.prompter();
     target.keyFile = ssh::fullPath(m_keyFile);
     target.knownHosts = ssh::fullPath(m_knownHosts);
     m_shells.push_back(std::make_unique<RemoteShell>(target, name));

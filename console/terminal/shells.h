@@ -2,6 +2,7 @@
 #pragma once
 
 #include "remote_shell.h"
+#include "ssh_prompts.h"
 
 #include <QVariantList>
 #include <vector>
@@ -21,6 +22,7 @@ class Shells : public QObject {
     Q_PROPERTY(QString user MEMBER m_user NOTIFY wayChanged)
     Q_PROPERTY(int port MEMBER m_port NOTIFY wayChanged)
     Q_PROPERTY(QString keyFile MEMBER m_keyFile NOTIFY wayChanged)
+    Q_PROPERTY(qd::terminal::SshPrompts *prompts READ prompts CONSTANT)
 public:
     explicit Shells(QObject *parent = nullptr);
     ~Shells() override;
@@ -31,6 +33,8 @@ public:
     void setCurrentTab(int tab);
     /// Null when there is none.
     RemoteShell *current() const;
+    /// Shared by the shells and the jump host.
+    SshPrompts *prompts() { return &m_prompts; }
 
     /// One more, at this address, and it is the current one.
     Q_INVOKABLE void open(const QString &address, const QString &name);
@@ -46,6 +50,7 @@ Q_SIGNALS:
     void opened();
 
 private:
+    SshPrompts m_prompts;
     QString m_user;
     int m_port = 22;
     QString m_keyFile;

@@ -69,6 +69,8 @@ int show(models::Connector &connector, const window::Options &options, window::L
     window::Look look(options.configFolder);
     if (const auto opened = stage.open(options.dark.value_or(look.dark()), options.size); !opened)
         return complain(opened.error());
+    if (auto *const remote = dynamic_cast<window::RemoteConnector *>(&connector))
+        remote->setPrompter(stage.shells().prompts()->prompter());
     look.follow(stage.window());
     stage.window()->requestActivate();
     if (nodes) {

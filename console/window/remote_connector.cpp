@@ -3,6 +3,7 @@
 
 #include "console/scripting/script_supervisor.h"
 #include "console/session/remote_client.h"
+#include "console/ssh/passphrase_cache.h"
 #include "shared/base/log.h"
 #include "shared/security/join_token.h"
 #include "shared/security/verify.h"
@@ -32,6 +33,8 @@ public:
     }
     void start(const QString &text, const QString &fileName) override
     {
+        const ssh::PassphraseHandover handover; // the script's process logs in to the jump host too
+        m_supervisor.setEnvironment(handover.environment());
         m_supervisor.startText(text, fileName, {});
     }
     void stop() override { m_supervisor.stop(); }
@@ -60,8 +63,35 @@ QList<models::ProfileEntry> RemoteConnector::profiles() const
     QList<models::ProfileEntry> out;
     const QList<session::Profile> all = m_profiles->store().all();
     for (const session::Profile &profile : all)
-        out.append({profile.name, profile.clusterName, profile.addresses.value(0)});
+        out.append({profile.name, profile.clusterName, profile.addresses.value(0), profile.via});
     return out;
+}
+
+void RemoteConnector::prepare(const QString &profile, const Done &done)
+{
+    m_preparation = std::make_unique<QObject>();
+    if (m_pairing) // closes its SSH session; it may be the caller
+        m_pairing.release()->deleteLater();
+    const auto chosen = m_profiles->choose(profile);
+    if (!chosen)
+        return done(fail(chosen.error()));
+    const auto route = session::Route::create(chosen->via, m_prompter);
+    if (!route)
+        return done(fail(route.error()));
+    m_route = *route;
+    m_profiles->keys().unlock(
+        chosen->name,
+        [this, context = QPointer(m_preparation.get()), done](const Result<void> &unlocked) {
+            if (context && unlocked)
+                m_route.open(context, done);
+            else if (context)
+                done(unlocked);
+        });
+}
+
+void RemoteConnector::removeKey(const QString &profile, const Done &done)
+{
+    m_profiles->keys().removeFromKeychain(profile, done);
 }
 
 Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &profile)
@@ -75,6 +105,7 @@ Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &pr
     session::RemoteClient::Setup setup;
     setup.addresses = chosen->addresses;
     setup.credentials = *credentials;
+    setup.tunnel = std::exchange(m_route, {}).tunnel();
     auto client = std::make_unique<session::RemoteClient>(setup);
     QObject::connect(
         client.get(), &session::RemoteClient::addressesLearnt, client.get(),
@@ -94,15 +125,20 @@ void RemoteConnector::forget(const QString &profile)
 }
 
 void RemoteConnector::beginPairing(
-    const QString &token, const QString &address, std::function<void(const Result<QString> &)> done)
+    const QString &token, const QString &address, const QString &via,
+    std::function<void(const Result<QString> &)> done)
 {
     const auto parsed = security::JoinToken::parse(token);
     if (!parsed) {
         done(fail(parsed.error()));
         return;
     }
+    const auto route = session::Route::create(via, m_prompter);
+    if (!route)
+        return done(fail(route.error()));
     m_fingerprint = parsed->fingerprint;
     m_pairing = std::make_unique<session::Pairing>(*parsed, address);
+    m_pairing->setRoute(*route);
     m_pairing->begin(std::move(done));
 }
 
@@ -120,7 +156,7 @@ void RemoteConnector::confirmPairing(
     m_pairing->confirm(
         profileName, userName(),
         [this, done = std::move(done)](const Result<session::Paired> &paired) {
-            done(keep(paired));
+            keep(paired, done);
         });
 }
 
@@ -135,16 +171,20 @@ Result<void> RemoteConnector::requireFree(const QString &name) const
             .arg(name));
 }
 
-Result<QString> RemoteConnector::keep(const Result<session::Paired> &paired)
+void RemoteConnector::keep(
+    const Result<session::Paired> &paired, const std::function<void(const Result<QString> &)> &done)
 {
     if (!paired)
-        return fail(paired.error());
+        return done(fail(paired.error()));
     // The name may have come from the cluster only now.
-    if (const auto free = requireFree(paired->profile.name); !free)
-        return fail(free.error());
-    if (const auto saved = m_profiles->store().save(paired->profile, paired->keyPem); !saved)
-        return fail(saved.error());
-    return paired->profile.name;
+    const QString name = paired->profile.name;
+    if (const auto free = requireFree(name); !free)
+        return done(fail(free.error()));
+    m_profiles->add(paired->profile, paired->keyPem, [name, done](const Result<QString> &warning) {
+        if (warning && !warning->isEmpty())
+            qCWarning(lcSession).noquote() << *warning;
+        done(warning ? Result<QString>(name) : warning);
+    });
 }
 
 std::unique_ptr<models::ScriptRunner> RemoteConnector::scriptRunner(const QString &profile)

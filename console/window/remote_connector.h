@@ -13,11 +13,16 @@ public:
     /// `folder`: as of `--config`; `scriptProgram`: qdctl, which runs scripts.
     RemoteConnector(QString folder, QString scriptProgram);
 
+    /// Asks for SSH passphrases and host keys.
+    void setPrompter(const ssh::Prompter &prompter) { m_prompter = prompter; }
+
     QList<models::ProfileEntry> profiles() const override;
+    void prepare(const QString &profile, const Done &done) override;
+    void removeKey(const QString &profile, const Done &done) override;
     Result<std::unique_ptr<session::Client>> open(const QString &profile) override;
     void forget(const QString &profile) override;
     void beginPairing(
-        const QString &token, const QString &address,
+        const QString &token, const QString &address, const QString &via,
         std::function<void(const Result<QString> &)> done) override;
     void confirmPairing(
         const QString &profileName, std::function<void(const Result<QString> &)> done) override;
@@ -27,13 +32,18 @@ public:
 private:
     /// A name that stands for another cluster is not taken from it.
     Result<void> requireFree(const QString &name) const;
-    Result<QString> keep(const Result<session::Paired> &paired);
+    void keep(
+        const Result<session::Paired> &paired,
+        const std::function<void(const Result<QString> &)> &done);
 
     QString m_folder;
     QString m_scriptProgram;
     std::shared_ptr<session::UserProfiles> m_profiles;
     std::unique_ptr<session::Pairing> m_pairing;
-    QByteArray m_fingerprint; ///< of the authority that is being paired with
+    ssh::Prompter m_prompter;
+    session::Route m_route;                 ///< from prepare() until open()
+    std::unique_ptr<QObject> m_preparation; ///< the context of the latest prepare()
+    QByteArray m_fingerprint;               ///< of the authority that is being paired with
 };
 
 } // namespace qd::window

@@ -20,7 +20,7 @@ FocusScope {
 
     function begin(): void {
         if (token.text !== "" && address.text !== "" && !pair.busy)
-            pair.session.beginPairing(token.text, address.text);
+            pair.session.beginPairing(token.text, address.text, via.text);
     }
 
     onConfirmingChanged: {
@@ -65,7 +65,18 @@ FocusScope {
             placeholderText: "Token: qd1.…"
             mono: true
             enabled: !pair.busy
-            wrong: pair.session.pairingTrouble !== ""
+            wrong: pair.session.pairingTrouble !== "" && via.text === ""
+            onAccepted: pair.begin()
+        }
+        UiField {
+            id: via
+
+            objectName: "pairVia"
+            width: parent.width
+            visible: !pair.confirming
+            label: "SSH jump host"
+            placeholderText: "SSH jump host (optional), such as ann@bastion:22"
+            enabled: !pair.busy
             onAccepted: pair.begin()
         }
         FingerprintCard {
@@ -89,7 +100,7 @@ FocusScope {
             text: pair.session.pairingTrouble
             color: Theme.bad
             wrapMode: Text.Wrap
-            maximumLineCount: 5
+            maximumLineCount: 8
         }
         Row {
             anchors.right: parent.right

@@ -50,7 +50,7 @@ FocusScope {
             text: profiles.session.trouble
             color: Theme.bad
             wrapMode: Text.Wrap
-            maximumLineCount: 4
+            maximumLineCount: 8
         }
         UiButton {
             objectName: "pairAnother"

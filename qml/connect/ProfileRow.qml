@@ -53,6 +53,7 @@ Rectangle {
 
             width: parent.width
             text: (cluster !== row.modelData.name ? cluster + "  ·  " : "") + row.modelData.address
+                  + (row.modelData.via ? " via " + row.modelData.via : "")
             color: Theme.textMuted
             font.pixelSize: Theme.small
             Accessible.ignored: true

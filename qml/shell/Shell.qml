@@ -70,6 +70,7 @@ FocusScope {
             }
         }
     }
+    SshPromptDialog {}
     Toasts {
         id: toasts
 

@@ -29,7 +29,10 @@ public:
         m_timer.start(target.timeoutMs);
         m_socket->setSslConfiguration(target.tls);
         // The verdict on the certificate is `verify`'s; Qt only asks for it (QueryPeer).
-        m_socket->connectToHostEncrypted(target.address, target.port);
+        if (target.tunnel)
+            openTunnel();
+        else
+            m_socket->connectToHostEncrypted(target.address, target.port);
     }
 
     ~Attempt() override
@@ -43,6 +46,18 @@ private:
     QString where() const
     {
         return QStringLiteral("%1:%2: ").arg(m_target.address).arg(m_target.port);
+    }
+
+    void openTunnel()
+    {
+        m_timer.stop(); // the tunnel may have to prompt the user
+        m_target.tunnel(
+            m_target.address, m_target.port, m_socket.get(), [this](const Result<void> &opened) {
+                if (!opened)
+                    return finish(fail(opened.error()));
+                m_timer.start();
+                m_socket->startClientEncryption();
+            });
     }
 
     void greet()

@@ -9,6 +9,12 @@ namespace qd::rpc {
 
 inline constexpr quint16 kControlPort = 7443;
 
+/// Connects `socket` to an address by other means than TCP from this machine, within a time limit
+/// of its own. `done` is called from the event loop, unless the socket is destroyed first.
+using Tunnel = std::function<void(
+    const QString &address, quint16 port, QAbstractSocket *socket,
+    const std::function<void(const Result<void> &)> &done)>;
+
 /// Whom to call, and how to know that it is the one.
 struct Target {
     QString address;
@@ -19,6 +25,7 @@ struct Target {
     QString client;        ///< what the hello says of us
     int timeoutMs = 5'000; ///< for connection and hello together
     Limits limits;
+    Tunnel tunnel; ///< empty: connect directly
 };
 
 /// A connection that has been answered: TLS 1.3 tells a client "encrypted" before the server has

@@ -25,6 +25,7 @@ void JoinClient::connectTo(
     Target target;
     target.address = address;
     target.port = port;
+    target.tunnel = m_tunnel;
     target.tls = security::newcomerTls();
     target.client = QStringLiteral("newcomer");
     const QByteArray fingerprint = m_token.fingerprint;

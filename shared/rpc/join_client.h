@@ -17,6 +17,9 @@ public:
     explicit JoinClient(security::JoinToken token, QObject *parent = nullptr);
     ~JoinClient() override;
 
+    /// Call it before `connectTo`.
+    void setTunnel(const Tunnel &tunnel) { m_tunnel = tunnel; }
+
     /// The cluster's authority, once the server has proved that the token's fingerprint is its.
     /// code::denied with reason wrong_fingerprint: nothing secret was sent.
     void connectTo(
@@ -28,6 +31,7 @@ public:
 
 private:
     security::JoinToken m_token;
+    Tunnel m_tunnel;
     QSslCertificate m_authority;
     std::shared_ptr<Connection> m_connection;
 };

@@ -5,6 +5,8 @@ add_executable(qd_fuzz main.cpp memory_disk.cpp memory_disk.h mutator.cpp mutato
 target_include_directories(qd_fuzz PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(qd_fuzz PRIVATE qd_base qd_raft qd_wal qd_store qd_replica qd_peer qd_etcd qd_http qd_rpc
     qd_options qd_unitfile qd_cloudconfig qd_journal_reader qd_units_bus qd_units_engine_world PkgConfig::SYSTEMD Qt6::Core Qt6::DBus)
+target_sources(qd_fuzz PRIVATE targets/ssh_files.cpp)
+target_link_libraries(qd_fuzz PRIVATE qd_ssh)
 set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 
 # Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
@@ -12,7 +14,7 @@ set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-request form store-command keyspace rpc-frame)
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
-set(targets_base command-line)
+set(targets_base command-line ssh-files)
 set(all_targets)
 foreach(area store units cloudconfig base)
     set(seconds 12)

@@ -28,6 +28,7 @@ struct Target {
 std::vector<Target> targets();
 
 Target walTarget();
+Target sshFilesTarget();
 Target walSnapshotTarget();
 Target peerFrameTarget();
 Target snapshotShipTarget();

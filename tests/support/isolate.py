@@ -44,6 +44,7 @@ def main():
     parser.add_argument("--realtime", action="store_true", help="reserve a realtime CPU budget for the cgroup")
     parser.add_argument("command", nargs=argparse.REMAINDER)
     options = parser.parse_args()
+    os.environ["QD_KEYCHAIN"] = "off"  # a developer's session bus is reachable through the shared file system
     if os.geteuid() != 0:
         print("Not root: running without namespaces. Use ./qd test to run tests in parallel.", flush=True)
         os.execvp(options.command[0], options.command)

@@ -23,6 +23,8 @@ TIME_BOUNDS = os.environ.get("QD_TIME_BOUNDS") == "1"
 # How much longer than its deadline a wait may take while time bounds are not enforced.
 DEADLINE_FACTOR = 1 if TIME_BOUNDS else 4
 _proved = []
+# Keeps a suite that is started by hand out of the developer's keychain.
+os.environ["QD_KEYCHAIN"] = "off"
 
 
 def program(name):

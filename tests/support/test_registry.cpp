@@ -2,6 +2,7 @@
 #include "tests/support/test_registry.h"
 
 #include <cstdio>
+#include <cstdlib>
 #include <map>
 #include <string_view>
 
@@ -22,6 +23,7 @@ qd::test::Registration::Registration(const char *name, int (*main)(int, char **)
 
 int main(int argc, char **argv)
 {
+    setenv("QD_KEYCHAIN", "off", 1); // stay out of the developer's keychain
     const std::string_view path = argv[0];
     const auto found = tests().find(path.substr(path.rfind('/') + 1));
     if (found != tests().end())

@@ -47,17 +47,9 @@ Result<void> requireFree(Attempt &attempt, const QString &name)
                             .arg(name));
 }
 
-void save(Invocation &run, Attempt &attempt, const session::Paired &paired)
+void report(Invocation &run, const Attempt &attempt, const session::Paired &paired)
 {
     const session::Profile &profile = paired.profile;
-    // The name may have come from the cluster only now.
-    const auto free = requireFree(attempt, profile.name);
-    const auto saved =
-        free ? attempt.profiles.store().save(profile, paired.keyPem) : fail(free.error());
-    if (!saved) {
-        run.fail(saved.error());
-        return;
-    }
     if (run.json())
         run.out().json(
             {{QStringLiteral("profile"), profile.name},
@@ -69,6 +61,21 @@ void save(Invocation &run, Attempt &attempt, const session::Paired &paired)
         run.out().line(QStringLiteral("Paired with the cluster \"%1\" as %2; profile \"%3\".")
                            .arg(profile.clusterName, paired.role, profile.name));
     run.finish();
+}
+
+void save(Invocation &run, Attempt &attempt, const session::Paired &paired)
+{
+    // The name may have come from the cluster only now.
+    if (const auto free = requireFree(attempt, paired.profile.name); !free)
+        return run.fail(free.error());
+    attempt.profiles.add(
+        paired.profile, paired.keyPem, [&run, &attempt, paired](const Result<QString> &warning) {
+            if (!warning)
+                return run.fail(warning.error());
+            if (!warning->isEmpty())
+                run.out().note(*warning);
+            report(run, attempt, paired);
+        });
 }
 
 void confirm(Invocation &run, Attempt &attempt)
@@ -97,8 +104,17 @@ void pair(Invocation &run)
         run.wrongUsage(QStringLiteral("--address ADDRESS is missing: a node of the cluster."));
         return;
     }
+    const auto route =
+        session::Route::create(values.text(QStringLiteral("via")), ssh::promptOnTerminal);
+    if (!route && route.error().code == code::badInput)
+        return run.wrongUsage(explain(route.error()));
+    if (!route)
+        return run.fail(route.error());
+    if (values.has(QStringLiteral("via")) && route->via().isEmpty())
+        return run.wrongUsage(QStringLiteral("--via needs a jump host: [USER@]HOST[:PORT]"));
     Attempt &attempt = *run.keep(std::make_unique<Attempt>(
         values.text(QStringLiteral("config")), *token, values.text(QStringLiteral("address"))));
+    attempt.pairing.setRoute(*route);
     attempt.profileName = values.text(QStringLiteral("name"));
     if (!attempt.profileName.isEmpty()) {
         if (const auto free = requireFree(attempt, attempt.profileName); !free) {
@@ -127,15 +143,18 @@ Applet pairApplet()
     applet.summary = "Pair this user with a cluster using a one-time token.";
     applet.details =
         "The token contains the cluster's fingerprint, which is verified before any secret is\n"
-        "sent. The private key is generated locally and never leaves this machine.";
+        "sent. The private key is generated locally and never leaves this machine. It is\n"
+        "stored in the desktop's keychain if there is one, and otherwise in a file.";
     applet.arguments = {{"TOKEN", "token from `quarterdeckd token` or `qdctl cluster token`"}};
     applet.options = {
         {"address", "ADDRESS", "address of a cluster node, as host or host:port"},
         {"name", "NAME", "profile name (default: the cluster's name)"},
-        {"user", "USER", "user name in the certificate (default: user@host)"}};
+        {"user", "USER", "user name in the certificate (default: user@host)"},
+        {"via", "HOST", "SSH jump host, as [user@]host[:port] or an alias from ~/.ssh/config"}};
     applet.examples = QStringList{
         "qdctl pair qd1.8a0c...f2 --address 10.0.0.11",
-        "qdctl pair qd1.8a0c...f2 --address deck.example.org:7443 --name production"};
+        "qdctl pair qd1.8a0c...f2 --address deck.example.org:7443 --name production",
+        "qdctl pair qd1.8a0c...f2 --address 10.0.0.11 --via ann@bastion.example.org"};
     applet.needsCluster = false;
     applet.run = pair;
     return applet;

@@ -9,32 +9,46 @@
 namespace qd::cli {
 namespace {
 
-QJsonObject describe(const session::Profile &profile, const QDateTime &expires)
+QString locationName(session::KeyStore::Location location)
+{
+    using Location = session::KeyStore::Location;
+    if (location == Location::Missing)
+        return QStringLiteral("missing");
+    return location == Location::File ? QStringLiteral("file") : QStringLiteral("keychain");
+}
+
+QJsonObject
+describe(const session::Profile &profile, const QDateTime &expires, const QString &keyStore)
 {
     return {
         {QStringLiteral("name"), profile.name},
         {QStringLiteral("cluster"), profile.clusterName},
         {QStringLiteral("clusterId"), profile.clusterId},
         {QStringLiteral("addresses"), QJsonArray::fromStringList(profile.addresses)},
+        {QStringLiteral("keyStore"), keyStore},
+        {QStringLiteral("via"), profile.via},
         {QStringLiteral("expires"), expires.toMSecsSinceEpoch()}};
 }
 
 void list(Invocation &run)
 {
     session::UserProfiles profiles(run.values().text(QStringLiteral("config")));
-    Table table({"NAME", "CLUSTER", "EXPIRES", "ADDRESSES"});
+    Table table({"NAME", "CLUSTER", "EXPIRES", "ADDRESSES", "KEY", "VIA"});
     QJsonArray items;
     const QList<session::Profile> all = profiles.store().all();
     for (const session::Profile &profile : all) {
         const QDateTime expires = QSslCertificate(profile.certificate).expiryDate();
         const bool over = expires < QDateTime::currentDateTimeUtc();
-        items.append(describe(profile, expires));
+        const QString keyStore = locationName(profiles.keys().location(profile.name));
+        items.append(describe(profile, expires, keyStore));
         table.add(
             {profile.name,
              profile.clusterName,
              {expires.toLocalTime().toString(QStringLiteral("yyyy-MM-dd")),
               over ? Tone::Bad : Tone::Plain},
-             profile.addresses.join(QLatin1Char(' '))});
+             profile.addresses.join(QLatin1Char(' ')),
+             keyStore,
+             profile.via});
     }
     if (run.json())
         run.out().json({{QStringLiteral("revision"), 0}, {QStringLiteral("items"), items}});
@@ -52,6 +66,7 @@ Applet profileListApplet()
     Applet applet;
     applet.words = QStringList{"profile", "list"};
     applet.summary = "List the clusters that this user is paired with.";
+    applet.details = "KEY shows where the private key is stored, and VIA the SSH jump host.";
     applet.examples = QStringList{"qdctl profile list", "qdctl profile list --json"};
     applet.needsCluster = false;
     applet.run = list;

@@ -26,7 +26,8 @@ public:
     Result<std::unique_ptr<session::Client>> open(const QString &profile) override;
     void forget(const QString &) override {}
     void beginPairing(
-        const QString &, const QString &, std::function<void(const Result<QString> &)>) override
+        const QString &, const QString &, const QString &,
+        std::function<void(const Result<QString> &)>) override
     {
     }
     void confirmPairing(const QString &, std::function<void(const Result<QString> &)>) override {}

@@ -8,7 +8,8 @@ std::vector<Target> targets()
     return {walTarget(),         walSnapshotTarget(),  peerFrameTarget(), snapshotShipTarget(),
             raftMessageTarget(), httpRequestTarget(),  formTarget(),      storeCommandTarget(),
             keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),  cloudConfigTarget(),
-            logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget()};
+            logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget(),
+            sshFilesTarget()};
 }
 
 } // namespace qd::fuzz

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Terminal
+
+// Asks for the passphrase of an SSH key, or whether to trust a jump host's key.
+UiDialog {
+    id: dialog
+
+    readonly property SshPrompts prompts: Shells.prompts
+
+    function respond(response: string): void {
+        passphrase.clear();
+        dialog.prompts.respond(response);
+    }
+    function submit(): void {
+        dialog.respond(dialog.prompts.passphrase ? passphrase.text : "yes");
+    }
+
+    title: dialog.prompts.passphrase ? "Unlock SSH key" : "Trust this jump host?"
+    width: 520
+    closePolicy: UiDialog.NoAutoClose
+
+    contentItem: Column {
+        spacing: Theme.md
+        Keys.onEscapePressed: dialog.respond("")
+
+        UiText {
+            width: parent.width
+            text: dialog.title
+            font.pixelSize: Theme.heading
+            font.weight: Font.DemiBold
+        }
+        UiText {
+            width: parent.width
+            text: dialog.prompts.passphrase
+                  ? "Enter the passphrase for this key. It is remembered until the console exits."
+                  : "The host key of " + dialog.prompts.subject + " is unknown. Compare its "
+                    + "fingerprint with the one that the host's administrator gives you."
+            color: Theme.textMuted
+            wrapMode: Text.Wrap
+            lineHeight: 1.3
+        }
+        Rectangle {
+            width: parent.width
+            height: detail.implicitHeight + Theme.sm * 2
+            radius: Theme.radiusSmall
+            color: Theme.sunken
+            border.color: Theme.line
+
+            UiText {
+                id: detail
+
+                anchors.fill: parent
+                anchors.margins: Theme.sm
+                text: dialog.prompts.passphrase ? dialog.prompts.subject
+                                                : dialog.prompts.fingerprint
+                mono: true
+                wrapMode: Text.WrapAnywhere
+                maximumLineCount: 5
+            }
+        }
+        UiField {
+            id: passphrase
+
+            objectName: "sshPassphrase"
+            width: parent.width
+            visible: dialog.prompts.passphrase
+            label: "Passphrase"
+            placeholderText: "Passphrase"
+            echoMode: TextInput.Password
+            wrong: dialog.prompts.retry
+            onAccepted: dialog.submit()
+        }
+        UiText {
+            visible: dialog.prompts.retry
+            text: "Wrong passphrase. Try again."
+            color: Theme.bad
+        }
+        Row {
+            anchors.right: parent.right
+            spacing: Theme.sm
+
+            UiButton {
+                id: cancelButton
+
+                text: "Cancel"
+                onClicked: dialog.respond("")
+            }
+            UiButton {
+                primary: true
+                text: dialog.prompts.passphrase ? "Unlock" : "Trust and connect"
+                onClicked: dialog.submit()
+            }
+        }
+    }
+    Connections {
+        target: dialog.prompts
+
+        function onChanged(): void {
+            if (!dialog.prompts.pending) {
+                passphrase.clear();
+                dialog.close();
+                return;
+            }
+            dialog.open();
+            const first = dialog.prompts.passphrase ? passphrase : cancelButton;
+            first.forceActiveFocus(Qt.TabFocusReason);
+        }
+    }
+}

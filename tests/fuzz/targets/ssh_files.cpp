@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/ssh/client_config.h"
+#include "console/ssh/known_hosts.h"
+#include "tests/fuzz/target.h"
+
+namespace qd::fuzz {
+namespace {
+
+const QByteArray kKey = "AAAAC3NzaC1lZDI1NTE5AAAAIGFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFh";
+
+/// No other line may undo a revocation.
+Finding parseKnownHosts(const QByteArray &input)
+{
+    ssh::KnownKeys known;
+    known.parse(input + "\n@revoked * ssh-ed25519 " + kKey, "jump", 2222);
+    if (known.standingOf({"ssh-ed25519", kKey}) != ssh::HostKey::Standing::Revoked)
+        return {"a revoked key is accepted", {}};
+    return {{}, QByteArray::number(known.trusted.size()) + known.preferredAlgorithms()};
+}
+
+/// The input includes itself. No setting may override the user and port of the destination.
+Finding parseClientConfig(const QByteArray &input)
+{
+    const ssh::ConfigFile file{"config", input.left(4096)};
+    ssh::ClientConfig config({"ann", "jump", 2222}, "me", "/home/me");
+    const auto include = [&file](const QString &) {
+        return Result<QList<ssh::ConfigFile>>(QList{file});
+    };
+    const auto target = config.parse(file, include).and_then([&] { return config.target(); });
+    if (!target)
+        return {{}, target.error().code.toUtf8()};
+    if (target->user != u"ann" || target->port != 2222)
+        return {"the configuration overrides the destination", {}};
+    return {
+        {},
+        QByteArray::number(target->identityFiles.size()) + target->proxyCommand.left(3).toUtf8()};
+}
+
+Finding parseSshFiles(const QByteArray &input)
+{
+    const Finding hosts = parseKnownHosts(input);
+    const Finding config = parseClientConfig(input);
+    return {hosts.complaint + config.complaint, hosts.way + ' ' + config.way};
+}
+
+QByteArrayList sshFileSeeds()
+{
+    return {
+        "[jump]:2222,!other ssh-ed25519 " + kKey + " comment\n|1|c2FsdA==|aGFzaA== ssh-rsa AAAA\n",
+        "@cert-authority *.example ssh-ed25519 " + kKey + "\n# comment\nju?p ssh-ed25519 " + kKey,
+        "Host j* !x\n HostName=%h.example\n IdentityFile \"~/a b\"\n ProxyJump a,u@b:2\n",
+        "Match !user bob host jump\n Port 22\n IdentityAgent none\nHost no\n Include more\n"};
+}
+
+} // namespace
+
+Target sshFilesTarget()
+{
+    return {"ssh-files", sshFileSeeds, parseSshFiles};
+}
+
+} // namespace qd::fuzz
