@@ -38,7 +38,7 @@ FocusScope {
             width: parent.width
             visible: !pair.confirming
             text: "An administrator makes a token: qdctl cluster token --kind console. Paste it "
-                  + "here, with the address of any node."
+                  + "here, with the address of any node and, if needed, an SSH jump host."
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3

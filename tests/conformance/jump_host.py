@@ -135,6 +135,7 @@ class JumpHost(ClientCase):
         self.qdctl("store", "set", "/large", "--stdin", stdin=value)
         self.assertEqual(self.qdctl("store", "get", "/large").stdout.strip(), value)
         self.run_script()
+        self.assertIn(self.cluster.addresses[0], self.qdctl("fleet", "list-machines").stdout)
         self.assertEqual(self.profiles()[0]["via"], VIA)  # also after it has learnt the other addresses
         self.stop_sshd()
         self.assertIn(f"jump host {VIA}: Connection refused", self.qdctl("node", "list", status=3).stderr)

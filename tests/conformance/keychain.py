@@ -83,6 +83,7 @@ class Keychain(ClientCase):
                          r"^NAME +CLUSTER +EXPIRES +ADDRESSES +KEY +VIA\nlab .* keychain +-\n$")
         self.assertFalse([path for path in self.config.rglob("*.*") if "PRIVATE KEY" in path.read_text()])
         self.run_script()
+        self.assertIn(self.cluster.addresses[0], self.qdctl("fleet", "list-machines").stdout)
         first = self.secrets()
         self.pair()
         self.assertEqual(self.entry_count(), 1)

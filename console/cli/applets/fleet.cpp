@@ -7,6 +7,7 @@
 #include "console/fleetctl/control_fleetd.h"
 #include "console/fleetctl/http_fleetd.h"
 #include "console/fleetctl/tunnel_fleetd.h"
+#include "console/fleetctl/wait.h"
 #include "shared/http/client_tls.h"
 
 #include <QFile>
@@ -58,9 +59,14 @@ Result<Cluster> open(Invocation &run, const fleetctl::Flags &flags, fleetctl::Ss
     const auto opened = openProfile(config, profile);
     if (!opened)
         return fail(opened.error());
+    fleetctl::Outcome<Result<std::shared_ptr<session::Client>>> prepared;
+    opened->prepare(false, &run, [&prepared](const auto &client) { prepared.settle(client); });
+    const auto client = prepared.wait();
+    if (!client)
+        return fail(client.error());
     return Cluster{
-        std::make_unique<fleetctl::ControlFleetd>(opened->client),
-        std::make_unique<ControlView>(opened->client, run.out())};
+        std::make_unique<fleetctl::ControlFleetd>(*client),
+        std::make_unique<ControlView>(*client, run.out())};
 }
 
 void start(Invocation &run)
