@@ -91,6 +91,7 @@ void RemoteClient::tryNext()
     target.client = m_setup.clientName;
     target.timeoutMs = m_setup.connectMs;
     target.limits = m_setup.limits;
+    target.tunnel = m_setup.tunnel;
     target.verify = [credentials = m_setup.credentials](const QSslSocket &socket) -> Result<void> {
         const auto node = security::verifyServer(socket.peerCertificateChain(), credentials);
         if (!node)

@@ -20,7 +20,7 @@ FocusScope {
 
     function begin(): void {
         if (token.text !== "" && address.text !== "" && !pair.busy)
-            pair.session.beginPairing(token.text, address.text);
+            pair.session.beginPairing(token.text, address.text, via.text);
     }
 
     onConfirmingChanged: {
@@ -38,7 +38,7 @@ FocusScope {
             width: parent.width
             visible: !pair.confirming
             text: "An administrator makes a token: qdctl cluster token --kind console. Paste it "
-                  + "here, with the address of any node."
+                  + "here, with the address of any node and, if needed, an SSH jump host."
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3
@@ -65,7 +65,18 @@ FocusScope {
             placeholderText: "Token: qd1.…"
             mono: true
             enabled: !pair.busy
-            wrong: pair.session.pairingTrouble !== ""
+            wrong: pair.session.pairingTrouble !== "" && via.text === ""
+            onAccepted: pair.begin()
+        }
+        UiField {
+            id: via
+
+            objectName: "pairVia"
+            width: parent.width
+            visible: !pair.confirming
+            label: "SSH jump host"
+            placeholderText: "SSH jump host (optional), such as ann@bastion:22"
+            enabled: !pair.busy
             onAccepted: pair.begin()
         }
         FingerprintCard {
@@ -89,7 +100,7 @@ FocusScope {
             text: pair.session.pairingTrouble
             color: Theme.bad
             wrapMode: Text.Wrap
-            maximumLineCount: 5
+            maximumLineCount: 8
         }
         Row {
             anchors.right: parent.right
