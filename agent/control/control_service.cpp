@@ -5,6 +5,7 @@
 #include "agent/control/store_methods.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
+#include "shared/api/methods/quorum.h"
 #include "shared/api/methods/store.h"
 #include "shared/base/log.h"
 #include "shared/rpc/serve.h"
@@ -25,7 +26,54 @@ struct Presence {
     quint64 index = 0;
     qint64 ttl = 0;
     QJsonObject object;
+    QMap<QString, QString> patched; ///< metadata set through fleet's API; empty: removed
 };
+
+QMap<QString, QString> patchedMetadata(const store::Node &machine)
+{
+    QMap<QString, QString> out;
+    for (const store::Node &directory : machine.children) {
+        if (directory.key != machine.key + QLatin1String("/metadata"))
+            continue;
+        for (const store::Node &key : directory.children) {
+            if (!key.dir)
+                out.insert(key.key.section(QLatin1Char('/'), -1), QString::fromUtf8(key.value));
+        }
+    }
+    return out;
+}
+
+/// The metadata that the scheduler uses. `node.list` must fit one frame, so long values are
+/// shortened, and a last entry counts those that exceed the limit for a node.
+QMap<QString, QString> metadataOf(const Presence &presence)
+{
+    constexpr qsizetype kMaxValueChars = 1'024;
+    constexpr qsizetype kMaxNodeChars = 16'384;
+    const QString ellipsis = QStringLiteral("…");
+    QMap<QString, QString> all;
+    const QJsonObject own = presence.object.value(QLatin1String("Metadata")).toObject();
+    for (auto pair = own.begin(); pair != own.end(); ++pair)
+        all.insert(pair.key(), pair.value().toString());
+    for (auto pair = presence.patched.begin(); pair != presence.patched.end(); ++pair) {
+        if (pair->isEmpty())
+            all.remove(pair.key());
+        else
+            all.insert(pair.key(), *pair);
+    }
+    QMap<QString, QString> out;
+    qsizetype chars = 0;
+    for (auto pair = all.cbegin(); pair != all.cend(); ++pair) {
+        const QString value =
+            pair->size() > kMaxValueChars ? pair->left(kMaxValueChars) + ellipsis : *pair;
+        chars += pair.key().size() + value.size();
+        if (chars > kMaxNodeChars) {
+            out.insert(ellipsis, QStringLiteral("%1 more").arg(all.size() - out.size()));
+            break;
+        }
+        out.insert(pair.key(), value);
+    }
+    return out;
+}
 
 QHash<QString, Presence> presences(const store::StoreClient &store)
 {
@@ -42,7 +90,7 @@ QHash<QString, Presence> presences(const store::StoreClient &store)
                 out.insert(
                     machine.key.section(QLatin1Char('/'), -1),
                     {key.modifiedIndex, key.ttl.value_or(0),
-                     QJsonDocument::fromJson(key.value).object()});
+                     QJsonDocument::fromJson(key.value).object(), patchedMetadata(machine)});
         }
     }
     return out;
@@ -113,6 +161,7 @@ void ControlService::addMethods()
     });
     rpc::serve(m_methods, api::kRaftStatus, [this](const auto &call) {
         m_raftRows.set(m_raftView.status()); // of itself a node tells what is, not what was
+        updateQuorum();
         m_raftRows.flush();
         call.reply(rpc::listingOf(m_raftRows));
     });
@@ -129,6 +178,7 @@ void ControlService::addMethods()
     });
     rpc::serve(
         m_methods, api::kRaftLocal, [this](const auto &call) { call.reply(m_raftView.status()); });
+    addQuorumMethods();
     addStoreMethods(m_methods, m_store);
     m_admission.addMethods(m_methods);
     rpc::serve(m_methods, api::kNodes, m_nodes);
@@ -142,6 +192,47 @@ void ControlService::addMethods()
     });
     m_methods.setRouter(
         m_setup.about.nodeId, [this](const rpc::CallPtr &call) { m_links.route(call); });
+}
+
+/// Both sample this node first, so that a client never starts from an outdated answer.
+void ControlService::addQuorumMethods()
+{
+    rpc::serve(m_methods, api::kClusterQuorum, [this](const auto &call) {
+        m_raftRows.set(m_raftView.status());
+        call.reply(updateQuorum());
+    });
+    rpc::serveEach(m_methods, api::kQuorum, [this](const auto &, const auto &done) {
+        m_raftRows.set(m_raftView.status());
+        updateQuorum();
+        m_quorumRow.flush();
+        done(rpc::CollectionPtr(&m_quorumRow, [](rpc::LiveCollection *) {})); // not owned
+    });
+}
+
+QuorumStatus ControlService::updateQuorum()
+{
+    QList<RaftStatus> rows = rpc::listingOf(m_raftRows).items;
+    const QList<RaftStatus> corrected = withOneLeader(rows);
+    for (qsizetype i = 0; i < rows.size(); ++i) {
+        if (rows.at(i).role != corrected.at(i).role)
+            m_raftRows.set(corrected.at(i));
+    }
+    const QList<Member> members = m_membership.members();
+    for (const Member &member : members) {
+        auto row = std::find_if(rows.begin(), rows.end(), [&member](const RaftStatus &status) {
+            return status.nodeId == member.nodeId;
+        });
+        if (row == rows.end()) { // it has not responded yet
+            row = rows.insert(rows.cend(), RaftStatus());
+            row->nodeId = member.nodeId;
+            row->reachable = false;
+        }
+        if (member.learner)
+            row->role = Node::Role::Learner;
+    }
+    const QuorumStatus status = m_quorum.update(rows, m_setup.about.nodeId, m_clock.monotonicMs());
+    m_quorumRow.set(status);
+    return status;
 }
 
 Result<void> ControlService::start()
@@ -174,6 +265,7 @@ void ControlService::gather()
         if (!ids.contains(id))
             m_raftRows.remove(id);
     }
+    updateQuorum();
     gatherNodes(members);
 }
 
@@ -189,19 +281,24 @@ void ControlService::gatherRaft(const Member &member)
             m_asking.remove(member.nodeId);
             const auto status =
                 answer ? codec::fromCbor<RaftStatus>(*answer) : fail(answer.error());
+            const auto known = m_raftRows.value(member.nodeId);
             RaftStatus row;
             if (status) {
                 row = *status;
                 row.reachable = true;
             } else {
                 // What was known stays, marked as old.
-                row = m_raftRows.value(member.nodeId).value_or(RaftStatus{});
+                row = known.value_or(RaftStatus{});
                 row.reachable = false;
             }
             row.nodeId = member.nodeId;
             row.nodeName = member.name;
             row.raftId = member.raftId;
             m_raftRows.set(row);
+            const bool changed =
+                !known || known->reachable != row.reachable || known->role != row.role;
+            if (changed) // deferred: this callback also runs during destruction
+                QTimer::singleShot(0, this, &ControlService::updateQuorum);
         });
 }
 
@@ -225,9 +322,7 @@ void ControlService::gatherNodes(const QList<Member> &members)
             node.presence = seen.lasts;
             node.state = Node::State::Ready;
             node.version = it->object.value(QLatin1String("Version")).toString();
-            const QJsonObject metadata = it->object.value(QLatin1String("Metadata")).toObject();
-            for (auto pair = metadata.begin(); pair != metadata.end(); ++pair)
-                node.metadata.insert(pair.key(), pair.value().toString());
+            node.metadata = metadataOf(*it);
         } else {
             node.state =
                 seen.at.isValid() || !member.learner ? Node::State::Lost : Node::State::Joining;

@@ -7,6 +7,7 @@
 #include "agent/store/store_client.h"
 #include "shared/base/clock.h"
 #include "shared/model/node.h"
+#include "shared/model/quorum_tracker.h"
 #include "shared/rpc/server.h"
 
 namespace qd::control {
@@ -48,6 +49,9 @@ private:
     void gather();
     void gatherRaft(const Member &member);
     void gatherNodes(const QList<Member> &members);
+    void addQuorumMethods();
+    /// Updates the `quorum` row from the Raft rows, and demotes former leaders among those.
+    QuorumStatus updateQuorum();
 
     Setup m_setup;
     store::StoreClient &m_store;
@@ -57,6 +61,8 @@ private:
     rpc::Methods m_methods;
     rpc::Collection<Node> m_nodes;
     rpc::Collection<RaftStatus> m_raftRows;
+    rpc::Collection<QuorumStatus> m_quorumRow{&QuorumStatus::nodeId};
+    QuorumTracker m_quorum;
     std::function<void(Node &)> m_addFleetFacts;
     /// When a machine's presence was last renewed.
     struct Renewal {

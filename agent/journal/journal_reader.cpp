@@ -203,6 +203,14 @@ QList<JournalLine> JournalReader::lastLines(const QString &folder, const QString
     const auto reader = open(folder, query);
     QList<JournalLine> out = reader ? (*reader)->read(lines) : QList<JournalLine>();
     std::reverse(out.begin(), out.end());
+    // These lines are part of a status reply, which must fit one frame.
+    constexpr qsizetype kMaxFieldChars = 4'096;
+    for (JournalLine &line : out) {
+        for (QString *field : {&line.message, &line.identifier, &line.unit}) {
+            if (field->size() > kMaxFieldChars)
+                *field = field->left(kMaxFieldChars) + QStringLiteral("…");
+        }
+    }
     return out;
 }
 

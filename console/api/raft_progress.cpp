@@ -1,19 +1,41 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/api/raft_progress.h"
 
+#include "shared/model/quorum_tracker.h"
+
 #include <array>
 
 namespace qd::session {
 
 const RaftStatus *leaderOf(const QList<RaftStatus> &all)
 {
-    const RaftStatus *out = nullptr;
-    for (const RaftStatus &member : all) {
-        const bool leads = member.role == Node::Role::Leader && member.reachable;
-        if (leads && (!out || member.term > out->term))
-            out = &member;
+    return currentLeader(all);
+}
+
+QList<RaftStatus> alignedWithLeader(const QList<RaftStatus> &all)
+{
+    QList<RaftStatus> out = withOneLeader(all);
+    const RaftStatus *leader = leaderOf(all);
+    if (!leader)
+        return out;
+    for (RaftStatus &member : out) {
+        if (member.term > leader->term)
+            continue; // its figures are not from this leader
+        member.lastIndex = qMin(member.lastIndex, leader->lastIndex);
+        member.commitIndex = qMin(member.commitIndex, leader->commitIndex);
+        member.appliedIndex = qMin(member.appliedIndex, leader->appliedIndex);
     }
     return out;
+}
+
+std::optional<qint64> lagOf(const RaftStatus &member, const QList<RaftStatus> &all)
+{
+    const RaftStatus *leader = leaderOf(all);
+    if (!leader)
+        return std::nullopt;
+    // A new leader's match index for a member is 0 until that member has responded.
+    const qint64 match = progressOf(member, all).value_or(RaftPeer()).matchIndex;
+    return qMax<qint64>(0, leader->lastIndex - (match > 0 ? match : member.lastIndex));
 }
 
 std::optional<RaftPeer> progressOf(const RaftStatus &member, const QList<RaftStatus> &all)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/quorum_watch.h"
 #include "console/cli/program.h"
 #include "console/session/remote_client.h"
 #include "console/session/user_profiles.h"
@@ -30,6 +31,7 @@ Result<Opened> openProfile(const QString &config, const QString &profile)
                 qWarning("%s", qPrintable(kept.error().text()));
         });
     Opened out{client, chosen->name, int(qMax<qsizetype>(1, chosen->addresses.size()))};
+    session::QuorumWatch::attach(*client);
     // After the caller has connected to its signals.
     QMetaObject::invokeMethod(
         client.get(), &session::RemoteClient::connectToCluster, Qt::QueuedConnection);

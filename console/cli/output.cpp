@@ -45,12 +45,12 @@ Output Output::standard()
 
 void Output::json(const QJsonObject &object)
 {
-    m_out(QJsonDocument(object).toJson(QJsonDocument::Indented));
+    m_out(QJsonDocument(m_mark ? m_mark(object) : object).toJson(QJsonDocument::Indented));
 }
 
 void Output::jsonLine(const QJsonObject &object)
 {
-    m_out(QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n');
+    m_out(QJsonDocument(m_mark ? m_mark(object) : object).toJson(QJsonDocument::Compact) + '\n');
 }
 
 void Output::error(const QString &sentence)
@@ -67,7 +67,7 @@ QString ended(const QString &sentence)
 
 QString Output::coloured(const QString &text, Tone tone) const
 {
-    if (!m_terminal || tone == Tone::Plain || text.isEmpty())
+    if (!m_terminal || tone == Tone::Plain || text.isEmpty() || (m_stale && tone == Tone::Good))
         return text;
     return QLatin1String(code(tone)) + text + QLatin1String("\x1b[0m");
 }

@@ -42,10 +42,20 @@ public:
     void errorBytes(const QByteArray &bytes) { m_err(bytes); }
     QString coloured(const QString &text, Tone tone) const;
 
+    using JsonFilter = std::function<QJsonObject(const QJsonObject &)>;
+    /// While `stale`, nothing is green. `mark`, if set, is applied to each JSON document.
+    void setStale(bool stale, JsonFilter mark)
+    {
+        m_stale = stale;
+        m_mark = std::move(mark);
+    }
+
 private:
     Sink m_out;
     Sink m_err;
     bool m_terminal;
+    bool m_stale = false;
+    JsonFilter m_mark;
 };
 
 } // namespace qd::cli

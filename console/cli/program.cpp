@@ -2,6 +2,7 @@
 #include "console/cli/program.h"
 
 #include "console/cli/help.h"
+#include "console/cli/stale_output.h"
 
 namespace qd::cli {
 namespace {
@@ -100,7 +101,7 @@ void Program::begin()
 {
     m_invocation = std::make_unique<Invocation>(m_line, m_out, m_opened.client.get());
     connect(m_invocation.get(), &Invocation::finished, this, &Program::end);
-    m_line.applet->run(*m_invocation);
+    runWithStaleness(*m_invocation);
 }
 
 void Program::interrupt()

@@ -487,6 +487,11 @@ void DemoClient::loseConnection(const QString &why)
     Q_EMIT trouble(error);
 }
 
+void DemoClient::setQuorum(const QuorumStatus &status)
+{
+    publish(QStringLiteral("quorum"), {codec::toCbor(status)}, {});
+}
+
 void DemoClient::setUnit(const Unit &unit)
 {
     const auto found = std::find_if(m_data.units.begin(), m_data.units.end(), [&](const Unit &one) {

@@ -6,6 +6,7 @@
 #include "demo_journal.h"
 #include "demo_node_units.h"
 #include "shared/model/fleet_task.h"
+#include "shared/model/quorum_status.h"
 
 #include <QJsonObject>
 #include <QSet>
@@ -34,6 +35,7 @@ public:
     void tick(int second);
     /// The members as they are in data() now.
     void publishRaft();
+    void setQuorum(const QuorumStatus &status);
     void setUnit(const Unit &unit);
     void removeUnit(const QString &name);
     /// One step of a drain, a rollout or the rebalance that has begun: who was on the way is there,

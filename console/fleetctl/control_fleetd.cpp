@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/fleetctl/control_fleetd.h"
 
+#include "console/api/quorum_watch.h"
 #include "console/fleetctl/wait.h"
 #include "console/session/calls.h"
 #include "shared/api/methods/fleet.h"
@@ -24,7 +25,12 @@ Result<void> ControlFleetd::awaitConnection()
     Error trouble{code::unreachable, QStringLiteral("no answer in time"), {}, nullptr};
     QObject waiting; // what it hears ends with it
     QObject::connect(m_client.get(), &session::Client::stateChanged, &waiting, [&](State state) {
-        if (state == State::Connected)
+        if (state != State::Connected)
+            return;
+        // A warning about a lost quorum must precede the first reply.
+        if (auto *watch = session::QuorumWatch::of(*m_client))
+            watch->whenKnown(&waiting, [&] { outcome.settle({}); });
+        else
             outcome.settle({});
     });
     QObject::connect(m_client.get(), &session::Client::trouble, &waiting, [&](const Error &error) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "cell_texts.h"
 
+#include "plain_text.h"
+
 #include <QFontMetricsF>
 
 namespace qd::charts {
@@ -30,7 +32,7 @@ const QStaticText &CellTexts::laidOut(const QString &text, double width, const Q
     const Key key{text, width, font};
     if (const QStaticText *held = m_texts.object(key))
         return *held;
-    const QString line = oneLine(text);
+    const QString line = PlainText::visible(oneLine(text));
     auto made = prepared(line, font);
     if (made->size().width() > width)
         made = prepared(QFontMetricsF(font).elidedText(line, Qt::ElideRight, width), font);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "sheet_row.h"
 
+#include "plain_text.h"
 #include "state_mark.h"
 
 #include <QFontMetricsF>
@@ -138,7 +139,7 @@ void SheetRow::layOut()
     if (!isComponentComplete() || !m_sheet || width() <= 0)
         return;
     const qsizetype most = m_sheet->wraps() ? kMostLines : 1;
-    QString text = m_line.message;
+    QString text = PlainText::visible(m_line.message);
     text.replace(u'\n', m_sheet->wraps() ? QChar(QChar::LineSeparator) : QChar(u' '));
     text.replace(u'\t', u' ');
     qsizetype cut = -1;

@@ -125,6 +125,7 @@ void ClusterLog::readLast()
 
 void ClusterLog::turnRound()
 {
+    m_hasReadBacklog = true;
     QList<LogLine> lines = std::exchange(m_last, {});
     for (const LogLine &line : std::as_const(lines)) {
         if (!m_from.nodes.contains(line.node.id))

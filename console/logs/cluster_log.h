@@ -22,6 +22,8 @@ public:
     void start();
     /// How far each node is; empty until the nodes are known.
     QList<LogSource> sources() const { return m_reading ? m_reading->sources() : m_asked; }
+    /// Whether the last lines that the query asks for have all been delivered.
+    bool hasReadBacklog() const { return m_hasReadBacklog; }
     /// After what has arrived: a later reading goes on from here.
     LogPosition position() const;
 
@@ -48,6 +50,7 @@ private:
     QList<LogSource> m_asked; ///< of a reading that is over
     QList<LogLine> m_last;    ///< the newest first, until all are there
     bool m_known = false;     ///< which nodes there are
+    bool m_hasReadBacklog = false;
 };
 
 } // namespace qd::logs

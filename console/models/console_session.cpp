@@ -27,11 +27,14 @@ QString doneToNode(const QString &verb, const QString &name)
 ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject *parent)
     : QObject(parent)
     , m_connector(connector)
+    , m_staleness(clock)
     , m_fleet(m_nodes, m_units, clock)
     , m_raftHistory(m_raft, clock)
     , m_services(clock)
     , m_engine(m_nodes)
 {
+    connect(&m_staleness, &StalenessModel::changed, this, &ConsoleSession::markStaleRows);
+    connect(&m_engine, &NodeEngine::nodeChanged, this, &ConsoleSession::markStaleRows);
     connect(&m_draft, &UnitDraft::failed, this, &ConsoleSession::failed);
     m_draft.setKnownUnits([this] { return knownUnits(); });
     connect(&m_engine, &NodeEngine::done, this, &ConsoleSession::done);
@@ -121,8 +124,17 @@ void ConsoleSession::connectTo(const QString &profile)
     takeState(m_client->state());
 }
 
+void ConsoleSession::markStaleRows()
+{
+    m_nodes.setStaleness(m_staleness.value());
+    m_units.setStaleness(m_staleness.value());
+    m_engine.units()->setStaleness(m_staleness.ofNode(m_engine.nodeId()));
+    m_engine.jobs()->setStaleness(m_staleness.ofNode(m_engine.nodeId()));
+}
+
 void ConsoleSession::attachModels()
 {
+    m_staleness.setClient(m_client.get());
     m_nodes.attach(m_client->subscribe(api::kNodes.name));
     m_units.attach(m_client->subscribe(api::kUnits.name));
     m_raft.attach(m_client->subscribe(api::kRaft.name));
@@ -145,6 +157,7 @@ void ConsoleSession::attachModels()
 void ConsoleSession::detachModels()
 {
     Q_EMIT clientChanged(nullptr);
+    m_staleness.setClient(nullptr);
     m_script.setRunner(nullptr);
     m_nodes.attach(nullptr);
     m_units.attach(nullptr);

@@ -5,6 +5,7 @@
 #include "console/models/cluster/cluster_models.h"
 #include "console/models/cluster/join_invitation.h"
 #include "console/models/cluster/raft_history.h"
+#include "console/models/cluster/staleness_model.h"
 #include "console/models/fleet/fleet.h"
 #include "console/models/journal/journal_model.h"
 #include "console/models/journal/log_window.h"
@@ -41,6 +42,7 @@ class ConsoleSession : public QObject {
     Q_PROPERTY(Pairing pairing READ pairing NOTIFY pairingChanged)
     Q_PROPERTY(QString fingerprint READ fingerprint NOTIFY pairingChanged)
     Q_PROPERTY(QString pairingTrouble READ pairingTrouble NOTIFY pairingChanged)
+    Q_PROPERTY(qd::models::StalenessModel *staleness READ staleness CONSTANT)
     Q_PROPERTY(qd::models::NodesModel *nodes READ nodes CONSTANT)
     Q_PROPERTY(qd::models::UnitsModel *units READ units CONSTANT)
     Q_PROPERTY(qd::models::Fleet *fleet READ fleet CONSTANT)
@@ -89,6 +91,7 @@ public:
 
     /// Null while no cluster is selected.
     session::Client *client() const { return m_client.get(); }
+    StalenessModel *staleness() { return &m_staleness; }
     NodesModel *nodes() { return &m_nodes; }
     UnitsModel *units() { return &m_units; }
     Fleet *fleet() { return &m_fleet; }
@@ -147,6 +150,7 @@ private:
     void restartInOrder(const QList<session::RestartStep> &plan);
     /// Those of the place that the draft is for.
     QStringList knownUnits() const;
+    void markStaleRows();
     void attachModels();
     void detachModels();
     void setPairing(Pairing pairing, const QString &trouble = {});
@@ -165,6 +169,7 @@ private:
     Pairing m_pairing = Unpaired;
     QString m_fingerprint;
     QString m_pairingTrouble;
+    StalenessModel m_staleness;
     NodesModel m_nodes;
     UnitsModel m_units;
     Fleet m_fleet;

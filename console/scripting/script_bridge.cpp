@@ -2,6 +2,7 @@
 #include "console/scripting/script_bridge.h"
 
 #include "console/api/node_units_api.h"
+#include "console/api/quorum_watch.h"
 #include "console/api/rolling_restart.h"
 #include "console/api/snapshot.h"
 #include "console/api/startup_plan.h"
@@ -10,6 +11,7 @@
 #include "console/api/unit_web.h"
 #include "console/logs/log_lines.h"
 #include "console/scripting/handover.h"
+#include "console/session/calls.h"
 #include "console/session/error_text.h"
 #include "shared/api/catalog.h"
 #include "shared/base/clock.h"
@@ -53,6 +55,23 @@ QJsonValue toScript(const QCborValue &value)
     if (value.isByteArray())
         return QString::fromUtf8(value.toByteArray());
     return value.toJsonValue();
+}
+
+/// Marks the stale rows of a reply. What a named node reports about itself is not replicated state.
+/// Call it in the client's thread.
+QCborMap marked(const session::Client &client, const QCborMap &reply, bool fromNamedNode)
+{
+    return fromNamedNode ? reply : session::markStale(reply, session::stalenessOf(client));
+}
+
+QFuture<Result<QCborMap>> markedCall(
+    session::Client &client, const QString &method, const QCborMap &params,
+    const session::CallOptions &options)
+{
+    return client.call(method, params, options)
+        .then([&client, named = !options.node.isEmpty()](const Result<QCborMap> &reply) {
+            return reply ? Result<QCborMap>(marked(client, *reply, named)) : reply;
+        });
 }
 
 template <class Json>
@@ -159,22 +178,26 @@ QString ScriptBridge::call(
         options.deadlineMs = 0;
     const QCborMap map = parsed(params);
     const auto result = halt<QCborMap>(
-        [this, method, map, options] { return m_client.call(method, map, options); });
+        [this, method, map, options] { return markedCall(m_client, method, map, options); });
     return result ? toScriptJson(*result) : QString();
 }
 
 QString ScriptBridge::snapshot(const QString &collection, const QString &params)
 {
     const QCborMap map = parsed(params);
-    const auto result = halt<session::Snapshot>(
-        [this, collection, map] { return session::snapshot(m_client, collection, map); });
-    if (!result)
-        return {};
-    QCborArray items;
-    for (const QCborMap &row : result->rows)
-        items.append(row);
-    return toScriptJson(
-        {{QStringLiteral("revision"), result->revision}, {QStringLiteral("items"), items}});
+    const auto listing = [this, map](const session::Snapshot &snapshot) {
+        QCborArray items;
+        for (const QCborMap &row : snapshot.rows)
+            items.append(row);
+        return marked(
+            m_client,
+            {{QStringLiteral("revision"), snapshot.revision}, {QStringLiteral("items"), items}},
+            map.contains(QLatin1String("node")));
+    };
+    const auto result = halt<QCborMap>([this, collection, map, listing] {
+        return session::mapResult(session::snapshot(m_client, collection, map), listing);
+    });
+    return result ? toScriptJson(*result) : QString();
 }
 
 void ScriptBridge::begin(
@@ -186,7 +209,7 @@ void ScriptBridge::begin(
     const int id = m_nextId++;
     m_callbacks.insert(id, done);
     QMetaObject::invokeMethod(&m_client, [this, id, method, map, options] {
-        m_client.call(method, map, options)
+        markedCall(m_client, method, map, options)
             .then(&m_client, [this, id](const Result<QCborMap> &result) {
                 QMetaObject::invokeMethod(this, [this, id, result] {
                     const QJSValue callback = m_callbacks.take(id);
@@ -211,8 +234,8 @@ int ScriptBridge::subscribe(
     m_remotes.insert(id, remote);
     QMetaObject::invokeMethod(&m_client, [this, id, collection, map, remote] {
         remote->subscription = m_client.subscribe(collection, map);
-        auto send = [this,
-                     id](bool reset, const QList<QCborMap> &rows, const QStringList &removed) {
+        auto send = [this, id, named = map.contains(QLatin1String("node"))](
+                        bool reset, const QList<QCborMap> &rows, const QStringList &removed) {
             QCborArray array;
             for (const QCborMap &row : rows)
                 array.append(row);
@@ -220,7 +243,7 @@ int ScriptBridge::subscribe(
             change.insert(QStringLiteral("reset"), reset);
             change.insert(QStringLiteral("rows"), array);
             change.insert(QStringLiteral("removed"), QCborArray::fromStringList(removed));
-            const QString text = toScriptJson(change);
+            const QString text = toScriptJson(marked(m_client, change, named));
             QMetaObject::invokeMethod(this, [this, id, text] { deliver(id, text); });
         };
         session::Subscription *subscription = remote->subscription.get();
@@ -292,11 +315,13 @@ QStringList ScriptBridge::readStream(const QString &method, const QString &param
     struct Reading {
         Remote remote;
         QStringList lines;
+        session::Staleness staleness;
         Handover<Error> ended; ///< its code is empty when the stream ended in order
     };
     const QSharedPointer<Reading> reading(new Reading);
     reading->remote.moveToThread(m_client.thread());
     QMetaObject::invokeMethod(&m_client, [this, method, map, reading] {
+        reading->staleness = session::stalenessOf(m_client);
         reading->remote.stream = opened(method, map);
         session::ByteStream *stream = reading->remote.stream.get();
         QObject::connect(
@@ -311,7 +336,11 @@ QStringList ScriptBridge::readStream(const QString &method, const QString &param
     m_engine.m_turn.startedMs.store(0);
     const Error error = reading->ended.take();
     m_engine.m_turn.startedMs.store(SystemClock().monotonicMs());
-    const QStringList lines = reading->lines;
+    QStringList lines = reading->lines;
+    if (reading->staleness.isTotal() && method.startsWith(QLatin1String("store."))) {
+        for (QString &line : lines)
+            line = textOf(session::markStale(parsed(line), reading->staleness).toJsonObject());
+    }
     QMetaObject::invokeMethod(&m_client, [reading] { reading->remote.stream.reset(); });
     if (!error.code.isEmpty())
         raise(error);

@@ -14,7 +14,21 @@ FocusScope {
     // {title, column, width (0 = takes what is left), kind: "text" | "state" | "mono" | "number"}
     required property var columns
     required property string label
-    readonly property int fixedWidth: table.columns.reduce((sum, one) => sum + one.width, 0)
+    // While any row is stale, a column with its age follows the first one.
+    readonly property int ageWidth: table.model.hasStaleRows ? 156 : 0
+    readonly property var shownColumns: {
+        if (table.ageWidth === 0)
+            return table.columns;
+        const age = {
+            "title": "Age",
+            "column": table.model.ageColumn,
+            "width": table.ageWidth,
+            "kind": "text",
+            "quiet": true
+        };
+        return table.columns.slice(0, 1).concat([age], table.columns.slice(1));
+    }
+    readonly property int fixedWidth: table.shownColumns.reduce((sum, one) => sum + one.width, 0)
     readonly property int flexCount: table.columns.filter(one => one.width === 0).length
     readonly property real flexWidth: Math.max(
         120, (list.width - Theme.md * 2 - table.fixedWidth) / Math.max(1, table.flexCount))
@@ -24,13 +38,17 @@ FocusScope {
     signal activated(string key)
 
     // The columns as a row paints them.
-    readonly property var painted: table.columns.map(one => ({
+    readonly property var painted: table.shownColumns.map(one => ({
                 "column": one.column,
                 "width": table.widthOf(one),
                 "kind": one.kind,
                 "quiet": one.quiet === true
             }))
 
+    // Whether the table is wide enough for a column that has a minimum table width, `from`.
+    function fits(column: var): bool {
+        return !column.from || table.width - table.ageWidth >= column.from;
+    }
     function widthOf(column: var): real {
         return column.width === 0 ? table.flexWidth : column.width;
     }
@@ -49,6 +67,8 @@ FocusScope {
         table.choose(from < 0 ? 0 : Math.max(0, Math.min(table.model.count - 1, from + rows)));
     }
     function sortBy(column: int): void {
+        if (column === table.model.ageColumn)
+            return;
         const again = table.model.sortColumn === column;
         table.model.sortBy(column, again && !table.model.sortDescending);
     }
@@ -69,7 +89,7 @@ FocusScope {
             height: parent.height
 
             Repeater {
-                model: table.columns
+                model: table.shownColumns
 
                 TableHeaderCell {
                     required property var modelData

@@ -10,6 +10,8 @@ FocusScope {
     property string subtitle
     property string stateText
     property int tone: 0
+    // "last known 12 s ago" if the state is stale.
+    property string ageText
     property string closeHint: "Close the details (Esc)"
     readonly property real headHeight: head.height
 
@@ -53,6 +55,13 @@ FocusScope {
                 font.pixelSize: Theme.small
                 wrapMode: Text.Wrap
                 maximumLineCount: 2
+            }
+            UiText {
+                width: parent.width
+                visible: pane.ageText !== ""
+                text: "State " + pane.ageText
+                color: Theme.warn
+                font.pixelSize: Theme.small
             }
         }
         Row {

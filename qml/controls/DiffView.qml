@@ -27,7 +27,7 @@ FocusScope {
     function ground(kind: string): color {
         if (kind === "removed")
             return Theme.badGround;
-        return kind === "added" ? Theme.goodGround : "transparent";
+        return kind === "added" ? Theme.greenGround : "transparent";
     }
 
     Rectangle {

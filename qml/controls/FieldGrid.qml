@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 
 // Facts of a thing: label and value, a line each. {label, value, mono}
 Column {
@@ -36,7 +37,7 @@ Column {
 
                 x: grid.labelWidth
                 width: parent.width - x
-                text: line.modelData.value
+                text: PlainText.visible(line.modelData.value)
                 textFormat: TextEdit.PlainText
                 wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
                 readOnly: true

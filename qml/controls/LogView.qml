@@ -10,6 +10,8 @@ Item {
     id: view
 
     required property LogWindow log
+    // The unit whose log is wanted. `log` follows it after a short delay.
+    required property string unit
     property bool follow: true
     property bool placed: true // false: what logs has no place where it could
 
@@ -98,16 +100,33 @@ Item {
     StateView {
         anchors.fill: parent
         visible: view.log.count === 0
-        kind: view.placed && view.log.errorText !== "" ? "error" : "empty"
+        kind: {
+            if (!view.placed)
+                return "empty";
+            if (view.log.unit !== view.unit)
+                return "loading";
+            if (view.log.errorText !== "")
+                return "error";
+            if (view.log.loading)
+                return "loading";
+            return view.log.total === 0 && view.log.unreachableNodes.length > 0 ? "error" : "empty";
+        }
         glyph: "file"
         title: {
             if (!view.placed)
                 return "It has no place yet, and so no log";
-            if (view.log.errorText !== "")
+            if (kind === "loading")
+                return "Loading the log";
+            if (kind === "error")
                 return "The log cannot be read";
             return view.log.filter !== "" ? "No line matches" : "Nothing logged yet";
         }
-        text: view.placed ? view.log.errorText : ""
+        text: {
+            if (kind !== "error")
+                return "";
+            return view.log.errorText || "No response from " + view.log.unreachableNodes.join(", ")
+                    + ". The other nodes have no entries.";
+        }
     }
     UiButton {
         anchors.right: parent.right

@@ -14,6 +14,7 @@ Item {
 
     Rectangle {
         readonly property bool dash: mark.tone === Tone.Neutral
+                                     || (mark.tone === Tone.Good && Theme.stale)
         readonly property bool ring: mark.tone === Tone.Busy
         readonly property bool angular: mark.tone === Tone.Bad || mark.tone === Tone.Warn
 

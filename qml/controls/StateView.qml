@@ -11,6 +11,8 @@ Item {
     property string title
     property string text
     property string actionText
+    // False if being empty says nothing about the cluster.
+    property bool showsClusterState: true
     readonly property string shownGlyph: {
         if (view.kind === "error")
             return "warn";
@@ -63,6 +65,14 @@ Item {
             wrapMode: Text.Wrap
             maximumLineCount: 6
             lineHeight: 1.3
+        }
+        UiText {
+            width: parent.width
+            visible: view.kind === "empty" && view.showsClusterState && Theme.stale
+            text: "This is the last known state. It may be out of date."
+            color: Theme.warn
+            horizontalAlignment: Text.AlignHCenter
+            wrapMode: Text.Wrap
         }
         Item {
             width: parent.width

@@ -74,9 +74,11 @@ Button {
         visible: button.hovered && button.hint !== ""
         delay: 600
         text: button.hint
-        font.family: Theme.fontFamily
-        font.pixelSize: Theme.small
-        palette.toolTipText: Theme.text
+        contentItem: UiText {
+            text: button.hint
+            font.pixelSize: Theme.small
+            wrapMode: Text.Wrap
+        }
         background: Rectangle {
             color: Theme.raised
             border.color: Theme.lineStrong

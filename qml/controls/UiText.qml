@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 
-// Text in the theme's type. Never markup: what a cluster says is shown as it is.
-Text {
+// Text in the theme's type. It is never read as markup, and control characters are shown as
+// escapes.
+TextBase {
+    property string text
     property bool mono: false
 
     color: Theme.text
     font.family: mono ? Theme.monoFamily : Theme.fontFamily
     font.pixelSize: mono ? Theme.small : Theme.body
-    textFormat: Text.PlainText
+    shownText: PlainText.visible(text)
     elide: Text.ElideRight
     verticalAlignment: Text.AlignVCenter
     Accessible.role: Accessible.StaticText

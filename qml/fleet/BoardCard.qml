@@ -166,7 +166,7 @@ Rectangle {
         anchors.bottom: parent.bottom
         anchors.bottomMargin: Theme.sm
         height: 18
-        visible: card.presenceSeconds >= 0
+        visible: card.presenceSeconds >= 0 && !Theme.stale
         text: "presence " + card.presenceSeconds + " s"
         // One that renews it in time has half of it left at least.
         color: card.presenceSeconds * 4 < card.content.presence ? Theme.warn : Theme.textMuted

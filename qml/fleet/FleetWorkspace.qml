@@ -103,6 +103,8 @@ Workspace {
             if (instead.visible || place.board.batch === 0)
                 return "";
             const units = Format.grouped(place.board.shownUnits) + " units";
+            if (place.session.staleness.stale)
+                return units + ", " + place.session.staleness.ageText;
             const engine = place.session.nodes.nameOfNode(place.fleet.engine.machineId);
             return units + (engine !== "" ? ", placed by the engine on " + Format.oneLine(engine)
                                           : ", no engine places them now");

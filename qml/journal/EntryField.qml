@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 
 // A field of an entry: name, value to be copied, and a button that filters by it.
 Item {
@@ -32,7 +33,7 @@ Item {
         x: Theme.lg
         y: 20
         width: parent.width - x - Theme.lg
-        text: field.value
+        text: PlainText.visible(field.value)
         textFormat: TextEdit.PlainText
         wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
         readOnly: true

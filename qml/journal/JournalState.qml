@@ -10,6 +10,7 @@ StateView {
     required property JournalModel log
     readonly property bool failed: state.log.phase === JournalModel.Failed
     readonly property bool loading: state.log.phase === JournalModel.Loading
+    readonly property var unreachable: state.log.sources.filter(one => one.state === "away")
 
     visible: state.log.count === 0
     glyph: "journal"
@@ -19,9 +20,17 @@ StateView {
             return "The journals cannot be read";
         if (state.loading)
             return "Reading the journals";
+        if (state.unreachable.length > 0)
+            return "No entries on the reachable nodes";
         return state.log.filter.empty ? "Nothing logged yet" : "No line matches";
     }
-    text: state.failed ? state.log.trouble : ""
+    text: {
+        if (state.failed)
+            return state.log.trouble;
+        if (state.loading || state.unreachable.length === 0)
+            return "";
+        return "No response from " + state.unreachable.map(one => one.name).join(", ") + ".";
+    }
     actionText: state.failed || state.loading || state.log.filter.empty ? "" : "Clear the filter"
     onAction: state.log.filter.clear()
 }

@@ -28,6 +28,7 @@ DetailPane {
     title: details.session.nodes.currentCells[NodesModel.Name] ?? ""
     stateText: details.session.nodes.currentCells[NodesModel.State] ?? ""
     tone: details.session.nodes.currentTone
+    ageText: details.session.nodes.currentAge
 
     Flickable {
         id: flick

@@ -88,6 +88,8 @@ Workspace {
         summary: {
             if (place.nodes.phase !== LiveTable.Ready)
                 return "";
+            if (place.session.staleness.stale)
+                return place.nodes.total + ", " + place.session.staleness.ageText;
             return place.nodes.readyCount + " of " + place.nodes.total + " ready";
         }
 
@@ -120,7 +122,7 @@ Workspace {
                 visible: !empty.visible
                 model: place.nodes
                 label: "Nodes"
-                columns: place.allColumns.filter(one => table.width >= (one.from ?? 0))
+                columns: place.allColumns.filter(one => table.fits(one))
             }
             CollectionState {
                 id: empty

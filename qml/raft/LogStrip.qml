@@ -16,6 +16,8 @@ Item {
         if (!strip.modelData.reachable)
             return "not reachable";
         const lag = strip.modelData.lag;
+        if (lag < 0)
+            return "no leader";
         return lag === 0 ? "up to date" : Format.grouped(lag) + " behind";
     }
 

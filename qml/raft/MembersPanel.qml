@@ -274,7 +274,8 @@ Panel {
 
         title: "Let this member vote?"
         text: panel.raft.withOneMore + " A learner that has caught up votes without being "
-              + "told; this one is " + Format.grouped(panel.asked.lag ?? 0) + " entries behind. "
+              + "told; this one is " + Format.grouped(Math.max(0, panel.asked.lag ?? 0))
+              + " entries behind. "
               + "If that is too many, the leader refuses and says so."
         actText: "Let it vote"
         onConfirmed: name => panel.session.promote(panel.askedId, name)

@@ -178,6 +178,7 @@ FocusScope {
     StateView {
         anchors.fill: lines
         visible: pane.script.count === 0
+        showsClusterState: false
         glyph: pane.script.ready ? "play" : "warn"
         kind: pane.script.ready ? "empty" : "error"
         title: {

@@ -53,7 +53,9 @@ Workspace {
         summary: {
             if (workspace.board.phase !== ServiceBoard.Ready)
                 return "";
-            return workspace.board.upCount + " of " + workspace.board.count + " registered";
+            const age = workspace.session.staleness.ageText;
+            return workspace.board.upCount + " of " + workspace.board.count + " registered"
+                    + (age === "" ? "" : ", " + age);
         }
 
         StatePill {

@@ -20,6 +20,11 @@ FocusScope {
         stack.go(name);
     }
 
+    Binding {
+        target: Theme
+        property: "stale"
+        value: shell.session.staleness.stale
+    }
     Rectangle {
         anchors.fill: parent
         color: Theme.ground
@@ -55,6 +60,10 @@ FocusScope {
                 onHelpWanted: keyHelp.show()
             }
             LostBanner {
+                Layout.fillWidth: true
+                session: shell.session
+            }
+            QuorumBanner {
                 Layout.fillWidth: true
                 session: shell.session
             }

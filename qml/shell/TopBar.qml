@@ -11,6 +11,7 @@ Rectangle {
     readonly property var linkTones: [Tone.Neutral, Tone.Busy, Tone.Good, Tone.Warn]
     readonly property var linkWords: ["offline", "connecting", "live", "reconnecting"]
     readonly property bool lost: bar.session.link === ConsoleSession.Lost
+    readonly property bool noQuorum: !bar.lost && bar.session.staleness.noQuorum
 
     signal paletteWanted
     signal helpWanted
@@ -34,8 +35,8 @@ Rectangle {
         }
         StatePill {
             anchors.verticalCenter: parent.verticalCenter
-            tone: bar.linkTones[bar.session.link]
-            text: bar.linkWords[bar.session.link]
+            tone: bar.noQuorum ? Tone.Bad : bar.linkTones[bar.session.link]
+            text: bar.noQuorum ? "no quorum" : bar.linkWords[bar.session.link]
         }
         UiText {
             anchors.verticalCenter: parent.verticalCenter

@@ -50,7 +50,8 @@ StackLayout {
         glyph: "nodes"
         shortcut: "Ctrl+1"
         session: stack.session
-        alerts: stack.session.nodes.total - stack.session.nodes.readyCount
+        alerts: stack.session.staleness.stale
+                ? 0 : stack.session.nodes.total - stack.session.nodes.readyCount
         focus: stack.current === "nodes" // has the focus until the first go()
         onUnitWanted: unit => stack.showUnit(unit)
     }

@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 
 // One of two values side by side, to read and to copy from.
 Item {
@@ -64,7 +65,7 @@ Item {
                 activeFocusOnTab: true
                 textFormat: TextEdit.PlainText
                 wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
-                text: side.text
+                text: PlainText.visible(side.text)
                 color: Theme.text
                 selectionColor: Theme.accent
                 selectedTextColor: Theme.textOnAccent

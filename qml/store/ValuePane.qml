@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The key that is current: what it holds, as text, JSON or bytes, what has happened to it, and what
@@ -84,10 +85,11 @@ FocusScope {
     function shortened(key: string): string {
         return key.length > 600 ? key.slice(0, 600) + "…" : key;
     }
+    // The JSON form copies the stored text, without the indentation.
     function copy(): void {
-        value.selectAll();
-        value.copy();
-        value.deselect();
+        if (!pane.known || pane.isDir)
+            return;
+        PlainText.copy(pane.shownAs === "hex" ? pane.entry.hex : pane.entry.text);
     }
 
     Rectangle {
@@ -262,7 +264,7 @@ FocusScope {
                 text: {
                     if (!pane.known)
                         return "";
-                    return pane.entry[pane.shownAs];
+                    return PlainText.visible(pane.entry[pane.shownAs]);
                 }
                 color: Theme.text
                 selectionColor: Theme.accent

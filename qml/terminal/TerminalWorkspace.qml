@@ -142,6 +142,7 @@ Workspace {
         width: parent.width
         visible: workspace.shell === null
         glyph: "command"
+        showsClusterState: false
         title: "No shell is open"
         text: "Open one on a machine here, or beside the details of a node or a unit."
         actionText: "New shell"

@@ -8,6 +8,8 @@ QtObject {
     id: theme
 
     property bool dark: true
+    // Set by the shell while there is no quorum or no connection: `good` then turns grey.
+    property bool stale: false
     function pick(darkColor: color, lightColor: color): color {
         return theme.dark ? darkColor : lightColor;
     }
@@ -33,12 +35,15 @@ QtObject {
     readonly property color accentHover: pick("#8bbdff", "#194fa9")
     readonly property color focus: pick("#6cabff", "#1f62d0")
 
-    readonly property color good: pick("#4fc58d", "#147246")
+    // Use `good` for a state, and `green` for what does not depend on the cluster.
+    readonly property color green: pick("#4fc58d", "#147246")
+    readonly property color good: stale ? neutral : green
     readonly property color busy: pick("#6cabff", "#1f62d0")
     readonly property color warn: pick("#e7b24a", "#855100")
     readonly property color bad: pick("#ff7b74", "#b8251f")
     readonly property color neutral: textMuted
-    readonly property color goodGround: pick("#13291f", "#e2f4ea")
+    readonly property color greenGround: pick("#13291f", "#e2f4ea")
+    readonly property color goodGround: stale ? neutralGround : greenGround
     readonly property color busyGround: pick("#152439", "#e4eefd")
     readonly property color warnGround: pick("#2c2413", "#fbf0d9")
     readonly property color badGround: pick("#331a1b", "#fce8e6")
@@ -53,7 +58,7 @@ QtObject {
         pick("#ccc36a", "#665c00"), pick("#aab4ff", "#474cc2"), pick("#e2b08c", "#8a4a1b")]
 
     // The sixteen colours that programs in a terminal name; black to white, dull and then bright.
-    readonly property var terminal: [pick("#3a4250", "#171c26"), bad, good, warn, busy, series[3],
+    readonly property var terminal: [pick("#3a4250", "#171c26"), bad, green, warn, busy, series[3],
         pick("#5ed0c4", "#0b6660"), pick("#c3cad5", "#c3c9d3"), textMuted,
         pick("#ffa29d", "#d0392f"), pick("#86e0b3", "#1c8a56"), pick("#f5cf85", "#9a6200"),
         pick("#9cc7ff", "#3b78dd"), pick("#dfc2ff", "#8b4fd8"), pick("#95e6dd", "#12807a"),

@@ -44,6 +44,10 @@ Rectangle {
         font.pixelSize: Theme.small
         text: {
             const all = panel.jobs.total;
+            if (panel.jobs.phase !== LiveTable.Ready)
+                return panel.jobs.phase === LiveTable.Failed ? "Cannot be read" : "Loading";
+            if (panel.jobs.hasStaleRows)
+                return "Unknown: the node is unreachable";
             if (all === 0)
                 return "None: nothing is being started or stopped";
             const running = panel.jobs.runningCount;

@@ -61,6 +61,7 @@ DetailPane {
     subtitle: details.unit.description ?? ""
     stateText: details.unit.activeState ?? ""
     tone: details.engine.units.currentTone
+    ageText: details.engine.units.currentAge
     onTitleChanged: chosen.restart()
     onVisibleChanged: chosen.restart()
     onPageChanged: chosen.restart()
@@ -203,6 +204,7 @@ DetailPane {
             width: parent.width
             visible: details.page === "about"
             log: details.engine.log
+            unit: details.title
         }
         UnitProcesses {
             id: activity

@@ -256,7 +256,7 @@ FocusScope {
                 visible: list.asTable && list.units.count > 0 && !empty.failed
                 model: list.units
                 label: "Units of " + Format.oneLine(list.engine.nodeName)
-                columns: columns.of(list.view).filter(one => table.width >= (one.from ?? 0))
+                columns: columns.of(list.view).filter(one => table.fits(one))
             }
             NodeUnitGraph {
                 id: graph

@@ -39,6 +39,7 @@ DetailPane {
     subtitle: details.unit.description ?? ""
     stateText: details.cells[UnitsModel.State] ?? ""
     tone: details.session.units.currentTone
+    ageText: details.session.units.currentAge
     onTitleChanged: chosen.restart()
     onVisibleChanged: chosen.restart()
     onMachineChanged: details.session.log.reopen()
@@ -142,6 +143,7 @@ DetailPane {
             anchors.bottom: parent.bottom
             width: parent.width
             log: details.session.log
+            unit: details.title
             placed: details.machine !== "" || details.unit.global === true
         }
     }

@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 
 // A node's unit as it is: its unit file and its drop-ins, in the order in which they count.
 // files: [{path, text}]
@@ -77,7 +78,7 @@ Item {
                             selectByMouse: true
                             textFormat: TextEdit.PlainText
                             wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
-                            text: file.modelData.text
+                            text: PlainText.visible(file.modelData.text)
                             color: Theme.text
                             selectionColor: Theme.accent
                             selectedTextColor: Theme.textOnAccent

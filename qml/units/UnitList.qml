@@ -194,7 +194,7 @@ FocusScope {
                 visible: !empty.visible
                 model: list.units
                 label: "Units"
-                columns: list.allColumns.filter(one => table.width >= (one.from ?? 0))
+                columns: list.allColumns.filter(one => table.fits(one))
                 onActivated: key => list.editWanted(key)
             }
             CollectionState {

@@ -6,7 +6,7 @@ import Quarterdeck.Items
 // The theme's colours for the parts of a unit file.
 UnitColors {
     sectionColor: Theme.accent
-    nameColor: Theme.good
+    nameColor: Theme.green
     remarkColor: Theme.textMuted
     specifierColor: Theme.warn
 }

@@ -35,6 +35,9 @@ BANS = {
     r"\bqFatal\(": "errors are values; a broken invariant goes through its named check",
     r"\bFIXME\b|\bTODO\b|\bXXX\b": "do it now or write an issue",
 }
+TEXT_TYPES = ("qml/controls/TextBase.qml", "qml/controls/UiText.qml")
+LABELLED_CONTROLS = ("Button", "CheckBox", "CheckDelegate", "ComboBox", "Dialog", "GroupBox", "ItemDelegate", "MenuItem",
+                     "RadioButton", "RoundButton", "Switch", "TabButton", "ToolButton", "ToolTip")
 LAYERS = {  # folder prefix -> prefixes that it may include
     "shared/": ("shared/",),
     "agent/raft/": ("agent/raft/", "shared/base/"),
@@ -151,6 +154,24 @@ class Tidy:
                 if "Accessible.name" not in block and "Accessible.name" not in text:
                     line = text[:match.start()].count("\n") + 1
                     self.complain("accessible-name", path, line, "give it Accessible.name")
+        self.check_plain_text(path, text)
+
+    def check_plain_text(self, path, text):
+        """Text, and the default content of Qt's controls, guess whether a string is HTML."""
+        def complain(match, mend):
+            self.complain("rich-text", path, text[:match.start()].count("\n") + 1, mend)
+
+        for match in re.finditer(r"\.(RichText|StyledText|MarkdownText|AutoText)\b|\bToolTip\.(text|show)\b", text):
+            complain(match, "show text as plain text, with UiText")
+        for match in re.finditer(r"^( *)(?:[\w.]+: )?(?:\w+\.)?(\w+) \{(?=.*\n((?:\1 .*\n|\n)*))", text, re.M):
+            self.check_text_item(path, match, complain)
+
+    def check_text_item(self, path, match, complain):
+        kind = match.group(2)
+        if kind in ("Text", "Label", "TextBase") and path not in TEXT_TYPES:
+            complain(match, "use UiText")
+        elif kind in LABELLED_CONTROLS and f"\n{match.group(1)}    contentItem:" not in "\n" + match.group(3):
+            complain(match, "give it a contentItem made of UiText")
 
     def check_conformance(self, path, lines):
         for number, line in enumerate(lines, 1):

@@ -3,6 +3,7 @@
 #include "console/cli/health.h"
 #include "console/cli/invocation.h"
 #include "shared/api/methods/cluster.h"
+#include "shared/model/quorum_tracker.h"
 
 #include <QMap>
 #include <QTimer>
@@ -11,6 +12,7 @@ namespace qd::cli {
 namespace {
 
 constexpr int kAskAgainMs = 1'000;
+const QString kKeyNotFound = QStringLiteral("etcd.100");
 
 /// The rows of a live collection, by key.
 template <class T>
@@ -117,11 +119,14 @@ private:
     {
         m_asking = true;
         session::StoreGet request;
-        request.key = QStringLiteral("/");
+        // The size of the reply must not depend on user data: this key normally does not exist,
+        // and a page is bounded if it does.
+        request.key = QStringLiteral("/_quarterdeck/health");
+        request.after = QString();
         request.quorum = true;
         m_run.settle(m_run.api().storeGet(request), [this](const auto &answer) {
             m_asking = false;
-            if (answer) {
+            if (answer || answer.error().code == kKeyNotFound) {
                 healthy();
                 return;
             }
@@ -135,7 +140,7 @@ private:
 
     void healthy()
     {
-        const QList<RaftStatus> raft = m_raft.values();
+        const QList<RaftStatus> raft = withOneLeader(m_raft.values());
         QString leader;
         for (const RaftStatus &status : raft) {
             if (status.role == Node::Role::Leader)

@@ -3,6 +3,7 @@
 #include "console/cli/control_view.h"
 #include "console/cli/invocation.h"
 #include "console/cli/program.h"
+#include "console/cli/stale_output.h"
 #include "console/fleetctl/commands.h"
 #include "console/fleetctl/control_fleetd.h"
 #include "console/fleetctl/http_fleetd.h"
@@ -58,6 +59,7 @@ Result<Cluster> open(Invocation &run, const fleetctl::Flags &flags, fleetctl::Ss
     const auto opened = openProfile(config, profile);
     if (!opened)
         return fail(opened.error());
+    warnAboutQuorum(*opened->client, run, [&run](const QString &text) { run.out().note(text); });
     return Cluster{
         std::make_unique<fleetctl::ControlFleetd>(opened->client),
         std::make_unique<ControlView>(opened->client, run.out())};

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/quorum_watch.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
+#include "console/cli/stale_output.h"
 #include "console/cli/table.h"
 
 #include <QMetaEnum>
@@ -39,12 +41,14 @@ void print(Invocation &run, QList<Node> nodes)
 {
     std::sort(
         nodes.begin(), nodes.end(), [](const Node &a, const Node &b) { return a.name < b.name; });
+    const session::Staleness staleness = session::stalenessOf(run.client());
     Table table({"NAME", "STATE", "ADDRESS", "ROLE", "UNITS", "VERSION", "ID", "METADATA"});
     for (const Node &node : std::as_const(nodes)) {
         const bool known = node.role != Node::Role::None;
+        const QString reporter = node.state == Node::State::Ready ? node.id : QString();
         table.add(
             {node.name,
-             {node.stateText(), toneOf(node.state)},
+             stateCell(node.stateText(), toneOf(node.state), reporter, staleness),
              node.address,
              known ? word(node.role) : QString(),
              qint64(node.unitCount),

@@ -50,15 +50,12 @@ void print(Invocation &run, QList<RaftStatus> all)
     std::sort(all.begin(), all.end(), [](const RaftStatus &a, const RaftStatus &b) {
         return a.nodeName < b.nodeName;
     });
-    const RaftStatus *leader = session::leaderOf(all);
-    const qint64 last = leader ? leader->lastIndex : 0;
     Table table(
         {"NODE", "ROLE", "TERM", "LEADER", "LAST", "COMMIT", "APPLIED", "LAG", "STATE", "MATCH",
          "NEXT", "UNDER WAY", "SNAPSHOT", "WRITES/S", "COMMIT MS", "SYNC MS"});
     for (const RaftStatus &status : std::as_const(all)) {
-        Cell lag(std::max<qint64>(0, last - status.lastIndex));
-        if (last == 0)
-            lag.text.clear();
+        const auto entries = session::lagOf(status, all);
+        const Cell lag = numberCell(entries ? QString::number(*entries) : QString());
         Cell writes(QString::number(status.proposalsPerSecond, 'f', 1));
         Cell sync(QString::number(status.syncMs, 'f', 2));
         Cell commit(status.commitMs > 0 ? QString::number(status.commitMs, 'f', 2) : QString());
@@ -74,13 +71,26 @@ void print(Invocation &run, QList<RaftStatus> all)
         run.out().line(QStringLiteral("ALARM: ") + session::alarmText(alarm));
 }
 
+QJsonObject jsonOf(qint64 revision, const QList<RaftStatus> &all)
+{
+    QJsonArray items;
+    for (const RaftStatus &status : all) {
+        QJsonObject row = codec::toJson(status);
+        const auto lag = session::lagOf(status, all);
+        row.insert(QStringLiteral("lag"), lag ? QJsonValue(*lag) : QJsonValue());
+        items.append(row);
+    }
+    return {{QStringLiteral("revision"), revision}, {QStringLiteral("items"), items}};
+}
+
 void show(Invocation &run)
 {
     run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+        const QList<RaftStatus> all = session::alignedWithLeader(raft.items);
         if (run.json())
-            run.out().json(listJson(raft.revision, raft.items));
+            run.out().json(jsonOf(raft.revision, all));
         else
-            print(run, raft.items);
+            print(run, all);
         run.finish();
     });
 }
@@ -94,7 +104,7 @@ Applet raftStatusApplet()
     applet.summary = "Show the Raft status reported by each node.";
     applet.details =
         "Columns:\n"
-        "  LAG        number of entries by which the log is behind the leader's\n"
+        "  LAG        the leader's last index minus MATCH\n"
         "  STATE      replication mode: probe (one message at a time), replicate or snapshot\n"
         "  MATCH      last index that the leader knows to be replicated to the follower\n"
         "  NEXT       next index that the leader will send\n"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
+#include "console/cli/stale_output.h"
 #include "console/scripting/fall.h"
 #include "console/scripting/script_supervisor.h"
 
@@ -52,6 +53,9 @@ void host(Invocation &run)
         });
     QObject::connect(
         script, &ScriptHost::finished, &run, [&run](int status) { run.finish(status); });
+    warnAboutQuorum(run.client(), run, [&run](const QString &text) {
+        run.out().bytes(scripting::encodeOutput(text, scripting::OutputKind::Alert));
+    });
     if (const auto limited = scripting::fall::limitMemory(limits.memoryMiB); !limited) {
         run.fail(limited.error());
         return;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/quorum_watch.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
+#include "console/cli/stale_output.h"
 #include "console/cli/table.h"
 #include "console/cli/unit_progress.h"
 
@@ -20,6 +22,7 @@ void print(Invocation &run, QList<Unit> units)
 {
     std::sort(
         units.begin(), units.end(), [](const Unit &a, const Unit &b) { return a.name < b.name; });
+    const session::Staleness staleness = session::stalenessOf(run.client());
     Table table({"UNIT", "DESIRED", "CURRENT", "ACTIVE", "SUB", "MACHINE"});
     for (const Unit &unit : std::as_const(units)) {
         const Tone behind = unit.desired == unit.current ? Tone::Plain : Tone::Warning;
@@ -27,7 +30,7 @@ void print(Invocation &run, QList<Unit> units)
             {unit.name,
              wordOf(unit.desired),
              {wordOf(unit.current), behind},
-             {unit.activeState, toneOf(unit)},
+             stateCell(unit.activeState, toneOf(unit), unit.machineId, staleness),
              unit.subState,
              unit.global ? QStringLiteral("(every)") : machineOf(unit)});
     }

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/quorum_watch.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
 #include "console/cli/journal_text.h"
+#include "console/cli/stale_output.h"
 #include "console/cli/table.h"
 #include "console/cli/unit_progress.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/units.h"
 
 namespace qd::cli {
 namespace {
@@ -30,7 +34,9 @@ void print(Invocation &run, const session::UnitDetails &details)
         if (!value.isEmpty())
             out.line(QStringLiteral("%1: %2").arg(name, 11).arg(visible(value)));
     };
-    const QString mark = out.coloured(QString(QChar(0x25cf)), toneOf(unit));
+    const session::Staleness staleness = session::stalenessOf(run.client());
+    const Tone tone = stateCell(unit.activeState, toneOf(unit), unit.machineId, staleness).tone;
+    const QString mark = out.coloured(QString(QChar(0x25cf)), tone);
     out.line(
         mark + QLatin1Char(' ') + unit.name +
         (unit.description.isEmpty() ? QString() : QStringLiteral(" - ") + unit.description));
@@ -40,7 +46,7 @@ void print(Invocation &run, const session::UnitDetails &details)
     if (unit.since.isValid())
         active += QStringLiteral(" since ") +
                   unit.since.toLocalTime().toString(QStringLiteral("yyyy-MM-dd HH:mm:ss"));
-    row(QStringLiteral("Active"), active);
+    row(QStringLiteral("Active"), stateCell(active, tone, unit.machineId, staleness).text);
     row(QStringLiteral("Loaded"), unit.loadState);
     row(QStringLiteral("Machine"), unit.global ? QStringLiteral("every node") : machineOf(unit));
     row(QStringLiteral("Placement"), unit.reason);
@@ -52,15 +58,38 @@ void print(Invocation &run, const session::UnitDetails &details)
         out.line(journalText(line));
 }
 
+void report(Invocation &run, const session::UnitDetails &details)
+{
+    if (run.json())
+        run.out().json(detailsJson(details));
+    else
+        print(run, details);
+}
+
+/// Prints the unit's last known state if it is stale, then fails with `error`.
+void reportLastKnown(Invocation &run, const QString &name, const Error &error)
+{
+    const auto rows = session::call(run.client(), api::kUnitList, {QStringList{name}});
+    run.settle(rows, [&run, error](const Result<api::Listing<Unit>> &units) {
+        const Unit unit = units ? units->items.value(0) : Unit();
+        if (!unit.name.isEmpty() && session::stalenessOf(run.client()).ageOf(unit.machineId))
+            report(run, {unit, {}, {}});
+        run.fail(error);
+    });
+}
+
 void show(Invocation &run)
 {
     const QString name = unitName(run.values().text(QStringLiteral("UNIT")));
-    run.then(run.api().unitStatus(name), [&run](const session::UnitDetails &details) {
-        if (run.json())
-            run.out().json(detailsJson(details));
-        else
-            print(run, details);
-        run.finish();
+    run.settle(run.api().unitStatus(name), [&run, name](const auto &details) {
+        if (details) {
+            report(run, *details);
+            run.finish();
+        } else if (session::stalenessOf(run.client()).isAny()) {
+            reportLastKnown(run, name, details.error());
+        } else {
+            run.fail(details.error());
+        }
     });
 }
 

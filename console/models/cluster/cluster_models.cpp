@@ -104,8 +104,16 @@ QString NodesModel::nameOfNode(const QString &id) const
 int NodesModel::readyCount() const
 {
     int out = 0;
-    forEach([&out](const Node &node) { out += node.state == Node::State::Ready ? 1 : 0; });
+    forEach([this, &out](const Node &node) {
+        out += node.state == Node::State::Ready && !isStale(node) ? 1 : 0;
+    });
     return out;
+}
+
+/// That a node is lost is the cluster's finding, not the node's report.
+QString NodesModel::reporterOf(const Node &row) const
+{
+    return row.state == Node::State::Ready ? row.id : QString();
 }
 
 QString NodesModel::addressOf(const QString &machine) const
@@ -150,8 +158,8 @@ QVariantList UnitsModel::onMachine(const QString &machineId, int limit) const
             break;
         out.append(QVariantMap{
             {QStringLiteral("name"), unit->name},
-            {QStringLiteral("state"), stateOf(*unit)},
-            {QStringLiteral("tone"), int(toneOf(*unit))}});
+            {QStringLiteral("state"), lastKnownIf(isStale(*unit), stateOf(*unit))},
+            {QStringLiteral("tone"), int(shownTone(*unit))}});
     }
     return out;
 }
@@ -207,23 +215,28 @@ QVariantMap RaftModel::leader() const
     return found ? codec::toJson(*found).toVariantMap() : QVariantMap();
 }
 
+QList<RaftStatus> RaftModel::aligned() const
+{
+    QList<RaftStatus> all;
+    forEach([&all](const RaftStatus &member) { all.append(member); });
+    return session::alignedWithLeader(all);
+}
+
 QVariantList RaftModel::members() const
 {
-    std::vector<const RaftStatus *> all;
-    forEach([&all](const RaftStatus &member) { all.push_back(&member); });
-    std::sort(all.begin(), all.end(), [](const RaftStatus *a, const RaftStatus *b) {
-        return a->nodeName < b->nodeName;
+    QList<RaftStatus> all = aligned();
+    std::sort(all.begin(), all.end(), [](const RaftStatus &a, const RaftStatus &b) {
+        return a.nodeName < b.nodeName;
     });
-    const qint64 last = lastIndex();
     const RaftStatus *leader = leading();
     QVariantList out;
-    for (const RaftStatus *member : all) {
-        QVariantMap row = codec::toJson(*member).toVariantMap();
-        row.insert(QStringLiteral("lag"), qMax<qint64>(0, last - member->lastIndex));
-        row.insert(QStringLiteral("role"), nameOf(member->role));
-        row.insert(QStringLiteral("tone"), int(toneOfRow(*member)));
+    for (const RaftStatus &member : std::as_const(all)) {
+        QVariantMap row = codec::toJson(member).toVariantMap();
+        row.insert(QStringLiteral("lag"), session::lagOf(member, all).value_or(-1));
+        row.insert(QStringLiteral("role"), nameOf(member.role));
+        row.insert(QStringLiteral("tone"), int(toneOfRow(member)));
         row.remove(QStringLiteral("peers"));
-        row.insert(progressRow(*member, leader));
+        row.insert(progressRow(member, leader));
         out.append(row);
     }
     return out;
@@ -241,18 +254,19 @@ qint64 RaftModel::firstIndex() const
 qint64 RaftModel::lastIndex() const
 {
     qint64 out = 0;
-    forEach([&out](const RaftStatus &member) { out = qMax(out, member.lastIndex); });
+    for (const RaftStatus &member : aligned())
+        out = qMax(out, member.lastIndex);
     return out;
 }
 
 qint64 RaftModel::widestLag() const
 {
-    const qint64 last = lastIndex();
+    const QList<RaftStatus> all = aligned();
     qint64 out = 0;
-    forEach([&out, last](const RaftStatus &member) {
+    for (const RaftStatus &member : all) {
         if (member.reachable)
-            out = qMax(out, last - member.lastIndex);
-    });
+            out = qMax(out, session::lagOf(member, all).value_or(0));
+    }
     return out;
 }
 

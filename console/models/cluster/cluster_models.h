@@ -27,6 +27,7 @@ public:
     enum Columns { State, Name, Address, RaftRole, Units, Metadata, LastSeen, Version };
     Q_ENUM(Columns)
     explicit NodesModel(QObject *parent = nullptr);
+    /// A ready node that does not respond is not counted.
     int readyCount() const;
     /// What the current machine is to the cluster, as fields; none without one.
     QVariantList currentPart() const;
@@ -35,6 +36,9 @@ public:
     /// Of a machine, by its id or name; empty when there is none.
     Q_INVOKABLE QString addressOf(const QString &machine) const;
     Tone::Value toneOfRow(const Node &row) const override;
+
+protected:
+    QString reporterOf(const Node &row) const override;
 };
 
 /// Collection `units`. Columns: State, Name, Sub state, Desired, Node, Description.
@@ -57,6 +61,7 @@ public:
 
 protected:
     Tone::Value toneOfRow(const Unit &row) const override;
+    QString reporterOf(const Unit &row) const override { return row.machineId; }
 };
 
 /// Collection `raft`: each member's view of consensus.
@@ -80,8 +85,8 @@ public:
     /// The member that leads in the highest term; empty while there is none.
     QVariantMap leader() const;
     /// Every member with its lag, by name: nodeId, name, role, term, first, last, commit, applied,
-    /// lag (entries behind the leader's last), syncMs, proposals, reachable, vote, tone; and, of a
-    /// follower, what the leader knows of it: progress (probe, replicate, snapshot; empty:
+    /// lag (see session::lagOf(); -1: no leader), syncMs, proposals, reachable, vote, tone; and, of
+    /// a follower, what the leader knows of it: progress (probe, replicate, snapshot; empty:
     /// nothing), matchIndex, nextIndex, inflight, inflightBytes, active, snapshotSent,
     /// snapshotBytes, snapshotText, learner.
     QVariantList members() const;
@@ -106,6 +111,10 @@ public:
     QString withOneMore() const;
     const RaftStatus *leading() const;
     Tone::Value toneOfRow(const RaftStatus &row) const override;
+
+private:
+    /// See session::alignedWithLeader().
+    QList<RaftStatus> aligned() const;
 };
 
 #undef QD_LIVE_TABLE

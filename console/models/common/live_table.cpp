@@ -51,6 +51,38 @@ void LiveTable::attach(std::unique_ptr<session::Subscription> source)
     });
 }
 
+void LiveTable::setStaleness(const session::Staleness &staleness)
+{
+    const auto scope = [](const session::Staleness &of) {
+        QStringList nodes;
+        for (const SilentNode &node : of.status.silentNodes)
+            nodes.append(node.nodeId);
+        return std::pair(of.isTotal(), nodes);
+    };
+    const bool onlyAgesChanged = scope(staleness) == scope(m_staleness);
+    m_staleness = staleness;
+    bool any = staleness.isTotal();
+    for (Slot slot = 0; !any && staleness.isAny() && slot < slotCount(); ++slot)
+        any = isAlive(slot) && age(slot).has_value();
+    const bool before = std::exchange(m_hasStaleRows, any);
+    if (!before && !any)
+        return;
+    if (count() > 0)
+        Q_EMIT dataChanged(index(0), index(count() - 1));
+    Q_EMIT currentChanged();
+    if (before != any)
+        Q_EMIT hasStaleRowsChanged();
+    if (before != any || !onlyAgesChanged)
+        Q_EMIT applied();
+}
+
+QString LiveTable::currentAge() const
+{
+    const Slot slot = slotOf(m_currentKey);
+    const auto seconds = slot < 0 ? std::nullopt : age(slot);
+    return seconds ? session::lastKnownText(*seconds) : QString();
+}
+
 void LiveTable::setPhase(Phase phase, const QString &errorText)
 {
     if (m_phase == phase && m_errorText == errorText)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/api/staleness.h"
 #include "console/session/client.h"
 #include "words.h"
 
@@ -33,6 +34,9 @@ class LiveTable : public QAbstractListModel {
     Q_PROPERTY(QVariantMap current READ current NOTIFY currentChanged)
     Q_PROPERTY(QStringList currentCells READ currentCells NOTIFY currentChanged)
     Q_PROPERTY(int currentTone READ currentTone NOTIFY currentChanged)
+    Q_PROPERTY(QString currentAge READ currentAge NOTIFY currentChanged)
+    Q_PROPERTY(bool hasStaleRows READ hasStaleRows NOTIFY hasStaleRowsChanged)
+    Q_PROPERTY(int ageColumn READ ageColumn CONSTANT)
 
 public:
     enum Phase { Idle, Loading, Ready, Failed };
@@ -61,6 +65,13 @@ public:
     virtual QVariantMap current() const = 0;
     QStringList currentCells() const;
     int currentTone() const;
+    /// "last known 12 s ago" if the current row is stale; otherwise empty.
+    QString currentAge() const;
+
+    /// A stale row is never Tone::Good, and has one more cell, at ageColumn(), with its age.
+    void setStaleness(const session::Staleness &staleness);
+    bool hasStaleRows() const { return m_hasStaleRows; }
+    virtual int ageColumn() const = 0;
 
     Q_INVOKABLE void sortBy(int column, bool descending);
     Q_INVOKABLE QString keyAt(int row) const;
@@ -84,6 +95,7 @@ Q_SIGNALS:
     void sortChanged();
     void phaseChanged();
     void currentChanged();
+    void hasStaleRowsChanged();
     /// Which rows are shown, or their order, is another.
     void rebuilt();
     /// New content has been applied (once a batch).
@@ -99,6 +111,9 @@ protected:
         bool ok = false;
     };
 
+    const session::Staleness &staleness() const { return m_staleness; }
+    /// Nothing if the row is current.
+    virtual std::optional<qint64> age(Slot slot) const = 0;
     virtual void clearSlots() = 0;
     virtual void reserveSlots(qsizetype count) = 0;
     virtual Put put(const QCborMap &row, int sortColumn) = 0;
@@ -163,6 +178,8 @@ private:
     Phase m_phase = Idle;
     QString m_errorText;
     QString m_currentKey;
+    session::Staleness m_staleness;
+    bool m_hasStaleRows = false;
 };
 
 } // namespace qd::models

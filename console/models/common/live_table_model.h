@@ -49,9 +49,20 @@ public:
                 visit(m_rows[slot]);
         }
     }
+    int ageColumn() const override { return int(m_columns.size()); }
+    bool isStale(const G &row) const { return ageOfRow(row).has_value(); }
+    /// The row's tone, taking staleness into account.
+    Tone::Value shownTone(const G &row) const
+    {
+        const Tone::Value tone = toneOfRow(row);
+        return tone == Tone::Good && isStale(row) ? Tone::Neutral : tone;
+    }
 
 protected:
     virtual Tone::Value toneOfRow(const G &row) const = 0;
+    /// The ID of the node that reports the row's state, if one does.
+    virtual QString reporterOf(const G &) const { return {}; }
+    std::optional<qint64> age(Slot slot) const override { return ageOfRow(m_rows[size_t(slot)]); }
     /// How many rows have this tone; kept up to date, costs nothing to ask.
     int countOf(Tone::Value tone) const { return m_counts[size_t(tone)]; }
 
@@ -113,9 +124,11 @@ protected:
         out.reserve(qsizetype(m_columns.size()));
         for (const Column<G> &column : m_columns)
             out.append(column.text(m_rows[size_t(slot)]));
+        if (const auto seconds = age(slot))
+            out.append(session::lastKnownText(*seconds));
         return out;
     }
-    Tone::Value tone(Slot slot) const override { return Tone::Value(m_tones[size_t(slot)]); }
+    Tone::Value tone(Slot slot) const override { return shownTone(m_rows[size_t(slot)]); }
     QByteArrayView haystack(Slot slot) const override { return m_texts.at(size_t(slot)); }
 
     void sortSlots(Order &order, int column, bool descending) const override
@@ -144,6 +157,10 @@ protected:
 private:
     static constexpr qint8 kDead = -1;
 
+    std::optional<qint64> ageOfRow(const G &row) const
+    {
+        return staleness().isAny() ? staleness().ageOf(reporterOf(row)) : std::nullopt;
+    }
     Slot takeSlot()
     {
         if (!m_free.empty()) {

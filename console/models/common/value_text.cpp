@@ -5,6 +5,7 @@
 #include <QStringDecoder>
 #include <QStringList>
 #include <algorithm>
+#include <utility>
 
 namespace qd::models {
 namespace {
@@ -38,6 +39,40 @@ QString dumpLine(const QByteArray &bytes, qsizetype at)
         .arg(at, 6, 16, QLatin1Char('0'))
         .arg(QString::fromLatin1(bytes.toHex(' ')), -(3 * kDumpWidth - 1))
         .arg(printable);
+}
+
+/// The index after the string that starts at `quote`.
+qsizetype endOfString(const QByteArray &json, qsizetype quote)
+{
+    qsizetype at = quote + 1;
+    while (at < json.size() && json.at(at) != '"')
+        at += json.at(at) == '\\' ? 2 : 1;
+    return at + 1;
+}
+
+/// Changes only the whitespace between the tokens of valid JSON.
+QByteArray indented(const QByteArray &json)
+{
+    constexpr qsizetype kMaxIndentLevels = 16; // bounds the size of the result
+    QByteArray out;
+    qsizetype depth = 0;
+    char previous = 0;
+    for (qsizetype at = 0; at < json.size();) {
+        const char c = json.at(at);
+        const qsizetype start = std::exchange(at, c == '"' ? endOfString(json, at) : at + 1);
+        if (c == ' ' || c == '\t' || c == '\n' || c == '\r')
+            continue;
+        const bool opened = previous == '{' || previous == '[';
+        const bool closes = c == '}' || c == ']';
+        depth += (opened ? 1 : 0) - (closes ? 1 : 0);
+        if (opened != closes || previous == ',')
+            out += '\n' + QByteArray(4 * qBound(qsizetype(0), depth, kMaxIndentLevels), ' ');
+        else if (previous == ':')
+            out += ' ';
+        out += json.mid(start, at - start);
+        previous = c;
+    }
+    return out;
 }
 
 } // namespace
@@ -82,8 +117,10 @@ QString hexDump(const QByteArray &bytes)
 
 QString prettyJson(const QByteArray &bytes)
 {
-    const QJsonDocument json = QJsonDocument::fromJson(bytes.left(kShownBytes));
-    return json.isNull() ? QString() : QString::fromUtf8(json.toJson()).trimmed();
+    // The parser only validates: its document would round numbers, sort keys and drop duplicates.
+    if (bytes.size() > kShownBytes || QJsonDocument::fromJson(bytes).isNull())
+        return {};
+    return QString::fromUtf8(indented(bytes));
 }
 
 } // namespace qd::models

@@ -18,7 +18,8 @@ bool isEditable(const QByteArray &bytes);
 QString previewOf(const QByteArray &bytes);
 /// Offset, 16 bytes and their printable characters a line; the first 16 KiB.
 QString hexDump(const QByteArray &bytes);
-/// Indented JSON; empty when the value is not a JSON object or array.
+/// Indented JSON with every token as it is stored; empty when the value is not a JSON object or
+/// array, or exceeds kShownBytes.
 QString prettyJson(const QByteArray &bytes);
 
 } // namespace qd::models

@@ -46,6 +46,11 @@ QString stateOf(const Unit &unit)
     return nameOf(unit.current);
 }
 
+QString lastKnownIf(bool stale, const QString &state)
+{
+    return stale ? state + QStringLiteral(" (last known)") : state;
+}
+
 QString nameOf(Node::State state)
 {
     return QString::fromLatin1(QMetaEnum::fromType<Node::State>().valueToKey(int(state))).toLower();

@@ -25,6 +25,8 @@ Tone::Value toneOf(const Unit &unit);
 bool waitsForNode(const Unit &unit);
 /// systemd's active and sub state, or fleet's state while no node has reported one.
 QString stateOf(const Unit &unit);
+/// "active (last known)" if `stale`, otherwise the state as it is.
+QString lastKnownIf(bool stale, const QString &state);
 QString nameOf(Node::State state);
 /// "ready", "ready, draining"
 QString stateOf(const Node &node);

@@ -139,8 +139,8 @@ int FleetBoard::shownUnits() const
 void FleetBoard::add(Card &card, const Unit &unit)
 {
     card.units.append(unit.name);
-    ++card.tones[size_t(toneOf(unit))];
-    m_sum += sumOf(unit);
+    ++card.tones[size_t(m_units.shownTone(unit))];
+    m_sum += qHashMulti(sumOf(unit), m_units.isStale(unit));
 }
 
 FleetBoard::Cards FleetBoard::byMachine()
@@ -148,7 +148,7 @@ FleetBoard::Cards FleetBoard::byMachine()
     Cards out;
     m_nodes.forEach([&](const Node &node) {
         out.push_back({Machine, node.id, m_nodes.nameOfNode(node.id), {}, {}});
-        m_sum += sumOf(node);
+        m_sum += qHashMulti(sumOf(node), m_nodes.isStale(node));
     });
     std::sort(out.begin(), out.end(), [](const Card &a, const Card &b) {
         return std::tie(a.title, a.key) < std::tie(b.title, b.key);
@@ -217,7 +217,7 @@ void FleetBoard::pick(Cards &cards) const
         card.units.removeIf([&](const QString &unit) { return !fitting.contains(unit); });
         card.tones = {};
         for (const QString &unit : std::as_const(card.units))
-            ++card.tones[size_t(toneOf(*m_units.find(unit)))];
+            ++card.tones[size_t(m_units.shownTone(*m_units.find(unit)))];
         return card.units.isEmpty();
     });
 }
@@ -277,8 +277,8 @@ QVariantMap FleetBoard::machineFace(const Card &card) const
     return {
         {QStringLiteral("subtitle"),
          QStringList{node->id.left(8), node->address}.join(QStringLiteral("  "))},
-        {QStringLiteral("state"), stateOf(*node)},
-        {QStringLiteral("tone"), int(m_nodes.toneOfRow(*node))},
+        {QStringLiteral("state"), lastKnownIf(m_nodes.isStale(*node), stateOf(*node))},
+        {QStringLiteral("tone"), int(m_nodes.shownTone(*node))},
         {QStringLiteral("presence"), node->presence},
         {QStringLiteral("tags"), tags}};
 }
@@ -289,13 +289,18 @@ QVariantMap FleetBoard::face(const Card &card) const
         {Waiting, QStringLiteral("No node takes them now")},
         {Everywhere, QStringLiteral("Global units")},
         {Single, QStringLiteral("Units that stand alone")}};
-    const int running = card.tones[Tone::Good];
+    int running = 0;
+    bool stale = false;
+    for (const QString &name : card.units) {
+        const Unit *unit = m_units.find(name);
+        running += unit && toneOf(*unit) == Tone::Good ? 1 : 0;
+        stale = stale || (unit && m_units.isStale(*unit));
+    }
+    const QString active = QStringLiteral("%1 of %2 active").arg(running).arg(card.units.size());
     return {
         {QStringLiteral("subtitle"), kSubtitles.value(card.kind, QStringLiteral("Template"))},
         {QStringLiteral("state"),
-         card.units.isEmpty()
-             ? QStringLiteral("no instances")
-             : QStringLiteral("%1 of %2 active").arg(running).arg(card.units.size())},
+         card.units.isEmpty() ? QStringLiteral("no instances") : lastKnownIf(stale, active)},
         {QStringLiteral("tone"), int(worstOf(card.tones))},
         {QStringLiteral("tags"), QStringList()}};
 }
@@ -328,8 +333,8 @@ QVariantList FleetBoard::units(const Card &card, int most) const
             {QStringLiteral("name"), unit.name},
             {QStringLiteral("label"), label},
             {QStringLiteral("place"), where},
-            {QStringLiteral("state"), stateOf(unit)},
-            {QStringLiteral("tone"), int(toneOf(unit))}});
+            {QStringLiteral("state"), lastKnownIf(m_units.isStale(unit), stateOf(unit))},
+            {QStringLiteral("tone"), int(m_units.shownTone(unit))}});
     }
     return out;
 }

@@ -51,6 +51,7 @@ void JournalModel::setClient(session::Client *client)
     m_look.reset();
     m_watch.reset();
     m_nodes.clear();
+    m_hasNodeList = false;
     m_heard.clear();
     m_client = client;
     m_export.setClient(client);
@@ -78,6 +79,7 @@ void JournalModel::open()
 void JournalModel::takeNodes(const QList<QCborMap> &rows)
 {
     const bool isFirst = m_nodes.isEmpty();
+    m_hasNodeList = true;
     for (const QCborMap &row : rows) {
         const auto node = codec::fromCbor<Node>(row);
         if (!node)
@@ -187,7 +189,7 @@ void JournalModel::restart()
     m_heard.clear();
     m_export.setQuery(m_filter.query());
     clearRows();
-    if (m_client && m_nodes.isEmpty()) { // a cluster without a node has logged nothing
+    if (m_hasNodeList && m_nodes.isEmpty()) { // a cluster without a node has logged nothing
         m_phase = Ready;
         Q_EMIT stateChanged();
     }

@@ -134,6 +134,7 @@ private:
     Phase m_phase = Loading;
     QString m_trouble;
     bool m_wanted = false;
+    bool m_hasNodeList = false;
     bool m_atStart = false;
     bool m_cut = false; ///< there are newer lines than those in the window
     bool m_following = true;

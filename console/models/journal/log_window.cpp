@@ -95,6 +95,27 @@ void LogWindow::noteSources()
     Q_EMIT stateChanged();
 }
 
+bool LogWindow::isLoading() const
+{
+    if (!m_log)
+        return !m_pending.isEmpty();
+    const QList<logs::LogSource> sources = m_log->sources();
+    return !m_log->hasReadBacklog() || !m_pending.isEmpty() ||
+           std::any_of(sources.begin(), sources.end(), [](const auto &source) {
+               return source.state == logs::LogSource::State::Reading;
+           });
+}
+
+QStringList LogWindow::unreachableNodes() const
+{
+    QStringList names;
+    for (const logs::LogSource &source : m_log ? m_log->sources() : QList<logs::LogSource>()) {
+        if (source.state == logs::LogSource::State::Away)
+            names.append(source.node.name);
+    }
+    return names;
+}
+
 void LogWindow::append(const QList<JournalLine> &lines)
 {
     m_pending += lines;
@@ -143,6 +164,7 @@ void LogWindow::flush()
         endInsertRows();
     }
     Q_EMIT countChanged();
+    Q_EMIT stateChanged();
 }
 
 void LogWindow::dropOldest(size_t count)

@@ -26,6 +26,8 @@ class LogWindow : public QAbstractListModel {
     Q_PROPERTY(QString unit READ unit WRITE setUnit NOTIFY unitChanged)
     Q_PROPERTY(bool following READ isFollowing NOTIFY stateChanged)
     Q_PROPERTY(QString errorText READ errorText NOTIFY stateChanged)
+    Q_PROPERTY(bool loading READ isLoading NOTIFY stateChanged)
+    Q_PROPERTY(QStringList unreachableNodes READ unreachableNodes NOTIFY stateChanged)
 public:
     static constexpr int kCapacity = 10'000;
     static constexpr int kBacklog = 500; ///< lines asked for when a log opens
@@ -48,6 +50,10 @@ public:
     void setFilter(const QString &filter);
     bool isFollowing() const { return m_log && m_errorText.isEmpty(); }
     QString errorText() const { return m_errorText; }
+    /// Existing lines may still arrive, so an empty window does not mean an empty log.
+    bool isLoading() const;
+    /// The names of the nodes whose lines are missing.
+    QStringList unreachableNodes() const;
     Q_INVOKABLE QString textOf(int row) const;
     /// Reads the unit's journal anew, where it is now; nothing while no unit is chosen.
     Q_INVOKABLE void reopen();

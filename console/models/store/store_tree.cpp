@@ -608,7 +608,7 @@ void StoreTree::readLease(const QString &key)
         return;
     m_readingLease = key;
     session::ClusterApi(*m_client)
-        .storeGet({key, false, true, false, {}})
+        .storeGet({key, false, true, false, QString()}) // a page is bounded; the value is not
         .then(this, [this, key](const Result<session::StoreAnswer> &answer) {
             m_readingLease.clear();
             Entry *entry = find(key);

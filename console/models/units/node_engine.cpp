@@ -106,7 +106,8 @@ QVariantList NodeEngine::choices() const
         out.append(QVariantMap{
             {QStringLiteral("id"), node->id},
             {QStringLiteral("name"), m_nodes.nameOfNode(node->id)},
-            {QStringLiteral("tone"), int(toneOf(node->state))}});
+            {QStringLiteral("tone"),
+             int(m_nodes.isStale(*node) ? Tone::Neutral : toneOf(node->state))}});
     return out;
 }
 

@@ -156,7 +156,7 @@ private Q_SLOTS:
             shell.lines().at(2).contains(
                 s("  snapshot     41    43          2  12.5 of 40.0 MiB  ")),
             qPrintable(shell.lines().at(2)));
-        QVERIFY(shell.lines().at(2).contains(s("  8  ")));
+        QVERIFY(shell.lines().at(2).contains(s("  9  "))); // the leader's 50 minus its match of 41
     }
 
     void anAlarmIsShownOnceHoweverManyKnowOfIt()
