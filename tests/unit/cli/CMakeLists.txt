@@ -4,3 +4,4 @@ qd_test(tst_cli_tasks SOURCES fake_client.h tst_cli_tasks.cpp LINKS qd_cli qd_co
 qd_test(tst_cli_session SOURCES tst_cli_session.cpp LINKS qd_cli qd_console_api qd_rpc qd_model)
 qd_test(tst_cli_node_units SOURCES fake_client.h tst_cli_node_units.cpp LINKS qd_cli qd_console_api qd_model)
 qd_test(tst_fleetctl_explain SOURCES tst_fleetctl_explain.cpp LINKS qd_fleetctl qd_codec qd_model)
+qd_test(tst_cli_staleness SOURCES fake_client.h tst_cli_staleness.cpp LINKS qd_cli qd_console_api qd_model)
