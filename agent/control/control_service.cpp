@@ -27,6 +27,7 @@ struct Presence {
     qint64 ttl = 0;
     QJsonObject object;
     QMap<QString, QString> patched; ///< metadata set through fleet's API; empty: removed
+    qint64 expirationUs = 0;
 };
 
 QMap<QString, QString> patchedMetadata(const store::Node &machine)
@@ -90,10 +91,22 @@ QHash<QString, Presence> presences(const store::StoreClient &store)
                 out.insert(
                     machine.key.section(QLatin1Char('/'), -1),
                     {key.modifiedIndex, key.ttl.value_or(0),
-                     QJsonDocument::fromJson(key.value).object(), patchedMetadata(machine)});
+                     QJsonDocument::fromJson(key.value).object(), patchedMetadata(machine),
+                     key.expirationUs.value_or(0)});
         }
     }
     return out;
+}
+
+/// The wall time of the last committed entry, rounded up. A TTL counts from that moment, so any
+/// presence key reveals it.
+std::optional<qint64> lastCommitUs(const QHash<QString, Presence> &present)
+{
+    for (const Presence &presence : present) {
+        if (presence.ttl > 0)
+            return presence.expirationUs - (presence.ttl - 1) * 1'000'000;
+    }
+    return std::nullopt;
 }
 
 /// Who says that it is there, in a key of its own that runs out by itself. Anybody may write there
@@ -230,7 +243,12 @@ QuorumStatus ControlService::updateQuorum()
         if (member.learner)
             row->role = Node::Role::Learner;
     }
-    const QuorumStatus status = m_quorum.update(rows, m_setup.about.nodeId, m_clock.monotonicMs());
+    QuorumStatus status = m_quorum.update(rows, m_setup.about.nodeId, m_clock.monotonicMs());
+    if (!status.quorum && !m_quorum.hasSeenLeader()) { // the state dates from an earlier run
+        const qint64 nowUs = m_clock.wallUs();
+        const qint64 ageUs = nowUs - lastCommitUs(presences(m_store)).value_or(nowUs);
+        status.staleSeconds = qMax(status.staleSeconds, ageUs / 1'000'000);
+    }
     m_quorumRow.set(status);
     return status;
 }

@@ -89,7 +89,7 @@ Workspace {
             if (place.nodes.phase !== LiveTable.Ready)
                 return "";
             if (place.session.staleness.stale)
-                return place.nodes.total + ", " + place.session.staleness.ageText;
+                return place.nodes.total + " in the cluster, " + place.session.staleness.ageText;
             return place.nodes.readyCount + " of " + place.nodes.total + " ready";
         }
 

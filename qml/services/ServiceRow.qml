@@ -24,6 +24,8 @@ Item {
         return row.secondsLeft < 0 ? "" : Math.ceil(row.secondsLeft) + " s left";
     }
     readonly property string life: {
+        if (Theme.stale)
+            return row.stateText + " (last known)";
         const now = row.stateText + " for " + Format.span(row.since);
         if (row.flaps === 0)
             return now;

@@ -25,6 +25,8 @@ public:
 
     /// `members` has one row per member, including `selfId`. `nowMs` is monotonic.
     QuorumStatus update(const QList<RaftStatus> &members, const QString &selfId, qint64 nowMs);
+    /// If not, the ages count from the first sample, and the state can be much older.
+    bool hasSeenLeader() const { return m_hadLeader; }
 
 private:
     QList<SilentNode>

@@ -59,6 +59,16 @@ class StaleState(ConsoleCase):
         self.cluster.start()
 
     @proves()
+    def test_1_unit_status_works_after_long_log_lines(self):
+        line = "yes x | head -n 40000 | paste -s | tr -cd x; echo"
+        unit = self.write("loud.service", f"[Service]\nExecStart=/bin/sh -c \"{line}; exec sleep 1000\"\n")
+        self.cluster.ctl("unit", "submit", unit)
+        self.addCleanup(self.cluster.ctl, "unit", "destroy", "loud.service")
+        self.cluster.ctl("unit", "start", "loud.service")
+        wait_for(lambda: ": " + "x" * 4096 + "…" in self.cluster.ctl("unit", "status", "loud.service").stdout, 10,
+                 "the shortened line")
+
+    @proves()
     def test_2_patched_metadata_is_listed_within_a_limit(self):
         machine = self.cluster.nodes()["node-3"]["id"]
 
@@ -156,6 +166,7 @@ class StaleState(ConsoleCase):
 
     @proves()
     def test_6_a_node_that_restarts_alone_has_no_quorum_until_another_returns(self):
+        age = json.loads(self.cluster.ctl("node", "list", "--json").stdout)["staleSeconds"]
         before = self.cluster.agent_pid(1)
         os.kill(before, signal.SIGKILL)
         wait_for(lambda: self.cluster.agent_pid(1) not in (0, before), 20, "a new agent")
@@ -164,7 +175,9 @@ class StaleState(ConsoleCase):
             listed = self.cluster.ctl("node", "list", "--json", check=False)
             return listed if listed.returncode == 0 else None
 
-        self.assertIs(json.loads(wait_for(first_answer, 20, "an answer").stdout)["stale"], True)
+        listed = json.loads(wait_for(first_answer, 20, "an answer").stdout)
+        self.assertIs(listed["stale"], True)
+        self.assertGreaterEqual(listed["staleSeconds"], age - 1)  # the age survives the restart
         self.cluster.start_node(2)
         wait_for(self.has_quorum, 30, "a quorum")
 

@@ -45,7 +45,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("3 of 3 ready")));
         QVERIFY(showsGreen(desk));
         desk.client().setQuorum(kNoQuorum);
-        QVERIFY(desk.says(QStringLiteral("3, last known 12 s ago")));
+        QVERIFY(desk.says(QStringLiteral("3 in the cluster, last known 12 s ago")));
         QVERIFY(!desk.accessible().contains(QStringLiteral("3 of 3 ready")));
         QVERIFY(!desk.accessible().contains(QStringLiteral("text: live")));
         for (const QString &workspace : desk.stage.workspaces()) {
@@ -67,7 +67,7 @@ private Q_SLOTS:
         Desk desk;
         QVERIFY(desk.connected());
         desk.client().loseConnection(QStringLiteral("Connection refused."));
-        QVERIFY(desk.says(QStringLiteral("3, last known")));
+        QVERIFY(desk.says(QStringLiteral("3 in the cluster, last known")));
         QVERIFY(desk.session().units()->hasStaleRows());
         desk.client().connectAgain(QStringLiteral("node-3"));
         QVERIFY(desk.says(QStringLiteral("3 of 3 ready")));
