@@ -79,10 +79,9 @@ QString noQuorumDetail(const Staleness &staleness)
                                     .arg(status.voters);
     const QString age =
         staleness.seconds > 0
-            ? QStringLiteral(", at least %1 old").arg(durationText(staleness.seconds))
-            : QString();
-    return QStringLiteral("%1 %2. Showing the last known state%3.")
-        .arg(status.nodeName, cause, age);
+            ? QStringLiteral("is at least %1 old").arg(durationText(staleness.seconds))
+            : QStringLiteral("may be out of date");
+    return QStringLiteral("%1 %2. The last known state %3.").arg(status.nodeName, cause, age);
 }
 
 QCborMap markStale(QCborMap reply, const Staleness &staleness)

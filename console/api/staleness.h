@@ -31,7 +31,7 @@ struct Staleness {
 QString durationText(qint64 seconds);
 /// "last known 12 s ago", or "last known" for an age below one second.
 QString lastKnownText(qint64 seconds);
-/// "node-1 reaches 1 of 3 voters. Showing the last known state, at least 12 s old."
+/// "node-1 reaches 1 of 3 voters. The last known state is at least 12 s old."
 QString noQuorumDetail(const Staleness &staleness);
 
 /// Adds `stale`, `staleReason` and `staleSeconds` to a reply and to each of its rows that is stale.

@@ -66,7 +66,7 @@ void runWithStaleness(Invocation &run)
             QObject::connect(watch, &QuorumWatch::changed, &run, decorate);
             decorate();
             warnAboutQuorum(
-                run.client(), run, [&run](const QString &text) { run.out().note(text); });
+                run.client(), run, [&run](const QString &text) { run.out().error(text); });
         }
         run.applet().run(run);
     });

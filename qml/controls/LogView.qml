@@ -124,8 +124,9 @@ Item {
         text: {
             if (kind !== "error")
                 return "";
-            return view.log.errorText || "No response from " + view.log.unreachableNodes.join(", ")
-                    + ". The other nodes have no entries.";
+            const nodes = Array.from(view.log.unreachableNodes).join(", ");
+            return view.log.errorText
+                    || `No response from ${nodes}. The other nodes have no entries.`;
         }
     }
     UiButton {

@@ -10,7 +10,8 @@ StateView {
     required property JournalModel log
     readonly property bool failed: state.log.phase === JournalModel.Failed
     readonly property bool loading: state.log.phase === JournalModel.Loading
-    readonly property var unreachable: state.log.sources.filter(one => one.state === "away")
+    readonly property var sources: state.log.sources
+    readonly property var unreachable: state.sources.filter(one => one.state === "away")
 
     visible: state.log.count === 0
     glyph: "journal"

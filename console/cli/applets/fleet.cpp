@@ -59,7 +59,7 @@ Result<Cluster> open(Invocation &run, const fleetctl::Flags &flags, fleetctl::Ss
     const auto opened = openProfile(config, profile);
     if (!opened)
         return fail(opened.error());
-    warnAboutQuorum(*opened->client, run, [&run](const QString &text) { run.out().note(text); });
+    warnAboutQuorum(*opened->client, run, [&run](const QString &text) { run.out().error(text); });
     return Cluster{
         std::make_unique<fleetctl::ControlFleetd>(opened->client),
         std::make_unique<ControlView>(opened->client, run.out())};

@@ -74,8 +74,8 @@ private Q_SLOTS:
         client->report(kNoQuorum);
         QCOMPARE(shell.await(), 0);
         QCOMPARE(
-            shell.err, QByteArray("No quorum: n1 reaches 1 of 3 voters. Showing the last known "
-                                  "state, at least 12 s old.\n"));
+            shell.err, QByteArray("qdctl: No quorum: n1 reaches 1 of 3 voters. The last known "
+                                  "state is at least 12 s old.\n"));
         QVERIFY(shell.out.contains("Ready (last known 12 s ago)"));
         QVERIFY(!shell.out.contains(kGreen));
     }
@@ -105,7 +105,7 @@ private Q_SLOTS:
         Q_EMIT client->live.value(s("raft"))->reset(
             {codec::toCbor(member("n1", Node::Role::Candidate, 5)), codec::toCbor(crashed)});
         QCOMPARE(shell.await(), 0);
-        QVERIFY(shell.err.startsWith("No quorum: n1 reaches 1 of 2 voters."));
+        QVERIFY(shell.err.startsWith("qdctl: No quorum: n1 reaches 1 of 2 voters."));
         QCOMPARE(fieldOf(shell, 0, "staleReason"), QJsonValue(s("no quorum")));
     }
 
