@@ -59,7 +59,7 @@ private Q_SLOTS:
         desk.client().setQuorum({});
         QVERIFY(desk.says(QStringLiteral("3 of 3 ready")));
         QVERIFY(!desk.isShown("quorumBanner"));
-        QVERIFY(!desk.accessible().contains(QStringLiteral("last known")));
+        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("last known")));
     }
 
     void aLostConnectionMakesAllStateStale()
@@ -121,6 +121,7 @@ private Q_SLOTS:
     {
         Desk desk;
         QVERIFY(desk.connected());
+        desk.client().journals(); // generated now, so they lack the new unit
         Unit unit = activeUnit(desk);
         unit.name = QStringLiteral("quiet.service");
         desk.client().setUnit(unit);
