@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/quorum_watch.h"
 #include "console/cli/program.h"
 #include "console/session/remote_client.h"
 #include "console/session/renewal.h"
@@ -40,6 +41,7 @@ Result<std::shared_ptr<session::Client>> startClient(
                 qWarning("%s", qPrintable(kept.error().text()));
         });
     session::Renewal::attach(*client, profiles, chosen->name);
+    session::QuorumWatch::attach(*client);
     // After the caller has connected to its signals.
     QMetaObject::invokeMethod(
         client.get(), &session::RemoteClient::connectToCluster, Qt::QueuedConnection);

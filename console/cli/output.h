@@ -45,11 +45,21 @@ public:
     /// The result is only for line() and bytes(): see trustedEscape().
     QString coloured(const QString &text, Tone tone) const;
 
+    using JsonFilter = std::function<QJsonObject(const QJsonObject &)>;
+    /// While `stale`, nothing is green. `mark`, if set, is applied to each JSON document.
+    void setStale(bool stale, JsonFilter mark)
+    {
+        m_stale = stale;
+        m_mark = std::move(mark);
+    }
+
 private:
     Sink m_out;
     Sink m_err;
     Sink m_session; ///< stdout without the terminal filter; empty: m_out
     bool m_terminal;
+    bool m_stale = false;
+    JsonFilter m_mark;
 };
 
 } // namespace qd::cli

@@ -3,6 +3,7 @@
 #include "console/cli/control_view.h"
 #include "console/cli/invocation.h"
 #include "console/cli/program.h"
+#include "console/cli/stale_output.h"
 #include "console/fleetctl/commands.h"
 #include "console/fleetctl/control_fleetd.h"
 #include "console/fleetctl/http_fleetd.h"
@@ -64,6 +65,7 @@ Result<Cluster> open(Invocation &run, const fleetctl::Flags &flags, fleetctl::Ss
     const auto client = prepared.wait();
     if (!client)
         return fail(client.error());
+    warnAboutQuorum(**client, run, [&run](const QString &text) { run.out().error(text); });
     return Cluster{
         std::make_unique<fleetctl::ControlFleetd>(*client),
         std::make_unique<ControlView>(*client, run.out())};
