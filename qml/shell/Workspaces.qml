@@ -116,4 +116,9 @@ StackLayout {
         glyph: "M8 2 a6 6 0 1 0 0.01 0 z M8 4.8 v3.4 l2.3 1.5"
         session: stack.session
     }
+    AccessWorkspace {
+        name: "access"
+        glyph: "key"
+        session: stack.session
+    }
 }

@@ -138,12 +138,25 @@ void Server::openSession(QSslSocket &socket, const security::Peer &peer)
     // The session owns itself by way of the server and leaves when its connection ends.
     auto *const session =
         new ServerSession(std::move(connection), std::move(caller), m_about, m_methods, this);
+    if (peer.identity.kind == security::Identity::Kind::Nobody)
+        trackAnonymous(session);
     if (!m_gate || peer.key.isEmpty())
         return;
     session->setFilter(
         [gate = m_gate, peer](const Call &call) { return gate->permit(peer, call); });
     m_peers.insert(session, peer);
     connect(session, &QObject::destroyed, this, [this, session] { m_peers.remove(session); });
+}
+
+/// Anyone can open such a session, so a new one displaces the oldest at the limit.
+void Server::trackAnonymous(ServerSession *session)
+{
+    constexpr qsizetype kMaxAnonymousSessions = 256;
+    m_anonymous.removeAll(nullptr);
+    m_anonymous.append(session);
+    if (m_anonymous.size() > kMaxAnonymousSessions)
+        m_anonymous.takeFirst()->close(
+            {code::limit, QStringLiteral("Too many connections without a certificate."), {}, {}});
 }
 
 void Server::recheck()

@@ -44,6 +44,7 @@ public:
 
 private:
     void welcomeNext();
+    void trackAnonymous(ServerSession *session);
     void refuse(QSslSocket &socket, const Error &why);
     Result<security::Peer> peerOf(const QSslSocket &socket) const;
     void openSession(QSslSocket &socket, const security::Peer &peer);
@@ -55,6 +56,7 @@ private:
     Limits m_limits;
     Gate *m_gate = nullptr;
     QHash<ServerSession *, security::Peer> m_peers;
+    QList<QPointer<ServerSession>> m_anonymous; ///< without a certificate, oldest first
 };
 
 } // namespace qd::rpc

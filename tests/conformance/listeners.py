@@ -8,6 +8,7 @@ import ssl
 import subprocess
 
 from bare_agents import BareAgent, await_votes
+from control_client import ControlClient
 from qdtest import Case, main, program, proves, wait_for
 
 CLONE_NEWNET = 0x40000000
@@ -64,6 +65,13 @@ class Listeners(Case):
                     connection.close()
                 wait_for(lambda: self.descriptors() < 100, 10, "closed descriptors")
                 wait_for(lambda p=port: self.accepts(p), 10, f"port {port} afterwards")
+        self.assertTrue(self.agent.token().startswith("qd1."))
+
+    @proves()
+    def test_idle_sessions_without_a_certificate_are_limited(self):
+        for _ in range(450):
+            self.enterContext(ControlClient(self.agent.address))
+        wait_for(lambda: self.descriptors() < 350, 10, "closed sessions")
         self.assertTrue(self.agent.token().startswith("qd1."))
 
     @proves()

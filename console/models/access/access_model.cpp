@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/access/access_model.h"
+
+#include "console/session/calls.h"
+#include "shared/api/methods/access.h"
+#include "shared/api/methods/cluster.h"
+
+namespace qd::models {
+namespace {
+
+/// Sorts as text. Empty for an invalid time.
+QString minuteText(const QDateTime &time)
+{
+    return time.toLocalTime().toString(QStringLiteral("yyyy-MM-dd HH:mm"));
+}
+
+std::vector<Column<AccessEntry>> accessColumns()
+{
+    return {
+        {[](const AccessEntry &entry) { return entry.state; }},
+        {[](const AccessEntry &entry) { return entry.name; }},
+        {[](const AccessEntry &entry) { return entry.kind; }},
+        {[](const AccessEntry &entry) { return entry.role; }},
+        {[](const AccessEntry &entry) { return minuteText(entry.expiry); }},
+        {[](const AccessEntry &entry) {
+            return entry.lastSeen.isValid() ? minuteText(entry.lastSeen) : QStringLiteral("never");
+        }},
+        {[](const AccessEntry &entry) { return entry.id; }}};
+}
+
+} // namespace
+
+AccessTable::AccessTable(QObject *parent)
+    : LiveTableModel(&AccessEntry::id, QLatin1String("id"), accessColumns(), parent)
+{
+    sortBy(Name, false);
+}
+
+Tone::Value AccessTable::toneOfRow(const AccessEntry &row) const
+{
+    if (row.state == QLatin1String("valid"))
+        return Tone::Good;
+    return row.state == QLatin1String("revoked") ? Tone::Neutral : Tone::Warn;
+}
+
+AccessModel::AccessModel(QObject *parent)
+    : FeatureModel(parent)
+{
+    connect(this, &AccessModel::activeChanged, this, &AccessModel::subscribe);
+}
+
+void AccessModel::setClient(session::Client *client)
+{
+    m_client = client;
+    subscribe();
+}
+
+void AccessModel::subscribe()
+{
+    m_requests = std::make_unique<QObject>();
+    m_warnings.clear();
+    Q_EMIT warningsChanged();
+    if (m_client == nullptr || !m_active) {
+        m_table.attach(nullptr);
+        return;
+    }
+    m_table.attach(session::subscribe(*m_client, api::kAccess));
+    const StalenessModel *const staleness = session()->staleness();
+    const auto markStale = [this, staleness] { m_table.setStaleness(staleness->value()); };
+    connect(staleness, &StalenessModel::changed, m_requests.get(), markStale);
+    markStale();
+    session()->nodes()->forEach([this](const Node &node) { loadWarnings(node); });
+}
+
+void AccessModel::loadWarnings(const Node &node)
+{
+    session::call(*m_client, api::kAgentAbout, {}, {.node = node.id})
+        .then(
+            this, [this, requests = QPointer(m_requests.get()),
+                   name = node.name](const Result<api::AgentInfo> &about) {
+                if (!requests)
+                    return;
+                const QStringList warnings =
+                    about ? about->warnings
+                          : QStringList{"Cannot check its settings: " + about.error().text()};
+                for (const QString &warning : warnings)
+                    m_warnings.append(name + ": " + warning);
+                m_warnings.sort();
+                Q_EMIT warningsChanged();
+            });
+}
+
+void AccessModel::revoke(const QString &id, const QString &name)
+{
+    if (m_client == nullptr)
+        return;
+    session::call(*m_client, api::kAccessRevoke, {id}).then(this, [this, name](const auto &result) {
+        if (result)
+            Q_EMIT done(QStringLiteral("Revoked the access of %1").arg(name));
+        else
+            Q_EMIT failed(
+                QStringLiteral("Cannot revoke the access of %1").arg(name), result.error().text());
+    });
+}
+
+} // namespace qd::models
