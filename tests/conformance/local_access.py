@@ -259,6 +259,23 @@ class LocalAccess(Case):
                  30, "the unit runs")
 
     @proves()
+    def test_http_changes_and_refusals_reach_the_audit_log(self):
+        unit = {"desiredState": "inactive", "options": [{"section": "Service", "name": "ExecStart", "value": "/hush"}]}
+        for uid in (OTHER, ROOT):
+            send(uid, self.fleet[0], "PUT", "/fleet/v1/units/audited.service", unit)
+            send(uid, self.etcd[0], "PUT", "/v2/keys/registry/audited?value=hush")
+
+        def recorded():
+            rows = [row for row in self.cluster.items("audit") if "audited" in row["target"]]
+            return rows if len(rows) == 4 else None
+
+        rows = wait_for(recorded, 30, "four audit records")
+        self.assertEqual({(row["protocol"], row["caller"].split()[1], row["result"].lower()) for row in rows},
+                         {(protocol, str(uid), result) for protocol in ("etcd", "fleet")
+                          for uid, result in ((OTHER, "refused"), (ROOT, "ok"))})
+        self.assertNotIn("hush", json.dumps(rows))
+
+    @proves()
     def test_the_unit_engine_and_the_state_are_closed(self):
         for path in ("/run/systemd/private", "/run/quarterdeck/unitd.sock"):
             with self.assertRaises(PermissionError):

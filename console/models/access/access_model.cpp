@@ -94,13 +94,15 @@ void AccessModel::revoke(const QString &id, const QString &name)
 {
     if (m_client == nullptr)
         return;
-    session::call(*m_client, api::kAccessRevoke, {id}).then(this, [this, name](const auto &result) {
-        if (result)
-            Q_EMIT done(QStringLiteral("Revoked the access of %1").arg(name));
-        else
-            Q_EMIT failed(
-                QStringLiteral("Cannot revoke the access of %1").arg(name), result.error().text());
-    });
+    session::call(*m_client, api::kAccessRevoke, {id})
+        .then(this, [this, name](const Result<api::Revocation> &result) {
+            if (result)
+                Q_EMIT done(QStringLiteral("Revoked the access of %1").arg(name));
+            else
+                Q_EMIT failed(
+                    QStringLiteral("Cannot revoke the access of %1").arg(name),
+                    result.error().text());
+        });
 }
 
 } // namespace qd::models
