@@ -150,7 +150,10 @@ public:
     QSet<QString> takeChanged() override
     {
         QSet<QString> changed = changedUnits();
-        m_reported = m_machine.units;
+        // Not a shallow copy of the map, which would invalidate the references that tests hold.
+        m_reported.clear();
+        for (auto it = m_machine.units.cbegin(); it != m_machine.units.cend(); ++it)
+            m_reported.insert(it.key(), it->state);
         return changed;
     }
     void stop(const QString &unit, Done done) override
@@ -215,7 +218,7 @@ private:
     {
         QSet<QString> changed;
         for (const QString &unit : m_machine.units.keys() + m_reported.keys()) {
-            if (m_machine.units.value(unit).state != m_reported.value(unit).state)
+            if (m_machine.units.value(unit).state != m_reported.value(unit))
                 changed.insert(unit);
         }
         return changed;
@@ -239,7 +242,7 @@ private:
     }
 
     FakeMachine &m_machine;
-    QMap<QString, FakeMachine::OnDisk> m_reported;
+    QMap<QString, BackendState> m_reported;
     QTimer m_watch;
     bool m_connected = false;
 };
