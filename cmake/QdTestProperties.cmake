@@ -5,7 +5,7 @@ set(QD_TEST_LABELS unit gui conformance fuzz simulation bench tidy)
 set(QD_TIMEOUT_FACTOR 4)
 
 # The area of a test that names none follows from its directory. Directories that are not listed here are their own area.
-set(QD_AREA_DIRECTORIES_store etcd node peer raft replica simulation store wal membership config)
+set(QD_AREA_DIRECTORIES_store etcd node peer raft replica simulation store wal membership config access)
 set(QD_AREA_DIRECTORIES_units nodeunits systemd unitfile units units_bus units_driver units_engine)
 set(QD_AREA_DIRECTORIES_journal journal logs)
 set(QD_AREA_DIRECTORIES_fleet fleet fleetctl scheduler)

@@ -475,12 +475,50 @@ interface StoreStatistics {
 }
 
 // BEGIN GENERATED: ./qd generate
+interface AccessEntry {
+    readonly id: string;
+    readonly name: string;
+    readonly kind: string;
+    readonly role: string;
+    readonly state: string;
+    readonly expiry: Time;
+    readonly lastSeen: Time;
+}
+
 interface Alarm {
     readonly kind: ("Corrupt" | "Diverged" | "NoSpace" | "Split");
     readonly member: string;
     readonly name: string;
     readonly since: Time;
     readonly sentence: string;
+}
+
+interface AuditRecord {
+    readonly id: string;
+    readonly time: Time;
+    readonly caller: string;
+    readonly protocol: string;
+    readonly node: string;
+    readonly action: string;
+    readonly target: string;
+    readonly details: string;
+    readonly result: ("Failed" | "Ok" | "Refused" | "Unknown");
+    readonly error: string;
+    readonly count: number;
+    readonly pending: boolean;
+}
+
+interface ClusterEvent {
+    readonly id: string;
+    readonly time: Time;
+    readonly severity: ("Error" | "Info" | "Warning");
+    readonly kind: string;
+    readonly subject: string;
+    readonly node: string;
+    readonly message: string;
+    readonly count: number;
+    readonly index: number;
+    readonly pending: boolean;
 }
 
 interface FleetTask {
@@ -498,6 +536,7 @@ interface FleetTask {
     readonly rollback: boolean;
     readonly goesBack: boolean;
     readonly reason: string;
+    readonly uncordoned: boolean;
 }
 
 interface JournalBoot {
@@ -627,6 +666,16 @@ interface Placement {
     readonly machines: MachineVerdict[];
 }
 
+interface QuorumStatus {
+    readonly nodeId: string;
+    readonly nodeName: string;
+    readonly quorum: boolean;
+    readonly staleSeconds: number;
+    readonly voters: number;
+    readonly reachableVoters: number;
+    readonly silentNodes: SilentNode[];
+}
+
 interface RaftPeer {
     readonly raftId: string;
     readonly name: string;
@@ -670,6 +719,11 @@ interface RebootSlots {
     readonly max: number;
     readonly holders: string[];
     readonly index: number;
+}
+
+interface SilentNode {
+    readonly nodeId: string;
+    readonly seconds: number;
 }
 
 interface StoreEntry {
@@ -769,36 +823,58 @@ interface UnitUse {
 }
 
 interface Collections {
-    /** The nodes of the cluster. */
+    /** The certificates of nodes and consoles. Role: viewer. */
+    access: {row: AccessEntry, parameters: {}};
+    /** The nodes of the cluster. Role: viewer. */
     nodes: {row: Node, parameters: {}};
-    /** The Raft status of each member. */
+    /** The Raft status of each member. Role: viewer. */
     raft: {row: RaftStatus, parameters: {}};
-    /** Cordons, drains, rollouts and rebalances. */
+    /** The cluster's events of the last seven days. Role: viewer. */
+    events: {row: ClusterEvent, parameters: {}};
+    /** The changes requested in the last seven days. Role: operator. */
+    audit: {row: AuditRecord, parameters: {}};
+    /** Cordons, drains, rollouts and rebalances. Role: viewer. */
     fleetTasks: {row: FleetTask, parameters: {}};
-    /** One node's units. */
+    /** One node's units. Role: viewer. */
     nodeUnits: {row: NodeUnit, parameters: {node?: string, unit?: string}};
-    /** One node's queued jobs. */
+    /** One node's queued jobs. Role: viewer. */
     nodeJobs: {row: NodeJob, parameters: {node?: string, unit?: string}};
-    /** The processes of one node's units. */
+    /** The processes of one node's units. Role: viewer. */
     nodeProcesses: {row: NodeProcess, parameters: {node?: string, unit?: string}};
-    /** The resource usage of one node's units. */
+    /** The resource usage of one node's units. Role: viewer. */
     nodeUse: {row: UnitUse, parameters: {node?: string, unit?: string}};
-    /** The entries below a key. */
+    /** One row: whether the node is in contact with a quorum. Role: viewer. */
+    quorum: {row: QuorumStatus, parameters: {}};
+    /** The entries below a key. Role: viewer. */
     store: {row: StoreEntry, parameters: {key?: string}};
-    /** The fleet units. */
+    /** The fleet units. Role: viewer. */
     units: {row: Unit, parameters: {}};
 }
 
 interface Api {
+    readonly access: {
+        /** List the certificates of nodes and consoles. Role: viewer. */
+        list(request?: {}, node?: string): {revision: number, items: AccessEntry[]};
+        /** Revoke a console's certificate. Role: admin. */
+        revoke(request?: {id?: string, force?: boolean, dryRun?: boolean}, node?: string): {entry: AccessEntry, unenforcedOn: string[]};
+        /** Renew the calling console's certificate. Role: viewer. */
+        renew(request?: {}, node?: string): {certificate: string, ca: string};
+        /** Start replacing the cluster's CA. Role: admin. */
+        rotateCa(request?: {}, node?: string): {phase: string, fingerprint: string, nodes: {name: string, state: string, reachable: boolean}[], mustPairAgain: AccessEntry[]};
+        /** Get the progress of the last CA rotation. Role: viewer. */
+        rotation(request?: {}, node?: string): {phase: string, fingerprint: string, nodes: {name: string, state: string, reachable: boolean}[], mustPairAgain: AccessEntry[]};
+    };
     readonly agent: {
         /** Get the agent's version and start time. Role: viewer. */
-        about(request?: {}, node?: string): {nodeId: string, started: number, version: string};
+        about(request?: {}, node?: string): {nodeId: string, started: number, version: string, warnings: string[]};
         /** Restart the agent. Role: admin. */
         restart(request?: {}, node?: string): {};
     };
     readonly cluster: {
         /** Create a single-use join token. Role: admin. */
         token(request?: {kind?: string, role?: string}, node?: string): {token: string, expires: Time};
+        /** Get whether the node is in contact with a quorum. Role: viewer. */
+        quorum(request?: {}, node?: string): QuorumStatus;
     };
     readonly fleet: {
         /** Rebalance now, or set the policy. Role: operator. */
@@ -901,6 +977,8 @@ interface Api {
         start(request?: {name?: string}, node?: string): {unit: Unit};
         /** Stop a unit. Role: operator. */
         stop(request?: {name?: string}, node?: string): {unit: Unit};
+        /** Restart a unit, or start it if it is not running. Role: operator. */
+        restart(request?: {name?: string}, node?: string): {unit: Unit};
         /** Stop and unschedule a unit. Role: operator. */
         unload(request?: {name?: string}, node?: string): {unit: Unit};
         /** Remove a unit from the cluster. Role: operator. */

@@ -1,1 +1,1 @@
-qd_test(tst_access SOURCES tst_access.cpp LINKS qd_access AREA store)
+qd_test(tst_access SOURCES tst_access.cpp LINKS qd_access)
