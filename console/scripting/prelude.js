@@ -262,8 +262,8 @@
         unit.refresh = function () { return cluster.unit(row.name); };
         unit.journal = function (lines) { return cluster.journal(row.name, lines); };
         return Object.freeze(checks.guard(unit, "unit.", {
-            load: {}, start: {}, stop: {}, unload: {}, destroy: {}, cat: {}, status: {},
-            explain: {}, refresh: {}, journal: { lines: linesOrCallback }
+            load: {}, start: {}, stop: {}, restart: {}, unload: {}, destroy: {}, cat: {},
+            status: {}, explain: {}, refresh: {}, journal: { lines: linesOrCallback }
         }));
     }
 
