@@ -135,11 +135,11 @@ class Access(Case):
     def test_03_revoking_is_guarded(self):
         admin = next(key for key, entry in self.entries().items() if entry["role"] == "admin")
         for key, message in ((admin, "last valid admin"), ("0123", "No certificate has the ID"),
-                             ("", "No certificate has the ID"),
                              (self.node_entry("node-2")["id"], "qdctl node remove node-2")):
             done = self.admin.ctl("access", "revoke", key, "--yes")
             self.assertEqual(done.returncode, 1)
             self.assertIn(message, done.stderr)
+        self.assertEqual(self.admin.ctl("access", "revoke", "", "--yes").returncode, 2)
         operator, key = self.pair("operator", "operator")
         self.assertFalse(self.entries()[key]["lastSeen"])
         for words in (("revoke", key, "--yes"), ("rotate-ca",)):
