@@ -97,6 +97,8 @@ rpc::ResultObserver AuditLog::observe(const rpc::ChangeAttempt &attempt)
 
 void AuditLog::record(const HttpChange &change)
 {
+    if (change.action.startsWith(u"key.") && change.target == u"/")
+        return; // the root is read-only for every caller
     AuditRecord record = newRecord(change.caller, change.protocol, change.action);
     record.target = change.target.section(u'?', 0, 0);
     describeStatus(record, change.status);

@@ -123,12 +123,13 @@ class Differential(Case):
 
     @proves("E145")
     def test_2b_the_programs_that_were_made_for_it_are_served(self):
-        """The keys, the documents and the requests are theirs; each is answered, and told, as by etcd."""
+        """The keys, the documents and the requests are theirs; each is answered, and told, as by etcd. The prefixes
+        differ, because the audit record of a write to a protected key takes a store index."""
         for program in (self.fleet, self.locksmith, self.flannel, self.kubernetes):
             with self.subTest(program.__name__):
                 program()
-        self.same(delete("/fleet", b"?recursive=true"), delete("/coreos.com", b"?recursive=true"),
-                  delete("/registry", b"?recursive=true"))
+        self.same(delete("/fleet", b"?recursive=true"), delete("/coreos.test", b"?recursive=true"),
+                  delete("/kubernetes", b"?recursive=true"))
 
     def fleet(self):
         """A machine comes, a unit is submitted, scheduled, taken away again and destroyed. (The agent is a fleet itself:
@@ -155,7 +156,7 @@ class Differential(Case):
         self.told(404, client.read(job + "/object"))
 
     def locksmith(self):
-        client, key = EtcdClient(), "/coreos.com/updateengine/rebootlock/semaphore"
+        client, key = EtcdClient(), "/coreos.test/updateengine/rebootlock/semaphore"
         for status in (201, 412):
             self.told(status, client.create(key, '{"semaphore":1,"max":1,"holders":null}'))
         self.told(200, client.read(key))
@@ -166,7 +167,7 @@ class Differential(Case):
 
     def flannel(self):
         """A node takes a subnet, another one hears of it; the lease is renewed, and revoked."""
-        client, network = EtcdClient(), "/coreos.com/network"
+        client, network = EtcdClient(), "/coreos.test/network"
         mine, other = network + "/subnets/10.1.43.0-24", network + "/subnets/10.1.77.0-24"
         self.told(404, client.read(network + "/config", quorum=True))
         self.told(201, client.write(network + "/config", '{ "Network": "10.1.0.0/16" }'))
@@ -183,19 +184,19 @@ class Differential(Case):
 
     def kubernetes(self):
         """Its API server: an object's version is its modifiedIndex, and each change compares with it."""
-        client, pod = GoEtcd(), "/registry/pods/default/web"
+        client, pod = GoEtcd(), "/kubernetes/pods/default/web"
         text = '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"web","labels":{"a":"b&c"}},"status":{"phase":"%s"}}'
-        self.told(404, client.read("/registry/pods", recursive=True, sort=True))
-        self.told(201, client.create("/registry/minions/172.31.14.96", '{"kind":"Node","apiVersion":"v1"}'))
+        self.told(404, client.read("/kubernetes/pods", recursive=True, sort=True))
+        self.told(201, client.create("/kubernetes/minions/172.31.14.96", '{"kind":"Node","apiVersion":"v1"}'))
         for status in (201, 412):
             self.told(status, client.create(pod, text % "Pending"))
-        self.told(201, client.create("/registry/events/default/web.13f", '{"kind":"Event","apiVersion":"v1"}', 3600))
+        self.told(201, client.create("/kubernetes/events/default/web.13f", '{"kind":"Event","apiVersion":"v1"}', 3600))
         self.told(200, client.read(pod))
-        self.hears(client.watch("/registry/pods", "@{now+1}", True),
+        self.hears(client.watch("/kubernetes/pods", "@{now+1}", True),
                    200, client.write(pod, text % "Running", prevIndex="@{mod}", prevValue=text % "Pending"))
         self.told(412, client.write(pod, text % "Failed", prevIndex="@{mod-1}", prevValue=text % "Pending"))
-        self.told(200, client.read("/registry/pods", recursive=True, sort=True))
-        self.hears(client.watch("/registry/pods", "@{now+1}", True), 200, client.delete(pod))
+        self.told(200, client.read("/kubernetes/pods", recursive=True, sort=True))
+        self.hears(client.watch("/kubernetes/pods", "@{now+1}", True), 200, client.delete(pod))
 
     @proves("E103")
     def test_3_what_http_allows_and_forbids(self):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One real agent without a machine around it: a cluster of one, for what the store's API alone has to show."""
 import json
+import os
 import urllib.parse
 import urllib.request
 
@@ -25,7 +26,14 @@ class SoloAgent(BareAgent):
         wait_for(lambda: '"value"' in self.read(LEASE), 20, "the engine's lease")
         lease = {"value": json.dumps({"MachineID": "0" * 32, "Version": 1_000_000})}
         request = urllib.request.Request(self.endpoint() + LEASE, urllib.parse.urlencode(lease).encode(), method="PUT")
-        urllib.request.urlopen(request, timeout=5).close()
+        with urllib.request.urlopen(request, timeout=5) as answer:
+            written = int(answer.headers["X-Etcd-Index"])
+
+        def index():
+            with urllib.request.urlopen(self.endpoint() + LEASE, timeout=5) as answer:
+                return int(answer.headers["X-Etcd-Index"])
+        queue = os.path.join(self.state, "log-queue", "audit-changes")
+        wait_for(lambda: index() > written and os.path.getsize(queue) == 0, 20, "the audit record of that write")
         return self
 
     def run(self):

@@ -124,8 +124,9 @@ void describeStatus(AuditRecord &record, int status)
 
 bool isOrdinaryKeyWrite(const AuditRecord &record)
 {
-    return record.action.startsWith(u"store.") && !(u'/' + record.target).contains(u"/_") &&
-           !record.target.endsWith(u'…');
+    const bool isKeyWrite =
+        record.action.startsWith(u"store.") || record.action.startsWith(u"key.");
+    return isKeyWrite && !(u'/' + record.target).contains(u"/_") && !record.target.endsWith(u'…');
 }
 
 } // namespace qd::events
