@@ -30,6 +30,8 @@ class StalePartition(Case):
         token = leader.must("token", *leader.places(), "--address", leader.address, "--kind", "console",
                             "--role", "viewer")
         qdctl("pair", token, "--address", leader.address, "--name", "test")
+        wait_for(lambda: len(json.loads(qdctl("node", "list", "--json").stdout)["items"]) == 3, 20,
+                 "every member's announcement")
         wait_for(lambda: stale_rows() == 0, 10, "a quorum")
         part(members, leader)
         wait_for(lambda: stale_rows() == 3, 10, "the loss of quorum")
