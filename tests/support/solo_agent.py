@@ -32,7 +32,7 @@ class SoloAgent(BareAgent):
         def index():
             with urllib.request.urlopen(self.endpoint() + LEASE, timeout=5) as answer:
                 return int(answer.headers["X-Etcd-Index"])
-        queue = os.path.join(self.state, "log-queue", "audit-changes")
+        queue = os.path.join(self.dir, "state", "log-queue", "audit-changes")
         wait_for(lambda: index() > written and os.path.getsize(queue) == 0, 20, "the audit record of that write")
         return self
 
