@@ -104,8 +104,10 @@ UiDialog {
                 return;
             }
             dialog.open();
-            const first = dialog.prompts.passphrase ? passphrase : cancelButton;
-            first.forceActiveFocus(Qt.TabFocusReason);
+            if (dialog.prompts.passphrase)
+                passphrase.forceActiveFocus();
+            else
+                cancelButton.forceActiveFocus(Qt.TabFocusReason);
         }
     }
 }
