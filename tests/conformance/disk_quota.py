@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A store on 100 MiB disks stops at its quota, and recovers when keys are deleted."""
 import threading
+import uuid
 
 from bare_agents import BareAgent, await_votes
 from full_disk import health, try_delete, try_put
@@ -53,6 +54,9 @@ class DiskQuota(Case):
             self.assertRegex(cause, r"quota of \d+ MiB; delete keys or free disk space")
             self.assertGreater(len(keys), 15)
             self.assertEqual(self.put_until_answered(keys[0], "w" * len(VALUE))[0], 200, "an overwrite is accepted")
+            self.assertIn(self.put_until_answered(f"/_coreos.com/fleet/test/{uuid.uuid4()}", "x")[0], (200, 201))
+            self.assertTrue(self.agents[0].token().startswith("qd1."), "the cluster's own keys are not blocked")
+            self.assertEqual(self.put_until_answered("/ordinary", VALUE)[0], 507)
             for key in keys:
                 wait_for(lambda k=key: try_delete(self.endpoint, k) in (200, 404), 30, f"the deletion of {key}")
             self.await_health()

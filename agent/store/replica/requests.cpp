@@ -19,6 +19,18 @@ Result<void> tooLate()
                        "applied is not known any more"));
 }
 
+/// How far the cluster's own keys may exceed the store's maximum size.
+constexpr qint64 kClusterReserveBytes = 16LL * 1024 * 1024;
+
+/// Failover and administration need these keys, so applications that fill the quota must not block
+/// them. Only privileged callers can write them.
+bool isClusterKey(const QString &key)
+{
+    return (key.startsWith(u"/_qd/") || key.startsWith(u"/_coreos.com/") ||
+            key.startsWith(u"/coreos.com/updateengine/")) &&
+           !key.contains(u"/..");
+}
+
 } // namespace
 
 void Replica::write(const WriteRequest &request, qint64 timeoutMs, EventHandler done)
@@ -265,7 +277,10 @@ Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
     const bool isDeletion = request.kind == WriteRequest::Kind::Delete;
     if (!room && !isDeletion)
         return room;
-    if (isFull() && grows(request))
+    const bool usesReserve =
+        isClusterKey(request.key) &&
+        m_world.machine.byteCount() < m_options.mostStateBytes + kClusterReserveBytes;
+    if (isFull() && !usesReserve && grows(request))
         return fail(code::noSpace, QStringLiteral("no space: ") + quotaMessage());
     if (const auto space = findLogSpace(request); !space)
         return space;
