@@ -135,7 +135,7 @@ Workspace {
 
             anchors.centerIn: parent
             width: parent.width - Theme.lg * 2
-            text: access.warnings.join("\n")
+            text: Array.from(access.warnings).join("\n")
             wrapMode: Text.Wrap
             maximumLineCount: 8
         }

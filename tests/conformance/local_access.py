@@ -151,7 +151,8 @@ class LocalAccess(Case):
 
     @proves()
     def test_every_control_method(self):
-        methods = table("docs/protocol.md", r"^\| `([\w.-]+)` \| (viewer|operator|admin|node|join token) \|", 60)
+        methods = table("docs/protocol.md", r"^\| `(\w+\.[\w.-]+)` \| (viewer|operator|admin|node|join token) \|", 60)
+        collections = table("docs/protocol.md", r"^\| `([\w-]+)` \| (viewer|operator|admin) \|", 10)
         allowed = {"viewer": {"viewer"}, "operator": {"viewer", "operator"}, "admin": {"viewer", "operator", "admin"},
                    "node": {"viewer", "node"}, "join token": {"join token"}}
         for caller, credentials in self.credentials.items():
@@ -161,6 +162,13 @@ class LocalAccess(Case):
                     error = client.call(method, node="0" * 32)["error"]
                     self.assertNotIn("There is no method", error["message"])
                     self.assertEqual(error["code"] == "denied", needed not in allowed[caller], (caller, method, error))
+                for name, needed in collections:
+                    error = client.call("subscribe", {"collection": name}).get("error")
+                    if caller == "join token":
+                        self.assertIsNotNone(error, name)
+                    else:
+                        self.assertEqual(bool(error) and error["code"] == "denied", needed not in allowed[caller],
+                                         (caller, name, error))
 
     @proves()
     def test_protected_keys(self):
