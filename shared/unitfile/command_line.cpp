@@ -115,13 +115,21 @@ Result<void> readCommand(
     return {};
 }
 
+/// For a first word that cannot be read because of its quoting.
+bool hasDashPrefix(QByteArrayView text)
+{
+    Command command;
+    takePrefixes(QString::fromUtf8(text).trimmed().remove(u'"').remove(u'\''), command);
+    return command.ignoreFailure;
+}
+
 struct CommandList {
     QList<Command> commands;
     QString warning;
 };
 
-/// As in systemd, an error in a command with `-`, or in the quoting of a first word (whose prefixes
-/// are then unknown), drops the rest of the line. Any other error refuses the unit.
+/// As in systemd, an error in a command with `-` drops the rest of the line. Any other error
+/// refuses the unit.
 Result<CommandList> readCommands(const QString &value, const Expand &expand)
 {
     CommandList out;
@@ -133,9 +141,12 @@ Result<CommandList> readCommands(const QString &value, const Expand &expand)
     };
     WordReader reader(value.toUtf8(), WordReader::Lenient);
     for (;;) {
+        const QByteArrayView rest = reader.rest();
         const auto first = reader.next();
-        if (!first)
+        if (!first && hasDashPrefix(rest))
             return dropRest(first.error());
+        if (!first)
+            return fail(first.error());
         if (!*first)
             return out;
         if (**first == ";")

@@ -2,8 +2,7 @@
 """What CoreOS unit files and cloud-configs expect of a node: etcd.service, etcd2.service, fleet.service and a working
 etcdctl. Also the agent's log in the node's journal. Each test runs with both unit engines."""
 import glob
-import os
-import signal
+import socket
 from pathlib import Path
 
 from local_cluster import LocalCluster, get
@@ -93,8 +92,11 @@ class BundledEngine(AnyEngine, Case):
     def test_5_the_agents_log_is_in_the_journal(self):
         first_message = self.cluster.agent_log(1).splitlines()[0].split(None, 2)[2]
         wait_for(lambda: first_message in self.agent_log(), 10, "the message from before the unit engine was up")
-        os.kill(self.cluster.engine_pid(1), signal.SIGKILL)
-        wait_for(lambda: "the unit engine is gone" in self.agent_log("-p", "warning"), 20, "the queued warning")
+        self.node("sh", "-c", "journalctl --sync; kill -KILL $(pgrep -P 1 -x quarterdeck-uni)")
+        wait_for(lambda: self.agent_log().count("connected to the unit engine") >= 2, 20, "a message after the restart")
+        with socket.create_connection((self.cluster.base, 2380), timeout=10) as peers:
+            peers.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
+            wait_for(lambda: "it speaks no TLS" in self.agent_log("-p", "warning"), 10, "a warning")
         self.assertNotIn("connected to the unit engine", self.agent_log("-p", "warning"))
 
     @proves()

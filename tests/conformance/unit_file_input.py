@@ -46,7 +46,7 @@ class UnitFileInput(MachineCase):
     @proves()
     def test_commands_before_the_broken_one_are_kept(self):
         """systemd 252 does the same with each of these lines."""
-        for number, broken in enumerate(('-/bin/b "x', "-relative/b", "-/bin/b %Z", '"/bin/b')):
+        for number, broken in enumerate(('-/bin/b "x', "-relative/b", "-/bin/b %Z", '-"/bin/b')):
             unit = f"partial-{number}.service"
             self.write(unit, f"{TRUE}ExecStop=/bin/first ; {broken} ; /bin/last\n")
             commands = self.machine.show(unit, "ExecStop")

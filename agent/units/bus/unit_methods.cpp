@@ -87,7 +87,7 @@ void getUnitByPid(const Context &context, const Call &call)
     const auto unit = context.manager.unitOfPid(pid);
     if (unit)
         replyPath(call, (*unit)->id);
-    else if (pid == 1 || pid == getpid())
+    else if ((pid == 1 || pid == getpid()) && context.manager.unit(QStringLiteral("init.scope")))
         replyPath(call, QStringLiteral("init.scope"));
     else
         call.fail(error::noUnitForPid, unit.error().message);

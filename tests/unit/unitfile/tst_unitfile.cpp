@@ -207,7 +207,8 @@ void TestUnitFile::whatAServiceMustHave_data()
         "Neither a valid executable name nor an absolute path: bin/echo");
     row("bare name", "ExecStart=echo a\n", "");
     row("unknown specifier", "ExecStart=/bin/echo %Z\n", "Unknown specifier '%Z'");
-    row("broken behind a dash", "ExecStart=/bin/true\nExecStartPre=-bin/echo\n", "");
+    row("broken behind a dash", "ExecStart=/bin/true\nExecStartPre=-bin/echo\n",
+        "Neither a valid executable name nor an absolute path, ignoring: -bin/echo");
 }
 
 void TestUnitFile::whatAServiceMustHave()
@@ -221,7 +222,7 @@ void TestUnitFile::whatAServiceMustHave()
         return;
     }
     QCOMPARE(problems.size(), 1);
-    QCOMPARE(problems[0].severity, Problem::Error);
+    QCOMPARE(problems[0].severity, body.contains("=-") ? Problem::Warning : Problem::Error);
     QCOMPARE(problems[0].message, message);
     QVERIFY(problems[0].line > 1 || body.startsWith("Nice") || body.startsWith("ExecStop"));
 }
