@@ -27,6 +27,18 @@ bool needsNewerAgent(const ClusterState::Job &job, RunRequest::Action action)
     });
 }
 
+/// Also covers a job that has just succeeded, whose result is not in the store yet.
+bool isJobThatHasNotFailed(const ClusterState &state, const QString &unit)
+{
+    const ClusterState::Job *const job = state.job(unit);
+    if (job == nullptr || !job->need.runOnce)
+        return false;
+    const StateDocument last = job->states.value(job->target);
+    const bool hasFailed =
+        last.activeState == QLatin1String("failed") || !last.start.error.isEmpty();
+    return state.resultOf(unit) != nullptr || !hasFailed;
+}
+
 } // namespace
 
 void UnitRegistry::carryOut(
@@ -47,15 +59,9 @@ void UnitRegistry::carryOut(
     }
     if (target != Unit::Target::Launched || before != target)
         return setTarget(unit, target, before, done);
-    const ClusterState &state = m_mirror.state();
-    Action action = verb == Verb::Restart ? Action::Restart : Action::Start;
-    if (state.resultOf(unit) != nullptr) {
-        const ClusterState::Job &job = *state.job(unit);
-        const bool remains = job.states.value(job.target).activeState == QLatin1String("active");
-        if (verb == Verb::Start && remains)
-            return setTarget(unit, target, before, done); // RemainAfterExit=: nothing to start
-        action = Action::Restart;
-    }
+    if (verb == Verb::Start && isJobThatHasNotFailed(m_mirror.state(), unit))
+        return setTarget(unit, target, before, done); // only a restart runs it again
+    const Action action = verb == Verb::Restart ? Action::Restart : Action::Start;
     request(unit, action, [this, unit, done](const Result<void> &sent) {
         if (sent)
             runAgain(unit, done);

@@ -77,17 +77,18 @@ class FleetRuns(FleetCase):
 
     @proves()
     def test_start_runs_failed_and_finished_units_again(self):
-        for name, extra, status in (("fails", "", 1), ("ends", "", 0), ("job", "[X-Fleet]\nRunOnce=true\n", 0)):
+        job = "[X-Fleet]\nRunOnce=true\n"
+        # The number of runs after start, start and restart. Only restart repeats a job that has succeeded.
+        for name, extra, status, counts in (("fails", "", 1, (1, 2, 3)), ("ends", "", 0, (1, 2, 3)),
+                                            ("badjob", job, 1, (1, 2, 3)), ("job", job, 0, (1, 1, 2))):
             with self.subTest(name):
                 log = os.path.join(self.cluster.dir, f"{name}.runs")
                 self.submit(f"{name}.service",
                             f"[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo >>{log}; exit {status}'\n{extra}")
-                for runs, verb in enumerate(("start", "start", "restart"), 1):
+                for runs, verb in zip(counts, ("start", "start", "restart")):
                     self.unit(verb, name, status=status)
                     self.assertEqual(os.path.getsize(log), runs)
-                    if extra:
-                        wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Done"), 10,
-                                 "a result")
+        wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Done"), 10, "the job's result")
 
     @proves()
     def test_global_units_are_started_and_restarted_on_every_node(self):
