@@ -16,6 +16,7 @@ namespace qd::fleet {
 namespace {
 
 constexpr int kDeferredReloadMs = 5'000;
+constexpr int kExitMs = 250;
 
 void fillDetails(BackendState &state, const QVariantMap &properties)
 {
@@ -134,7 +135,8 @@ void Systemd1Backend::resetState()
     m_kept.clear();
     m_starts.clear();
     if (std::exchange(m_connected, false)) {
-        qCWarning(lcFleet) << "the unit engine is gone";
+        // A unit engine that is still exiting would accept the message for its journal and lose it.
+        QTimer::singleShot(kExitMs, this, [] { qCWarning(lcFleet) << "the unit engine is gone"; });
         Q_EMIT connectionChanged(false);
     }
 }
