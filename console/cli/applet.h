@@ -29,9 +29,9 @@ struct Option {
     bool number = false; ///< a whole number, not negative
     /// The value may be left out: the next word is it only when this pattern fits.
     QString maybe = {};
-    /// An empty value has a meaning. Otherwise it is rejected: it is usually an unset variable.
-    bool mayBeEmpty = false;
-    bool isSingle = false; ///< rejects a second, different value; implied by `number`
+    /// A condition, or a choice that is unsafe to leave to its default. An empty value, which is
+    /// usually an unset variable, and a second, different value are rejected.
+    bool isGuard = false;
 };
 
 struct Argument {
@@ -39,7 +39,7 @@ struct Argument {
     QString name; ///< in capitals
     QString help;
     Count count = Count::One; ///< Many: one or more; Rest: all words after it, options too
-    bool mayBeEmpty = false;  ///< as for an option; implied by Rest
+    bool mayBeEmpty = false;  ///< of a required argument
 };
 
 class Invocation;

@@ -16,6 +16,17 @@ QString dashed(const Option &option)
     return QStringLiteral("--") + option.name;
 }
 
+/// Whether the command stops or removes something, so that an empty target must not select the
+/// default one.
+bool isDestructive(const Applet *applet)
+{
+    static const QStringList verbs{"stop", "restart", "try-restart", "reload-or-restart",
+                                   "kill", "isolate", "cancel",      "disable",
+                                   "mask", "revert",  "poweroff",    "reboot",
+                                   "halt", "suspend", "hibernate",   "unlock"};
+    return applet != nullptr && verbs.contains(applet->words.last());
+}
+
 /// Reads one command line from its first word to its last.
 class Reader {
 public:
@@ -141,10 +152,11 @@ private:
         bool ok = true;
         if (option.number)
             ok = text.toLongLong(&ok) >= 0 && ok;
-        const bool isConflict = (option.isSingle || option.number) &&
-                                m_line.values.has(option.name) &&
-                                m_line.values.text(option.name) != text;
-        if (text.isEmpty() && !option.mayBeEmpty)
+        const bool isGuard =
+            option.isGuard || (option.name == u"node" && isDestructive(m_line.applet));
+        const bool isConflict =
+            isGuard && m_line.values.has(option.name) && m_line.values.text(option.name) != text;
+        if (text.isEmpty() && isGuard)
             wrong(QStringLiteral("%1 cannot be empty.").arg(dashed(option)));
         else if (isConflict)
             wrong(QStringLiteral("%1 can be given only once.").arg(dashed(option)));
@@ -202,7 +214,9 @@ private:
             }
             for (bool more = true; more && !left.isEmpty(); more = many)
                 m_line.values.add(argument.name, left.takeFirst());
-            const bool mayBeEmpty = argument.mayBeEmpty || argument.count == Argument::Count::Rest;
+            const bool mayBeEmpty = argument.mayBeEmpty ||
+                                    argument.count == Argument::Count::Rest ||
+                                    (!needed && !isDestructive(m_line.applet));
             if (!mayBeEmpty && m_line.values.all(argument.name).contains(QString()))
                 return wrong(QStringLiteral("%1 cannot be empty.").arg(argument.name));
         }

@@ -60,15 +60,6 @@ void takePattern(const Values &values, JournalQuery *query)
     }
 }
 
-Option grepOption()
-{
-    Option option{
-        "grep", "PATTERN", "show entries whose message matches this regular expression",
-        QLatin1Char('g')};
-    option.mayBeEmpty = true; // matches every entry
-    return option;
-}
-
 } // namespace
 
 QList<Option> journalOptions()
@@ -106,7 +97,8 @@ QList<Option> journalOptions()
         {"system", {}, "show kernel and system service messages, but not user sessions"},
         {"identifier", "NAME", "show entries with this syslog identifier", QLatin1Char('t')},
         {"facility", "NAMES", "show entries with these syslog facilities, e.g. auth,daemon"},
-        grepOption(),
+        {"grep", "PATTERN", "show entries whose message matches this regular expression",
+         QLatin1Char('g')},
         {"case-sensitive",
          "BOOL",
          "force case-sensitive or case-insensitive matching for -g",

@@ -24,9 +24,7 @@ void withNode(
 
 Option nodeOption()
 {
-    Option option{"node", "NAME", "node name or ID (default: the connected node)"};
-    option.isSingle = true;
-    return option;
+    return {"node", "NAME", "node name or ID (default: the connected node)"};
 }
 
 void withEngine(Invocation &run, const std::function<void(const session::NodeUnitsApi &)> &use)

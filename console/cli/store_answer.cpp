@@ -15,9 +15,9 @@ const QString kIfIndex = QStringLiteral("if-index");
 QList<Option> conditionOptions()
 {
     Option ifValue{kIfValue, "VALUE", "only if the current value is VALUE, which cannot be empty"};
-    ifValue.isSingle = true;
-    return {
-        ifValue, {kIfIndex, "INDEX", "only if the key's modified index is INDEX", {}, {}, true}};
+    Option ifIndex{kIfIndex, "INDEX", "only if the key's modified index is INDEX", {}, {}, true};
+    ifValue.isGuard = ifIndex.isGuard = true;
+    return {ifValue, ifIndex};
 }
 
 QString conditionConflict(const Values &values)

@@ -72,9 +72,12 @@ class UserInput(QdctlCase):
                 self.assertIn("--if-", self.expect(USAGE, *command, *condition).stderr)
         self.expect(USAGE, "store", "set", "/fresh", "new", "--create", "--if-value", "x")
         self.assertEqual(self.expect(DONE, "store", "get", "/guarded").stdout, "old\n")
-        for words in (["systemctl", "daemon-reload", "--node", ""], ["locksmith", "unlock", ""],
-                      ["store", "export", "--out", ""], ["--profile", "", "node", "list"]):
+        for words in (["systemctl", "stop", "none", "--node", ""], ["locksmith", "unlock", ""],
+                      ["store", "import", "-", "--to", ""]):
             self.assertIn("cannot be empty", self.expect(USAGE, *words).stderr)
+        for words in (["--profile", "", "node", "list"], ["top", "--node", ""], ["store", "export", "--out", ""],
+                      ["store", "set", "/twice", "x", "--ttl", "50", "--ttl", "60"]):
+            self.expect(DONE, *words)
         self.expect(USAGE, "systemctl", "kill", "none.service", "--pid", "0")
         self.assertEqual(self.expect(DONE, "store", "set", "/guarded", "").stdout, "\n")
         for flag in ("--known-hosts-file=", "--strict-host-key-checking=yes"):

@@ -112,7 +112,6 @@ Applet applet(const char *verb, const char *summary, void (*act)(Invocation &))
     out.words = QStringList{"locksmith", QString::fromLatin1(verb)};
     out.summary = QString::fromLatin1(summary);
     out.options = {{"group", "GROUP", "lock group; each group of machines has its own lock"}};
-    out.options.last().mayBeEmpty = true; // the name of the default group
     out.examples = QStringList{QStringLiteral("qdctl locksmith ") + QLatin1String(verb)};
     out.run = act;
     return out;

@@ -126,6 +126,7 @@ Applet storeImportApplet()
     applet.options = {
         {"to", "KEY", "import below KEY instead of the original location"},
         {"yes", {}, "apply the changes", QLatin1Char('y')}};
+    applet.options.first().isGuard = true; // an empty --to would overwrite the original keys
     applet.examples = QStringList{
         "qdctl store import app.json", "qdctl store import app.json --to /copy --yes",
         "qdctl store import - --yes <app.json"};
