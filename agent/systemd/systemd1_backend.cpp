@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/systemd/systemd1_backend.h"
 
+#include "agent/systemd/environment_drop_in.h"
 #include "agent/systemd/manager_environment.h"
 #include "agent/systemd/systemd1_wire.h"
 #include "shared/base/log.h"
@@ -115,7 +116,8 @@ void Systemd1Backend::open()
 void Systemd1Backend::introduce()
 {
     resetState(); // calls made while disconnected have left entries
-    systemd::setManagerEnvironment(m_client, m_setup.environment);
+    if (!systemd::isHostSystemd(m_setup.socket))
+        systemd::setManagerEnvironment(m_client, m_setup.environment);
     m_client.managerProperty(QStringLiteral("Version"), [this](const Result<QVariantList> &answer) {
         if (!answer) {
             m_client.close();
@@ -185,6 +187,8 @@ void Systemd1Backend::load(const QString &unit, const QByteArray &text, Done don
         QTimer::singleShot(0, this, [done, why] { done(fail(code::io, why)); });
         return;
     }
+    if (!m_setup.environment.isEmpty() && systemd::isHostSystemd(m_setup.socket))
+        systemd::writeEnvironmentDropIn(unit, text, m_setup.environment);
     link(unit, text).spawn(this, std::move(done));
 }
 
@@ -232,6 +236,8 @@ void Systemd1Backend::unlink(const QString &unit, Done done)
                 return;
             }
             QFile::remove(fileOf(unit));
+            if (systemd::isHostSystemd(m_setup.socket))
+                systemd::removeEnvironmentDropIn(unit);
             checkInMemory(unit, [done](bool) { done({}); });
         });
 }

@@ -77,6 +77,14 @@ class Systemd(AnyEngine, Case):
                             'rm -f /usr/lib/systemd/system/etcd.service /etc/init.d/etcd; '
                             "systemctl daemon-reload")
 
+    @proves()
+    def test_5_only_the_clusters_units_get_etcdctls_environment(self):
+        self.assertNotIn("ETCDCTL", self.node("systemctl", "show-environment"))
+        self.launch("v3.service", ONESHOT + "Environment=ETCDCTL_API=3\nExecStart=/usr/bin/test ${ETCDCTL_API} = 3\n")
+        self.assertIn("v3.service.d", self.node("ls", "/run/systemd/system"))
+        self.cluster.ctl("fleet", "destroy", "v3.service")
+        wait_for(lambda: "v3.service" not in self.node("ls", "/run/systemd/system"), 20, "the drop-in to be removed")
+
 
 class BundledEngine(AnyEngine, Case):
     @classmethod
