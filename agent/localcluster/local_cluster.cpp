@@ -51,7 +51,21 @@ Result<QString> ask(const QStringList &command, int timeoutMs = kProgramTimeoutM
     return finished->output.trimmed();
 }
 
-/// Removes the profile "local" if the cluster refuses its certificate for its dates.
+bool wasRemoved(const NodeSpec &spec)
+{
+    QFile file(spec.stateDir() + QStringLiteral("/identity.json"));
+    return file.open(QIODevice::ReadOnly) &&
+           QJsonDocument::fromJson(file.readAll())[QLatin1String("removed")].toBool();
+}
+
+template <class Nodes>
+const NodeSpec &firstMember(const Nodes &nodes)
+{
+    const auto member = std::find_if_not(nodes.begin(), nodes.end(), wasRemoved);
+    return member == nodes.end() ? nodes.front() : *member;
+}
+
+/// Removes the profile "local" if its certificate is revoked or outside its validity period.
 bool dropOutdatedProfile(const QString &config)
 {
     const QStringList qdctl{
@@ -59,7 +73,8 @@ bool dropOutdatedProfile(const QString &config)
     const auto probe = ask(qdctl + QStringList{"--profile", "local", "node", "list"});
     const QString refusal = probe ? QString() : probe.error().message;
     const bool outdated = refusal.contains(QLatin1String("\" expired on ")) ||
-                          refusal.contains(QLatin1String("\" is valid only from "));
+                          refusal.contains(QLatin1String("\" is valid only from ")) ||
+                          refusal.contains(QLatin1String(" was revoked"));
     return outdated && ask(qdctl + QStringList{"profile", "remove", "local"});
 }
 
@@ -194,7 +209,7 @@ Result<void> LocalCluster::up()
     // Members need each other to be healthy: all that were admitted before start together.
     std::vector<const NodeSpec *> started;
     for (const NodeSpec &spec : nodes) {
-        if (!isAdmitted(spec))
+        if (!isAdmitted(spec) || wasRemoved(spec))
             continue;
         if (const auto launched = launch(spec); !launched)
             return launched;
@@ -232,7 +247,7 @@ Result<void> LocalCluster::initFirst()
 
 Result<void> LocalCluster::admit(const NodeSpec &spec)
 {
-    const NodeSpec &first = nodes.front();
+    const NodeSpec &first = firstMember(nodes);
     const QString program = ownProgram(QStringLiteral("quarterdeckd"));
     const auto token = ask(
         {program, QStringLiteral("token"), QStringLiteral("--state"), first.stateDir(),
@@ -273,7 +288,8 @@ Result<void> LocalCluster::awaitHealthy(const NodeSpec &spec)
     const auto host = m_hosts.constFind(spec.name);
     const SystemClock clock;
     const qint64 end = clock.monotonicMs() + kHealthTimeoutMs;
-    while (!answersHealthy(spec.address)) {
+    // A node that was down during its removal learns of it now.
+    while (!answersHealthy(spec.address) && !wasRemoved(spec)) {
         const bool dead = host != m_hosts.constEnd() && !isAlive(*host);
         if (dead || clock.monotonicMs() > end)
             return fail(
@@ -300,7 +316,7 @@ Result<void> LocalCluster::pairConsole()
     if (QFile::exists(marker) && !dropOutdatedProfile(config))
         return {};
     QFile::remove(marker);
-    const NodeSpec &first = nodes.front();
+    const NodeSpec &first = firstMember(nodes);
     const auto token = ask(
         {ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("token"),
          QStringLiteral("--state"), first.stateDir(), QStringLiteral("--address"), first.address,
@@ -329,7 +345,7 @@ Result<void> LocalCluster::awaitHealth()
              dir + QStringLiteral("/console"), QStringLiteral("--profile"), QStringLiteral("local"),
              QStringLiteral("cluster"), QStringLiteral("health"), QStringLiteral("--wait"),
              QString::number(kHealthTimeoutMs / 1000), QStringLiteral("--nodes"),
-             QString::number(nodes.size())},
+             QString::number(std::count_if(nodes.begin(), nodes.end(), std::not_fn(wasRemoved)))},
             kHealthTimeoutMs + 5000);
     return healthy ? Result<void>{} : fail(healthy.error());
 }

@@ -4,6 +4,7 @@
 #include "console/cli/help.h"
 #include "console/cli/stale_output.h"
 #include "console/session/renewal.h"
+#include "shared/security/verify.h"
 
 namespace qd::cli {
 namespace {
@@ -125,6 +126,14 @@ void Program::begin()
 {
     m_invocation = std::make_unique<Invocation>(m_line, m_out, m_opened.client.get());
     connect(m_invocation.get(), &Invocation::finished, this, &Program::end);
+    if (m_opened.client) {
+        // A revocation is permanent, so a command must not keep waiting for a reconnection.
+        connect(m_opened.client.get(), &session::Client::trouble, this, [this](const Error &error) {
+            if (!m_over &&
+                error.detail.value(QStringLiteral("reason")) == security::reason::revoked)
+                m_invocation->fail(error);
+        });
+    }
     runWithStaleness(*m_invocation);
 }
 

@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from local_cluster import LocalCluster, put
+from qdctl_case import Background
 from qdtest import Case, main, program, proves, time_bound, wait_for
 from tls import PEERS, Authority, connect, hello, openssl
 
@@ -160,6 +161,9 @@ class Access(Case):
         self.addCleanup(watch.kill)
         wait_for(lambda: put(self.cluster.endpoint(1), "/news", "seen") and "seen" in output.read_text(), 10,
                  "the stream")
+        follower = Background(self.cluster, "audit", "-f", config=console.directory)
+        self.addCleanup(follower.process.kill)
+        wait_for(follower.lines, 10, "the audit log")
         self.cluster.crash(3)
         wait_for(lambda: put(self.cluster.endpoint(1), "/leader", "elected"), 10, "a leader")
         self.assertIn("Revoked " + key, self.cluster.ctl("access", "revoke", key, "--yes").stdout)
@@ -168,6 +172,8 @@ class Access(Case):
         with time_bound():
             self.assertLess(time.monotonic() - began, 5)
         self.assertNotEqual(watch.returncode, 0)
+        self.assertEqual(follower.process.wait(60), 1)
+        self.assertIn("was revoked", follower.text(follower.errors))
         self.cluster.start_node(3)
         wait_for(lambda: b"was revoked" in hello(self.members[2], console.identity()), 5, "the node that was down")
         self.assert_refused(console.identity(), b"was revoked")
@@ -307,6 +313,15 @@ class Access(Case):
                    "--log", self.dir / "removed-log")
         self.assertEqual(done.returncode, 4)
         self.assertIn("this node was removed from the cluster", done.stderr)
+
+    @proves()
+    def test_12_local_up_skips_a_removed_node_and_replaces_a_revoked_profile(self):
+        for key, entry in self.entries().items():
+            if entry["role"] == "admin" and entry["state"] == "valid":
+                self.admin.ctl("access", "revoke", key, "--yes", "--force")
+        wait_for(lambda: "was revoked" in self.admin.ctl("node", "list").stderr, 10, "the revocation")
+        self.cluster.start()
+        self.assertEqual(sorted(self.cluster.nodes()), ["node-1", "node-2", "node-3"])
 
 
 if __name__ == "__main__":

@@ -86,7 +86,8 @@ private Q_SLOTS:
         profile.addresses = {QStringLiteral("127.0.0.1:%1").arg(m_server->port())};
         profile.authority = m_cluster.authority.certificatePem();
         profile.certificate = *m_cluster.authority.issueForKey(
-            key, personSubject(Role::Operator), security::Validity::days(1));
+            key, personSubject(Role::Operator),
+            security::Validity::days(security::kCertificateDays));
         QVERIFY(session::UserProfiles(m_dir.path()).store().save(profile, key).has_value());
     }
 
