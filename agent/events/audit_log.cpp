@@ -28,6 +28,8 @@ QCborMap auditGapRow(const QString &node, const QString &id, const QDateTime &si
 
 AuditPartition partitionOf(const AuditRecord &record)
 {
+    if (record.action == u"access.renew") // viewers can call it, and must not displace changes
+        return Refusals;
     return isOrdinaryKeyWrite(record) ? KeyWrites : Changes;
 }
 

@@ -3,6 +3,7 @@
 
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/events.h"
+#include "shared/api/methods/quorum.h"
 #include "shared/base/random.h"
 #include "shared/rpc/serve.h"
 
@@ -12,6 +13,34 @@ namespace {
 QCborMap decodedRow(const rpc::CollectionPtr &collection, const QString &key)
 {
     return collection ? QCborValue::fromCbor(collection->rows().value(key)).toMap() : QCborMap();
+}
+
+ClusterEvent quorumEvent(const QuorumStatus &status)
+{
+    using Severity = ClusterEvent::Severity;
+    ClusterEvent event;
+    event.severity = status.quorum ? Severity::Info : Severity::Error;
+    event.kind = status.quorum ? QStringLiteral("quorum.restored") : QStringLiteral("quorum.lost");
+    event.subject = status.nodeName;
+    event.message = status.quorum
+                        ? status.nodeName + " has a quorum again"
+                        : QStringLiteral("%1 has no quorum: %2 of %3 voters are reachable")
+                              .arg(status.nodeName)
+                              .arg(status.reachableVoters)
+                              .arg(status.voters);
+    return event;
+}
+
+/// Each node reports its own view, because nodes without a quorum cannot agree on one.
+void recordQuorumChanges(const rpc::CollectionPtr &rows, const QString &machineId, Service &service)
+{
+    QObject::connect(
+        rows.get(), &rpc::LiveCollection::advanced, &service,
+        [rows, machineId, &service, hadQuorum = true]() mutable {
+            const auto status = codec::fromCbor<QuorumStatus>(decodedRow(rows, machineId));
+            if (status && std::exchange(hadQuorum, status->quorum) != status->quorum)
+                service.record(quorumEvent(*status));
+        });
 }
 
 } // namespace
@@ -44,6 +73,10 @@ void Service::start()
     m_raft = m_methods.collection(api::kRaft.name, {}).value_or(nullptr);
     if (m_raft)
         connect(m_raft.get(), &rpc::LiveCollection::advanced, this, &Service::readRaftStatus);
+    m_methods.askCollection(api::kQuorum.name, {}, [this](const Result<rpc::CollectionPtr> &rows) {
+        if (rows)
+            recordQuorumChanges(*rows, m_machineId, *this);
+    });
     m_events.start();
     m_audit.start();
     m_methods.setChangeObserver(std::bind_front(&AuditLog::observe, &m_audit));

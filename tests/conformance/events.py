@@ -151,6 +151,23 @@ class Events(QdctlCase):
             self.assertEqual(self.stored("audit", config=config), before["audit"])
 
     @proves()
+    def test_6b_an_outage_is_recorded(self):
+        for number in (2, 3):
+            self.cluster.crash(number)
+        wait_for(lambda: any("1 of 3 voters" in row["message"] for row in
+                             self.rows("events", "--kind", "quorum.lost", config=self.at(1))), 30, "the lost quorum")
+        for number in (2, 3):
+            self.cluster.start_node(number)
+        self.stored("events", "--kind", "quorum.restored", "--subject", "node-1", config=self.at(2))
+
+    @proves()
+    def test_6c_previews_and_fleet_verbs_are_distinguished(self):
+        self.ctl("access", "revoke", "0123456789abcdef")
+        self.assertIn("dryRun=true", self.stored("audit", "--action", "access.revoke")[0]["details"])
+        self.expect(DONE, "fleet", "stop", "--no-block", "quiet.service")
+        self.assertIn("desiredState=loaded", self.stored("audit", "--action", "fleet.write")[-1]["details"])
+
+    @proves()
     def test_7_an_agent_records_its_own_restart(self):
         started = 'print(cluster.api.agent.about().started);'
         config = self.at(1)

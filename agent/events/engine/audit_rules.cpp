@@ -4,6 +4,7 @@
 #include "agent/events/engine/segment.h"
 
 #include <QCborArray>
+#include <QJsonDocument>
 #include <array>
 
 namespace qd::events {
@@ -21,7 +22,7 @@ constexpr std::array kDetailFields{
     "verb", "method", "act",      "kind",    "role",      "machineId", "address", "signal",
     "whom", "pid",    "ttl",      "dir",     "recursive", "replace",   "full",    "runtime",
     "max",  "delay",  "deadline", "atOnce",  "pause",     "rollback",  "rotate",  "threshold",
-    "size", "files",  "age",      "command", "settings"};
+    "size", "files",  "age",      "command", "settings",  "dryRun",    "force"};
 
 QString scalarText(const QCborValue &value)
 {
@@ -86,6 +87,12 @@ void describeRequest(
         add(name, true);
     for (const char *name : kDetailFields)
         add(name, false);
+    if (record.action == u"fleet.write") {
+        const QByteArray body = params.value(QLatin1String("body")).toByteArray();
+        const QString state = QJsonDocument::fromJson(body)[u"desiredState"].toString();
+        if (state == u"inactive" || state == u"loaded" || state == u"launched")
+            details.append("desiredState=" + state);
+    }
     record.details = details.join(u' ');
 }
 

@@ -55,7 +55,7 @@ inline constexpr Method<NoParameters, Listing<AccessEntry>> kAccessList{
 inline constexpr Method<RevokeRequest, Revocation> kAccessRevoke{
     "access.revoke", Access::Admin, "Revoke a console's certificate."};
 inline constexpr Method<NoParameters, RenewedCertificate> kAccessRenew{
-    "access.renew", Access::Viewer, "Renew the calling console's certificate."};
+    "access.renew", Access::Viewer, "Renew the calling console's certificate.", Effect::Change};
 inline constexpr Method<NoParameters, CaRotation> kAccessRotateCa{
     "access.rotateCa", Access::Admin, "Start replacing the cluster's CA."};
 inline constexpr Method<NoParameters, CaRotation> kAccessRotation{
