@@ -4,6 +4,7 @@
 #include "console/ssh/authenticator.h"
 #include "console/ssh/bridge.h"
 #include "console/ssh/client_config.h"
+#include "shared/base/host_port.h"
 
 #include <QNetworkProxy>
 #include <QRegularExpression>
@@ -241,7 +242,7 @@ void JumpHost::openChannel(
         post(socket, done, result);
     };
     const auto error = [name = name(), host, port](const QString &cause) {
-        return forwardingError(name, QStringLiteral("%1:%2").arg(host).arg(port), cause);
+        return forwardingError(name, formatHostPort(host, port), cause);
     };
     connect(channel, &Channel::opened, pending, [=] { finish(attach(channel, socket)); });
     connect(channel, &Channel::ended, pending, [=](int, const Error &trouble) {

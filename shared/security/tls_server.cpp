@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/security/tls_server.h"
 
+#include "shared/base/host_port.h"
+
 #include <QHostAddress>
 #include <QNetworkProxy>
 #include <QSslSocket>
@@ -58,8 +60,7 @@ void TlsServer::limitHandshakes()
 
 void TlsServer::watch(QSslSocket *socket)
 {
-    const QString peer =
-        QStringLiteral("%1:%2").arg(socket->peerAddress().toString()).arg(socket->peerPort());
+    const QString peer = formatHostPort(socket->peerAddress().toString(), socket->peerPort());
     auto *const handshake = new QObject(socket); // as long as it lasts
     connect(socket, &QSslSocket::encrypted, handshake, &QObject::deleteLater);
     const auto end = [this, socket, handshake, peer](const QString &why) {
