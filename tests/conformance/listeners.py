@@ -109,7 +109,8 @@ class ProxySettings(Case):
         first.init().start("--etcd-address", first.address).await_health()
         second.join(first).start("--etcd-address", second.address).await_health()
         await_votes(agents)
-        token = first.must("token", *first.places(), "--address", first.address, "--kind", "console", "--role", "viewer")
+        token = first.must("token", *first.places(), "--address", first.address, "--kind", "console",
+                           "--role", "viewer")
         qdctl = [program("qdctl"), "--config", f"{first.dir}/console"]
         subprocess.run([*qdctl, "pair", "--address", first.address, token], check=True, capture_output=True, timeout=60)
         nodes = subprocess.run([*qdctl, "node", "list"], check=True, capture_output=True, text=True, timeout=60)
