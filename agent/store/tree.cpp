@@ -105,7 +105,12 @@ bool Tree::ByExpiry::operator()(const Item *a, const Item *b) const
 {
     if (a->expireUs != b->expireUs || a->created != b->created)
         return std::tie(a->expireUs, a->created) < std::tie(b->expireUs, b->created);
-    return a != b && depth(a) < depth(b);
+    if (a == b || depth(a) != depth(b))
+        return depth(a) < depth(b);
+    // Only a malformed snapshot has two such items. Their order must still be deterministic.
+    for (; a->parent != b->parent; a = a->parent)
+        b = b->parent;
+    return a->name().compare(b->name()) < 0;
 }
 
 int Tree::ByExpiry::depth(const Item *item)
