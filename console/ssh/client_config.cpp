@@ -125,7 +125,7 @@ Result<void> ClientConfig::parse(const ConfigFile &file, const Include &include,
         } else if (applies && keyword == u"include") {
             if (const auto included = includeFiles(*arguments, include, depth + 1); !included)
                 return included;
-        } else if (applies) {
+        } else if (applies && keyword != u"proxy") { // not a keyword; it names the setting below
             // ProxyJump and ProxyCommand compete: the first of either wins.
             const bool isProxy = keyword == u"proxyjump" || keyword == u"proxycommand";
             const QString name = isProxy ? QStringLiteral("proxy") : keyword;
