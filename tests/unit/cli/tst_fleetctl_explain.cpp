@@ -73,7 +73,7 @@ QByteArray placement()
 
 } // namespace
 
-class TestFleetctl : public QObject {
+class TestFleetctlExplain : public QObject {
     Q_OBJECT
 private Q_SLOTS:
     void explainSaysWhatEachMachineSays()
@@ -119,5 +119,5 @@ private Q_SLOTS:
     }
 };
 
-QD_TEST_MAIN(TestFleetctl)
+QD_TEST_MAIN(TestFleetctlExplain)
 #include "tst_fleetctl_explain.moc"
