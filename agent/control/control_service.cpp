@@ -170,6 +170,7 @@ ControlService::~ControlService() = default;
 void ControlService::addMethods()
 {
     rpc::serve(m_methods, api::kNodeList, [this](const auto &call) {
+        refreshNodes();
         call.reply(rpc::listingOf(m_nodes));
     });
     rpc::serve(m_methods, api::kRaftStatus, [this](const auto &call) {
@@ -194,7 +195,10 @@ void ControlService::addMethods()
     addQuorumMethods();
     addStoreMethods(m_methods, m_store);
     m_admission.addMethods(m_methods);
-    rpc::serve(m_methods, api::kNodes, m_nodes);
+    rpc::serveEach(m_methods, api::kNodes, [this](const auto &, const auto &done) {
+        refreshNodes();
+        done(rpc::CollectionPtr(&m_nodes, [](rpc::LiveCollection *) {})); // not owned
+    });
     rpc::serve(m_methods, api::kRaft, m_raftRows);
     rpc::serveEach(m_methods, api::kStore, [this](const api::StoreKey &scope, const auto &done) {
         const QString key = canonicalKey(scope.key);
@@ -220,6 +224,15 @@ void ControlService::addQuorumMethods()
         m_quorumRow.flush();
         done(rpc::CollectionPtr(&m_quorumRow, [](rpc::LiveCollection *) {})); // not owned
     });
+}
+
+/// A new reader must not get the previous sample, which can predate a join.
+void ControlService::refreshNodes()
+{
+    m_raftRows.set(m_raftView.status());
+    updateQuorum();
+    gatherNodes(m_membership.members());
+    m_nodes.flush();
 }
 
 QuorumStatus ControlService::updateQuorum()

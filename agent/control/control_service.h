@@ -48,6 +48,7 @@ public:
 private:
     void addMethods();
     void gather();
+    void refreshNodes();
     void gatherRaft(const Member &member);
     void gatherNodes(const QList<Member> &members);
     void addQuorumMethods();

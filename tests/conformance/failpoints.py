@@ -6,6 +6,7 @@ is left behind.
     failpoints.py [--kills N]      N kills of the last story
 """
 import argparse
+import http.client
 import json
 import os
 import sys
@@ -44,7 +45,7 @@ class Ledger:
             with urllib.request.urlopen(request, timeout=10) as answer:
                 self.kept[key] = (value, json.load(answer)["node"]["modifiedIndex"])
             return True
-        except OSError:
+        except (OSError, http.client.HTTPException):  # the latter: killed in the middle of the response
             return False
 
     def forget_old(self):

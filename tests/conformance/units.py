@@ -71,7 +71,7 @@ class Units(Case):
     def await_running(self, name, seconds=30):
         def running():
             unit = self.unit(name)
-            return unit.get("activeState") == "active" and unit.get("mainPid") and unit
+            return unit.get("activeState") == "active" and unit.get("mainPid") and not unit.get("stale") and unit
         return wait_for(running, seconds, f"{name} active")
 
     def ctl_at(self, number, *words, check=True):
