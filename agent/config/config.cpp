@@ -316,6 +316,36 @@ QList<Setting> accessSettings()
          trustedUids}};
 }
 
+Result<void> oneOf(QString &target, const QString &value, const QStringList &choices)
+{
+    if (!choices.contains(value))
+        return fail(
+            code::badInput, QStringLiteral("Invalid value \"%1\"; expected one of: %2")
+                                .arg(value, choices.join(QLatin1String(", "))));
+    target = value;
+    return {};
+}
+
+QList<Setting> workloadSettings()
+{
+    return {
+        {QStringLiteral("node-ip"), own("QD_NODE_IP"),
+         QStringLiteral("IP address for containers and the overlay network (default: --address)"),
+         [](Config &c, const QString &v) { return address(c.nodeIp, v); }},
+        {QStringLiteral("containers"), own("QD_CONTAINERS"),
+         QStringLiteral("on or off: whether this node runs containers (default: on)"),
+         [](Config &c, const QString &v) {
+             QString choice;
+             return oneOf(choice, v, {"on", "off"}).map([&] { c.containers = choice == u"on"; });
+         }},
+        {QStringLiteral("overlay"), own("QD_OVERLAY"),
+         QStringLiteral("on, off or auto: whether the agent runs the overlay network; auto: once\n"
+                        "flanneld.service has been started (default: auto)"),
+         [](Config &c, const QString &v) {
+             return oneOf(c.overlay, v, {"auto", "on", "off"});
+         }}};
+}
+
 /// etcd's names beside ours, and settings that only etcd has.
 QList<Setting> withEtcds(QList<Setting> all)
 {
@@ -328,7 +358,8 @@ QList<Setting> withEtcds(QList<Setting> all)
             all.begin(), all.end(), [own = own](const Setting &each) { return each.key == own; });
         all.append({etcds, {}, QStringLiteral("etcd: alias for --") + own, same->apply});
     }
-    return all + portSettings() + accessSettings() + beginningSettings() + etcdSettings();
+    return all + portSettings() + accessSettings() + workloadSettings() + beginningSettings() +
+           etcdSettings();
 }
 
 } // namespace

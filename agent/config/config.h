@@ -44,8 +44,11 @@ struct Config {
     quint16 discoveryPort = 0; ///< of the discovery service; 0 = not there
     QString discoveryBase;     ///< what the URLs begin with that it gives out
     QString fixture; ///< "units:100000": serve generated rows instead of the cluster's (tests)
-    bool openLocalAccess = false;  ///< every local user may use the protected HTTP routes and keys
-    QList<uint> trustedUids;       ///< further local users who may
+    bool openLocalAccess = false; ///< every local user may use the protected HTTP routes and keys
+    QList<uint> trustedUids;      ///< further local users who may
+    QString nodeIp;               ///< for containers and the overlay; empty: `address`
+    bool containers = true;
+    QString overlay = QStringLiteral("auto");
     bool isControlPortSet = false; ///< by the operator, as opposed to the default
     bool isMachineIdSet = false;   ///< likewise
 };

@@ -8,7 +8,17 @@
 namespace qd::control {
 
 class EventSink;
+class Membership;
 class NodeLinks;
+
+/// The settings that containers, images and the overlay network share.
+struct WorkloadSettings {
+    QString stateDirectory; ///< the agent's; each feature has a subdirectory
+    QString runDirectory;   ///< likewise
+    QString nodeIp;         ///< at which containers and the overlay reach this node
+    QString unavailable;    ///< why this node cannot run containers; empty: it can
+    QString overlay;        ///< "auto", "on" or "off"
+};
 
 /// What a feature may use of the agent. The objects outlive the feature; this struct does not.
 struct FeatureContext {
@@ -20,6 +30,9 @@ struct FeatureContext {
     QString journalDirectory; ///< empty: journald's
     QString engineSocket;     ///< the unit engine's; empty: the system bus
     EventSink &events;        ///< agent/control/event_sink.h
+    QString nodeName;
+    const Membership &membership; ///< agent/control/interfaces.h
+    WorkloadSettings workloads;
 };
 
 /// Owns a feature's state until the agent stops. Null if the feature has none.

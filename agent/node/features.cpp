@@ -9,6 +9,7 @@
 #include "agent/fleet/methods/task_methods.h"
 #include "agent/fleet/methods/unit_methods.h"
 #include "agent/journal/journal_methods.h"
+#include "agent/node/workload_features.h"
 #include "agent/nodeunits/node_unit_methods.h"
 #include "agent/update/lock_methods.h"
 
@@ -67,6 +68,7 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
         enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
     features.push_back(enginelink::startStoreReadyFile(context));
     features.push_back(startNodeUnits(context));
+    features.push_back(startWorkloads(context));
     return features;
 }
 

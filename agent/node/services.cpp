@@ -7,6 +7,7 @@
 #include "agent/journal/journal_reader.h"
 #include "agent/node/features.h"
 #include "agent/node/http_access.h"
+#include "agent/node/workload_features.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "agent/update/boot.h"
 #include "shared/api/methods/cluster.h"
@@ -191,6 +192,7 @@ Services::Services(
     : m_config(config)
     , m_core(core)
     , m_startedUs(core.clock.wallUs())
+    , m_self(identity.self)
     , m_machineId(identity.self.machineId)
     , m_etcdAddress(identity.self.etcdAddress)
     , m_journalFolder(journalFolder(config, identity.self))
@@ -246,7 +248,8 @@ Result<void> Services::start()
     m_core.membership.addMethods(m_control.methods());
     m_features = startFeatures(
         {m_control.methods(), m_core.store, m_control.links(), m_core.clock, m_machineId,
-         m_journalFolder, engineSocket(m_config), m_events},
+         m_journalFolder, engineSocket(m_config), m_events, m_self.name, m_core.membership,
+         workloadSettings(m_config, m_self.address)},
         {m_fleet, m_fleetApi, m_rebooter});
     m_events.start();
     addAgentMethods();

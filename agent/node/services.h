@@ -75,6 +75,7 @@ private:
     Config m_config;
     Core m_core;
     qint64 m_startedUs;
+    MemberInfo m_self;
     QString m_machineId;
     QString m_etcdAddress;
     QString m_journalFolder;

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/workload_features.h"
+
+#include <unistd.h>
+
+namespace qd::node {
+namespace {
+
+QString whyNoContainers(const Config &config)
+{
+    if (!config.containers)
+        return QStringLiteral(
+            "Containers are off on this node (--containers off). In a local cluster they need "
+            "nodes with their own network: start it with ./qd run as root, or as a user who may "
+            "use sudo.");
+    if (geteuid() != 0)
+        return QStringLiteral("Containers need an agent that runs as root.");
+    return {};
+}
+
+/// Each member may use those above it.
+struct Workloads : QObject {
+    control::Feature network;
+
+    control::Feature docker;
+
+    control::Feature images;
+
+    control::Feature native;
+
+    control::Feature containers;
+};
+
+} // namespace
+
+control::WorkloadSettings workloadSettings(const Config &config, const QString &address)
+{
+    return {
+        config.paths.state, config.paths.run, config.nodeIp.isEmpty() ? address : config.nodeIp,
+        whyNoContainers(config), config.overlay};
+}
+
+control::Feature startWorkloads([[maybe_unused]] const control::FeatureContext &context)
+{
+    auto all = std::make_unique<Workloads>();
+    // network
+
+    // docker
+
+    // images
+
+    // native
+
+    // containers
+
+    return all;
+}
+
+} // namespace qd::node
