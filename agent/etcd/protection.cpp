@@ -29,9 +29,11 @@ constexpr QByteArrayView kKeysPath = "/v2/keys";
 template <class Path, class Directory>
 bool isAtOrBelow(const Path &path, const Directory &directory)
 {
-    return directory.size() == 1 ||
-           (path.startsWith(directory) &&
-            (path.size() == directory.size() || path.sliced(directory.size()).startsWith('/')));
+    if (directory.size() == 1)
+        return true;
+    const bool endsThere = path.size() == directory.size() ||
+                           (path.size() > directory.size() && path[directory.size()] == u'/');
+    return endsThere && path.startsWith(directory);
 }
 
 Protection readProtection(const QString &key, bool recursive)

@@ -277,10 +277,11 @@ Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
     const bool isDeletion = request.kind == WriteRequest::Kind::Delete;
     if (!room && !isDeletion)
         return room;
-    const bool usesReserve =
-        isClusterKey(request.key) &&
-        m_world.machine.byteCount() < m_options.mostStateBytes + kClusterReserveBytes;
-    if (isFull() && !usesReserve && grows(request))
+    const auto usesReserve = [&] {
+        return isClusterKey(request.key) &&
+               m_world.machine.byteCount() < m_options.mostStateBytes + kClusterReserveBytes;
+    };
+    if (isFull() && !usesReserve() && grows(request))
         return fail(code::noSpace, QStringLiteral("no space: ") + quotaMessage());
     if (const auto space = findLogSpace(request); !space)
         return space;
