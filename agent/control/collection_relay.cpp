@@ -58,6 +58,8 @@ void CollectionRelay::subscribe()
             self->m_sub = 0;
             self->m_page.clear(); // its rest does not come any more
             self->m_again.start();
+            self->m_isCurrent = false;
+            Q_EMIT self->currentChanged();
         }};
     m_links.subscribe(
         m_nodeId, params, feed,
@@ -113,6 +115,8 @@ void CollectionRelay::takeSnapshot()
             removeRow(key);
     }
     flush();
+    if (!std::exchange(m_isCurrent, true))
+        Q_EMIT currentChanged();
     if (const Ready ready = std::exchange(m_ready, {}))
         ready({});
 }

@@ -21,6 +21,11 @@ public:
     using Ready = std::function<void(const Result<void> &)>;
     /// `ready` once: when the other node has agreed, or with why not.
     void start(Ready ready);
+    /// False before the first snapshot, and from the loss of the link until the next snapshot.
+    bool isCurrent() const { return m_isCurrent; }
+
+Q_SIGNALS:
+    void currentChanged();
 
 private:
     void subscribe();
@@ -38,6 +43,7 @@ private:
     qint64 m_sub = 0;                 ///< there; 0: none
     QMap<QString, QByteArray> m_page; ///< of a snapshot that is not complete
     QTimer m_again;
+    bool m_isCurrent = false;
 };
 
 } // namespace qd::control
