@@ -9,7 +9,7 @@ import re
 import shlex
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Iterator, Sequence
+from typing import Collection, Iterator, Optional, Sequence
 
 SOURCE_INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+\.(?:cpp|cxx))"', re.MULTILINE)
 # Compiler warnings are the build's concern; clang would fail on warning options that only GCC knows.
@@ -23,12 +23,14 @@ class Command:
 
     directory: Path
     flags: tuple[str, ...]
+    # The generated file that compiles it together with other sources, if any.
+    unit: Optional[Path] = None
 
     def without_precompiled_header(self) -> "Command":
         if "-include" not in self.flags:
             return self
         start = self.flags.index("-include")
-        return Command(self.directory, self.flags[:start] + self.flags[start + 2:])
+        return Command(self.directory, self.flags[:start] + self.flags[start + 2:], self.unit)
 
     def clang_tidy(self, program: str, file: Path, *options: str) -> list[str]:
         """The clang-tidy command line for `file`. Run it in `directory`."""
@@ -66,15 +68,23 @@ def _real_sources(file: Path, build_dir: Path) -> Iterator[Path]:
             yield from _real_sources(Path(os.path.realpath(file.parent / name)), build_dir)
 
 
+def unit_text(unit: Path, sources: Collection[Path]) -> str:
+    """The text of a generated translation unit, reduced to the paragraphs that do not include some other source."""
+    paragraphs = unit.read_text(encoding="utf-8").split("\n\n")
+    return "\n\n".join(paragraph for paragraph in paragraphs
+                       if all(Path(name) in sources for name in SOURCE_INCLUDE.findall(paragraph))) + "\n"
+
+
 def load(build_dir: Path) -> dict[Path, Command]:
     """Maps the absolute path of each compiled source file to its command."""
     build_dir = build_dir.resolve()
     commands: dict[Path, Command] = {}
     for entry in json.loads((build_dir / "compile_commands.json").read_text(encoding="utf-8")):
         directory = Path(entry["directory"])
-        sources = list(_real_sources((directory / entry["file"]).resolve(), build_dir))
+        file = (directory / entry["file"]).resolve()
+        sources = list(_real_sources(file, build_dir))
         if sources:
             flags = tuple(_clang_flags(shlex.split(entry["command"]), entry["file"], directory, build_dir))
             for source in sources:
-                commands.setdefault(source, Command(directory, flags))
+                commands.setdefault(source, Command(directory, flags, file if len(sources) > 1 else None))
     return commands

@@ -8,6 +8,7 @@ which all clones share. Exit status: 0 clean, 1 findings, 2 the linters could no
 import argparse
 import functools
 import hashlib
+import itertools
 import os
 import re
 import shutil
@@ -16,7 +17,7 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
@@ -48,6 +49,9 @@ class Job:
     reported: Optional[frozenset[Path]] = None
     # For clang-tidy: a faster command to try first. Its result counts unless the file fails to compile.
     shortcut: Optional[Sequence[str]] = None
+    # For clang-tidy: the source file, and the unit in which the build compiles it together with others.
+    source: Optional[Path] = None
+    unit: Optional[Path] = None
 
 
 def git(root: Path, *arguments: str, environment: Optional[Mapping[str, str]] = None) -> str:
@@ -172,7 +176,8 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Itera
         # Most files compile without the precompiled header's text, which is slow to check.
         full, shortcut = (variant.clang_tidy(find_tool("clang-tidy"), file, *options)
                           for variant in (command, command.without_precompiled_header()))
-        yield Job(full, command.directory, [config, *inputs], reported, shortcut)
+        yield Job(full, command.directory, [config, *inputs], reported, shortcut, file,
+                  command.unit if file in commands else None)
 
 
 def python_jobs(root: Path, files: Sequence[Path]) -> Iterator[Job]:
@@ -243,9 +248,36 @@ def run(job: Job) -> list[str]:
     return findings
 
 
+def run_batch(jobs: Sequence[Job]) -> list[list[str]]:
+    """Returns each job's findings. Sources of one unit share a run, because headers take most of the time."""
+    first = jobs[0]
+    if len(jobs) == 1 or not first.unit:
+        return [run(job) for job in jobs]
+    sources = {job.source for job in jobs if job.source}
+    text = compile_commands.unit_text(first.unit, sources)
+    findings = None
+    if all(f'"{source}"' in text for source in sources):
+        # The static analyzer looks into included sources only if the main file has this name.
+        with tempfile.NamedTemporaryFile("w", encoding="utf-8", prefix="UnifiedSource", suffix=".cpp") as merged:
+            merged.write(text)
+            merged.flush()
+
+            def retarget(command: Sequence[str]) -> list[str]:
+                return [merged.name if word == str(first.source) else word for word in command]
+
+            findings = run(replace(first, command=retarget(first.command), shortcut=retarget(first.shortcut or ()),
+                                   reported=frozenset().union(*(job.reported or () for job in jobs))))
+    if findings is not None and not any(COMPILE_ERROR in finding for finding in findings):
+        prefixes = [tuple(f"{file}:" for file in job.reported or ()) for job in jobs]
+        shares = [[finding for finding in findings if finding.startswith(own)] for own in prefixes]
+        if set(findings) == set().union(*shares):
+            return shares
+    return [run(job) for job in jobs]
+
+
 def run_all(jobs: Iterable[Job], cache: Cache, workers: int) -> tuple[int, int, int]:
     """Prints each finding once. Returns the numbers of jobs that ran, that were cached and that had findings."""
-    pending = []
+    batches: dict[object, list[tuple[Job, Path]]] = {}
     cached = failed = 0
     for job in jobs:
         entry = cache.entry(job)
@@ -253,10 +285,12 @@ def run_all(jobs: Iterable[Job], cache: Cache, workers: int) -> tuple[int, int, 
             cache.record(entry)
             cached += 1
         else:
-            pending.append((job, entry))
+            batches.setdefault(job.unit or entry, []).append((job, entry))
+    pending = [item for batch in batches.values() for item in batch]
     printed = set()
     with ThreadPoolExecutor(workers) as pool:
-        for (job, entry), findings in zip(pending, pool.map(run, [job for job, _ in pending])):
+        results = pool.map(run_batch, [[job for job, _ in batch] for batch in batches.values()])
+        for (job, entry), findings in zip(pending, itertools.chain.from_iterable(results)):
             if findings:
                 failed += 1
             elif cache.entry(job) == entry:  # The inputs did not change during the run.

@@ -108,6 +108,20 @@ class Lint(Case):
                 self.assertIn(location, output)
             self.assertNotRegex(output, r"old\.(h|cpp):|new\.moc:|clang-diagnostic")
 
+    def test_a_batch_reports_and_caches_each_file(self):
+        self.write(".clang-tidy", CONFIG.replace("nullptr", "nullptr,clang-analyzer-core.DivideZero"))
+        self.write("src/new.cpp", "int clean;\n")
+        self.write("src/style.cpp", "int *style = 0;\n")
+        self.write("src/paths.cpp", "int divide() { int zero = 0; return 1 / zero; }\n")
+        self.configure()
+        self.write("build/unity_0_cxx.cxx", "".join(
+            f'#include "{self.root}/src/{name}.cpp"\n\n' for name in ("new", "old", "paths", "style")))
+        output = self.lint(status=1)
+        self.assertRegex(output, r"src/paths\.cpp:1:.*DivideZero")
+        self.assertRegex(output, r"src/style\.cpp:1:.*use-nullptr")
+        self.assertIn("3 checks run, 0 cached, 2 with findings", output)
+        self.assertIn("2 checks run, 1 cached, 2 with findings", self.lint(status=1))
+
     def test_a_compile_error_in_an_old_header_is_reported(self):
         self.add_clean_source()
         self.write("src/old.h", "#error broken\n")
