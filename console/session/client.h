@@ -47,8 +47,14 @@ public:
     /// slowly, or waits for another stream, does not fill up. Before the first bytes come.
     virtual void setPaced() {}
     virtual void consumed(qsizetype bytes) { Q_UNUSED(bytes) }
+    /// The written bytes that have not been sent yet. A large writer waits for drained().
+    virtual qsizetype queued() const { return 0; }
 
 Q_SIGNALS:
+    /// The agent has accepted the call.
+    void opened();
+    /// queued() has decreased.
+    void drained();
     void received(const QByteArray &bytes);
     /// Orderly end, or the error that ended it (code empty = orderly).
     void ended(const qd::Error &error);

@@ -271,8 +271,15 @@ RemoteClient::open(const QString &method, const QCborMap &params, const CallOpti
 {
     if (!m_connection)
         return std::make_unique<RemoteStream>(nullptr);
-    return std::make_unique<RemoteStream>(
-        m_connection->open(method, params, options.deadlineMs, {}, routed(options)));
+    const auto waiting = std::make_shared<QPointer<RemoteStream>>();
+    const auto answered = [waiting](const Result<QCborMap> &answer) {
+        if (answer && *waiting)
+            (*waiting)->accept();
+    };
+    auto stream = std::make_unique<RemoteStream>(
+        m_connection->open(method, params, options.deadlineMs, answered, routed(options)));
+    *waiting = stream.get();
+    return stream;
 }
 
 } // namespace qd::session

@@ -21,12 +21,27 @@ RemoteStream::RemoteStream(std::shared_ptr<rpc::Stream> stream)
     }
     connect(m_stream.get(), &rpc::Stream::received, this, &ByteStream::received);
     connect(m_stream.get(), &rpc::Stream::ended, this, &ByteStream::ended);
+    connect(m_stream.get(), &rpc::Stream::drained, this, &ByteStream::drained);
 }
 
 void RemoteStream::write(const QByteArray &bytes)
 {
-    if (m_stream)
+    if (m_isAccepted)
         m_stream->write(bytes);
+    else if (m_stream)
+        m_early.append(bytes);
+}
+
+qsizetype RemoteStream::queued() const
+{
+    return m_isAccepted ? m_stream->queued() : m_early.size();
+}
+
+void RemoteStream::accept()
+{
+    m_isAccepted = true;
+    m_stream->write(std::exchange(m_early, {}));
+    Q_EMIT opened();
 }
 
 void RemoteStream::setPaced()

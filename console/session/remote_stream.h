@@ -15,9 +15,15 @@ public:
     void close() override;
     void setPaced() override;
     void consumed(qsizetype bytes) override;
+    qsizetype queued() const override;
+    /// The agent discards bytes that arrive before it has accepted the call, so write() holds them
+    /// back until this is called.
+    void accept();
 
 private:
     std::shared_ptr<rpc::Stream> m_stream;
+    QByteArray m_early; ///< written before accept()
+    bool m_isAccepted = false;
 };
 
 } // namespace qd::session
