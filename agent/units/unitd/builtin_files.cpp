@@ -13,13 +13,15 @@ QString builtinUnitDirectory(const QString &runDirectory)
     return QDir::cleanPath(QDir(runDirectory).absoluteFilePath(QStringLiteral("builtin")));
 }
 
-Result<void> writeBuiltinUnits(const QString &runDirectory)
+Result<void> writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode)
 {
     QDir directory(builtinUnitDirectory(runDirectory));
     directory.removeRecursively(); // it may be from another version
     if (!QDir().mkpath(directory.path()))
         return fail(code::io, QStringLiteral("cannot create %1").arg(directory.path()));
-    const auto texts = builtinUnitTexts(QDir(runDirectory).absolutePath());
+    const DockerUnits docker = dockerUnits(dockerMode, QDir(runDirectory).absolutePath());
+    auto texts = builtinUnitTexts(QDir(runDirectory).absolutePath());
+    texts.insert(docker.files);
     for (auto unit = texts.cbegin(); unit != texts.cend(); ++unit) {
         QFile file(directory.filePath(unit.key()));
         if (file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) &&
@@ -29,7 +31,13 @@ Result<void> writeBuiltinUnits(const QString &runDirectory)
         file.remove(); // an empty file would mask the unit
         return fail(code::io, QStringLiteral("cannot write %1: %2").arg(file.fileName(), reason));
     }
-    const auto aliases = builtinAliases();
+    auto aliases = builtinAliases();
+    if (docker.listensAtBoot) {
+        directory.mkdir(QStringLiteral("sockets.target.wants"));
+        aliases.insert(
+            QStringLiteral("sockets.target.wants/docker.socket"),
+            QStringLiteral("../docker.socket"));
+    }
     for (auto alias = aliases.cbegin(); alias != aliases.cend(); ++alias) {
         const QString link = directory.filePath(alias.key());
         if (!QFile::link(*alias, link))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/units/unitd/docker_units.h"
 #include "shared/base/result.h"
 
 #include <QString>
@@ -11,7 +12,7 @@ namespace qd::units {
 QString builtinUnitDirectory(const QString &runDirectory);
 
 /// Writes the built-in units there, because `systemctl cat`, `set-default` and `add-wants` need
-/// files. The units also load without them.
-Result<void> writeBuiltinUnits(const QString &runDirectory);
+/// files. All but Docker's also load without them.
+Result<void> writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode);
 
 } // namespace qd::units

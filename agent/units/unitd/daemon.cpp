@@ -308,7 +308,7 @@ Result<void> Daemon::start()
 {
     if (auto prepared = prepareFolders(); !prepared)
         return prepared;
-    if (const auto written = writeBuiltinUnits(m_options.run); !written)
+    if (const auto written = writeBuiltinUnits(m_options.run, m_options.docker); !written)
         qCWarning(lcUnits).noquote() << "built-in units have no files:" << written.error().text();
     // Units run without a journal rather than not at all; what they say is lost then.
     if (const auto writing = m_writer.start(); !writing)

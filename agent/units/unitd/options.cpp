@@ -79,7 +79,10 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
     if (!out.isContainer)
         out.kernelLog = QStringLiteral("/dev/kmsg");
     QList<options::Spec> specs{
-        {QStringLiteral("help")}, {QStringLiteral("version")}, {QStringLiteral("verify")}};
+        {QStringLiteral("help")},
+        {QStringLiteral("version")},
+        {QStringLiteral("verify")},
+        {QStringLiteral("docker"), true}};
     for (auto it = setters().cbegin(); it != setters().cend(); ++it)
         specs.append({it.key(), true});
     for (options::GnuParser parser(words); !parser.atEnd();) {
@@ -98,6 +101,12 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
             out.verify = parser.takeRest();
             if (out.verify.isEmpty())
                 return fail(code::badInput, QStringLiteral("--verify needs a file"));
+        } else if (token.name == u"docker") {
+            if (token.value != u"own" && token.value != u"host" && token.value != u"off")
+                return fail(code::badInput, QStringLiteral("--docker must be own, host or off"));
+            out.docker = token.value == u"own"    ? DockerMode::Own
+                         : token.value == u"host" ? DockerMode::Host
+                                                  : DockerMode::Off;
         } else {
             setters().value(token.name)(out, token.value);
         }
@@ -142,6 +151,8 @@ QString daemonHelp()
         "  --control DIR          directory for drop-ins written by `systemctl set-property`\n"
         "                         (default: the first persistent unit directory plus .control)\n"
         "  --target UNIT          unit to start initially (default: default.target; empty: none)\n"
+        "  --docker MODE          what docker.service does. own: runs dockerd; host: starts the\n"
+        "                         Docker of the machine's systemd; off (default): fails\n"
         "  --verify FILE...       check unit files for errors and exit\n"
         "  --version              show the version\n"
         "  -h, --help             show this help\n"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/units/unitd/docker_units.h"
 #include "shared/base/result.h"
 
 #include <QStringList>
@@ -24,6 +25,7 @@ struct DaemonOptions {
     QString control; ///< drop-ins that set-property writes; beside those of units unless given
     QString target = QStringLiteral("default.target"); ///< empty: start nothing
     QStringList verify; ///< unit files to look at; then nothing else is done
+    DockerMode docker = DockerMode::Off;
     bool help = false;
     bool version = false;
 
