@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/api/methods/containers.h"
+#include "shared/base/error_equality.h"
 #include "shared/base/task.h"
 
 namespace qd::containers {

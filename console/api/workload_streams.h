@@ -5,6 +5,7 @@
 #include "shared/api/json_lines.h"
 #include "shared/api/methods/containers.h"
 #include "shared/api/methods/images.h"
+#include "shared/base/error_equality.h"
 
 #include <QFile>
 #include <QTimer>

@@ -27,6 +27,8 @@ struct ImageProgress {
     QStringList names;     ///< in the last line: the images that are now available
     QStringList warnings;  ///< in the last line: the nodes that do not have them yet
     QD_FIELDS(message, doneBytes, totalBytes, names, warnings)
+
+    bool operator==(const ImageProgress &) const = default;
 };
 
 struct ImageRemove {
