@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/workload_features.h"
 
+#include "agent/containers/service.h"
+
 #include <unistd.h>
 
 namespace qd::node {
@@ -40,9 +42,11 @@ control::WorkloadSettings workloadSettings(const Config &config, const QString &
         whyNoContainers(config), config.overlay};
 }
 
-control::Feature startWorkloads([[maybe_unused]] const control::FeatureContext &context)
+control::Feature startWorkloads(const control::FeatureContext &context)
 {
     auto all = std::make_unique<Workloads>();
+    std::vector<containers::Runtime *> runtimes;
+
     // network
 
     // docker
@@ -51,7 +55,7 @@ control::Feature startWorkloads([[maybe_unused]] const control::FeatureContext &
 
     // native
 
-    // containers
+    all->containers = std::make_unique<containers::Service>(context, runtimes);
 
     return all;
 }

@@ -21,7 +21,8 @@ const QList<Applet> &applets()
                       fleetApplet(),       runApplet(),     scriptHostApplet()} +
         QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
         systemctlWebApplets() + systemctlNodeApplets() +
-        QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets();
+        QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets() +
+        containerApplets() + imageApplets() + networkApplets();
     return all;
 }
 

@@ -57,6 +57,10 @@ Applet unitStatusApplet();
 Applet journalApplet();
 Applet eventsApplet();
 Applet auditApplet();
+QList<Applet> containerApplets();
+Applet containerRunApplet();
+QList<Applet> imageApplets();
+QList<Applet> networkApplets();
 /// fleetctl, as an applet of its own.
 Applet fleetApplet();
 Applet runApplet();

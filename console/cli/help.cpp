@@ -99,7 +99,9 @@ QString optionsOf(const Applet &applet)
     QList<Pair> rows;
     for (const Option &option : applet.options)
         rows.append({shown(option), option.help});
-    for (const Option &option : commonOptions()) {
+    for (Option option : commonOptions()) {
+        if (std::ranges::count(applet.options, option.letter, &Option::letter) > 0)
+            option.letter = {}; // the applet's own option has precedence
         const bool json = option.name == QLatin1String("json");
         if (option.name != QLatin1String("version") && (!json || applet.json))
             rows.append({shown(option), option.help});

@@ -221,6 +221,8 @@
 
     /** Each line of a stream to a function, until its stop() is called. */
     function follow(method, params, onLine) {
+        if (method === "image.import")
+            checks.reject("image.import: scripts cannot read files; use qdctl image import");
         const stream = __host.stream(method, encode(method, params), function (text) {
             onLine(freeze(JSON.parse(text)));
         });
@@ -387,6 +389,99 @@
         });
         return Object.freeze(checks.guard(engine, "engine.", signatures));
     }
+
+    // --- containers and images ----------------------------------------------------------------
+
+    /** The items of a cluster-wide listing. Each node that is missing from it raises an alert. */
+    function itemsOf(listing) {
+        listing.warnings.forEach(function (warning) { __host.alert(warning); });
+        return listing.items;
+    }
+
+    /** Waits for the end of container.logs or container.exec: {out, err, exitCode}. */
+    function readOutput(method, params, inputText) {
+        const request = Object.assign(JSON.parse(encode(method, params)), { inputText: inputText });
+        const whole = { out: "", err: "" };
+        __host.readStream(method, JSON.stringify(request)).forEach(function (text) {
+            const line = JSON.parse(text);
+            whole.out += line.out;
+            whole.err += line.err;
+            if (line.exitCode !== undefined)
+                whole.exitCode = line.exitCode;
+        });
+        return freeze(whole);
+    }
+
+    function containerObject(row) {
+        function request(fields) { return Object.assign({ name: row.id, node: row.node }, fields); }
+        function act(verb, options) {
+            call("container.act", request(Object.assign({ verb: verb }, options)));
+        }
+        const container = Object.assign({}, row, {
+            remove: function (options) { act("remove", options); },
+            refresh: function () { return cluster.container(row.id, row.node); },
+            inspect: function () {
+                return freeze(JSON.parse(call("container.inspect", request()).json));
+            },
+            logs: function (lines, onOutput) {
+                const take = typeof lines === "function" ? lines : onOutput;
+                const tail = typeof lines === "number" ? lines : -1;
+                const params = request({ tail: tail, follow: Boolean(take) });
+                return take ? follow("container.logs", params, take)
+                    : readOutput("container.logs", params);
+            },
+            wait: function () {
+                return readOutput("container.logs", request({ tail: 0, follow: true })).exitCode;
+            },
+            exec: function (command, options) {
+                const input = options ? options.input : undefined;
+                const fields = { command: Array.from(command), input: typeof input === "string" };
+                const params = request(Object.assign({}, options, fields));
+                return readOutput("container.exec", params, input);
+            }
+        });
+        const stopping = { options: optionsOf("container.act", ["timeoutSeconds"]) };
+        const verbs = {
+            start: {}, stop: stopping, restart: stopping, kill: {}, pause: {}, unpause: {}
+        };
+        Object.keys(verbs).forEach(function (verb) {
+            container[verb] = function (options) {
+                act(verb, options);
+                return container.refresh();
+            };
+        });
+        return Object.freeze(checks.guard(container, "container.", Object.assign({
+            remove: { options: optionsOf("container.act", ["force"]) },
+            refresh: {}, inspect: {}, wait: {},
+            logs: { lines: linesOrCallback, onOutput: optional(is.callback) },
+            exec: {
+                command: is.strings,
+                options: optionsOf("container.exec", ["environment", "user"],
+                    { input: optional(is.string) })
+            }
+        }, verbs)));
+    }
+
+    Object.assign(cluster, checks.guard({
+        containers: function () { return itemsOf(call("container.list")).map(containerObject); },
+        container: function (name, node) {
+            return containerObject(call("container.get", { name: name, node: node }));
+        },
+        runContainer: function (request) {
+            return containerObject(call("container.run", request));
+        },
+        images: function () { return itemsOf(call("image.list")); },
+        /** Waits for the pull, and returns the image's names. */
+        pullImage: function (name, options) {
+            const params = encode("image.pull", Object.assign({ name: name }, options));
+            return freeze(JSON.parse(__host.readStream("image.pull", params).pop()).names);
+        }
+    }, "cluster.", {
+        containers: {}, images: {},
+        container: { name: is.string, node: optional(is.string) },
+        runContainer: { request: is.object },
+        pullImage: { name: is.string, options: optionsOf("image.pull", ["node", "runtime"]) }
+    }));
 
     /** A function for each declared control method: cluster.api.unit.start({name: "a.service"}). */
     function bindMethods() {

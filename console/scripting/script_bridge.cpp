@@ -9,7 +9,9 @@
 #include "console/api/store_import.h"
 #include "console/api/unit_edit.h"
 #include "console/api/unit_web.h"
+#include "console/api/workload_streams.h"
 #include "console/logs/log_lines.h"
+#include "console/scripting/container_text.h"
 #include "console/scripting/handover.h"
 #include "console/session/calls.h"
 #include "console/session/error_text.h"
@@ -73,6 +75,23 @@ QJsonValue fieldNames(const api::Schema &schema)
 QCborMap marked(const session::Client &client, const QCborMap &reply, bool fromNamedNode)
 {
     return fromNamedNode ? reply : session::markStale(reply, session::stalenessOf(client));
+}
+
+/// These methods can wait for a pull, a stop or probes, and resolve the request's `node`
+/// themselves.
+bool isWorkloadMethod(const QString &method)
+{
+    return method.startsWith(u"container.") || method.startsWith(u"image.") ||
+           method.startsWith(u"network.");
+}
+
+session::CallOptions callOptionsFor(const QString &method, const QString &node)
+{
+    session::CallOptions options;
+    options.node = node;
+    if (isWorkloadMethod(method))
+        options.deadlineMs = session::kWorkloadDeadlineMs;
+    return options;
 }
 
 QFuture<Result<QCborMap>> markedCall(
@@ -189,8 +208,7 @@ Result<T> ScriptBridge::halt(const std::function<QFuture<Result<T>>()> &start)
 QString ScriptBridge::call(
     const QString &method, const QString &params, const QString &node, bool isPatient)
 {
-    session::CallOptions options;
-    options.node = node;
+    session::CallOptions options = callOptionsFor(method, node);
     if (isPatient)
         options.deadlineMs = 0;
     const QCborMap map = parsed(params);
@@ -221,8 +239,7 @@ void ScriptBridge::begin(
     const QString &method, const QString &params, const QString &node, const QJSValue &done)
 {
     const QCborMap map = parsed(params);
-    session::CallOptions options;
-    options.node = node;
+    const session::CallOptions options = callOptionsFor(method, node);
     const int id = m_nextId++;
     m_callbacks.insert(id, done);
     QMetaObject::invokeMethod(&m_client, [this, id, method, map, options] {
@@ -297,9 +314,11 @@ ScriptBridge::opened(const QString &method, const QCborMap &params)
 {
     if (method == kLog)
         return logs::openLogLines(m_client, params);
-    session::CallOptions options;
-    options.node = params.value(QLatin1String("node")).toString();
-    return m_client.open(method, params, options);
+    if (isContainerOutput(method))
+        return openContainerText(m_client, method, params);
+    const QString node = params.value(QLatin1String("node")).toString();
+    return m_client.open(
+        method, params, callOptionsFor(method, isWorkloadMethod(method) ? QString() : node));
 }
 
 int ScriptBridge::openStream(const QString &method, const QCborMap &params, const QJSValue &onLine)

@@ -130,6 +130,17 @@ interface Cluster {
     call(method: string, request?: object, node?: string): any;
     /** Like `call`, but returns a promise for use in tasks. */
     async(method: string, request?: object, node?: string): Promise<any>;
+
+    /** Returns the containers of all nodes; raises an alert for each node that is missing. */
+    containers(): ClusterContainer[];
+    /** Returns one container by name, ID or ID prefix; without `node`, searches all nodes. */
+    container(name: string, node?: string): ClusterContainer;
+    /** Creates and starts a container, pulling its image if necessary. */
+    runContainer(request: NonNullable<Parameters<Api["container"]["run"]>[0]>): ClusterContainer;
+    /** Returns the images of all nodes; raises an alert for each node that is missing. */
+    images(): readonly Image[];
+    /** Pulls an image to one node, and returns its names. */
+    pullImage(name: string, options?: {node?: string, runtime?: string}): readonly string[];
 }
 
 /** The options of `cluster.restartMembers`. */
@@ -327,6 +338,60 @@ interface RunResult {
     readonly ranUs: number;
     /** The CPU time in microseconds; 0 if unknown. */
     readonly cpuUs: number;
+}
+
+// --- Containers ---------------------------------------------------------------------------------
+
+/** A snapshot of a container. A method that changes its state waits and returns a new snapshot. */
+interface ClusterContainer extends Container {
+    /** Starts a stopped container. */
+    start(): ClusterContainer;
+    /** Sends SIGTERM, and SIGKILL after `timeoutSeconds` (10). */
+    stop(options?: {timeoutSeconds?: number}): ClusterContainer;
+    /** Stops the container, then starts it. */
+    restart(options?: {timeoutSeconds?: number}): ClusterContainer;
+    /** Sends SIGKILL. */
+    kill(): ClusterContainer;
+    /** Freezes the container's processes. */
+    pause(): ClusterContainer;
+    /** Resumes a paused container. */
+    unpause(): ClusterContainer;
+    /** Removes the container; with `force`, even if it is running. */
+    remove(options?: {force?: boolean}): void;
+    /** Returns the container with its current state. */
+    refresh(): ClusterContainer;
+    /** Returns the runtime's own description of the container. Role: operator. */
+    inspect(): any;
+    /** Waits until the container exits, and returns its exit status. */
+    wait(): number;
+    /** Returns the last `lines` of the output; all by default. */
+    logs(lines?: number): ContainerOutput;
+    /** Follows the output until the container exits. */
+    logs(onOutput: (piece: ContainerOutput) => void): Stoppable;
+    /** Follows the output, starting with the last `lines`. */
+    logs(lines: number, onOutput: (piece: ContainerOutput) => void): Stoppable;
+    /** Runs a command in the container and waits for it to exit. */
+    exec(command: readonly string[], options?: ExecOptions): ContainerOutput;
+}
+
+/** The options of `ClusterContainer.exec`. */
+interface ExecOptions {
+    /** Variables of the form "NAME=VALUE". */
+    environment?: readonly string[];
+    /** "USER" or "USER:GROUP", by name or number. */
+    user?: string;
+    /** The command's standard input. */
+    input?: string;
+}
+
+/** The output of a container or command, or a piece of it. */
+interface ContainerOutput {
+    /** Standard output. */
+    readonly out: string;
+    /** Standard error. */
+    readonly err: string;
+    /** Present once the process has exited. */
+    readonly exitCode?: number;
 }
 
 // --- Journal ------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@
 
 #include <QCborArray>
 #include <QJsonDocument>
+#include <QRegularExpression>
 #include <array>
 
 namespace qd::events {
@@ -14,6 +15,7 @@ using Outcome = AuditRecord::Outcome;
 
 constexpr qsizetype kMaxParameterLength = 256;
 constexpr qsizetype kMaxListItems = 16;
+constexpr qsizetype kMachineIdLength = 32;
 
 /// The allow-list. The first of these that a request has is its target; the others are details.
 constexpr std::array kTargetFields{"name", "names", "key",   "unit",   "path",  "nodeId",
@@ -23,6 +25,10 @@ constexpr std::array kDetailFields{
     "whom", "pid",    "ttl",      "dir",     "recursive", "replace",   "full",    "runtime",
     "max",  "delay",  "deadline", "atOnce",  "pause",     "rollback",  "rotate",  "threshold",
     "size", "files",  "age",      "command", "settings",  "dryRun",    "force"};
+/// Replace both lists for containers and images.
+constexpr std::array kWorkloadTargetFields{"name", "image"};
+constexpr std::array kWorkloadDetailFields{"verb",    "node",  "runtime",  "user",  "username",
+                                           "network", "force", "terminal", "ports", "volumes"};
 
 QString scalarText(const QCborValue &value)
 {
@@ -42,13 +48,13 @@ QString parameterText(QLatin1String field, const QCborValue &value, const NodeNa
         return scalarText(value).section(u'?', 0, 0);
     if (field == u"nodeId" && !value.toString().isEmpty())
         return names(scalarText(value));
-    if (field != u"names" && field != u"settings")
+    if (field != u"names" && field != u"settings" && field != u"ports" && field != u"volumes")
         return scalarText(value);
     const QCborArray list = value.toArray();
     QStringList items;
     for (qsizetype i = 0; i < std::min(list.size(), kMaxListItems); ++i) {
         const QString item = scalarText(list.at(i));
-        if (field == u"names")
+        if (field != u"settings")
             items.append(item);
         else if (item.contains(u'=')) // the setting's name without its value
             items.append(item.section(u'=', 0, 0));
@@ -56,6 +62,18 @@ QString parameterText(QLatin1String field, const QCborValue &value, const NodeNa
     if (list.size() > kMaxListItems)
         items.append(QStringLiteral("…"));
     return items.join(u',');
+}
+
+bool isWorkloadAction(const QString &action)
+{
+    return action.startsWith(u"container.") || action.startsWith(u"image.");
+}
+
+/// Removes "USER:PASSWORD@" from a mistyped registry or image name, but keeps "TAG@sha256:".
+QString withoutUserInfo(QString name)
+{
+    static const QRegularExpression userInfo(QStringLiteral("^.*@(?!sha[0-9]+:)"));
+    return name.remove(userInfo);
 }
 
 Outcome outcomeOf(const QString &errorCode)
@@ -77,16 +95,30 @@ void describeRequest(
         const QLatin1String field(name);
         if (!fields.contains(field))
             return;
-        const QString text = parameterText(field, params.value(field), names);
+        QCborValue value = params.value(field);
+        if (mayBeTarget && isWorkloadAction(record.action))
+            value = withoutUserInfo(value.toString());
+        else if (field == u"node" && value.toString().size() == kMachineIdLength)
+            value = names(value.toString());
+        const QString text = parameterText(field, value, names);
         if (mayBeTarget && record.target.isEmpty())
             record.target = text;
         else if (!text.isEmpty())
             details.append(field + u'=' + text);
     };
-    for (const char *name : kTargetFields)
-        add(name, true);
-    for (const char *name : kDetailFields)
-        add(name, false);
+    const auto addAll = [&add](const auto &targetFields, const auto &detailFields) {
+        for (const char *name : targetFields)
+            add(name, true);
+        for (const char *name : detailFields)
+            add(name, false);
+    };
+    if (isWorkloadAction(record.action))
+        addAll(kWorkloadTargetFields, kWorkloadDetailFields);
+    else
+        addAll(kTargetFields, kDetailFields);
+    // Not for container.run, whose command may be only the arguments of an entrypoint.
+    if (record.action == u"container.exec")
+        add("command", false);
     if (record.action == u"fleet.write") {
         const QByteArray body = params.value(QLatin1String("body")).toByteArray();
         const QString state = QJsonDocument::fromJson(body)[u"desiredState"].toString();
@@ -107,6 +139,11 @@ void describeResult(AuditRecord &record, const Result<QCborMap> &reply)
         describeStatus(record, int(reply->value(QLatin1String("status")).toInteger()));
     } else if (record.action == u"cluster.pair") {
         record.details = "role=" + reply->value(QLatin1String("role")).toString();
+    } else if (record.action == u"container.run") {
+        const QString name = scalarText(reply->value(QLatin1String("name")));
+        if (!name.isEmpty() && name != record.target) // generated: the target was the image
+            record.details =
+                ("image=" + std::exchange(record.target, name) + u' ' + record.details).trimmed();
     } else if (record.action == u"nodeunit.act") {
         const QString job = reply->value(QLatin1String("result")).toString();
         if (!job.isEmpty() && job != u"done" && job != u"skipped") {

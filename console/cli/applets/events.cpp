@@ -40,7 +40,7 @@ Applet eventsApplet()
     applet.summary = "List the cluster's events of the last seven days.";
     applet.details = "Kinds: node.joined, node.lost, node.back, leader.changed, unit.placed,\n"
                      "unit.moved, unit.failed, unit.restarting, task.begun, task.ended,\n"
-                     "alarm.raised, alarm.cleared, log.gap.";
+                     "alarm.raised, alarm.cleared, container.failed, log.gap.";
     applet.options = logListingOptions() +
                      QList<Option>{
                          {"kind", "KIND", "only this kind, or a group such as \"unit\""},

@@ -102,6 +102,8 @@ struct ContainerScope {
 
 inline constexpr Method<NoParameters, ClusterListing<Container>> kContainerList{
     "container.list", Access::Viewer, "List the containers of all nodes."};
+inline constexpr Method<ContainerName, Container> kContainerGet{
+    "container.get", Access::Viewer, "Find a container by its name or ID."};
 inline constexpr Method<ContainerRun, Container> kContainerRun{
     "container.run", Access::Operator, "Create and start a container."};
 inline constexpr Method<ContainerAction, void> kContainerAct{
