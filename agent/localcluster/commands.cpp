@@ -2,12 +2,15 @@
 #include "agent/localcluster/commands.h"
 
 #include "agent/localcluster/local_cluster.h"
+#include "agent/localcluster/network_switch.h"
+#include "agent/localcluster/ownership.h"
 #include "agent/localcluster/ports.h"
 #include "shared/options/gnu_parser.h"
 
 #include <QDir>
 #include <QFile>
 #include <cstdio>
+#include <filesystem>
 
 namespace qd::host {
 
@@ -17,6 +20,7 @@ constexpr int kDone = 0;
 constexpr int kFailed = 1;
 constexpr int kUsage = 2;
 constexpr int kCannotReach = 3;
+constexpr int kNoOwnNetwork = 4;
 constexpr int kDefaultNodes = 3;
 const QLatin1String kDefaultBase("127.0.0.11");
 
@@ -25,6 +29,7 @@ int usage()
     fputs(
         "usage: quarterdeckd local up --dir DIR [--nodes N] [--base ADDR] [--fresh]\n"
         "                             [--host PROGRAM] [--presence-ttl SECONDS]\n"
+        "                             [--network own|shared] [--tools DIR] [--host-ports LIST]\n"
         "       quarterdeckd local down --dir DIR\n"
         "       quarterdeckd local crash|start|restart-agent|wake --dir DIR --node N\n"
         "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n"
@@ -34,7 +39,14 @@ int usage()
         "  --base ADDR             address of the first node (default: 127.0.0.11)\n"
         "  --fresh                 delete the cluster in DIR and create a new one\n"
         "  --host PROGRAM          program that runs each node instead of quarterdeckd host\n"
-        "  --presence-ttl SECONDS  time before a silent node is considered lost (default: 5)\n",
+        "  --presence-ttl SECONDS  time before a silent node is considered lost (default: 5)\n"
+        "  --network own|shared    own: a network namespace for each node, which containers\n"
+        "                          need; requires root (default: shared)\n"
+        "  --tools DIR             with own networks: add DIR/usr/bin and DIR/usr/sbin to the\n"
+        "                          nodes' programs, or \"none\"\n"
+        "  --host-ports LIST       with own networks: ports of the host's 127.0.0.1 that the\n"
+        "                          nodes can reach, such as 5000,5001, or \"none\"\n"
+        "DIR remembers --network, --tools and --host-ports.\n",
         stderr);
     return kUsage;
 }
@@ -44,6 +56,8 @@ int report(const Result<void> &done)
     if (done)
         return kDone;
     fprintf(stderr, "quarterdeckd: %s\n", qPrintable(done.error().text()));
+    if (done.error().code == code::unsupported)
+        return kNoOwnNetwork;
     return done.error().code == kTaken ? kCannotReach : kFailed;
 }
 
@@ -54,6 +68,9 @@ struct LocalOptions {
     std::optional<int> nodes;
     QString host;                             ///< for a new cluster: NodeSpec::host
     int presenceTtl = NodeSpec().presenceTtl; ///< likewise
+    QString network;                          ///< empty: as the cluster is
+    QString tools;                            ///< likewise
+    QString hostPorts;                        ///< likewise
     int node = 0;
     bool fresh = false;
     QStringList command;
@@ -64,9 +81,9 @@ bool parse(const QStringList &words, LocalOptions &out)
     if (words.isEmpty())
         return false;
     out.verb = words.first();
-    static const QList<options::Spec> specs{{"fresh"},      {"dir", true},          {"base", true},
-                                            {"host", true}, {"presence-ttl", true}, {"nodes", true},
-                                            {"node", true}};
+    static const QList<options::Spec> specs{
+        {"fresh"},       {"dir", true},  {"base", true},    {"host", true},  {"presence-ttl", true},
+        {"nodes", true}, {"node", true}, {"network", true}, {"tools", true}, {"host-ports", true}};
     for (options::GnuParser parser(words.mid(1)); !parser.atEnd();) {
         const options::Token token = parser.next(specs);
         if (token.kind == options::Token::Kind::Terminator) {
@@ -92,10 +109,16 @@ bool parse(const QStringList &words, LocalOptions &out)
             out.nodes = token.value.toInt(&number);
         else if (token.name == u"node")
             out.node = token.value.toInt(&number);
+        else if (token.name == u"network")
+            out.network = token.value;
+        else if (token.name == u"tools")
+            out.tools = token.value;
+        else if (token.name == u"host-ports")
+            out.hostPorts = token.value;
         if (!number)
             return false;
     }
-    return !out.dir.isEmpty();
+    return !out.dir.isEmpty() && QStringList{"", "own", "shared"}.contains(out.network);
 }
 
 /// Stops and forgets a cluster; its folder is ours only when it holds a cluster.json.
@@ -105,11 +128,45 @@ Result<void> forget(const QString &dir)
     if (!old)
         return fail(old.error());
     LocalCluster cluster = *old;
+    if (const auto allowed = requireFileAccess(cluster, true); !allowed)
+        return allowed;
     if (const auto down = cluster.down(); !down)
         return down;
+    for (const NodeSpec &spec : cluster.nodes) {
+        // QDir cannot remove files whose names are not valid UTF-8, which images may contain.
+        std::error_code ignored;
+        std::filesystem::remove_all(QFile::encodeName(spec.diskDir()).constData(), ignored);
+    }
     if (!QDir(dir).removeRecursively())
         return fail(code::io, QStringLiteral("cannot remove %1").arg(dir));
     return {};
+}
+
+/// The stored settings, changed by the options.
+Result<NetworkSettings> requestedNetwork(const LocalOptions &options)
+{
+    auto settings = options.fresh ? NetworkSettings() : NetworkSettings::load(options.dir);
+    if (!settings)
+        return settings;
+    if (!options.network.isEmpty())
+        settings->isOwn = options.network == u"own";
+    if (!settings->isOwn && !(options.tools + options.hostPorts).isEmpty())
+        return fail(code::badInput, QStringLiteral("--tools and --host-ports need --network own"));
+    if (!options.tools.isEmpty())
+        settings->tools = options.tools == u"none" ? QString() : QDir(options.tools).absolutePath();
+    if (settings->isOwn && !settings->tools.isEmpty() &&
+        !QFileInfo(settings->tools + "/usr").isDir())
+        return fail(
+            code::badInput, QStringLiteral("%1 contains no usr directory; pass --tools with a "
+                                           "directory of unpacked packages, or --tools none")
+                                .arg(settings->tools));
+    if (!options.hostPorts.isEmpty()) {
+        const auto ports = parseHostPorts(options.hostPorts);
+        if (!ports)
+            return fail(ports.error());
+        settings->hostPorts = *ports;
+    }
+    return settings;
 }
 
 /// A cluster that is there keeps its nodes and addresses: to say other ones is a mistake.
@@ -165,6 +222,13 @@ void warnIfLimitsAreNotEnforced(const LocalCluster &cluster)
 
 Result<void> up(const LocalOptions &options)
 {
+    const auto network = requestedNetwork(options);
+    if (!network)
+        return fail(network.error());
+    if (network->isOwn && geteuid() != 0)
+        return fail(
+            code::unsupported,
+            QStringLiteral("nodes with their own network need root or sudo; use --network shared"));
     if (options.fresh && LocalCluster::exists(options.dir)) {
         if (const auto gone = forget(options.dir); !gone)
             return gone;
@@ -175,7 +239,13 @@ Result<void> up(const LocalOptions &options)
         return fail(cluster.error());
     if (const auto same = requireAsSaid(*cluster, options); !same)
         return same;
-    const auto started = cluster->up();
+    auto started = requireFileAccess(*cluster, false);
+    if (started)
+        started = cluster->changeNetwork(*network);
+    if (started)
+        started = cluster->up();
+    if (!started && !cluster->hasRunningNode())
+        stopSwitch(cluster->dir);
     if (started)
         warnIfLimitsAreNotEnforced(*cluster);
     return started;
@@ -192,7 +262,15 @@ int hostCommand(const QStringList &words)
     const auto spec = NodeSpec::load(QDir(words.at(1)).absolutePath());
     if (!spec)
         return report(fail(spec.error()));
-    return runNodeHost(*spec);
+    // The network is a setting of the cluster that contains the node.
+    const QString parent = QFileInfo(spec->dir).path();
+    if (!LocalCluster::exists(parent))
+        return runNodeHost(*spec);
+    const auto cluster = LocalCluster::load(parent);
+    if (!cluster)
+        return report(fail(cluster.error()));
+    const auto member = std::ranges::find(cluster->nodes, spec->name, &NodeSpec::name);
+    return runNodeHost(member == cluster->nodes.end() ? *spec : *member);
 }
 
 int localCommand(const QStringList &words)
@@ -200,11 +278,15 @@ int localCommand(const QStringList &words)
     LocalOptions options;
     if (!parse(words, options))
         return usage();
+    auto cluster = LocalCluster::load(options.dir);
+    if (const auto allowed = cluster ? requireControl(*cluster) : Result<void>(); !allowed)
+        return report(allowed);
     if (options.verb == QLatin1String("up"))
         return report(up(options));
-    auto cluster = LocalCluster::load(options.dir);
     if (!cluster)
         return report(fail(cluster.error()));
+    if (options.verb == QLatin1String("switch")) // started by `up`
+        return report(runSwitch(options.dir));
     if (options.verb == QLatin1String("down"))
         return report(cluster->down());
     if (options.verb == QLatin1String("crash"))

@@ -58,6 +58,30 @@ void removeCgroupTree(const QString &folder)
     ::rmdir(QFile::encodeName(folder).constData());
 }
 
+void thawCgroupTree(const QString &directory)
+{
+    QFile state(directory + QStringLiteral("/freezer.state"));
+    if (!state.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly))
+        return;
+    state.write("THAWED");
+    const QStringList children =
+        QDir(directory).entryList(QDir::Dirs | QDir::Hidden | QDir::NoDotAndDotDot);
+    for (const QString &child : children)
+        thawCgroupTree(directory + u'/' + child);
+}
+
+void joinControlGroupsOf(pid_t pid)
+{
+    QFile table(QStringLiteral("/proc/%1/cgroup").arg(pid));
+    if (!table.open(QIODevice::ReadOnly))
+        return;
+    for (const QString &line :
+         QString::fromUtf8(table.readAll()).split(u'\n', Qt::SkipEmptyParts)) {
+        if (const QString directory = ownFolder(line); !directory.isEmpty())
+            enter(directory);
+    }
+}
+
 QStringList enterControlGroups(const QString &name)
 {
     QFile own(QStringLiteral("/proc/self/cgroup"));

@@ -2,6 +2,8 @@
 #include "agent/localcluster/local_cluster.h"
 
 #include "agent/localcluster/machine.h"
+#include "agent/localcluster/network_switch.h"
+#include "agent/localcluster/ownership.h"
 #include "agent/localcluster/ports.h"
 #include "agent/localcluster/power.h"
 #include "agent/localcluster/process.h"
@@ -18,6 +20,7 @@
 #include <QSaveFile>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <cstring>
 #include <poll.h>
 #include <unistd.h>
@@ -28,6 +31,8 @@ namespace {
 
 constexpr int kHealthTimeoutMs = 60'000;
 constexpr int kProgramTimeoutMs = 30'000;
+/// Unmounting a node's containers waits for the disk.
+constexpr int kTeardownTimeoutMs = 60'000;
 constexpr int kMaxNodes = 100;
 constexpr quint32 kLoopbackBroadcast = 0x7fffffff;
 
@@ -97,7 +102,13 @@ QString tailOf(const NodeSpec &spec)
 /// and the control groups: those of the node's next life, if that had begun.
 void awaitClearedUp(pid_t host)
 {
-    awaitGone(host, 5000);
+    awaitGone(host, kTeardownTimeoutMs);
+}
+
+/// With its own network, a node has no first process for a moment while it reboots.
+bool isRunning(const NodeSpec &spec)
+{
+    return firstProcess(spec.dir) != 0 || recordedProcess(spec.supervisorPidFile()) != 0;
 }
 
 } // namespace
@@ -130,7 +141,98 @@ Result<LocalCluster> LocalCluster::load(const QString &dir)
             return fail(spec.error());
         cluster.nodes.push_back(*spec);
     }
+    const auto network = NetworkSettings::load(dir);
+    if (!network)
+        return fail(network.error());
+    cluster.network = *network;
+    cluster.assignNodeNetworks();
     return cluster;
+}
+
+void LocalCluster::assignNodeNetworks()
+{
+    QList<NodeAddresses> all;
+    for (const NodeSpec &spec : nodes)
+        all.append(nodeAddresses(spec.name, spec.address, int(all.size())));
+    for (size_t i = 0; i < nodes.size(); ++i) {
+        QList<NodeAddresses> peers = all;
+        const NodeAddresses self = peers.takeAt(qsizetype(i));
+        nodes[i].network.reset();
+        if (network.isOwn)
+            nodes[i].network = NodeNetwork{dir, network, self, peers};
+    }
+}
+
+bool LocalCluster::hasRunningNode() const
+{
+    return std::any_of(nodes.begin(), nodes.end(), isRunning);
+}
+
+Result<void> LocalCluster::requireOwnNetworkSupport() const
+{
+    const auto refuse = [](const char *reason) {
+        return fail(
+            code::unsupported,
+            QStringLiteral("nodes with their own network %1; use --network shared")
+                .arg(QLatin1StringView(reason)));
+    };
+    if (geteuid() != 0)
+        return refuse("need root or sudo");
+    for (const NodeSpec &spec : nodes) {
+        if (!spec.host.isEmpty())
+            return refuse("cannot be run by a --host program");
+        if (spec.address == u"127.0.0.1")
+            return refuse("cannot have the address 127.0.0.1");
+    }
+    return {};
+}
+
+Result<void> LocalCluster::changeNetwork(const NetworkSettings &settings)
+{
+    if (settings == network)
+        return {};
+    if (hasRunningNode())
+        return fail(
+            code::conflict,
+            QStringLiteral("the cluster in %1 is running with other values of --network, --tools "
+                           "or --host-ports; stop it first")
+                .arg(dir));
+    stopSwitch(dir);
+    network = settings;
+    assignNodeNetworks();
+    // The switch comes first, so that settings which this machine cannot provide are not stored.
+    const auto started = ensureSwitch();
+    return started ? network.save(dir) : started;
+}
+
+Result<void> LocalCluster::ensureSwitch() const
+{
+    if (!network.isOwn || isSwitchRunning(dir))
+        return {};
+    if (const auto supported = requireOwnNetworkSupport(); !supported)
+        return supported;
+    if (hasRunningNode())
+        return fail(
+            code::conflict,
+            QStringLiteral("the switch of the cluster in %1 has ended; stop the cluster and start "
+                           "it again")
+                .arg(dir));
+    return startSwitch(dir);
+}
+
+/// Only once, so that a configuration which the user has deleted does not come back.
+void LocalCluster::writeOverlayDefault() const
+{
+    QFile marker(dir + QStringLiteral("/overlay.configured"));
+    if (!network.isOwn || marker.exists())
+        return;
+    const auto created = createKey(
+        firstMember(nodes).address, "/coreos.com/network/config",
+        R"({"Network":"10.244.0.0/16","Backend":{"Type":"vxlan"}})");
+    if (created)
+        marker.open(QIODevice::WriteOnly);
+    else
+        fprintf(stderr, "quarterdeckd: warning: %s\n", qPrintable(created.error().text()));
 }
 
 Result<LocalCluster> LocalCluster::create(const QString &dir, const QString &base, int count)
@@ -192,7 +294,7 @@ Result<NodeSpec> LocalCluster::node(int number) const
 Result<void> LocalCluster::requireAddresses() const
 {
     for (const NodeSpec &spec : nodes) {
-        if (firstProcess(spec.dir) != 0)
+        if (isRunning(spec))
             continue;
         if (const auto free = requireFree(spec.address); !free)
             return free;
@@ -204,6 +306,8 @@ Result<void> LocalCluster::up()
 {
     if (const auto free = requireAddresses(); !free)
         return free;
+    if (const auto connected = ensureSwitch(); !connected)
+        return connected;
     if (const auto ready = initFirst(); !ready)
         return ready;
     // Members need each other to be healthy: all that were admitted before start together.
@@ -227,9 +331,13 @@ Result<void> LocalCluster::up()
         if (const auto up = startHost(spec); !up)
             return up;
     }
-    if (const auto paired = pairConsole(); !paired)
-        return paired;
-    return awaitHealth();
+    writeOverlayDefault();
+    auto done = pairConsole();
+    if (done)
+        done = awaitHealth();
+    if (network.isOwn)
+        returnProfileToUser(*this);
+    return done;
 }
 
 Result<void> LocalCluster::initFirst()
@@ -267,7 +375,7 @@ Result<void> LocalCluster::admit(const NodeSpec &spec)
 
 Result<void> LocalCluster::launch(const NodeSpec &spec)
 {
-    if (firstProcess(spec.dir) != 0)
+    if (isRunning(spec))
         return {};
     QStringList host{ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("host")};
     if (!spec.host.isEmpty())
@@ -359,7 +467,7 @@ Result<void> LocalCluster::down()
     std::vector<Going> going;
     for (const NodeSpec &spec : nodes) {
         const pid_t first = firstProcess(spec.dir);
-        const pid_t host = parentOf(first);
+        const pid_t host = first != 0 ? parentOf(first) : recordedProcess(spec.supervisorPidFile());
         if (host == 0)
             continue;
         going.push_back({first, host});
@@ -372,6 +480,9 @@ Result<void> LocalCluster::down()
         }
         awaitClearedUp(node.host);
     }
+    stopSwitch(dir);
+    if (network.isOwn)
+        returnFilesToUser(*this);
     return {};
 }
 
@@ -385,7 +496,7 @@ Result<void> LocalCluster::crash(int number)
         return fail(code::notFound, QStringLiteral("%1 is down already").arg(spec->name));
     const pid_t host = parentOf(pid);
     kill(pid, SIGKILL);
-    if (!awaitGone(pid, 5000))
+    if (!awaitGone(pid, kTeardownTimeoutMs))
         return fail(code::deadline, QStringLiteral("%1 does not die").arg(spec->name));
     awaitClearedUp(host);
     return {};
@@ -396,10 +507,12 @@ Result<void> LocalCluster::startNode(int number)
     const auto spec = node(number);
     if (!spec)
         return fail(spec.error());
-    if (firstProcess(spec->dir) != 0)
+    if (isRunning(*spec))
         return fail(code::conflict, QStringLiteral("%1 is up already").arg(spec->name));
     if (const auto free = requireFree(spec->address); !free)
         return free;
+    if (const auto connected = ensureSwitch(); !connected)
+        return connected;
     return startHost(*spec);
 }
 
@@ -438,10 +551,14 @@ Result<void> LocalCluster::enter(int number, const QStringList &command)
     // The unit engine can move a process into a scope only from within the node's cgroups.
     if (unified::isInUse() && spec->host.isEmpty())
         unified::joinCgroupOf(pid);
+    else if (spec->network) // runc and dockerd create cgroups below their own
+        joinControlGroupsOf(pid);
     QStringList words{QStringLiteral("nsenter"), QStringLiteral("--target"),
                       QString::number(pid),      QStringLiteral("--mount"),
                       QStringLiteral("--pid"),   QStringLiteral("--uts"),
                       QStringLiteral("--ipc"),   QStringLiteral("--cgroup")};
+    if (spec->network)
+        words << QStringLiteral("--net");
     if (geteuid() != 0)
         words << QStringLiteral("--user") << QStringLiteral("--preserve-credentials");
     words << QStringLiteral("--");

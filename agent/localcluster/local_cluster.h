@@ -16,12 +16,17 @@ struct LocalCluster {
     QString dir;
     QString base = QStringLiteral("127.0.0.11");
     std::vector<NodeSpec> nodes;
+    NetworkSettings network;
 
     static bool exists(const QString &dir);
     static Result<LocalCluster> load(const QString &dir);
     /// A new description; nothing is started or written. `count` nodes from address `base` upwards.
     static Result<LocalCluster> create(const QString &dir, const QString &base, int count);
     Result<void> save() const;
+    /// Changes and stores the network settings. Fails if they differ and a node is running, or with
+    /// code::unsupported if the nodes cannot have their own network.
+    Result<void> changeNetwork(const NetworkSettings &settings);
+    bool hasRunningNode() const;
     /// kTaken when another program listens on an address of a node that is down.
     Result<void> requireAddresses() const;
 
@@ -43,6 +48,10 @@ struct LocalCluster {
 
 private:
     Result<NodeSpec> node(int number) const;
+    void assignNodeNetworks();
+    Result<void> requireOwnNetworkSupport() const;
+    Result<void> ensureSwitch() const;
+    void writeOverlayDefault() const;
     Result<void> initFirst();
     Result<void> admit(const NodeSpec &spec);
     /// It is a member: what is there starts with the others.

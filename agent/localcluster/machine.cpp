@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/machine.h"
 
+#include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/power.h"
 #include "agent/localcluster/process.h"
 #include "agent/localcluster/unified_cgroup.h"
@@ -81,12 +82,11 @@ Result<void> bind(const QString &from, const QString &to)
 }
 
 /// The node's own view of the control groups that it entered: they are the roots there.
-void mountControlGroups(const QStringList &groups)
+void mountControlGroups(const QStringList &groups, bool unifiedOnly)
 {
     if (groups.isEmpty())
         return;
     const QString top = QStringLiteral("/sys/fs/cgroup");
-    const bool unifiedOnly = unified::isInUse();
     // Without them the unit engine tracks processes as their subreaper: so a failure here is no
     // end.
     if (!mountOn(top, "cgroup", "tmpfs", MS_NOSUID | MS_NOEXEC | MS_NODEV, "mode=755"))
@@ -114,7 +114,8 @@ void mountControlGroups(const QStringList &groups)
 QByteArray environmentOf(const NodeSpec &spec)
 {
     const QByteArray address = spec.address.toLatin1();
-    return "COREOS_PUBLIC_IPV4=" + address + "\nCOREOS_PRIVATE_IPV4=" + address +
+    const QByteArray ip = spec.network ? spec.network->self.ip.toLatin1() : address;
+    return "COREOS_PUBLIC_IPV4=" + ip + "\nCOREOS_PRIVATE_IPV4=" + ip +
            "\nETCDCTL_API=2\nETCDCTL_ENDPOINTS=http://" + address + ":2379\n";
 }
 
@@ -147,8 +148,10 @@ Result<void> arrangeMounts(const NodeSpec &spec, const QStringList &groups)
     if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
         return fail(system(QStringLiteral("cannot make the node's mounts private")));
     const QString etc = spec.dir + QStringLiteral("/etc");
-    Result<void> done =
-        bind(etc + QStringLiteral("/systemd/system"), QStringLiteral("/etc/systemd/system"));
+    const bool unifiedOnly = unified::isInUse(); // asked while /sys is still the host's
+    Result<void> done = spec.network ? mountNodeFilesystem(spec, *spec.network) : Result<void>();
+    if (done)
+        done = bind(etc + QStringLiteral("/systemd/system"), QStringLiteral("/etc/systemd/system"));
     if (done)
         done = bind(etc + QStringLiteral("/machine-id"), QStringLiteral("/etc/machine-id"));
     if (done)
@@ -162,7 +165,10 @@ Result<void> arrangeMounts(const NodeSpec &spec, const QStringList &groups)
     if (done)
         done = bind(spec.bootIdFile(), QStringLiteral("/proc/sys/kernel/random/boot_id"));
     if (done)
-        mountControlGroups(groups);
+        mountControlGroups(groups, unifiedOnly);
+    // Container engines need this. The peer groups are new, so nothing propagates to the host.
+    if (done && spec.network)
+        done = mountOn(QStringLiteral("/"), nullptr, nullptr, MS_REC | MS_SHARED);
     return done;
 }
 
@@ -218,6 +224,9 @@ std::vector<Sibling> siblings(const NodeSpec &spec)
         QStringLiteral("/etc/systemd/system"),
         QStringLiteral("--unit-path"),
         QStringLiteral("/run/systemd/system")};
+    if (spec.network)
+        engine.command << "--docker"
+                       << "own";
     engine.log = log + QStringLiteral("unitd.log");
     Sibling agent;
     agent.command = {
@@ -235,6 +244,14 @@ std::vector<Sibling> siblings(const NodeSpec &spec)
         QString::number(spec.presenceTtl)};
     if (const int user = qEnvironmentVariableIntValue("SUDO_UID"); user > 0) // the cluster's owner
         agent.command << QStringLiteral("--trusted-uids") << QString::number(user);
+    if (spec.network)
+        agent.command << "--node-ip" << spec.network->self.ip << "--overlay"
+                      << "on";
+    else
+        agent.command << "--containers"
+                      << "off"
+                      << "--overlay"
+                      << "off";
     agent.log = log + QStringLiteral("agent.log");
     return {engine, agent};
 }
@@ -308,6 +325,12 @@ void stopAll(std::vector<Sibling> &all)
     endAll(SIGKILL);
 }
 
+/// The processes of a paused container would not react to signals.
+void thawContainers()
+{
+    thawCgroupTree(QStringLiteral("/sys/fs/cgroup/freezer"));
+}
+
 /// Nothing of the node goes on until it is woken, or its alarm clock rings (0: it has none).
 void sleepUntilWoken(Power &power, const QString &state, qint64 alarmMs)
 {
@@ -341,7 +364,7 @@ std::vector<Sibling> bootAgain(const NodeSpec &spec, const Power &power)
 
 /// Agent and engine, until SIGTERM or the power button end it. With which status the machine ends:
 /// a unit may say so (FailureAction=exit).
-int runSiblings(const NodeSpec &spec, Power &power)
+int runSiblings(const NodeSpec &spec, Power &power, int rebootPipe)
 {
     const SystemClock clock;
     std::vector<Sibling> all = siblings(spec);
@@ -362,10 +385,14 @@ int runSiblings(const NodeSpec &spec, Power &power)
                 power,
                 asked == u"suspend" ? QStringLiteral("suspended") : QStringLiteral("hibernated"),
                 words.value(1).toLongLong());
+        if (spec.network && (isAtOnce || asked == u"reboot" || asked == u"halt"))
+            thawContainers();
         if (isAtOnce)
             endAll(SIGKILL);
         else if (asked == u"reboot" || asked == u"halt")
             stopAll(all);
+        if (asked == u"reboot" && rebootPipe >= 0)
+            return ::write(rebootPipe, "r", 1) == 1 ? 0 : 1;
         if (asked == u"reboot")
             all = bootAgain(spec, power);
         if (asked == u"halt")
@@ -374,6 +401,8 @@ int runSiblings(const NodeSpec &spec, Power &power)
         usleep(50'000); // a child's end or a signal cuts it short
         reap(all);
     }
+    if (spec.network)
+        thawContainers();
     stopAll(all);
     return status;
 }
@@ -399,7 +428,7 @@ Result<void> enterUserNamespace()
     return done;
 }
 
-int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups)
+int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int rebootPipe)
 {
     Power power(spec);
     auto opened = prepareFiles(spec);
@@ -426,8 +455,12 @@ int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups)
     sigaction(SIGINT, &action, nullptr);
     action.sa_handler = onChild;
     sigaction(SIGCHLD, &action, nullptr);
+    if (spec.network) { // the node host has blocked the stop signals
+        sigemptyset(&action.sa_mask);
+        sigprocmask(SIG_SETMASK, &action.sa_mask, nullptr);
+    }
 
-    return runSiblings(spec, power);
+    return runSiblings(spec, power, rebootPipe);
 }
 
 } // namespace qd::host

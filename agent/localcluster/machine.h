@@ -26,8 +26,13 @@ QStringList enterControlGroups(const QString &name);
 void leaveControlGroups(const QStringList &groups);
 /// Removes a cgroup and its descendants, as far as they contain no processes.
 void removeCgroupTree(const QString &folder);
+/// Thaws a cgroup of the v1 freezer and its descendants. Does nothing in other hierarchies.
+void thawCgroupTree(const QString &directory);
+/// Moves this process into the v1 cgroups of another process, as far as it may.
+void joinControlGroupsOf(pid_t pid);
 
 /// The node's first process: mounts, host name, then unit engine and agent until SIGTERM.
-int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups);
+/// With a `rebootPipe` other than -1, it reboots by writing a byte there and returning.
+int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int rebootPipe);
 
 } // namespace qd::host

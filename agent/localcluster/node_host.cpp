@@ -2,8 +2,11 @@
 #include "agent/localcluster/node_host.h"
 
 #include "agent/localcluster/machine.h"
+#include "agent/localcluster/network_switch.h"
+#include "agent/localcluster/node_relay.h"
 #include "agent/localcluster/process.h"
 #include "agent/localcluster/unified_cgroup.h"
+#include "shared/base/open_files.h"
 
 #include <QDir>
 #include <QFile>
@@ -14,8 +17,11 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <fcntl.h>
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -69,7 +75,12 @@ Result<void> NodeSpec::save() const
 
 pid_t firstProcess(const QString &nodeDir)
 {
-    QFile file(nodeDir + QStringLiteral("/host.pid"));
+    return recordedProcess(nodeDir + QStringLiteral("/host.pid"));
+}
+
+pid_t recordedProcess(const QString &pidFile)
+{
+    QFile file(pidFile);
     if (!file.open(QIODevice::ReadOnly))
         return 0;
     // The process id alone could by now belong to a stranger: the start time must fit as well.
@@ -80,19 +91,18 @@ pid_t firstProcess(const QString &nodeDir)
     return isAlive(pid) && startTime(pid) == words.at(1).toULongLong() ? pid : 0;
 }
 
-namespace {
-
-Result<void> writePidFile(const NodeSpec &spec, pid_t pid)
+Result<void> recordProcess(const QString &pidFile, pid_t pid)
 {
-    QSaveFile file(spec.pidFile());
+    QSaveFile file(pidFile);
     if (!file.open(QIODevice::WriteOnly) ||
         file.write(QByteArray::number(pid) + ' ' + QByteArray::number(startTime(pid)) + '\n') < 0 ||
         !file.commit())
         return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(spec.pidFile(), file.errorString()));
+            code::io, QStringLiteral("cannot write %1: %2").arg(pidFile, file.errorString()));
     return {};
 }
+
+namespace {
 
 pid_t g_firstProcess = 0;
 
@@ -178,12 +188,138 @@ QStringList enterNodeCgroups(const NodeSpec &spec, const QStringList &groups, in
     return groups;
 }
 
+[[noreturn]] void
+becomeFirstProcess(const NodeSpec &spec, const QStringList &groups, int rebootPipe)
+{
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    int namespaces = CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP;
+    const QStringList entered = enterNodeCgroups(spec, groups, &namespaces);
+    if (unshare(namespaces) != 0)
+        _exit(complain(noNamespaces()));
+    _exit(runFirstProcess(spec, entered, rebootPipe));
+}
+
+void cleanUpAfterNode(const NodeSpec &spec, const QStringList &groups)
+{
+    if (unified::isInUse())
+        std::for_each(groups.cbegin(), groups.cend(), removeCgroupTree);
+    else
+        leaveControlGroups(groups);
+    // Last: whoever sees that it is gone may start the node again. Who has looked at the process
+    // alone has done so already, and the file is the next life's.
+    if (firstProcess(spec.dir) == 0)
+        QFile::remove(spec.pidFile());
+}
+
+/// Like fork(), but the child is the first process of a new PID namespace. The caller's later
+/// children are not in that namespace.
+pid_t forkIntoPidNamespace()
+{
+    const FileDescriptor own(::open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC));
+    if (unshare(CLONE_NEWPID) != 0)
+        return -1;
+    const pid_t pid = fork();
+    if (pid != 0)
+        setns(own.get(), CLONE_NEWPID);
+    return pid;
+}
+
+/// Relays the node's connections until its first process closes `rebootPipe` by exiting. Returns
+/// whether the node is to boot again.
+Result<bool> relayUntilExit(
+    const NodeNetwork &network, const NetworkNamespace &node, pid_t first, int rebootPipe,
+    int stopSignals)
+{
+    const auto host = NetworkNamespace::current();
+    if (!host)
+        return fail(host.error());
+    (void)makeRoomForOpenFiles(); // the relay adapts to the limit
+    NodeRelay relay(network, *host, node);
+    if (const auto started = relay.start(); !started)
+        return fail(started.error());
+    bool isStopping = false;
+    while (relay.runUntilReadable(stopSignals, rebootPipe) == stopSignals) {
+        signalfd_siginfo received{};
+        isStopping = read(stopSignals, &received, sizeof received) > 0 || isStopping;
+        kill(first, SIGTERM);
+    }
+    char request = 0;
+    return read(rebootPipe, &request, 1) == 1 && !isStopping;
+}
+
+/// One boot of a node with its own network. Returns the exit status, or nothing for a reboot.
+std::optional<int>
+bootWithOwnNetwork(const NodeSpec &spec, const NodeNetwork &network, int stopSignals)
+{
+    const auto space = connectToSwitch(network);
+    if (!space)
+        return complain(space.error().text());
+    int ends[2] = {-1, -1};
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return complain(errnoFailure(QStringLiteral("cannot create a pipe")).value().text());
+    const FileDescriptor readEnd(ends[0]);
+    FileDescriptor writeEnd(ends[1]);
+    const QStringList groups = createNodeCgroups(spec);
+    const pid_t pid = forkIntoPidNamespace();
+    if (pid == 0 && setns(space->descriptor(), CLONE_NEWNET) != 0)
+        _exit(complain(noNamespaces()));
+    if (pid == 0)
+        becomeFirstProcess(spec, groups, writeEnd.get());
+    if (pid < 0) {
+        const int status = complain(noNamespaces());
+        cleanUpAfterNode(spec, groups);
+        return status;
+    }
+    writeEnd.reset();
+    const Result<bool> reboots = recordProcess(spec.pidFile(), pid).and_then([&] {
+        return relayUntilExit(network, *space, pid, readEnd.get(), stopSignals);
+    });
+    if (!reboots)
+        kill(pid, SIGKILL);
+    // A paused container cannot die, and the first process waits for it.
+    int status = 0;
+    while (waitpid(pid, &status, WNOHANG) == 0) {
+        std::for_each(groups.cbegin(), groups.cend(), thawCgroupTree);
+        usleep(10'000);
+    }
+    cleanUpAfterNode(spec, groups);
+    if (!reboots)
+        return complain(reboots.error().text());
+    if (*reboots)
+        return std::nullopt;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/// Each boot gets new namespaces, so that no interface, firewall rule or mount survives a reboot.
+int runWithOwnNetwork(const NodeSpec &spec, const NodeNetwork &network)
+{
+    sigset_t signalSet;
+    sigemptyset(&signalSet);
+    sigaddset(&signalSet, SIGTERM);
+    sigaddset(&signalSet, SIGINT);
+    sigprocmask(SIG_BLOCK, &signalSet, nullptr);
+    const FileDescriptor stopSignals(signalfd(-1, &signalSet, SFD_CLOEXEC));
+    if (const auto recorded = recordProcess(spec.supervisorPidFile(), getpid()); !recorded)
+        return complain(recorded.error().text());
+    rlimit files{};
+    getrlimit(RLIMIT_NOFILE, &files);
+    std::optional<int> status;
+    while (!status) {
+        status = bootWithOwnNetwork(spec, network, stopSignals.get());
+        setrlimit(RLIMIT_NOFILE, &files); // the node does not inherit the relay's limit
+    }
+    QFile::remove(spec.supervisorPidFile());
+    return *status;
+}
+
 } // namespace
 
 int runNodeHost(const NodeSpec &spec)
 {
     if (firstProcess(spec.dir) != 0)
         return complain(QStringLiteral("%1 is up already").arg(spec.name));
+    if (spec.network)
+        return runWithOwnNetwork(spec, *spec.network);
     if (const auto user = enterUserNamespace(); !user)
         return complain(user.error().text());
     const QStringList groups = createNodeCgroups(spec);
@@ -194,27 +330,14 @@ int runNodeHost(const NodeSpec &spec)
     if (pid < 0)
         return complain(
             QStringLiteral("cannot fork: %1").arg(QString::fromLocal8Bit(strerror(errno))));
-    if (pid == 0) {
-        prctl(PR_SET_PDEATHSIG, SIGKILL);
-        int namespaces = CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP;
-        const QStringList entered = enterNodeCgroups(spec, groups, &namespaces);
-        if (unshare(namespaces) != 0)
-            _exit(complain(noNamespaces()));
-        _exit(runFirstProcess(spec, entered));
-    }
-    if (const auto written = writePidFile(spec, pid); !written) {
+    if (pid == 0)
+        becomeFirstProcess(spec, groups, -1);
+    if (const auto written = recordProcess(spec.pidFile(), pid); !written) {
         kill(pid, SIGKILL);
         return complain(written.error().text());
     }
     const int status = awaitFirstProcess(pid);
-    if (unified::isInUse())
-        std::for_each(groups.cbegin(), groups.cend(), removeCgroupTree);
-    else
-        leaveControlGroups(groups);
-    // Last: whoever sees that it is gone may start the node again. Who has looked at the process
-    // alone has done so already, and the file is the next life's.
-    if (firstProcess(spec.dir) == 0)
-        QFile::remove(spec.pidFile());
+    cleanUpAfterNode(spec, groups);
     return status;
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/localcluster/network_settings.h"
 #include "shared/base/result.h"
 
 #include <QJsonObject>
 #include <QString>
+#include <optional>
 
 /// A node host stands for a machine on this machine (architecture.md 10): namespaces of its own for
 /// processes, mounts and host name, and a first process that starts unit engine and agent as
@@ -22,6 +24,8 @@ struct NodeSpec {
     /// A program that stands for the machine instead of `quarterdeckd host`, called with
     /// `--dir DIR` as that is. It writes pidFile(), and ends the machine in order at SIGTERM.
     QString host;
+    /// Set by LocalCluster if the node has its own network. Not stored in node.json.
+    std::optional<NodeNetwork> network;
 
     static Result<NodeSpec> load(const QString &dir);
     Result<void> save() const;
@@ -29,12 +33,21 @@ struct NodeSpec {
     QString stateDir() const { return dir + QStringLiteral("/state"); }
     QString logDir() const { return dir + QStringLiteral("/log"); }
     QString pidFile() const { return dir + QStringLiteral("/host.pid"); }
+    /// With its own network: the node host's process, which outlasts a reboot of the node.
+    QString supervisorPidFile() const { return dir + QStringLiteral("/supervisor.pid"); }
+    /// With its own network: the node's changes to /etc, /opt and /var/lib.
+    QString diskDir() const { return dir + QStringLiteral("/disk"); }
     QString powerPipe() const { return dir + QStringLiteral("/power.pipe"); }
     QString powerFile() const { return dir + QStringLiteral("/power"); }
     /// Exists if the node cannot enforce resource limits, and contains the reason.
     QString noLimitsFile() const { return dir + QStringLiteral("/no-limits"); }
     QString bootIdFile() const { return dir + QStringLiteral("/etc/boot-id"); }
 };
+
+/// Writes a PID file that also identifies the process by its start time.
+Result<void> recordProcess(const QString &pidFile, pid_t pid);
+/// The process in such a file; 0 if it has ended.
+pid_t recordedProcess(const QString &pidFile);
 
 /// The process id of the node's first process as seen from outside; 0 when the node is down.
 pid_t firstProcess(const QString &nodeDir);

@@ -5,6 +5,7 @@
 
 #include <QByteArrayList>
 #include <QString>
+#include <array>
 #include <sys/types.h>
 
 namespace qd::host {
@@ -13,6 +14,13 @@ namespace qd::host {
 inline constexpr quint16 kEtcdPort = 2379;
 inline constexpr quint16 kPeerPort = 2380;
 inline constexpr quint16 kControlPort = 7443;
+inline constexpr quint16 kOldEtcdPort = 4001;
+inline constexpr quint16 kOldPeerPort = 7001;
+inline constexpr quint16 kFleetPort = 49153;
+inline constexpr std::array kAgentPorts{kEtcdPort,    kPeerPort,    kControlPort,
+                                        kOldEtcdPort, kOldPeerPort, kFleetPort};
+/// The ports on which the agent authorizes callers by their uid.
+inline constexpr std::array kHttpPorts{kEtcdPort, kOldEtcdPort, kFleetPort};
 
 /// code::taken with the holder's name when one of a node's ports on `address` is in use.
 Result<void> requireFree(const QString &address);
@@ -21,6 +29,9 @@ inline const QString kTaken = QStringLiteral("taken");
 
 /// Whether the agent at `address` answers GET /health with true. Blocks for at most a second.
 bool answersHealthy(const QString &address);
+
+/// Creates a key through the etcd API at `address`. A key that exists keeps its value.
+Result<void> createKey(const QString &address, const QByteArray &key, const QByteArray &value);
 
 /// The child of `parent` whose command line begins with these words, the first without its folder;
 /// 0 when there is none.

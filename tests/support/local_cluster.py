@@ -15,6 +15,9 @@ from qdtest import on_test_net, program, wait_for
 
 # With QD_TEST_ENGINE=systemd the nodes' engine is Debian's systemd instead of quarterdeck-unitd: the same stories.
 SYSTEMD = os.environ.get("QD_TEST_ENGINE") == "systemd"
+# ./qd unpacks Docker, runc and the registry here (tools/fetch_node_tools.sh).
+NODE_TOOLS = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "build",
+                          "node-tools")
 
 
 def has_crashed(log):
@@ -26,7 +29,10 @@ def has_crashed(log):
 class LocalCluster:
     """Starts `count` nodes from loopback address `base`; stop() ends them and removes their folders."""
 
-    def __init__(self, count=3, base="127.0.0.31"):
+    def __init__(self, count=3, base="127.0.0.31", network="shared"):
+        """With network="own", each node has its own network namespace, the address in `node_ips`, and Docker."""
+        self.network = network
+        self.node_ips = [f"192.168.231.{11 + i}" for i in range(count)] if network == "own" else []
         self.dir = tempfile.mkdtemp(prefix="qd-cluster-")
         self.count = count
         self.base = on_test_net(base)
@@ -35,6 +41,8 @@ class LocalCluster:
     def start(self, *more):
         """`more`: flags of `quarterdeckd local up`."""
         host = ["--host", os.path.join(os.path.dirname(__file__), "systemd_host.py")] if SYSTEMD else []
+        if self.network == "own":  # systemd_host.py has no such network
+            host = ["--network", "own", "--tools", NODE_TOOLS]
         self.local("up", "--nodes", str(self.count), "--base", self.base, *host, *more, timeout=150)
         return self
 
