@@ -4,5 +4,6 @@ qd_library(qd_node
           qd_enginelink
           qd_containers
           qd_events
+          qd_docker
           qd_access
           Qt6::Core Qt6::Network PkgConfig::SYSTEMD)

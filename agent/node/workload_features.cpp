@@ -2,6 +2,7 @@
 #include "agent/node/workload_features.h"
 
 #include "agent/containers/service.h"
+#include "agent/docker/engine.h"
 
 #include <unistd.h>
 
@@ -24,7 +25,7 @@ QString whyNoContainers(const Config &config)
 struct Workloads : QObject {
     control::Feature network;
 
-    control::Feature docker;
+    std::unique_ptr<docker::Engine> docker;
 
     control::Feature images;
 
@@ -49,7 +50,8 @@ control::Feature startWorkloads(const control::FeatureContext &context)
 
     // network
 
-    // docker
+    all->docker = std::make_unique<docker::Engine>(context);
+    runtimes.push_back(&all->docker->runtime());
 
     // images
 
