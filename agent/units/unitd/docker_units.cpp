@@ -20,8 +20,8 @@ WantedBy=sockets.target
 constexpr char kOwnDockerService[] = R"unit([Unit]
 Description=Docker Application Container Engine
 Requires=docker.socket
-Wants=early-docker.target
-After=docker.socket early-docker.target flanneld.service network.target
+Wants=early-docker.target overlay-wait.service
+After=docker.socket early-docker.target overlay-wait.service flanneld.service network.target
 [Service]
 Type=notify
 EnvironmentFile=-/run/flannel_docker_opts.env
@@ -68,8 +68,8 @@ constexpr char kHostDockerService[] =
     R"(# Stopping this unit leaves the machine's Docker running.
 [Unit]
 Description=Docker Application Container Engine (provided by the machine)
-Wants=early-docker.target
-After=early-docker.target flanneld.service
+Wants=early-docker.target overlay-wait.service
+After=early-docker.target overlay-wait.service flanneld.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
