@@ -97,7 +97,7 @@ rpc::ResultObserver AuditLog::observe(const rpc::ChangeAttempt &attempt)
     };
 }
 
-void AuditLog::record(const HttpChange &change)
+void AuditLog::record(const http::Change &change)
 {
     if (change.action.startsWith(u"key.") && change.target == u"/")
         return; // the root is read-only for every caller

@@ -4,18 +4,10 @@
 #include "agent/events/engine/fleet_events.h"
 #include "agent/events/engine/repeat_limiter.h"
 #include "agent/events/replicated_log.h"
+#include "shared/http/change.h"
 #include "shared/model/audit_record.h"
 
 namespace qd::events {
-
-/// A request to the etcd or fleet API that tried to change something. No field may hold a secret.
-struct HttpChange {
-    QString caller;
-    QString protocol;
-    QString action;
-    QString target;
-    int status = 0;
-};
 
 /// The `audit` collection. The node that receives a request records it.
 ///
@@ -36,7 +28,7 @@ public:
     void start() { m_log.start(); }
     /// The result may be reported after this object is gone.
     rpc::ResultObserver observe(const rpc::ChangeAttempt &attempt);
-    void record(const HttpChange &change);
+    void record(const http::Change &change);
     void subscribe(rpc::CollectionDone done) { m_log.subscribe(std::move(done)); }
 
 private:

@@ -25,7 +25,7 @@ public:
     void start();
     void record(ClusterEvent event) override { m_events.record(std::move(event)); }
     /// Adds a request to the etcd or fleet API to the audit log.
-    void audit(const HttpChange &change) { m_audit.record(change); }
+    void audit(const http::Change &change) { m_audit.record(change); }
 
 private:
     QString machineName(const QString &machineId);

@@ -225,10 +225,7 @@ Services::Services(
         m_control.links().call(nodeId, method, params, kCallNodeMs, std::move(done));
     });
     m_raftWindow.setStatistics([this] { return m_etcd.statistics(); });
-    const auto audit = [this](const http::Change &change) {
-        m_events.audit(
-            {change.caller, change.protocol, change.action, change.target, change.status});
-    };
+    const auto audit = [this](const http::Change &change) { m_events.audit(change); };
     m_etcd.setChangeObserver(audit);
     m_fleetServer.setChangeObserver(audit);
     m_fleetApi.setGuard([this] { return m_etcd.asksForPassword(); });

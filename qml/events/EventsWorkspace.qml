@@ -71,7 +71,7 @@ Workspace {
 
             objectName: "eventFilter"
             width: 260
-            label: "Filter " + workspace.pane.noun
+            label: "Filter " + workspace.pane.itemsName
             placeholderText: filter.label
             model: workspace.table
             onDismissed: workspace.pane.forceActiveFocus()
@@ -86,7 +86,7 @@ Workspace {
         visible: workspace.tab === "events"
         focus: true
         model: logs.events
-        noun: "events"
+        itemsName: "events"
         glyph: workspace.glyph
         emptyText: "Nothing has happened in the last seven days."
         titleColumn: EventsModel.EventKind
@@ -127,7 +127,7 @@ Workspace {
         anchors.topMargin: bar.height
         visible: workspace.tab === "audit"
         model: logs.audit
-        noun: "audit records"
+        itemsName: "audit records"
         glyph: workspace.glyph
         emptyText: "No change has been requested in the last seven days."
         titleColumn: EventsModel.AuditAction

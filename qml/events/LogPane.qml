@@ -10,7 +10,7 @@ FocusScope {
 
     required property LiveTable model
     required property var columns
-    required property string noun
+    required property string itemsName
     required property string glyph
     required property string emptyText
     // The cell that names a row in the details.
@@ -33,7 +33,7 @@ FocusScope {
                 focus: true
                 visible: !placeholder.visible
                 model: pane.model
-                label: pane.noun
+                label: pane.itemsName
                 columns: pane.columns.filter(one => table.width >= (one.from ?? 0))
             }
             CollectionState {
@@ -41,7 +41,7 @@ FocusScope {
 
                 anchors.fill: parent
                 model: pane.model
-                noun: pane.noun
+                noun: pane.itemsName
                 glyph: pane.glyph
                 emptyText: pane.emptyText
             }

@@ -16,7 +16,7 @@ namespace qd::units {
 
 namespace {
 
-constexpr qsizetype kMostBytes = unitfile::kMaxFileBytes;
+using unitfile::kMaxFileBytes;
 constexpr size_t kPieceBytes = 16 * 1024;
 
 } // namespace
@@ -45,12 +45,12 @@ Result<QByteArray> readFile(const QString &path)
     struct stat about {};
     const bool isFile =
         fstat(file, &about) == 0 && (S_ISREG(about.st_mode) || S_ISCHR(about.st_mode));
-    const bool isTooLarge = about.st_size > kMostBytes;
-    QByteArray text = isFile && !isTooLarge ? readOn(file, kMostBytes + 1) : QByteArray();
+    const bool isTooLarge = about.st_size > kMaxFileBytes;
+    QByteArray text = isFile && !isTooLarge ? readOn(file, kMaxFileBytes + 1) : QByteArray();
     ::close(file);
     if (!isFile)
         return fail(code::io, QStringLiteral("%1 is no file").arg(path));
-    if (isTooLarge || text.size() > kMostBytes)
+    if (isTooLarge || text.size() > kMaxFileBytes)
         return fail(code::io, QStringLiteral("%1 is too large; the limit is 4 MiB").arg(path));
     text.squeeze();
     return text;
