@@ -9,6 +9,8 @@ target_sources(qd_fuzz PRIVATE targets/log_segment.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_events)
 target_sources(qd_fuzz PRIVATE targets/ssh_files.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_ssh)
+target_sources(qd_fuzz PRIVATE targets/container_request.cpp)
+target_link_libraries(qd_fuzz PRIVATE qd_containers)
 set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 
 # Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
@@ -17,8 +19,9 @@ set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-re
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
 set(targets_base command-line user-text log-segment ssh-files)
+set(targets_containers container-request)
 set(all_targets)
-foreach(area store units cloudconfig base)
+foreach(area store units cloudconfig base containers)
     set(seconds 12)
     if(area STREQUAL "store")
         set(seconds 30)
@@ -34,6 +37,6 @@ foreach(area store units cloudconfig base)
 endforeach()
 
 qd_python_test(fuzz_sanitizers SCRIPT sanitizers.py ARGS ${all_targets}
-    TIMEOUT 900 LABEL fuzz AREA store units cloudconfig base FULL CPU_BOUND)
+    TIMEOUT 900 LABEL fuzz AREA store units cloudconfig base containers FULL CPU_BOUND)
 qd_fast_build(qd_fuzz)
 set_target_properties(qd_fuzz PROPERTIES UNITY_BUILD OFF) # the targets have conflicting using-directives

@@ -35,6 +35,7 @@ Target snapshotShipTarget();
 Target raftMessageTarget();
 Target httpRequestTarget();
 Target formTarget();
+Target containerRequestTarget();
 Target logSegmentTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();

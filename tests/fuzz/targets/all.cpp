@@ -9,7 +9,7 @@ std::vector<Target> targets()
             raftMessageTarget(), httpRequestTarget(),  formTarget(),      storeCommandTarget(),
             keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),  cloudConfigTarget(),
             logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget(),
-            userTextTarget(),    logSegmentTarget(),   sshFilesTarget()};
+            userTextTarget(),    logSegmentTarget(),   sshFilesTarget(),  containerRequestTarget()};
 }
 
 } // namespace qd::fuzz

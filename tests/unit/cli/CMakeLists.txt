@@ -5,3 +5,4 @@ qd_test(tst_cli_session SOURCES tst_cli_session.cpp LINKS qd_cli qd_console_api 
 qd_test(tst_cli_node_units SOURCES fake_client.h tst_cli_node_units.cpp LINKS qd_cli qd_console_api qd_model)
 qd_test(tst_fleetctl_explain SOURCES tst_fleetctl_explain.cpp LINKS qd_fleetctl qd_codec qd_model)
 qd_test(tst_cli_staleness SOURCES fake_client.h tst_cli_staleness.cpp LINKS qd_cli qd_console_api qd_model)
+qd_test(tst_cli_containers AREA containers SOURCES fake_client.h tst_cli_containers.cpp LINKS qd_cli qd_console_api qd_model)

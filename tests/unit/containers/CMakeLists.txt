@@ -1,0 +1,2 @@
+qd_test(tst_container_rules SOURCES tst_container_rules.cpp LINKS qd_containers qd_events)
+qd_test(tst_container_service SOURCES fake_runtime.h tst_container_service.cpp LINKS qd_containers)
