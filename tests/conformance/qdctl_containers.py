@@ -186,7 +186,7 @@ class ContainerCommands(ContainerCommandCase):
     @proves()
     def test_scripts(self):
         def check(runtime):
-            self.assertEqual(self.script("""
+            printed = self.script("""
                 const box = cluster.runContainer({image: "tool:1", node: "node-2", runtime: args[0],
                                                   command: ["sh", "-c", "echo up; exec sleep 9999"]});
                 print(box.state, cluster.containers().some(function (row) { return row.id === box.id; }));
@@ -206,9 +206,9 @@ class ContainerCommands(ContainerCommandCase):
                             box.remove();
                         }
                     });
-                }, {node: box.node, id: box.id});""", runtime),
-                ["Running true", "true", '{"out":"","err":"a\ufffd","exitCode":3}', "Paused Running object", "true",
-                 "137 137 up"])
+                }, {node: box.node, id: box.id});""", runtime)
+            self.assertEqual(printed, ["Running true", "true", '{"out":"","err":"a\ufffd","exitCode":3}',
+                                       "Paused Running object", "true", "137 137 up"])
         self.each_runtime(check)
         self.assertEqual(self.script("""
             print(cluster.images().some(function (image) { return image.name === "tool:1"; }));
