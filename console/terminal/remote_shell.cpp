@@ -2,19 +2,21 @@
 #include "remote_shell.h"
 
 namespace qd::terminal {
-namespace {
-
-/// Takes back what programs ask a terminal for: a part that scrolls, colours, a hidden cursor,
-/// other arrow keys, the mouse, and marks around what is pasted.
-constexpr const char *kPlainAgain = "\0337\033[r\0338\033[m\033[?25h\033[?1l\033[?1000l\033[?2004l";
-
-} // namespace
 
 RemoteShell::RemoteShell(ssh::Target target, QString name, QObject *parent)
-    : QObject(parent)
+    : TerminalSession(parent)
     , m_target(std::move(target))
     , m_name(std::move(name))
 {
+    connect(this, &RemoteShell::changed, this, [this] { setLive(m_phase == Open); });
+    connect(this, &RemoteShell::input, this, [this](const QByteArray &bytes) {
+        if (m_channel)
+            m_channel->write(bytes);
+    });
+    connect(this, &RemoteShell::resized, this, [this] {
+        if (m_channel && m_phase == Open)
+            m_channel->resize({columns(), rows()});
+    });
 }
 
 RemoteShell::~RemoteShell() = default;
@@ -26,7 +28,7 @@ QString RemoteShell::place() const
 
 QString RemoteShell::title() const
 {
-    return m_screen.title().isEmpty() ? m_name : m_screen.title();
+    return screen().title().isEmpty() ? m_name : screen().title();
 }
 
 void RemoteShell::open()
@@ -47,9 +49,7 @@ void RemoteShell::open()
         Q_EMIT changed();
     });
     // A program that was cut off has given nothing back.
-    if (m_screen.isWhole())
-        take("\033[?1049l");
-    take(kPlainAgain);
+    resetModes();
     m_connection->open();
     Q_EMIT changed();
 }
@@ -72,7 +72,7 @@ void RemoteShell::refuse()
 
 void RemoteShell::begin()
 {
-    const Size size = m_screen.size();
+    const Size size = screen().size();
     m_channel =
         m_connection->run({}, {QStringLiteral("xterm-256color"), {size.columns, size.rows}, false});
     connect(m_channel.get(), &ssh::Channel::received, this, &RemoteShell::take);
@@ -90,12 +90,10 @@ void RemoteShell::begin()
 
 void RemoteShell::take(const QByteArray &bytes)
 {
-    const QString before = m_screen.title();
-    m_screen.write(bytes);
-    sendOutput();
-    if (m_screen.title() != before)
+    const QString before = screen().title();
+    write(bytes);
+    if (screen().title() != before)
         Q_EMIT changed();
-    Q_EMIT drawn();
 }
 
 void RemoteShell::replay(const QByteArray &bytes)
@@ -103,23 +101,6 @@ void RemoteShell::replay(const QByteArray &bytes)
     m_phase = Open;
     Q_EMIT changed();
     take(bytes);
-}
-
-void RemoteShell::sendOutput()
-{
-    const QByteArray bytes = m_screen.takeOutput();
-    if (!bytes.isEmpty() && m_channel && m_phase == Open)
-        m_channel->write(bytes);
-}
-
-void RemoteShell::resize(const Size &size)
-{
-    if (size == m_screen.size())
-        return;
-    m_screen.resize(size);
-    if (m_channel && m_phase == Open)
-        m_channel->resize({size.columns, size.rows});
-    Q_EMIT drawn();
 }
 
 void RemoteShell::end(const QString &why)

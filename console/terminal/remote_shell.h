@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/ssh/connection.h"
-#include "screen.h"
+#include "terminal_session.h"
 
 #include <memory>
 #include <qqmlregistration.h>
@@ -11,7 +11,7 @@ namespace qd::terminal {
 
 /// A shell on another machine, by SSH, and its screen. Nothing here waits: what comes is drawn when
 /// it is there.
-class RemoteShell : public QObject {
+class RemoteShell : public qd::terminal::TerminalSession {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("opened by Shells")
@@ -51,33 +51,20 @@ public:
     Q_INVOKABLE void trust();
     Q_INVOKABLE void refuse();
 
-    const Screen &screen() const { return m_screen; }
-    void resize(const Size &size);
-    /// Does something to the screen that programs may have to hear of.
-    template <class Act>
-    void act(const Act &what)
-    {
-        what(m_screen);
-        sendOutput();
-    }
     /// Shows what a shell would have said, without one: for pictures.
     void replay(const QByteArray &bytes);
 
 Q_SIGNALS:
     void changed();
-    /// There is something else on the screen.
-    void drawn();
 
 private:
     void begin();
     void take(const QByteArray &bytes);
-    void sendOutput();
     void end(const QString &why);
     QString sentenceOf(const Error &error) const;
 
     const ssh::Target m_target;
     const QString m_name;
-    Screen m_screen;
     std::unique_ptr<ssh::Connection> m_connection;
     std::unique_ptr<ssh::Channel> m_channel; // goes before its connection
     ssh::HostKey m_key;

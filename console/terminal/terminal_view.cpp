@@ -52,7 +52,7 @@ TerminalView::TerminalView(QQuickItem *parent)
     measure();
 }
 
-void TerminalView::setShell(RemoteShell *shell)
+void TerminalView::setShell(TerminalSession *shell)
 {
     if (shell == m_shell)
         return;
@@ -62,7 +62,7 @@ void TerminalView::setShell(RemoteShell *shell)
     m_top = -1;
     m_from = m_to = {};
     if (shell)
-        connect(shell, &RemoteShell::drawn, this, &TerminalView::look);
+        connect(shell, &TerminalSession::drawn, this, &TerminalView::look);
     fit();
     look();
     Q_EMIT shellChanged();
@@ -443,7 +443,7 @@ void TerminalView::paintCursor(QPainter *painter) const
     const Screen &screen = m_shell->screen();
     const Cursor &cursor = screen.cursor();
     const double top = double(cursor.line - firstInSight()) * m_cellHeight;
-    if (!cursor.isVisible || m_shell->phase() != RemoteShell::Open || top >= height())
+    if (!cursor.isVisible || !m_shell->isLive() || top >= height())
         return;
     const QRectF box(std::round(cursor.column * m_cellWidth), top, m_cellWidth, m_cellHeight);
     if (!hasActiveFocus()) {

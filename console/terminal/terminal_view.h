@@ -2,7 +2,7 @@
 #pragma once
 
 #include "colours.h"
-#include "remote_shell.h"
+#include "terminal_session.h"
 
 #include <QFont>
 #include <QPointer>
@@ -17,7 +17,7 @@ namespace qd::terminal {
 class TerminalView : public QQuickPaintedItem {
     Q_OBJECT
     QML_ELEMENT
-    Q_PROPERTY(qd::terminal::RemoteShell *shell READ shell WRITE setShell NOTIFY shellChanged)
+    Q_PROPERTY(qd::terminal::TerminalSession *shell READ shell WRITE setShell NOTIFY shellChanged)
     Q_PROPERTY(QString fontFamily MEMBER m_fontFamily NOTIFY lookChanged)
     Q_PROPERTY(int fontSize MEMBER m_fontSize NOTIFY lookChanged)
     Q_PROPERTY(QColor ink MEMBER m_ink NOTIFY lookChanged)
@@ -31,8 +31,8 @@ class TerminalView : public QQuickPaintedItem {
 public:
     explicit TerminalView(QQuickItem *parent = nullptr);
 
-    RemoteShell *shell() const { return m_shell; }
-    void setShell(RemoteShell *shell);
+    TerminalSession *shell() const { return m_shell; }
+    void setShell(TerminalSession *shell);
     /// For a scroll bar: of all lines.
     double visiblePart() const;
     double position() const;
@@ -84,7 +84,7 @@ private:
     void paintSelection(QPainter *painter, qint64 number, double top) const;
     void paintCursor(QPainter *painter) const;
 
-    QPointer<RemoteShell> m_shell;
+    QPointer<TerminalSession> m_shell;
     QString m_fontFamily;
     int m_fontSize = 13;
     QColor m_ink = Qt::white;
