@@ -20,7 +20,7 @@ endif()
 qt_add_qml_module(qd_qml URI Quarterdeck VERSION 1.0 RESOURCE_PREFIX /
     OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/qml-modules/Quarterdeck
     IMPORT_PATH ${CMAKE_BINARY_DIR}/qml-modules
-    DEPENDENCIES QtQuick QtQuick.Controls.Basic QtQuick.Layouts QtQuick.Shapes QtQuick.Window
+    DEPENDENCIES QtQuick QtQuick.Controls.Basic QtQuick.Layouts QtQuick.Shapes QtQuick.Window QtQuick.Dialogs
                  QtQml.Models TARGET qd_models TARGET qd_charts TARGET qd_items TARGET qd_terminal
     ${ahead_of_time}
     QML_FILES ${files})

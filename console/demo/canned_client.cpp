@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/demo/canned_client.h"
 
+#include "shared/api/json_lines.h"
+
 #include <QDateTime>
 #include <QPromise>
 #include <QTimer>
@@ -8,11 +10,22 @@
 namespace qd::demo {
 namespace {
 
-class CannedStream : public session::ByteStream {
-public:
-    void write(const QByteArray &) override {}
-    void close() override {}
-};
+QCborValue resolveTime(const QCborValue &value)
+{
+    const QCborValue seconds = value[QLatin1String("$secondsFromNow")];
+    return seconds.isInteger() ? QDateTime::currentMSecsSinceEpoch() + seconds.toInteger() * 1000
+                               : value;
+}
+
+/// What a stream sends: the reply's `text`, and then its `lines` as JSON lines.
+QByteArray streamedBytes(const QCborMap &reply)
+{
+    QByteArray bytes = reply.value(QLatin1String("text")).toString().toUtf8();
+    const QCborArray lines = reply.value(QLatin1String("lines")).toArray();
+    for (const QCborValue &line : lines)
+        bytes += api::jsonLineOf(line.toMap());
+    return bytes;
+}
 
 /// Whether each field of `wanted` has the same value in `fields`.
 bool hasFields(const QCborMap &fields, const QCborMap &wanted, bool allowMissing)
@@ -89,6 +102,7 @@ QFuture<Result<QCborMap>> CannedClient::call(
 Result<QCborMap>
 CannedClient::respond(const QString &method, const QCborMap &params, const QString &nodeId)
 {
+    m_lastRequests.insert(method, params);
     if (const auto error = takeFailure(method))
         return fail(*error);
     if (m_state != State::Connected)
@@ -128,11 +142,9 @@ QCborValue CannedClient::fillIn(const QCborValue &value, const QCborMap &params)
 {
     if (value.isString())
         return substitute(value.toString(), params);
-    if (const QCborValue seconds = value[QLatin1String("$secondsFromNow")]; seconds.isInteger())
-        return QDateTime::currentMSecsSinceEpoch() + seconds.toInteger() * 1000;
     const QCborValue collection = value[QLatin1String("$rows")];
     if (!collection.isString())
-        return value;
+        return resolveTime(value);
     QCborArray items;
     for (const QCborMap &row : rows(collection.toString(), params).value_or(QList<QCborMap>()))
         items.append(row);
@@ -145,7 +157,7 @@ Result<QList<QCborMap>> CannedClient::rows(const QString &collection, const QCbo
     QList<QCborMap> matching;
     for (const QCborValue &row : all) {
         if (hasFields(row.toMap(), params, true))
-            matching.append(row.toMap());
+            matching.append(transformTree(row, resolveTime).toMap());
     }
     return matching;
 }
@@ -178,17 +190,38 @@ std::unique_ptr<session::ByteStream> CannedClient::open(
     const QString &method, const QCborMap &params, const session::CallOptions &options)
 {
     auto stream = std::make_unique<CannedStream>();
+    stream->method = method;
+    m_streams.removeAll(nullptr);
+    m_streams.prepend(stream.get());
     if (isLoading())
         return stream;
     QTimer::singleShot(
         0, stream.get(),
         [raw = QPointer(stream.get()), reply = respond(method, params, options.node)] {
-            if (reply)
-                Q_EMIT raw->received(reply->value(QLatin1String("text")).toString().toUtf8());
-            if (raw)
+            if (reply) {
+                Q_EMIT raw->opened();
+                Q_EMIT raw->received(streamedBytes(*reply));
+            }
+            if (raw && !(reply && reply->value(QLatin1String("keepOpen")).toBool()))
                 Q_EMIT raw->ended(reply ? Error{} : reply.error());
         });
     return stream;
+}
+
+CannedStream *CannedClient::stream(const QString &method) const
+{
+    for (const auto &stream : m_streams) {
+        if (stream && stream->method == method)
+            return stream;
+    }
+    return nullptr;
+}
+
+bool CannedClient::isSubscribed(const QString &collection) const
+{
+    return std::any_of(m_subscriptions.begin(), m_subscriptions.end(), [&](const auto &entry) {
+        return entry && entry->collection == collection;
+    });
 }
 
 void CannedClient::publish(

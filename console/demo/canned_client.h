@@ -14,6 +14,14 @@ struct CannedSubscription : session::Subscription {
     QCborMap params;
 };
 
+struct CannedStream : session::ByteStream {
+    QString method;
+    QByteArray written;
+
+    void write(const QByteArray &bytes) override { written += bytes; }
+    void close() override {}
+};
+
 /// A client that serves the rows and replies of a DataSet and knows no feature. Responses arrive
 /// through the event loop. The variant "loading" never responds; "failing" denies every request.
 class CannedClient : public session::Client {
@@ -40,6 +48,13 @@ public:
     void failNext(const QString &name, const Error &error) { m_failures.insert(name, error); }
     /// The methods called so far, each with its `name` parameter: "unit.start hello.service".
     const QStringList &calls() const { return m_calls; }
+    /// The parameters of the most recent call or stream of this method.
+    QCborMap lastRequest(const QString &method) const { return m_lastRequests.value(method); }
+    /// The newest stream of this method that its caller still holds, or null.
+    CannedStream *stream(const QString &method) const;
+    bool isSubscribed(const QString &collection) const;
+    void
+    publish(const QString &collection, const QList<QCborMap> &changed, const QStringList &removed);
 
 protected:
     /// Handles a method that has no canned reply.
@@ -48,8 +63,6 @@ protected:
     /// The rows of a collection, except those in which a field contradicts a parameter.
     virtual Result<QList<QCborMap>> rows(const QString &collection, const QCborMap &params) const;
 
-    void
-    publish(const QString &collection, const QList<QCborMap> &changed, const QStringList &removed);
     /// Sends the current rows to each subscriber of the collection.
     void publishAll(const QString &collection, const QStringList &removed = {});
     void recordCall(const QString &call) { m_calls.append(call); }
@@ -70,7 +83,9 @@ private:
     QString m_role = QStringLiteral("admin");
     QString m_nodeName = QStringLiteral("node-1");
     QStringList m_calls;
+    QHash<QString, QCborMap> m_lastRequests;
     QHash<QString, Error> m_failures;
+    QList<QPointer<CannedStream>> m_streams;
     QList<QPointer<CannedSubscription>> m_subscriptions;
     /// Owns the pending responses, so they end before the client's children that wait for them.
     QObject m_pending;

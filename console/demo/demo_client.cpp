@@ -3,6 +3,7 @@
 
 #include "shared/codec/codec.h"
 #include "shared/journal/export_format.h"
+#include "shared/model/container.h"
 
 #include <QCborArray>
 #include <QJsonDocument>
@@ -61,6 +62,24 @@ QList<QCborMap> encodeRows(const Records &records)
     for (const auto &record : records)
         out.append(codec::toCbor(record));
     return out;
+}
+
+/// A container's last two minutes, as if they had been watched.
+QList<ContainerUsage> containerSamples(const QString &id)
+{
+    constexpr qint64 kMiB = 1024 * 1024;
+    QList<ContainerUsage> samples;
+    ContainerUsage usage{.id = id, .memoryLimitBytes = 256 * kMiB, .processes = 5};
+    for (int second = 0; second < 120; ++second) {
+        const qint64 load = 60 + qint64(qHash(id, second) % 50) + (second % 45 > 32 ? 220 : 0);
+        usage.time = DemoData::moment().addSecs(second);
+        usage.cpuMillicores = load;
+        usage.memoryBytes = 84 * kMiB + second * kMiB / 4 + load * kMiB / 32;
+        usage.receivedBytes += load * 300;
+        usage.sentBytes += load * 1'100;
+        samples.append(usage);
+    }
+    return samples;
 }
 
 } // namespace
@@ -375,6 +394,8 @@ Result<QList<QCborMap>> DemoClient::rows(const QString &collection, const QCborM
         return encodeRows(m_engine.processes(unit, m_second));
     if (collection == QLatin1String("nodeUse"))
         return encodeRows(QList{m_engine.use(unit, m_second)});
+    if (collection == QLatin1String("containerUsage"))
+        return encodeRows(containerSamples(params.value(QLatin1String("id")).toString()));
     if (collection == QLatin1String("nodes"))
         return encodeRows(m_data.nodes);
     if (collection == QLatin1String("units"))

@@ -51,7 +51,7 @@ Item {
     UiText {
         id: body
 
-        x: line.narrow ? 118 : 242
+        x: line.time === "" ? Theme.md : line.narrow ? 118 : 242
         y: 2
         width: parent.width - x - Theme.md
         text: line.message

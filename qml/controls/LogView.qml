@@ -14,6 +14,7 @@ Item {
     required property string unit
     property bool follow: true
     property bool placed: true // false: what logs has no place where it could
+    property bool showsState: true // false: the owner explains an empty log
 
     function scrollBy(pixels: real): void {
         const most = lines.originY + lines.contentHeight - lines.height;
@@ -99,7 +100,7 @@ Item {
     }
     StateView {
         anchors.fill: parent
-        visible: view.log.count === 0
+        visible: view.showsState && view.log.count === 0
         kind: {
             if (!view.placed)
                 return "empty";

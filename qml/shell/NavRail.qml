@@ -29,25 +29,34 @@ Rectangle {
             font.weight: Font.DemiBold
         }
     }
-    Column {
-        y: Theme.barHeight + Theme.sm
-        width: parent.width
-        spacing: 2
+    DetailBody {
+        id: list
 
-        Repeater {
-            model: rail.workspaces
+        anchors.fill: parent
+        anchors.topMargin: Theme.barHeight + Theme.sm
+        least: entries.height + Theme.sm
 
-            NavItem {
-                required property Workspace modelData
+        Column {
+            id: entries
 
-                x: Theme.sm
-                width: rail.width - Theme.sm * 2
-                text: modelData.title
-                glyph: modelData.glyph
-                keys: modelData.shortcutLabel
-                alerts: modelData.alerts
-                chosen: rail.current === modelData.name
-                onClicked: rail.chosen(modelData.name)
+            width: rail.width
+            spacing: 2
+
+            Repeater {
+                model: rail.workspaces
+
+                NavItem {
+                    required property Workspace modelData
+
+                    x: Theme.sm
+                    width: rail.width - Theme.sm * 2
+                    text: modelData.title
+                    glyph: modelData.glyph
+                    keys: modelData.shortcutLabel
+                    alerts: modelData.alerts
+                    chosen: rail.current === modelData.name
+                    onClicked: rail.chosen(modelData.name)
+                }
             }
         }
     }
@@ -56,6 +65,7 @@ Rectangle {
         width: parent.width - Theme.lg * 2
         anchors.bottom: parent.bottom
         anchors.bottomMargin: Theme.lg
+        visible: y >= list.y + list.least // the workspaces come first in a low window
         spacing: 6
 
         RailHint {

@@ -32,6 +32,12 @@ StackLayout {
         stack.session.units.currentKey = unit;
         stack.go("units");
     }
+    function showNodeUnit(unit: string, nodeId: string): void {
+        stack.session.engine.nodeId = nodeId;
+        stack.session.engine.units.filter = "";
+        stack.session.engine.units.currentKey = unit;
+        stack.go("units");
+    }
     // An edit that is already in progress stays open.
     function editUnit(unit: string): void {
         stack.showUnit(unit);
@@ -109,6 +115,25 @@ StackLayout {
         name: "terminal"
         glyph: "command"
         shortcut: "Ctrl+9"
+        session: stack.session
+    }
+    ContainersWorkspace {
+        name: "containers"
+        glyph: "M8 1.8 L13.5 4.8 v6.4 L8 14.2 L2.5 11.2 v-6.4 z M2.5 4.8 L8 7.8 L13.5 4.8 "
+               + "M8 7.8 v6.4"
+        shortcut: "Ctrl+0"
+        session: stack.session
+        onUnitWanted: (unit, nodeId) => nodeId ? stack.showNodeUnit(unit, nodeId)
+                                               : stack.showUnit(unit)
+    }
+    ImagesWorkspace {
+        name: "images"
+        glyph: "M8 2 L14 5 L8 8 L2 5 z M2 8 L8 11 L14 8 M2 11 L8 14 L14 11"
+        session: stack.session
+    }
+    NetworkWorkspace {
+        name: "network"
+        glyph: "M8 2 a6 6 0 1 0 0.01 0 z M2 8 h12 M8 2 c-3.4 3 -3.4 9 0 12 M8 2 c3.4 3 3.4 9 0 12"
         session: stack.session
     }
     EventsWorkspace {

@@ -14,5 +14,6 @@ Scene lost(const char *name, const char *workspace);
 QList<Scene> fleetScenes();
 QList<Scene> serviceScenes();
 QList<Scene> terminalScenes();
+QList<Scene> containerScenes();
 
 } // namespace qd::window

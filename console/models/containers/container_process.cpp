@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/containers/container_process.h"
+
+#include "console/models/containers/run_form.h"
+
+namespace qd::models {
+
+void ContainerProcess::setClient(session::Client *client)
+{
+    m_client = client;
+    if (isRunning())
+        finish(tr("The connection was closed."));
+}
+
+void ContainerProcess::start(
+    const QString &id, const QString &node, const QString &command, int columns, int rows)
+{
+    if (m_client == nullptr)
+        return finish(tr("Not connected to a cluster."));
+    const auto words = splitFormField(tr("command"), command);
+    if (!words)
+        return finish(words.error().text());
+    const api::ContainerExec request{
+        .name = id,
+        .node = node,
+        .command = *words,
+        .environment = QStringList{"TERM=xterm-256color"},
+        .input = true,
+        .terminal = true,
+        .columns = columns,
+        .rows = rows};
+    m_stream = std::make_unique<session::ContainerStream>(*m_client, request);
+    connect(m_stream.get(), &session::ContainerStream::output, this, &ContainerProcess::output);
+    connect(
+        m_stream.get(), &session::ContainerStream::finished, this,
+        [this](const Result<std::optional<int>> &result) {
+            if (!result)
+                return finish(result.error().text());
+            const std::optional<int> status = *result;
+            finish(
+                status ? tr("The command exited with status %1.").arg(*status)
+                       : tr("The command ended with an unknown status."));
+        });
+    m_outcome.clear();
+    Q_EMIT changed();
+}
+
+void ContainerProcess::write(const QByteArray &bytes)
+{
+    if (m_stream)
+        m_stream->write(bytes);
+}
+
+void ContainerProcess::resize(int columns, int rows)
+{
+    if (m_stream)
+        m_stream->resize(columns, rows);
+}
+
+void ContainerProcess::finish(const QString &outcome)
+{
+    m_outcome = outcome;
+    m_stream.reset();
+    Q_EMIT changed();
+}
+
+} // namespace qd::models

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Controls.Basic
+import Quarterdeck
+import Quarterdeck.Models
+
+// The containers of both runtimes on all nodes, with the details of the selected one.
+Workspace {
+    id: workspace
+
+    readonly property ContainerTable rows: containers.table
+    readonly property bool detailed: workspace.rows.currentCells.length > 0
+    // `from` is the minimum table width at which the column is shown.
+    readonly property var allColumns: [
+        {
+            "title": qsTr("State"),
+            "column": ContainerTable.State,
+            "width": workspace.rows.unreachableCount > 0 ? 190 : 124,
+            "kind": "state"
+        },
+        {
+            "title": qsTr("Name"),
+            "column": ContainerTable.Name,
+            "width": 0,
+            "kind": "text"
+        },
+        {
+            "title": qsTr("Image"),
+            "column": ContainerTable.ImageName,
+            "width": 0,
+            "kind": "text",
+            "from": 520
+        },
+        {
+            "title": qsTr("Node"),
+            "column": ContainerTable.NodeName,
+            "width": 88,
+            "kind": "text"
+        },
+        {
+            "title": qsTr("Runtime"),
+            "column": ContainerTable.Runtime,
+            "width": 80,
+            "kind": "text",
+            "from": 700
+        },
+        {
+            "title": qsTr("Address"),
+            "column": ContainerTable.Address,
+            "width": 116,
+            "kind": "mono",
+            "from": 1060
+        },
+        {
+            "title": qsTr("Ports"),
+            "column": ContainerTable.Ports,
+            "width": 0,
+            "kind": "mono",
+            "from": 900
+        },
+        {
+            "title": qsTr("Unit"),
+            "column": ContainerTable.Owner,
+            "width": 0,
+            "kind": "text",
+            "from": 700
+        },
+        {
+            "title": qsTr("Created"),
+            "column": ContainerTable.Created,
+            "width": 76,
+            "kind": "number",
+            "quiet": true,
+            "from": 640
+        }
+    ]
+
+    // `nodeId` is empty for a unit of the cluster, and otherwise the node whose own unit it is.
+    signal unitWanted(string unit, string nodeId)
+
+    function focusFilter(): bool {
+        details.expanded = false;
+        filter.forceActiveFocus();
+        return true;
+    }
+    function closeDetails(): void {
+        details.expanded = false;
+        workspace.rows.currentKey = "";
+        table.forceActiveFocus();
+    }
+    function beginRun(): void {
+        if (containers.mayChange)
+            runDialog.begin();
+    }
+
+    title: qsTr("Containers")
+    keyHelp: [
+        {
+            "keys": "N",
+            "what": qsTr("Run a container")
+        },
+        {
+            "keys": "S, T, R",
+            "what": qsTr("Start, stop, restart")
+        },
+        {
+            "keys": "P",
+            "what": qsTr("Pause or resume")
+        },
+        {
+            "keys": "Del",
+            "what": qsTr("Remove")
+        },
+        {
+            "keys": "U",
+            "what": qsTr("Go to the unit that owns it")
+        },
+        {
+            "keys": "1 … 5",
+            "what": qsTr("Overview, logs, usage, inspect, shell")
+        },
+        {
+            "keys": "Ctrl Shift ← →",
+            "what": qsTr("Previous or next tab, also from the shell")
+        },
+        {
+            "keys": "F",
+            "what": qsTr("Expand the details, or restore the list")
+        },
+        {
+            "keys": "Esc",
+            "what": qsTr("Close the details")
+        }
+    ]
+    Keys.onEscapePressed: workspace.closeDetails()
+    Keys.onPressed: event => {
+        if (event.key === Qt.Key_N && event.modifiers === Qt.NoModifier) {
+            workspace.beginRun();
+            event.accepted = true;
+        } else {
+            event.accepted = workspace.detailed && details.handleKey(event.key, event.modifiers);
+        }
+    }
+
+    ContainersModel {
+        id: containers
+
+        session: workspace.session
+        active: workspace.visible
+        onStarted: id => {
+            runDialog.close();
+            workspace.rows.currentKey = id;
+        }
+    }
+    WorkspaceBar {
+        id: bar
+
+        width: parent.width
+        title: workspace.title
+        summary: workspace.rows.phase === LiveTable.Ready ? workspace.rows.summary : ""
+
+        TableFilter {
+            id: filter
+
+            objectName: "containerFilter"
+            width: 240
+            label: qsTr("Filter containers")
+            placeholderText: filter.label
+            model: workspace.rows
+            onDismissed: table.forceActiveFocus()
+        }
+        UiButton {
+            objectName: "runContainer"
+            primary: true
+            glyph: "plus"
+            text: qsTr("Run")
+            hint: qsTr("Run a container (N)")
+            enabled: containers.mayChange
+            onClicked: workspace.beginRun()
+        }
+    }
+    ViewNotices {
+        id: notices
+
+        anchors.top: bar.bottom
+        width: parent.width
+        model: containers
+    }
+    UiSplit {
+        anchors.top: notices.bottom
+        anchors.bottom: parent.bottom
+        width: parent.width
+
+        Item {
+            visible: !(details.expanded && workspace.detailed)
+            SplitView.fillWidth: true
+            SplitView.minimumWidth: 320
+            clip: true
+
+            DataTable {
+                id: table
+
+                objectName: "containerTable"
+                anchors.fill: parent
+                focus: true
+                visible: !empty.visible
+                model: workspace.rows
+                label: workspace.title
+                columns: workspace.allColumns.filter(column => table.fits(column))
+            }
+            CollectionState {
+                id: empty
+
+                readonly property bool incomplete: containers.warnings.length > 0
+
+                anchors.fill: parent
+                model: workspace.rows
+                noun: qsTr("containers")
+                glyph: workspace.glyph
+                emptyTitle: empty.incomplete ? qsTr("No containers reported")
+                                             : qsTr("No containers")
+                emptyText: empty.incomplete
+                           ? qsTr("Some nodes cannot list their containers. See the warning above.")
+                           : qsTr("Run a container here, or start a unit that calls docker run.")
+                emptyAction: containers.mayChange && !empty.incomplete ? qsTr("Run a container")
+                                                                       : ""
+                onCreateWanted: workspace.beginRun()
+            }
+        }
+        ContainerDetails {
+            id: details
+
+            objectName: "containerDetails"
+            visible: workspace.detailed
+            SplitView.preferredWidth: Math.max(430, workspace.width * 0.46)
+            SplitView.minimumWidth: 430
+            model: containers
+            onUnitWanted: (unit, nodeId) => workspace.unitWanted(unit, nodeId)
+            onClosed: workspace.closeDetails()
+            onExpandedChanged: {
+                if (!details.expanded && !details.activeFocus)
+                    table.forceActiveFocus();
+            }
+        }
+    }
+    RunContainerDialog {
+        id: runDialog
+
+        model: containers
+    }
+}

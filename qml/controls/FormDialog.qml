@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// A dialog with a heading, form controls, an error line and one action.
+UiDialog {
+    id: dialog
+
+    property string text
+    property string errorText
+    property string actText
+    property string closeText: qsTr("Cancel")
+    property bool allowed: true
+    property alias fields: form.data
+
+    signal submitted
+
+    function submit(): void {
+        if (dialog.allowed)
+            dialog.submitted();
+    }
+
+    width: 560
+
+    contentItem: Column {
+        spacing: Theme.md
+
+        UiText {
+            width: parent.width
+            text: dialog.title
+            font.pixelSize: Theme.heading
+            font.weight: Font.DemiBold
+        }
+        UiText {
+            width: parent.width
+            visible: text !== ""
+            text: dialog.text
+            color: Theme.textMuted
+            wrapMode: Text.Wrap
+        }
+        Flow {
+            id: form
+
+            width: parent.width
+            spacing: Theme.md
+        }
+        UiText {
+            width: parent.width
+            visible: text !== ""
+            text: dialog.errorText
+            color: Theme.bad
+            wrapMode: Text.Wrap
+            maximumLineCount: 4
+            Accessible.role: Accessible.AlertMessage
+        }
+        Row {
+            anchors.right: parent.right
+            spacing: Theme.sm
+
+            UiButton {
+                text: dialog.closeText
+                onClicked: dialog.close()
+            }
+            UiButton {
+                objectName: "submitButton"
+                primary: true
+                text: dialog.actText
+                enabled: dialog.allowed
+                onClicked: dialog.submit()
+            }
+        }
+    }
+}

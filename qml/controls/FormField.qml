@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// A text field with its label above it.
+Column {
+    id: formField
+
+    required property string label
+    property alias text: input.text
+    property alias example: input.placeholderText
+
+    signal accepted
+
+    function edit(): void {
+        input.forceActiveFocus();
+        input.selectAll();
+    }
+
+    spacing: Theme.xs
+
+    FormLabel {
+        text: formField.label
+    }
+    UiField {
+        id: input
+
+        width: parent.width
+        label: formField.label
+        mono: true
+        onAccepted: formField.accepted()
+    }
+}

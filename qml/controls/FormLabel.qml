@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// The visible label of a form's control. The control carries the accessible name.
+UiText {
+    color: Theme.textMuted
+    font.pixelSize: Theme.small
+    Accessible.ignored: true
+}

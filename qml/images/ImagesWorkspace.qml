@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Controls.Basic
+import Quarterdeck
+import Quarterdeck.Models
+
+// The images of both runtimes on each node, and their transfers.
+Workspace {
+    id: workspace
+
+    readonly property ImageTable rows: images.table
+    // `from` is the minimum table width at which the column is shown.
+    readonly property var allColumns: [
+        {
+            "title": qsTr("State"),
+            "column": ImageTable.State,
+            "width": workspace.rows.unreachableCount > 0 ? 180 : 132,
+            "kind": "state"
+        },
+        {
+            "title": qsTr("Name"),
+            "column": ImageTable.Name,
+            "width": 0,
+            "kind": "text"
+        },
+        {
+            "title": qsTr("Node"),
+            "column": ImageTable.NodeName,
+            "width": 88,
+            "kind": "text"
+        },
+        {
+            "title": qsTr("Runtime"),
+            "column": ImageTable.Runtime,
+            "width": 80,
+            "kind": "text",
+            "from": 520
+        },
+        {
+            "title": qsTr("Size"),
+            "column": ImageTable.Size,
+            "width": 92,
+            "kind": "number",
+            "from": 620
+        },
+        {
+            "title": qsTr("Containers"),
+            "column": ImageTable.Containers,
+            "width": 100,
+            "kind": "number",
+            "from": 740
+        },
+        {
+            "title": qsTr("Imported"),
+            "column": ImageTable.Imported,
+            "width": 88,
+            "kind": "text",
+            "from": 700
+        },
+        {
+            "title": qsTr("Digest"),
+            "column": ImageTable.Digest,
+            "width": 116,
+            "kind": "mono",
+            "quiet": true,
+            "from": 1000
+        },
+        {
+            "title": qsTr("Created"),
+            "column": ImageTable.Created,
+            "width": 76,
+            "kind": "number",
+            "quiet": true,
+            "from": 880
+        }
+    ]
+
+    function focusFilter(): bool {
+        filter.forceActiveFocus();
+        return true;
+    }
+    function closeDetails(): void {
+        workspace.rows.currentKey = "";
+        table.forceActiveFocus();
+    }
+
+    title: qsTr("Images")
+    keyHelp: [
+        {
+            "keys": "P",
+            "what": qsTr("Pull an image")
+        },
+        {
+            "keys": "I",
+            "what": qsTr("Import an image archive")
+        },
+        {
+            "keys": "Del",
+            "what": qsTr("Remove the image from its node")
+        },
+        {
+            "keys": "Shift Del",
+            "what": qsTr("Remove the image from all nodes")
+        },
+        {
+            "keys": "Esc",
+            "what": qsTr("Close the details")
+        }
+    ]
+    Keys.onEscapePressed: workspace.closeDetails()
+    Keys.onDeletePressed: event => details.askToRemove(event.modifiers === Qt.ShiftModifier)
+    Keys.onPressed: event => {
+        event.accepted = images.mayChange && event.modifiers === Qt.NoModifier
+                && (event.key === Qt.Key_P || event.key === Qt.Key_I);
+        if (event.accepted && event.key === Qt.Key_P)
+            pullDialog.begin();
+        else if (event.accepted)
+            importDialog.begin();
+    }
+
+    ImagesModel {
+        id: images
+
+        session: workspace.session
+        active: workspace.visible
+    }
+    WorkspaceBar {
+        id: bar
+
+        width: parent.width
+        title: workspace.title
+        summary: workspace.rows.phase === LiveTable.Ready ? workspace.rows.summary : ""
+
+        TableFilter {
+            id: filter
+
+            objectName: "imageFilter"
+            width: workspace.width < 900 ? 180 : 240
+            label: qsTr("Filter images")
+            placeholderText: filter.label
+            model: workspace.rows
+            onDismissed: table.forceActiveFocus()
+        }
+        UiButton {
+            objectName: "pruneImages"
+            text: qsTr("Prune")
+            hint: qsTr("Remove the native runtime's unused pulled images")
+            enabled: images.mayChange
+            onClicked: pruneDialog.begin("")
+        }
+        UiButton {
+            objectName: "importImage"
+            glyph: "file"
+            text: qsTr("Import")
+            hint: qsTr("Distribute an image archive to every node (I)")
+            enabled: images.mayChange
+            onClicked: importDialog.begin()
+        }
+        UiButton {
+            objectName: "pullImage"
+            primary: true
+            glyph: "download"
+            text: qsTr("Pull")
+            hint: qsTr("Pull an image from its registry (P)")
+            enabled: images.mayChange
+            onClicked: pullDialog.begin()
+        }
+    }
+    ViewNotices {
+        id: notices
+
+        anchors.top: bar.bottom
+        width: parent.width
+        model: images
+    }
+    TransferList {
+        id: transfers
+
+        anchors.top: notices.bottom
+        width: parent.width
+        height: Math.min(implicitHeight, workspace.height * 0.35)
+        model: images
+    }
+    UiSplit {
+        anchors.top: transfers.bottom
+        anchors.bottom: parent.bottom
+        width: parent.width
+
+        Item {
+            SplitView.fillWidth: true
+            SplitView.minimumWidth: 320
+            clip: true
+
+            DataTable {
+                id: table
+
+                objectName: "imageTable"
+                anchors.fill: parent
+                focus: true
+                visible: !empty.visible
+                model: workspace.rows
+                label: workspace.title
+                columns: workspace.allColumns.filter(column => table.fits(column))
+            }
+            CollectionState {
+                id: empty
+
+                readonly property bool incomplete: images.warnings.length > 0
+
+                anchors.fill: parent
+                model: workspace.rows
+                noun: qsTr("images")
+                glyph: workspace.glyph
+                emptyTitle: empty.incomplete ? qsTr("No images reported") : qsTr("No images")
+                emptyText: empty.incomplete
+                           ? qsTr("Some nodes cannot list their images. See the warning above.")
+                           : qsTr("Pull an image from a registry, or import an archive.")
+                emptyAction: images.mayChange && !empty.incomplete ? qsTr("Import an archive") : ""
+                onCreateWanted: importDialog.begin()
+            }
+        }
+        ImageDetails {
+            id: details
+
+            objectName: "imageDetails"
+            visible: workspace.rows.currentCells.length > 0
+            SplitView.preferredWidth: 380
+            SplitView.minimumWidth: 360
+            model: images
+            onClosed: workspace.closeDetails()
+        }
+    }
+    PullImageDialog {
+        id: pullDialog
+
+        model: images
+    }
+    ImportImageDialog {
+        id: importDialog
+
+        model: images
+    }
+    AskDialog {
+        id: pruneDialog
+
+        title: qsTr("Prune unused images?")
+        text: qsTr("Every node removes the pulled images of the native runtime that no container "
+                   + "uses. Imported images and Docker's images stay.")
+        actText: qsTr("Prune")
+        danger: true
+        allowed: images.mayChange
+        onConfirmed: images.prune()
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// Uploads an image archive from this computer.
+FormDialog {
+    id: dialog
+
+    required property ImagesModel model
+
+    function begin(): void {
+        dialog.errorText = "";
+        dialog.open();
+        path.edit();
+    }
+
+    title: qsTr("Import an image archive")
+    text: qsTr("Choose a file from docker save, or an OCI archive. The image becomes available to "
+               + "both runtimes on every node.")
+    actText: qsTr("Import")
+    allowed: dialog.model.mayChange && path.text.trim() !== ""
+    onSubmitted: {
+        dialog.errorText = dialog.model.importFile(path.text.trim(), name.text.trim());
+        if (dialog.errorText === "")
+            dialog.close();
+    }
+
+    fields: [
+        FormField {
+            id: path
+
+            width: dialog.availableWidth - browse.width - Theme.md - 1
+            label: qsTr("File")
+            onAccepted: dialog.submit()
+        },
+        Item {
+            width: browse.width
+            height: path.height
+
+            UiButton {
+                id: browse
+
+                anchors.bottom: parent.bottom
+                glyph: "folder"
+                text: qsTr("Browse…")
+                onClicked: picker.source = "ArchivePicker.qml"
+            }
+            // Loaded on demand, because Qt's dialogs take long to load.
+            Loader {
+                id: picker
+            }
+            Connections {
+                target: picker.item
+                ignoreUnknownSignals: true
+
+                function onChosen(file: url): void {
+                    path.text = dialog.model.localPath(file);
+                }
+                function onDismissed(): void {
+                    Qt.callLater(() => picker.source = "");
+                    path.edit();
+                }
+            }
+        },
+        FormField {
+            id: name
+
+            width: dialog.availableWidth
+            label: qsTr("Image name")
+            example: qsTr("the names in the archive")
+            onAccepted: dialog.submit()
+        }
+    ]
+}
