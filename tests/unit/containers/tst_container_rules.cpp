@@ -108,11 +108,16 @@ private Q_SLOTS:
     {
         QRandomGenerator random(17);
         const QStringList pieces{"/", "/", "/", ":/", ":", ".", "..", "a", "b", ":ro", " "};
+        const auto randomText = [&] {
+            QString text;
+            for (int count = random.bounded(6); count > 0; --count)
+                text += pieces.at(random.bounded(int(pieces.size())));
+            return text;
+        };
         int accepted = 0;
         for (int round = 0; round < 20'000; ++round) {
-            QString text;
-            for (int count = random.bounded(10); count > 0; --count)
-                text += pieces.at(random.bounded(int(pieces.size())));
+            const QString source = randomText();
+            const QString text = u'/' + source + ":/" + randomText();
             const auto volume = parseVolume(text);
             if (!volume)
                 continue;
