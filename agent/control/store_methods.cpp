@@ -35,6 +35,10 @@ std::optional<QString> keyOf(const Call &call)
         call.reply(fail(code::denied, why));
         return std::nullopt;
     }
+    if ((key + u'/').startsWith(QLatin1String("/_qd/_secrets/"))) {
+        call.reply(fail(code::denied, QStringLiteral("Only agents can access /_qd/_secrets.")));
+        return std::nullopt;
+    }
     return key;
 }
 

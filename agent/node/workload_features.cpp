@@ -3,6 +3,7 @@
 
 #include "agent/containers/service.h"
 #include "agent/docker/engine.h"
+#include "agent/images/image_service.h"
 
 #include <unistd.h>
 
@@ -27,7 +28,7 @@ struct Workloads : QObject {
 
     std::unique_ptr<docker::Engine> docker;
 
-    control::Feature images;
+    std::unique_ptr<images::ImageService> images;
 
     control::Feature native;
 
@@ -53,7 +54,7 @@ control::Feature startWorkloads(const control::FeatureContext &context)
     all->docker = std::make_unique<docker::Engine>(context);
     runtimes.push_back(&all->docker->runtime());
 
-    // images
+    all->images = std::make_unique<images::ImageService>(context, &all->docker->images());
 
     // native
 

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/images/skopeo.h"
+
+#include "agent/images/catalog.h"
+#include "agent/images/engine/limits.h"
+#include "shared/base/text_file.h"
+
+#include <QDir>
+#include <QSysInfo>
+
+namespace qd::images {
+namespace {
+
+const QString kCredentialsKey = QStringLiteral("/_qd/_secrets/registries");
+
+QString goArchitecture()
+{
+    static const QMap<QString, QString> names{
+        {"x86_64", "amd64"}, {"i386", "386"}, {"power64", "ppc64le"}};
+    const QString own = QSysInfo::currentCpuArchitecture();
+    return names.value(own, own);
+}
+
+qint64 bytesIn(const QString &directory)
+{
+    qint64 total = 0;
+    for (const QFileInfo &file : QDir(directory).entryInfoList(QDir::Files))
+        total += file.size();
+    return total;
+}
+
+/// The file that `skopeo login` writes.
+Result<QJsonObject> readAuthFile(const QProcessEnvironment &environment)
+{
+    const QString runtime = environment.value("XDG_RUNTIME_DIR");
+    const QString path = environment.value(
+        "REGISTRY_AUTH_FILE",
+        runtime.isEmpty() ? "/run/containers/0/auth.json" : runtime + "/containers/auth.json");
+    if (!QFileInfo::exists(path))
+        return QJsonObject();
+    return readTextFile(path, kMaxConfigFileBytes)
+        .and_then([&path](const QByteArray &text) { return parseDocument(text, path); })
+        .map(&QJsonDocument::object);
+}
+
+} // namespace
+
+Skopeo::Skopeo(ImageStore::Staging staging)
+    : m_staging(std::move(staging))
+{
+    // Otherwise skopeo keeps a cache in /var/lib/containers, which only pushes would use.
+    m_environment.insert("_CONTAINERS_ROOTLESS_UID", "1");
+    m_environment.insert("XDG_DATA_HOME", *m_staging);
+}
+
+ToolCall Skopeo::call(const QStringList &arguments) const
+{
+    return {"skopeo", QStringList{"--tmpdir", *m_staging} + arguments, *m_staging, m_environment};
+}
+
+Task<> Skopeo::useCredentials(store::StoreClient *store)
+{
+    auto stored = co_await readKey(store, kCredentialsKey, true);
+    if (!stored) // a node without quorum can still pull
+        stored = co_await readKey(store, kCredentialsKey, false);
+    if (!stored)
+        co_return fail(stored.error());
+    const auto credentials = decodeCredentials(stored->value);
+    if (!credentials)
+        co_return fail(credentials.error());
+    if (credentials->auths.isEmpty())
+        co_return {};
+    auto file = readAuthFile(m_environment);
+    if (!file)
+        co_return fail(file.error());
+    QJsonObject auths = file->value(u"auths").toObject();
+    for (auto it = credentials->auths.cbegin(); it != credentials->auths.cend(); ++it)
+        auths.insert(it.key(), QJsonObject{{"auth", it.value()}});
+    file->insert(u"auths", auths);
+    // With --authfile, skopeo would no longer fall back to ~/.docker/config.json.
+    m_environment.remove("REGISTRY_AUTH_FILE");
+    m_environment.insert("XDG_RUNTIME_DIR", *m_staging);
+    const QString directory = *m_staging + "/containers";
+    co_return makeDirectory(directory).and_then(
+        [&] { return appendToFile(directory + "/auth.json", QJsonDocument(*file).toJson()); });
+}
+
+Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
+{
+    constexpr int maxNesting = 2;
+    Reference current = std::move(reference);
+    for (int depth = 0; depth < maxNesting; ++depth) {
+        const ToolCall inspect =
+            call({"--command-timeout", "2m", "inspect", "--raw", "docker://" + current.fullName()});
+        const auto bytes = co_await runTool(inspect);
+        if (!bytes)
+            co_return fail(bytes.error());
+        const auto document = parseDocument(*bytes, "the manifest");
+        if (!document)
+            co_return fail(document.error());
+        const QJsonObject object = document->object();
+        if (object[u"schemaVersion"] == 1)
+            co_return std::nullopt;
+        if (!current.digest.isEmpty() && Sha256::of(*bytes) != current.digest)
+            co_return fail(code::corrupt, "the manifest does not match its digest");
+        if (!object.contains(u"manifests"))
+            co_return parseManifest(*bytes);
+        current.digest = manifestForPlatform(object, goArchitecture());
+        if (current.digest.isEmpty())
+            break;
+    }
+    co_return fail(code::notFound, "there is no image for linux/" + goArchitecture());
+}
+
+Task<VerifiedImage>
+Skopeo::copy(QStringList source, QString message, qint64 totalBytes, Transfer *transfer)
+{
+    constexpr int stalledMs = 120'000;
+    const QString name = QStringLiteral("image-%1").arg(++m_copies);
+    const QString directory = *m_staging + u'/' + name;
+    const QString step = std::move(message);
+    QStringList arguments = std::move(source);
+    arguments = QStringList{"copy", "--quiet", "--remove-signatures"} + arguments;
+    arguments.append("dir:" + name);
+    const bool isDownload = arguments.join(u' ').contains(u"docker://");
+    qint64 copied = 0;
+    QElapsedTimer sinceProgress;
+    sinceProgress.start();
+    ToolCall tool = call(arguments);
+    tool.check = [&]() -> Result<void> {
+        if (const qint64 now = bytesIn(directory); std::exchange(copied, now) != now)
+            sinceProgress.start();
+        transfer->report(step, totalBytes > 0 ? qMin(copied, totalBytes) : copied, totalBytes);
+        if (isDownload && sinceProgress.hasExpired(stalledMs))
+            return fail(code::deadline, "the registry has sent no data for 2 minutes");
+        if (copied > (isDownload ? kMaxArchiveBytes : kMaxUnpackedBytes))
+            return fail(code::limit, "it is larger than the size limit for images");
+        return checkFreeSpace(*m_staging, 0);
+    };
+    transfer->report(step, 0, totalBytes);
+    if (const auto ran = co_await runTool(tool); !ran)
+        co_return fail(ran.error());
+    if (totalBytes > 0)
+        transfer->report(step, totalBytes, totalBytes);
+    transfer->report("Verifying");
+    auto verify = onWorker<VerifiedImage>([directory](const CancelFlag &cancelled) {
+        return verifyCopiedImage(directory, cancelled);
+    });
+    co_return co_await verify;
+}
+
+Task<> setCredentials(store::StoreClient *store, api::RegistryLogin login)
+{
+    const api::RegistryLogin request = std::move(login);
+    const auto registry = parseRegistry(request.name);
+    if (!registry)
+        co_return fail(registry.error());
+    const bool isLogout = request.password.isEmpty();
+    const QByteArray pair = (request.username + u':' + request.password).toUtf8();
+    if (!isLogout && (request.username.isEmpty() || request.username.contains(u':')))
+        co_return fail(code::badInput, "The user name must not be empty or contain \":\"");
+    if (pair.size() > kMaxCredentialBytes)
+        co_return fail(code::limit, "The user name and password are longer than 8 KiB");
+    const auto compute = [&](const QByteArray &value) -> Result<QByteArray> {
+        auto record = decodeCredentials(value);
+        if (!record)
+            return fail(record.error());
+        if (isLogout && record->auths.remove(*registry) == 0)
+            return fail(code::notFound, "none are stored");
+        if (!isLogout)
+            record->auths.insert(*registry, QString::fromLatin1(pair.toBase64()));
+        if (record->auths.size() > kMaxRegistryLogins)
+            return fail(code::limit, "credentials are already stored for 50 registries");
+        return encodeRecord(*record);
+    };
+    auto write = editKey(store, kCredentialsKey, compute);
+    const auto written = co_await write;
+    if (!written)
+        co_return fail(written.error().during("Cannot change the credentials for " + *registry));
+    co_return {};
+}
+
+} // namespace qd::images
