@@ -6,3 +6,4 @@ foreach(room ${rooms})
 endforeach()
 
 qd_program(quarterdeckd COMPONENT agent SOURCES main.cpp LINKS qd_config qd_node qd_localcluster)
+add_dependencies(quarterdeckd quarterdeck-monitor) # which runs native containers

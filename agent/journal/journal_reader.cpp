@@ -253,6 +253,11 @@ void JournalReader::appendCatalog(QByteArray &out) const
     free(text);
 }
 
+QByteArray JournalReader::field(const char *name) const
+{
+    return journal::valueOf(m_journal.get(), name);
+}
+
 JournalLine JournalReader::line() const
 {
     const auto text = [this](const char *field) {

@@ -37,6 +37,8 @@ public:
     qint64 seenUs() const { return m_seenUs; }
 
     JournalLine line() const;
+    /// The bytes of one field of the entry; empty if it has none.
+    QByteArray field(const char *name) const;
     /// The entry in the journal export format, with the fields that the query names.
     void appendTo(QByteArray &out) const;
 

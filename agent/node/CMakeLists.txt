@@ -4,6 +4,7 @@ qd_library(qd_node
           qd_images
           qd_enginelink
           qd_containers
+          qd_nativeruntime
           qd_events
           qd_docker
           qd_access

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/nativeruntime/monitor/commands.h"
+#include "agent/nativeruntime/monitor/descriptor_passing.h"
+#include "agent/nativeruntime/monitor/process.h"
+#include "agent/nativeruntime/monitor/protocol.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <dirent.h>
+#include <poll.h>
+#include <set>
+#include <sys/prctl.h>
+#include <sys/un.h>
+
+namespace qd::monitor {
+namespace {
+
+constexpr const char *kConsoleSocket = "console";
+
+/// runc sends the terminal's master to this socket. Its path is relative, so it is never too long.
+FileDescriptor listenForTerminal()
+{
+    FileDescriptor listener(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    memcpy(address.sun_path, kConsoleSocket, strlen(kConsoleSocket) + 1);
+    if (bind(listener.get(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0)
+        listen(listener.get(), 1);
+    return listener;
+}
+
+/// Repeats until a pass finds no new process, because a process may fork meanwhile.
+void killSession(pid_t leader)
+{
+    kill(leader, SIGKILL);
+    std::set<pid_t> killed{leader};
+    for (size_t known = 0; known != killed.size();) {
+        known = killed.size();
+        DIR *processes = opendir("/proc");
+        if (!processes)
+            return;
+        while (const dirent *entry = readdir(processes)) {
+            const pid_t pid = atoi(entry->d_name);
+            if (pid > 0 && getsid(pid) == leader && killed.insert(pid).second)
+                kill(pid, SIGKILL);
+        }
+        closedir(processes);
+    }
+}
+
+/// Returns the child's exit code. Kills its session if the agent disconnects first.
+int waitOrKill(pid_t pid)
+{
+    const FileDescriptor process = openProcess(pid);
+    pollfd watched[] = {{process.get(), POLLIN, 0}, {kExecChannel, POLLIN, 0}};
+    while (poll(watched, 2, -1) < 0 && errno == EINTR) {
+    }
+    if (watched[0].revents == 0)
+        killSession(pid);
+    return waitForExit(pid);
+}
+
+/// Returns the command's PID, or 0 after printing an error.
+pid_t startCommand(const RuncContainer &container, bool hasTerminal)
+{
+    Spawn runc;
+    runc.arguments = {container.program, "--root", container.stateDirectory, "--log", "/dev/null"};
+    runc.arguments.insert(runc.arguments.end(), {"exec", "--detach"});
+    runc.arguments.insert(runc.arguments.end(), {"--process", "process.json", "--pid-file", "pid"});
+    FileDescriptor listener;
+    if (hasTerminal) {
+        listener = listenForTerminal();
+        runc.arguments.insert(runc.arguments.end(), {"--console-socket", kConsoleSocket});
+    }
+    runc.arguments.push_back(container.id);
+    runc.descriptors = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
+    const pid_t runcPid = spawnProcess(std::move(runc));
+    if (runcPid < 0)
+        perror(container.program.c_str());
+    // Not interrupted by a disconnect: only runc's PID file says which process to kill.
+    if (waitForExit(runcPid) != 0)
+        return 0;
+    const pid_t pid = atoi(readSmallFile("pid").c_str());
+    SocketMessage started{kExecStarted, {}};
+    if (hasTerminal) {
+        const FileDescriptor connection(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+        started.descriptor = receiveMessage(connection.get()).descriptor;
+    }
+    if (pid > 0)
+        sendMessage(kExecChannel, std::move(started));
+    return pid;
+}
+
+} // namespace
+
+int execute(const RuncContainer &container, const std::string &directory, bool hasTerminal)
+{
+    const pid_t background = chdir(directory.c_str()) == 0 ? fork() : -1;
+    if (background < 0)
+        perror(directory.c_str());
+    if (background != 0)
+        return background < 0 ? 1 : 0;
+    setsid();
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t pid = startCommand(container, hasTerminal);
+    for (const char *name : {"process.json", "pid", kConsoleSocket})
+        unlink(name);
+    rmdir(directory.c_str());
+    if (pid <= 0)
+        return 1;
+    for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+        close(stream);
+    sendMessage(kExecChannel, {std::to_string(waitOrKill(pid)), {}});
+    return 0;
+}
+
+} // namespace qd::monitor

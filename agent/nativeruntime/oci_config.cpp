@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/nativeruntime/oci_config.h"
+
+#include <QJsonArray>
+#include <QSysInfo>
+#include <algorithm>
+#include <cerrno>
+#include <sched.h>
+
+namespace qd::nativeruntime {
+namespace {
+
+constexpr qint64 kCpuPeriodUs = 100'000;
+
+QJsonArray wordArray(const char *words)
+{
+    return QJsonArray::fromStringList(QString::fromLatin1(words).split(u' '));
+}
+
+QJsonObject kernelMount(const char *target, const char *type, const char *options)
+{
+    return {
+        {"destination", target}, {"type", type}, {"source", type}, {"options", wordArray(options)}};
+}
+
+QJsonArray ociMounts(const Launch &launch, const SandboxAccess &sandbox)
+{
+    QJsonArray mounts{
+        kernelMount("/proc", "proc", "nosuid noexec nodev"),
+        kernelMount("/dev", "tmpfs", "nosuid strictatime mode=755 size=65536k"),
+        kernelMount(
+            "/dev/pts", "devpts", "nosuid noexec newinstance ptmxmode=0666 mode=0620 gid=5"),
+        kernelMount("/dev/shm", "tmpfs", "nosuid noexec nodev mode=1777 size=65536k"),
+        kernelMount("/dev/mqueue", "mqueue", "nosuid noexec nodev"),
+        kernelMount("/sys", "sysfs", "nosuid noexec nodev ro"),
+        kernelMount("/sys/fs/cgroup", "cgroup", "nosuid noexec nodev relatime ro")};
+    QList<Mount> binds = launch.mounts;
+    for (const Mount &file : sandbox.files) {
+        const auto hasSameTarget = [&file](const Mount &one) { return one.target == file.target; };
+        if (std::ranges::none_of(launch.mounts, hasSameTarget))
+            binds.append({file.source, file.target, launch.readOnlyRoot});
+    }
+    for (const Mount &bind : std::as_const(binds)) {
+        // "rro" makes the mounts below the source read-only too.
+        const char *options = bind.readOnly ? "rbind rprivate ro rro" : "rbind rprivate";
+        mounts.append(QJsonObject{
+            {"destination", bind.target},
+            {"type", "bind"},
+            {"source", bind.source},
+            {"options", wordArray(options)}});
+    }
+    return mounts;
+}
+
+QJsonArray ociNamespaces(const SandboxAccess &sandbox)
+{
+    QJsonArray namespaces;
+    for (const char *type : {"mount", "pid", "ipc", "uts", "cgroup"})
+        namespaces.append(QJsonObject{{"type", type}});
+    if (sandbox.usesHostNetwork)
+        return namespaces;
+    QJsonObject network{{"type", "network"}};
+    if (!sandbox.namespacePath.isEmpty())
+        network.insert(u"path", sandbox.namespacePath);
+    namespaces.append(network);
+    return namespaces;
+}
+
+QJsonObject ociResources(const Limits &limits)
+{
+    // runc adds the rules for /dev/null, /dev/tty and the other standard devices.
+    const QJsonObject denyAll{{"allow", false}, {"access", "rwm"}};
+    QJsonObject resources{{"devices", QJsonArray{denyAll}}};
+    if (limits.memoryBytes > 0)
+        resources.insert(u"memory", QJsonObject{{"limit", limits.memoryBytes}});
+    if (limits.cpuMillicores > 0) {
+        const qint64 quotaUs = limits.cpuMillicores * (kCpuPeriodUs / 1000);
+        resources.insert(u"cpu", QJsonObject{{"quota", quotaUs}, {"period", kCpuPeriodUs}});
+    }
+    if (limits.maxProcesses > 0)
+        resources.insert(u"pids", QJsonObject{{"limit", limits.maxProcesses}});
+    return resources;
+}
+
+/// A deny list of the system calls that reach beyond a container without needing a capability.
+/// runc compiles the filter at each start, and an allow list would take ten times as long.
+QJsonObject ociSeccomp()
+{
+    const auto deny = [](const char *names, int error) {
+        return QJsonObject{
+            {"names", wordArray(names)}, {"action", "SCMP_ACT_ERRNO"}, {"errnoRet", error}};
+    };
+    QJsonObject newUserNamespace = deny("clone", EPERM);
+    const QJsonObject hasFlag{
+        {"index", 0},
+        {"value", CLONE_NEWUSER},
+        {"valueTwo", CLONE_NEWUSER},
+        {"op", "SCMP_CMP_MASKED_EQ"}};
+    newUserNamespace.insert(u"args", QJsonArray{hasFlag});
+    const QJsonArray rules{
+        deny(
+            "add_key bpf keyctl open_by_handle_at perf_event_open request_key setns syslog "
+            "unshare uselib userfaultfd",
+            EPERM),
+        // A filter cannot read the flags of clone3. Programs fall back on ENOSYS.
+        deny("clone3 io_uring_setup", ENOSYS), newUserNamespace};
+    QJsonObject seccomp{{"defaultAction", "SCMP_ACT_ALLOW"}, {"syscalls", rules}};
+    // Without an entry, a program of the 32-bit architecture would be killed.
+    if (QSysInfo::buildCpuArchitecture() == u"x86_64")
+        seccomp.insert(u"architectures", wordArray("SCMP_ARCH_X86_64 SCMP_ARCH_X86"));
+    else if (QSysInfo::buildCpuArchitecture() == u"arm64")
+        seccomp.insert(u"architectures", wordArray("SCMP_ARCH_AARCH64 SCMP_ARCH_ARM"));
+    return seccomp;
+}
+
+} // namespace
+
+QJsonObject ociProcess(const Process &process, const Credentials &user)
+{
+    QJsonArray groups;
+    for (const qint64 group : user.groups)
+        groups.append(group);
+    const QJsonArray capabilities = QJsonArray::fromStringList(process.capabilities);
+    QJsonObject sets{{"bounding", capabilities}};
+    if (user.uid == 0) {
+        sets.insert(u"effective", capabilities);
+        sets.insert(u"permitted", capabilities);
+    }
+    const QStringList environment =
+        mergeEnvironment({QStringLiteral("HOME=") + user.home}, process.environment);
+    return {
+        {"args", QJsonArray::fromStringList(process.arguments)},
+        {"env", QJsonArray::fromStringList(environment)},
+        {"cwd", process.workingDirectory},
+        {"user", QJsonObject{{"uid", user.uid}, {"gid", user.gid}, {"additionalGids", groups}}},
+        {"capabilities", sets},
+        {"oomScoreAdj", 0}};
+}
+
+QJsonObject ociConfig(
+    const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
+    const QString &cgroup)
+{
+    QJsonObject platform{
+        {"namespaces", ociNamespaces(sandbox)},
+        {"cgroupsPath", cgroup}, // relative: below the unit's cgroup
+        {"resources", ociResources(launch.limits)},
+        {"seccomp", ociSeccomp()},
+        {"maskedPaths",
+         wordArray("/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
+                   "/proc/sched_debug /proc/scsi /proc/timer_list /proc/timer_stats "
+                   "/sys/devices/virtual/powercap /sys/firmware")},
+        {"readonlyPaths", wordArray("/proc/bus /proc/fs /proc/irq /proc/sys /proc/sysrq-trigger")}};
+    if (!sandbox.usesHostNetwork) // as in Docker, any user may bind low ports and send pings
+        platform.insert(
+            u"sysctl", QJsonObject{
+                           {"net.ipv4.ip_unprivileged_port_start", "0"},
+                           {"net.ipv4.ping_group_range", "0 2147483647"}});
+    QJsonObject config{
+        {"ociVersion", "1.0.2"},
+        {"root", QJsonObject{{"path", "rootfs"}, {"readonly", launch.readOnlyRoot}}},
+        {"hostname", sandbox.hostname},
+        {"process", ociProcess(launch.process, user)},
+        {"mounts", ociMounts(launch, sandbox)},
+        {"linux", platform}};
+    if (!sandbox.readyHook.isEmpty()) {
+        const QJsonObject hook{
+            {"path", sandbox.readyHook.first()},
+            {"args", QJsonArray::fromStringList(sandbox.readyHook)}};
+        config.insert(u"hooks", QJsonObject{{"createRuntime", QJsonArray{hook}}});
+    }
+    return config;
+}
+
+} // namespace qd::nativeruntime

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/nativeruntime/launch.h"
+#include "agent/nativeruntime/monitor/protocol.h"
+
+/// The stored description of a container. Pure.
+namespace qd::nativeruntime {
+
+inline constexpr int kRecordVersion = 1;
+inline constexpr qsizetype kMaxRecordBytes = 16 << 20;
+
+struct Record {
+    int version = kRecordVersion;
+    QString id;
+    QString name;
+    QString image;
+    QString imageDigest;
+    QString imageRoot;
+    QDateTime created;
+    Launch launch;
+    SandboxSpec sandbox;
+    QD_FIELDS(version, id, name, image, imageDigest, imageRoot, created, launch, sandbox)
+};
+
+QByteArray encodeRecord(const Record &record);
+/// Errors: code::corrupt, or code::unsupported for a later version.
+Result<Record> decodeRecord(const QByteArray &json);
+
+/// 32 lower-case hexadecimal digits.
+bool isContainerId(const QString &text);
+QString unitName(const Record &record);
+
+/// The container as clients see it.
+Container toContainer(const Record &record, const monitor::Status &status, const QString &address);
+
+/// The status of a container whose monitor is gone, given its last report. `nowMs` becomes the
+/// finish time if the report has none.
+monitor::Status finalStatus(monitor::Status last, bool hasRebooted, qint64 nowMs);
+
+/// Whether the restart policy applies to a container that lost its monitor and was not stopped by
+/// request. `last` is the monitor's last report.
+bool shouldRestart(const QString &policy, const monitor::Status &last, bool hasRebooted);
+
+} // namespace qd::nativeruntime

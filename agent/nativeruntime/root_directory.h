@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/nativeruntime/users.h"
+#include "shared/base/file_descriptor.h"
+
+namespace qd::nativeruntime {
+
+/// The root of an image or a container. This is the agent's only way to the files in it: symbolic
+/// links and ".." resolve inside the root, also while the container changes them.
+class RootDirectory {
+public:
+    static Result<RootDirectory> open(const QString &path);
+
+    /// Reads a regular file. Errors: code::notFound, code::limit, code::badInput for another type
+    /// of file, code::io.
+    Result<QByteArray> readFile(const QString &path, qsizetype maxBytes) const;
+    /// An O_PATH descriptor. Error code::notFound also if the path is not a directory.
+    Result<FileDescriptor> openDirectory(const QString &path) const;
+    /// Resolves USER[:GROUP] with the account files in this root; they may be missing.
+    Result<Credentials> lookUpUser(const QString &spec) const;
+
+private:
+    explicit RootDirectory(FileDescriptor root)
+        : m_root(std::move(root))
+    {
+    }
+    Result<FileDescriptor> resolve(const QString &path, int flags) const;
+
+    FileDescriptor m_root;
+};
+
+} // namespace qd::nativeruntime
