@@ -4,6 +4,7 @@
 #include "agent/containers/service.h"
 #include "agent/docker/engine.h"
 #include "agent/images/image_service.h"
+#include "agent/nativeruntime/native_runtime.h"
 
 #include <unistd.h>
 
@@ -30,7 +31,7 @@ struct Workloads : QObject {
 
     std::unique_ptr<images::ImageService> images;
 
-    control::Feature native;
+    std::unique_ptr<nativeruntime::NativeRuntime> native;
 
     control::Feature containers;
 };
@@ -56,7 +57,8 @@ control::Feature startWorkloads(const control::FeatureContext &context)
 
     all->images = std::make_unique<images::ImageService>(context, &all->docker->images());
 
-    // native
+    all->native = std::make_unique<nativeruntime::NativeRuntime>(context, *all->images);
+    runtimes.push_back(all->native.get());
 
     all->containers = std::make_unique<containers::Service>(context, runtimes);
 
