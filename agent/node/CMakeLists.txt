@@ -8,4 +8,5 @@ qd_library(qd_node
           qd_events
           qd_docker
           qd_access
+          qd_network
           Qt6::Core Qt6::Network PkgConfig::SYSTEMD)

@@ -4,7 +4,9 @@
 #include "agent/containers/service.h"
 #include "agent/docker/engine.h"
 #include "agent/images/image_service.h"
+#include "agent/membership/identity.h"
 #include "agent/nativeruntime/native_runtime.h"
+#include "agent/network/service.h"
 
 #include <unistd.h>
 
@@ -50,7 +52,12 @@ control::Feature startWorkloads(const control::FeatureContext &context)
     auto all = std::make_unique<Workloads>();
     std::vector<containers::Runtime *> runtimes;
 
-    // network
+    NodePaths paths;
+    paths.state = context.workloads.stateDirectory;
+    all->network = network::start(context, [paths] {
+        const auto identity = loadIdentity(paths);
+        return identity && identity->removed;
+    });
 
     all->docker = std::make_unique<docker::Engine>(context);
     runtimes.push_back(&all->docker->runtime());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/builtin_units.h"
 
+#include "agent/units/engine/flannel_units.h"
+
 #include <QMap>
 
 namespace qd::units {
@@ -51,6 +53,8 @@ TimeoutStartSec=90
 ExecStart=/bin/sh -c 'until test -e "$$0"; do sleep 0.1; done' "@RUN@/store.ready"
 ExecStop=/bin/echo "The scheduler keeps running: it is part of quarterdeckd."
 )"},
+    {"flanneld.service", kFlanneldService},
+    {"early-docker.target", kEarlyDockerTarget},
     {"basic.target", "[Unit]\nDescription=Basic System\nRequires=sysinit.target\n"
                      "Wants=sockets.target timers.target paths.target slices.target\n"
                      "After=sysinit.target sockets.target paths.target slices.target\n"},

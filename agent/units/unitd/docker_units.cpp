@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/unitd/docker_units.h"
 
+#include "agent/units/engine/flannel_units.h"
+
 #include <QFile>
 #include <QStandardPaths>
 
@@ -20,8 +22,8 @@ WantedBy=sockets.target
 constexpr char kOwnDockerService[] = R"unit([Unit]
 Description=Docker Application Container Engine
 Requires=docker.socket
-Wants=early-docker.target overlay-wait.service
-After=docker.socket early-docker.target overlay-wait.service flanneld.service network.target
+Wants=early-docker.target
+After=docker.socket early-docker.target flanneld.service network.target
 [Service]
 Type=notify
 EnvironmentFile=-/run/flannel_docker_opts.env
@@ -68,8 +70,8 @@ constexpr char kHostDockerService[] =
     R"(# Stopping this unit leaves the machine's Docker running.
 [Unit]
 Description=Docker Application Container Engine (provided by the machine)
-Wants=early-docker.target overlay-wait.service
-After=early-docker.target overlay-wait.service flanneld.service
+Wants=early-docker.target
+After=early-docker.target flanneld.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
@@ -86,9 +88,9 @@ ExecStart=/bin/sh -c 'echo "$$0"; exit 1' "@REASON@"
 
 DockerUnits failingDockerService(const char *reason)
 {
+    const QByteArray text = QByteArray(kNoDockerService).replace("@REASON@", reason);
     return {
-        {{QStringLiteral("docker.service"),
-          QByteArray(kNoDockerService).replace("@REASON@", reason)}}};
+        {{QStringLiteral("docker.service"), text}, {QStringLiteral("early-docker.service"), text}}};
 }
 
 } // namespace
@@ -108,11 +110,13 @@ DockerUnits dockerUnits(DockerMode mode, const QString &runDirectory)
             "For a local cluster, ./qd run downloads it.");
     const auto expand = [&](const char *text) {
         return QByteArray(text)
-            .replace("@DOCKERD@", QFile::encodeName(dockerd))
+            .replace("@DOCKERD@", dockerd.isEmpty() ? "dockerd" : QFile::encodeName(dockerd))
             .replace("@RUN@", runDirectory.toUtf8().replace('%', "%%"));
     };
     return {
         {{QStringLiteral("docker.socket"), expand(isOwn ? kOwnDockerSocket : kHostDockerSocket)},
+         {QStringLiteral("early-docker.socket"), kEarlyDockerSocket},
+         {QStringLiteral("early-docker.service"), expand(kEarlyDockerService)},
          {QStringLiteral("docker.service"),
           expand(isOwn ? kOwnDockerService : kHostDockerService)}},
         isOwn};

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/task.h"
+
+namespace qd::network {
+
+/// Queues a restart of docker.service if dockerd runs, under the node's unit engine or else under
+/// the machine's systemd. Returns whether it did.
+Task<bool> restartRunningDocker(QString engineSocket);
+
+} // namespace qd::network

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/driver/firewall.h"
+
+#include "agent/network/engine/firewall_rules.h"
+
+#include <QFile>
+#include <QProcess>
+#include <QStandardPaths>
+
+namespace qd::network {
+namespace {
+
+constexpr int kIptablesTimeoutMs = 30'000;
+
+Result<QByteArray>
+runIptables(const QString &name, const QStringList &arguments, const QByteArray &input = {})
+{
+    QString program = QStandardPaths::findExecutable(name);
+    if (program.isEmpty())
+        program = QStandardPaths::findExecutable(name, {"/usr/sbin", "/sbin"});
+    if (program.isEmpty())
+        return fail(code::notFound, name + " was not found; install the package iptables");
+    QProcess process;
+    process.start(program, arguments);
+    process.write(input);
+    process.closeWriteChannel();
+    if (!process.waitForFinished(kIptablesTimeoutMs))
+        return fail(code::io, name + ": " + process.errorString());
+    if (process.exitStatus() != QProcess::NormalExit || process.exitCode() != 0) {
+        return fail(
+            code::io,
+            name + " failed: " + QString::fromUtf8(process.readAllStandardError()).simplified());
+    }
+    return process.readAllStandardOutput();
+}
+
+} // namespace
+
+Result<void> syncFirewall(const std::optional<LocalNetwork> &local)
+{
+    const auto done =
+        runIptables(QStringLiteral("iptables-save"), {})
+            .and_then([&local](const QByteArray &saved) {
+                const QByteArray changes = firewallChanges(saved, local);
+                if (changes.isEmpty())
+                    return Result<QByteArray>();
+                return runIptables(
+                    QStringLiteral("iptables-restore"), {"--noflush", "--wait=10"}, changes);
+            });
+    if (!done)
+        return fail(done.error().during(QStringLiteral("Cannot update the firewall")));
+    return {};
+}
+
+Result<void> enableForwarding()
+{
+    QFile file(QStringLiteral("/proc/sys/net/ipv4/ip_forward"));
+    if (file.open(QIODevice::ReadOnly) && file.read(1) == "1")
+        return {};
+    file.close();
+    if (file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) && file.write("1") == 1)
+        return {};
+    return fail(code::io, "Cannot set net.ipv4.ip_forward: " + file.errorString());
+}
+
+} // namespace qd::network

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/driver/kernel_monitor.h"
+
+#include "agent/network/engine/firewall_rules.h"
+
+#include <netlink/msg.h>
+#include <sys/socket.h>
+
+#include <linux/neighbour.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/rtnetlink.h>
+
+namespace qd::network {
+namespace {
+
+constexpr qsizetype kMaxEventBytes = 32 << 10;
+/// A flood of events must not hold up the event loop.
+constexpr int kEventBatch = 256;
+
+} // namespace
+
+Result<std::unique_ptr<KernelMonitor>> KernelMonitor::open(Callbacks callbacks)
+{
+    std::unique_ptr<KernelMonitor> monitor(new KernelMonitor);
+    const quint32 groups = RTMGRP_LINK | RTMGRP_NEIGH | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE |
+                           1U << (RTNLGRP_IPV4_NETCONF - 1);
+    auto network = subscribe(
+        NETLINK_ROUTE, groups, std::bind_front(&KernelMonitor::affectsNetwork, monitor.get()),
+        std::move(callbacks.networkChanged));
+    if (!network)
+        return fail(network.error().during(QStringLiteral("Cannot subscribe to netlink events")));
+    monitor->m_network = std::move(*network);
+
+    // Every event about the overlay's chains, or about a jump to them, contains their name.
+    const auto namesChain = [](QByteArrayView datagram) { return datagram.contains(kChainPrefix); };
+    auto firewall = subscribe(
+        NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1), namesChain,
+        std::move(callbacks.firewallChanged));
+    if (firewall) // the kernel may lack nftables
+        monitor->m_firewall = std::move(*firewall);
+    return monitor;
+}
+
+bool KernelMonitor::setInterfaces(int uplink, int device)
+{
+    const bool areNew = m_uplink != uplink || m_device != device;
+    m_uplink = uplink;
+    m_device = device;
+    return areNew;
+}
+
+Result<KernelMonitor::Subscription> KernelMonitor::subscribe(
+    int protocol, quint32 groups, Filter isRelevant, std::function<void()> changed)
+{
+    FileDescriptor events(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol));
+    const int fd = events.get();
+    const sockaddr_nl address{AF_NETLINK, 0, 0, groups};
+    if (fd < 0 || bind(fd, reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0)
+        return fail(code::io, qt_error_string(errno));
+    auto notifier = std::make_unique<QSocketNotifier>(fd, QSocketNotifier::Read);
+    const auto drain = [fd, isRelevant = std::move(isRelevant), changed = std::move(changed)] {
+        QByteArray buffer(kMaxEventBytes, Qt::Uninitialized);
+        bool hasChanged = false;
+        for (int i = 0; i < kEventBatch; ++i) {
+            const ssize_t size = recv(fd, buffer.data(), size_t(buffer.size()), 0);
+            if (size < 0 && errno != ENOBUFS) // ENOBUFS: events were lost
+                break;
+            hasChanged = hasChanged || size < 0 || isRelevant(QByteArrayView(buffer).first(size));
+        }
+        if (hasChanged)
+            changed();
+    };
+    QObject::connect(notifier.get(), &QSocketNotifier::activated, drain);
+    return Subscription{std::move(events), std::move(notifier)};
+}
+
+bool KernelMonitor::affectsNetwork(QByteArrayView datagram) const
+{
+    int remaining = int(datagram.size());
+    auto *message = reinterpret_cast<nlmsghdr *>(const_cast<char *>(datagram.data()));
+    for (; nlmsg_ok(message, remaining); message = nlmsg_next(message, &remaining)) {
+        const void *body = nlmsg_data(message);
+        const int type = message->nlmsg_type;
+        bool isRelevant = true;
+        if (type == RTM_NEWLINK || type == RTM_DELLINK) {
+            const int index = static_cast<const ifinfomsg *>(body)->ifi_index;
+            isRelevant = index == m_uplink || index == m_device;
+        } else if (type == RTM_NEWNEIGH || type == RTM_DELNEIGH) {
+            isRelevant = static_cast<const ndmsg *>(body)->ndm_ifindex == m_device;
+        } else if (type == RTM_NEWNETCONF || type == RTM_DELNETCONF) {
+            // A new or deleted interface reports all its settings; a change reports only one.
+            constexpr int indexAndOneSetting = 20;
+            isRelevant = type == RTM_NEWNETCONF && nlmsg_datalen(message) <= indexAndOneSetting;
+        }
+        if (isRelevant)
+            return true;
+    }
+    return false;
+}
+
+} // namespace qd::network

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/control/feature.h"
+#include "agent/network/driver/host.h"
+#include "agent/network/driver/kernel_monitor.h"
+#include "agent/network/lease_keeper.h"
+#include "agent/network/unit_link.h"
+#include "shared/model/cluster_event.h"
+#include "shared/model/overlay.h"
+
+namespace qd::network {
+
+/// Runs this node's part of the overlay. Every change of the store, the kernel or the options
+/// schedules a pass, which derives the desired state and applies the difference.
+class Overlay : public QObject {
+public:
+    struct Setup {
+        store::StoreClient &store;
+        const control::Membership &membership;
+        const Clock &clock;
+        control::EventSink &events;
+        QString machineId;
+        QString engineSocket;
+        control::WorkloadSettings settings;
+    };
+    using Publish = std::function<void(const OverlayNode &)>;
+    struct ProbeTarget {
+        Ipv4 address = 0;
+        QString timeoutAdvice;
+    };
+
+    /// `units` must outlive it. `publish` receives every new state.
+    Overlay(Setup setup, const UnitLink &units, Publish publish);
+    ~Overlay() override;
+
+    /// Reads flannel's options again and checks everything.
+    void reload();
+    /// For a node that has left the cluster, just before the agent exits. Blocks.
+    void removeNow();
+
+    const QString &prefix() const { return m_options.prefix; }
+    Result<Ipv4> probeSource() const;
+    Result<ProbeTarget> probeTarget(const QString &nodeId) const;
+
+private:
+    /// What one pass found.
+    struct Findings {
+        QStringList errors;
+        QString waitingFor;
+        QStringList warnings;
+    };
+
+    void schedule(int delayMs = 0);
+    void runPass();
+    Task<> pass();
+    Task<> connectStore();
+    Task<> applyAssignment(Plan plan);
+    Task<> removeNetwork();
+    Task<> updateDocker();
+    void applyOptions();
+    Result<void> readOptions();
+    void followStore(const Uplink &uplink);
+    void adopt(const QByteArray &configText, const NetworkConfig &config, const Subnet &subnet);
+    void selectPeers(Assignment &assignment, Ipv4 publicIp);
+    void noteReport(const HostReport &report);
+    void publishState();
+    void record(ClusterEvent::Severity severity, const char *kind, const QString &message);
+
+    Setup m_setup;
+    const UnitLink &m_units;
+    Publish m_publish;
+    HostPaths m_paths;
+    FlannelOptions m_options;
+    bool m_hasOptions = false;
+    QString m_optionsError;
+
+    std::optional<Assignment> m_assignment; ///< the desired one
+    std::optional<Subnet> m_previousSubnet;
+    std::optional<Plan> m_applied; ///< set if the last attempt to apply it succeeded
+    QMap<Subnet, QString> m_peerErrors;
+    std::optional<qint64> m_configMissingSinceMs;
+    bool m_needsReload = false;
+    bool m_needsFirewallCheck = true;
+    bool m_needsDockerRestart = false;
+    bool m_needsAnotherPass = false;
+    Findings m_findings;
+    OverlayNode m_published;
+    QStringList m_reportedProblems;
+
+    Host m_host;
+    std::unique_ptr<KernelMonitor> m_monitor;
+    std::unique_ptr<Registry> m_registry;
+    std::unique_ptr<LeaseKeeper> m_keeper;
+    QTimer m_timer;
+    TaskHandle m_pass;
+    TaskHandle m_connecting;
+};
+
+} // namespace qd::network
