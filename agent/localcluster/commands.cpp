@@ -245,7 +245,7 @@ Result<void> up(const LocalOptions &options)
     if (started)
         started = cluster->up();
     if (!started && !cluster->hasRunningNode())
-        stopSwitch(cluster->dir);
+        (void)cluster->down(); // stops the switch
     if (started)
         warnIfLimitsAreNotEnforced(*cluster);
     return started;

@@ -3,6 +3,7 @@
 
 #include "agent/localcluster/machine.h"
 #include "agent/localcluster/network_switch.h"
+#include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/ownership.h"
 #include "agent/localcluster/ports.h"
 #include "agent/localcluster/power.h"
@@ -178,6 +179,8 @@ Result<void> LocalCluster::requireOwnNetworkSupport() const
     };
     if (geteuid() != 0)
         return refuse("need root or sudo");
+    if (!hasOverlayFilesystem())
+        return refuse("need a kernel with overlayfs");
     for (const NodeSpec &spec : nodes) {
         if (!spec.host.isEmpty())
             return refuse("cannot be run by a --host program");

@@ -6,10 +6,14 @@
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
+#include <algorithm>
+#include <array>
+#include <cerrno>
 #include <cstdio>
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 namespace qd::host {
 
@@ -18,6 +22,9 @@ namespace {
 /// The host's own Docker and containerd must not show through, in data or in configuration.
 constexpr std::array kPrivateDirectories{
     "/etc/docker", "/etc/containerd", "/var/lib/docker", "/var/lib/containerd", "/var/lib/cni"};
+/// Mount points on a host that is itself a container. The node has its own.
+constexpr std::array kPrivateFiles{
+    "/etc/hosts", "/etc/resolv.conf", "/etc/hostname", "/etc/environment", "/etc/machine-id"};
 
 /// A directory that stays reachable after something has been mounted over it. Its path also
 /// contains none of the characters that are special in mount options.
@@ -88,8 +95,8 @@ QStringList pathsToKeep(const QString &directory, const NodeNetwork &network)
         const auto contains = [&path](const QString &parent) {
             return path == parent || path.startsWith(parent + u'/');
         };
-        if (path.startsWith(directory + u'/') && QFileInfo(path).isDir() &&
-            std::ranges::none_of(kept, contains) &&
+        if (path.startsWith(directory + u'/') && QFileInfo::exists(path) &&
+            std::ranges::none_of(kept, contains) && std::ranges::none_of(kPrivateFiles, contains) &&
             std::ranges::none_of(kPrivateDirectories, contains))
             kept.append(path);
     }
@@ -198,6 +205,13 @@ Result<void> mountSysfs()
 }
 
 } // namespace
+
+bool hasOverlayFilesystem()
+{
+    // Unlike /proc/filesystems, this loads the module.
+    const FileDescriptor context(int(syscall(SYS_fsopen, "overlay", 0)));
+    return context.isValid() || errno != ENODEV;
+}
 
 Result<void> mountNodeFilesystem(const NodeSpec &spec, const NodeNetwork &network)
 {

@@ -5,6 +5,8 @@
 
 namespace qd::host {
 
+bool hasOverlayFilesystem();
+
 /// Gives a node with its own network its own /etc, /opt, /var/lib and /sys, and the cluster's
 /// tools. Call it in the node's mount and network namespaces, after making the mounts private. The
 /// node's changes are kept in NodeSpec::diskDir().

@@ -49,7 +49,10 @@ bool isForeign(const QString &path)
 
 void returnProfileToUser(const LocalCluster &cluster)
 {
-    returnTree(cluster.dir + "/console", {});
+    QStringList nodes;
+    for (const NodeSpec &spec : cluster.nodes)
+        nodes.append(spec.dir);
+    returnTree(cluster.dir, nodes);
 }
 
 void returnFilesToUser(const LocalCluster &cluster)

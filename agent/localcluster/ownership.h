@@ -6,7 +6,7 @@
 /// A cluster with its own network runs as root, often through sudo, in a user's directory.
 namespace qd::host {
 
-/// Under sudo, gives the console profile to the invoking user.
+/// Under sudo, gives the console profile, and all else outside the nodes, to the invoking user.
 void returnProfileToUser(const LocalCluster &cluster);
 
 /// Under sudo, gives root's files in a stopped cluster to the invoking user, who can then start it
