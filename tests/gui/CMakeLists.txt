@@ -13,4 +13,4 @@ qd_test(tst_events_window SOURCES tst_events_window.cpp desk.h LINKS ${window} L
 qd_test(tst_fleet_window SOURCES tst_fleet_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_terminal_window SOURCES tst_terminal_window.cpp desk.h ssh_server.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_access_window SOURCES tst_access_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
-qd_test(tst_containers_window SOURCES tst_containers_window.cpp desk.h LINKS ${window} LABEL gui AREA containers TIMEOUT 240)
+qd_test(tst_containers_window AREA containers SOURCES tst_containers_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
