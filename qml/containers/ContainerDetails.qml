@@ -186,16 +186,19 @@ DetailPane {
                             "label": qsTr("Finished"),
                             "value": details.container.state === "Exited"
                                      ? Format.moment(details.container.finished) : ""
+                        },
+                        {
+                            "label": qsTr("Unit"),
+                            "value": details.container.unit ?? ""
                         }
                     ]
                 }
-                LinkRow {
+                UiButton {
                     objectName: "containerUnit"
-                    width: parent.width
-                    visible: text !== ""
-                    text: details.container.unit ?? ""
-                    note: qsTr("go to the owning unit")
-                    tone: Tone.Neutral
+                    visible: (details.container.unit ?? "") !== ""
+                    glyph: "link"
+                    text: qsTr("Go to unit")
+                    hint: qsTr("Show the unit that owns this container (U)")
                     onClicked: details.showUnit()
                 }
             }

@@ -20,20 +20,29 @@ Item {
     CodeEditor {
         objectName: "containerJson"
         anchors.fill: parent
+        anchors.topMargin: copy.height + Theme.sm
         visible: !placeholder.visible
         label: qsTr("Container configuration")
         readOnly: true
         text: PlainText.visible(inspection.text)
     }
+    UiText {
+        x: Theme.lg
+        width: copy.x - x - Theme.sm
+        height: copy.height
+        visible: !placeholder.visible
+        text: qsTr("Includes the environment, which may hold secrets.")
+        color: Theme.textMuted
+        font.pixelSize: Theme.small
+    }
     UiButton {
+        id: copy
+
         objectName: "copyContainerJson"
-        anchors.top: parent.top
         anchors.right: parent.right
-        anchors.margins: Theme.sm
         anchors.rightMargin: Theme.lg
         visible: !placeholder.visible
         text: qsTr("Copy")
-        hint: qsTr("Copy the configuration, including its environment variables")
         onClicked: PlainText.copy(inspection.text)
     }
     StateView {

@@ -58,6 +58,7 @@ Item {
                 use: usage.network
                 samples: usage.samples
                 legend: true
+                note: words.join(", ") + " " + unit
                 decimals: 1
             }
         }

@@ -15,7 +15,7 @@ Workspace {
         {
             "title": qsTr("State"),
             "column": ContainerTable.State,
-            "width": workspace.rows.unreachableCount > 0 ? 190 : 124,
+            "width": 124 + table.extraWidth,
             "kind": "state"
         },
         {
@@ -29,20 +29,21 @@ Workspace {
             "column": ContainerTable.ImageName,
             "width": 0,
             "kind": "text",
-            "from": 520
+            "from": 490
         },
         {
             "title": qsTr("Node"),
             "column": ContainerTable.NodeName,
             "width": 88,
-            "kind": "text"
+            "kind": "text",
+            "from": 335
         },
         {
             "title": qsTr("Runtime"),
             "column": ContainerTable.Runtime,
             "width": 80,
             "kind": "text",
-            "from": 700
+            "from": 660
         },
         {
             "title": qsTr("Address"),
@@ -63,7 +64,7 @@ Workspace {
             "column": ContainerTable.Owner,
             "width": 0,
             "kind": "text",
-            "from": 700
+            "from": 760
         },
         {
             "title": qsTr("Created"),
@@ -71,7 +72,7 @@ Workspace {
             "width": 76,
             "kind": "number",
             "quiet": true,
-            "from": 640
+            "from": 570
         }
     ]
 
@@ -206,6 +207,7 @@ Workspace {
                 visible: !empty.visible
                 model: workspace.rows
                 label: workspace.title
+                extraWidth: workspace.rows.unreachableCount > 0 ? 60 : 0 // for "(last known)"
                 columns: workspace.allColumns.filter(column => table.fits(column))
             }
             CollectionState {

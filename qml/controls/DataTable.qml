@@ -34,6 +34,8 @@ FocusScope {
         120, (list.width - Theme.md * 2 - table.fixedWidth) / Math.max(1, table.flexCount))
     readonly property real lowest: Math.max(0, list.contentHeight - list.height)
     property alias view: list
+    // Width that the columns need beyond what their `from` values assume.
+    property int extraWidth: 0
 
     signal activated(string key)
 
@@ -47,7 +49,7 @@ FocusScope {
 
     // Whether the table is wide enough for a column that has a minimum table width, `from`.
     function fits(column: var): bool {
-        return !column.from || table.width - table.ageWidth >= column.from;
+        return !column.from || table.width - table.ageWidth - table.extraWidth >= column.from;
     }
     function widthOf(column: var): real {
         return column.width === 0 ? table.flexWidth : column.width;

@@ -9,7 +9,7 @@ Item {
     signal chosen(url file)
     signal dismissed
 
-    Component.onCompleted: Qt.callLater(() => files.open())
+    Component.onCompleted: files.open()
 
     FileDialog {
         id: files

@@ -14,7 +14,7 @@ Workspace {
         {
             "title": qsTr("State"),
             "column": ImageTable.State,
-            "width": workspace.rows.unreachableCount > 0 ? 180 : 132,
+            "width": 132 + table.extraWidth,
             "kind": "state"
         },
         {
@@ -27,7 +27,8 @@ Workspace {
             "title": qsTr("Node"),
             "column": ImageTable.NodeName,
             "width": 88,
-            "kind": "text"
+            "kind": "text",
+            "from": 335
         },
         {
             "title": qsTr("Runtime"),
@@ -200,6 +201,7 @@ Workspace {
                 visible: !empty.visible
                 model: workspace.rows
                 label: workspace.title
+                extraWidth: workspace.rows.unreachableCount > 0 ? 48 : 0 // for "(last known)"
                 columns: workspace.allColumns.filter(column => table.fits(column))
             }
             CollectionState {

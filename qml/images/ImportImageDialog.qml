@@ -44,7 +44,10 @@ FormDialog {
                 anchors.bottom: parent.bottom
                 glyph: "folder"
                 text: qsTr("Browse…")
-                onClicked: picker.source = "ArchivePicker.qml"
+                onClicked: {
+                    picker.source = "";
+                    picker.source = "ArchivePicker.qml";
+                }
             }
             // Loaded on demand, because Qt's dialogs take long to load.
             Loader {
@@ -58,7 +61,6 @@ FormDialog {
                     path.text = dialog.model.localPath(file);
                 }
                 function onDismissed(): void {
-                    Qt.callLater(() => picker.source = "");
                     path.edit();
                 }
             }

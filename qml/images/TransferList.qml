@@ -48,7 +48,7 @@ Rectangle {
             width: list.width
             height: message.y + Math.max(16, message.height) + 6
             Accessible.role: Accessible.ListItem
-            Accessible.name: [name.text, message.text, row.amount].filter(part => part).join(", ")
+            Accessible.name: name.text + ", " + message.text + (row.amount ? ", " + row.amount : "")
 
             StateMark {
                 x: Theme.lg

@@ -12,7 +12,7 @@ Workspace {
         {
             "title": qsTr("State"),
             "column": OverlayTable.State,
-            "width": network.nodes.unreachableCount > 0 ? 170 : 104,
+            "width": 104 + nodes.extraWidth,
             "kind": "state"
         },
         {
@@ -60,16 +60,10 @@ Workspace {
             "column": OverlayTable.Peers,
             "width": 72,
             "kind": "number",
-            "from": 700
+            "from": 710
         }
     ]
     readonly property var leaseColumns: [
-        {
-            "title": qsTr("Expires"),
-            "column": LeaseTable.Expires,
-            "width": 124,
-            "kind": "state"
-        },
         {
             "title": qsTr("Node"),
             "column": LeaseTable.NodeName,
@@ -94,6 +88,12 @@ Workspace {
             "width": 136,
             "kind": "mono",
             "from": 660
+        },
+        {
+            "title": qsTr("Expires"),
+            "column": LeaseTable.Expires,
+            "width": 104,
+            "kind": "text"
         }
     ]
     readonly property bool mayTest: workspace.session.link === ConsoleSession.Live
@@ -132,10 +132,17 @@ Workspace {
 
         session: workspace.session
         active: workspace.visible
-        onTestFinished: Qt.callLater(() => {
-            page.forceLayout();
-            body.show(reachability);
-        })
+        onTestFinished: reveal.restart()
+    }
+    // Scrolls to the result once it has been laid out.
+    Timer {
+        id: reveal
+
+        interval: 100
+        onTriggered: {
+            if (network.testSummary !== "" || network.testError !== "")
+                body.show(reachability);
+        }
     }
     WorkspaceBar {
         id: bar
@@ -215,6 +222,7 @@ Workspace {
                 focus: true
                 title: qsTr("Nodes")
                 model: network.nodes
+                extraWidth: network.nodes.unreachableCount > 0 ? 64 : 0 // for "(last known)"
                 columns: workspace.nodeColumns
                 emptyText: qsTr("No node reports its overlay.")
             }

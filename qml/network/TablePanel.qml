@@ -11,6 +11,7 @@ FocusScope {
     required property LiveTable model
     required property var columns
     required property string emptyText
+    property alias extraWidth: table.extraWidth
     readonly property bool failed: scope.model.phase === LiveTable.Failed
     readonly property bool filled: scope.model.count > 0 && !scope.failed
 

@@ -74,7 +74,7 @@ private Q_SLOTS:
         WorkloadDesk desk("normal", {960, 600});
         QVERIFY(desk.connected());
         QVERIFY(!desk.client().isSubscribed("containers"));
-        QVERIFY(desk.says("tab: Access")); // the last entry of the sidebar is in view
+        QVERIFY(desk.says("button: Access")); // the last entry of the sidebar is in view
         desk.press(Qt::Key_0, Qt::ControlModifier);
         QVERIFY(desk.says("5 of 8 running"));
         QVERIFY(desk.says("exited (1)"));
