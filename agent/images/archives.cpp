@@ -279,7 +279,8 @@ Result<ArchiveContents> inspectArchive(const QString &path, const CancelFlag &ca
         std::max(QFileInfo(path).size(), budget.diskBytes())};
 }
 
-Result<VerifiedImage> verifyCopiedImage(const QString &directory, const CancelFlag &cancelled)
+Result<VerifiedImage>
+verifyCopiedImage(const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled)
 {
     auto manifest =
         readRange(directory + "/manifest.json", 0, kMaxDocumentBytes + 1).and_then(parseManifest);
@@ -296,7 +297,7 @@ Result<VerifiedImage> verifyCopiedImage(const QString &directory, const CancelFl
         return fail(configuration.error());
     if (configuration->diffIds.size() != manifest->layers.size())
         return fail(code::corrupt, "the manifest and the configuration list different layers");
-    UnpackBudget budget(manifest->totalBytes());
+    UnpackBudget budget(std::min(manifest->totalBytes(), sourceBytes));
     for (qsizetype i = 0; i < manifest->layers.size(); ++i) {
         Blob &layer = manifest->layers[i];
         const QString path = blobPath(directory, layer.digest);

@@ -26,7 +26,9 @@ struct VerifiedImage {
 };
 
 /// Checks the image that `skopeo copy` wrote to `directory`, and turns that into an OCI layout.
-Result<VerifiedImage> verifyCopiedImage(const QString &directory, const CancelFlag &cancelled);
+/// The compression ratio is relative to `sourceBytes` if the layers are larger than that.
+Result<VerifiedImage>
+verifyCopiedImage(const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled);
 
 /// Writes the image of an OCI layout in the format of `docker save`.
 Result<void> writeDockerArchive(

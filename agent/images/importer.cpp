@@ -103,9 +103,8 @@ Task<> Importer::store(Job *job)
     Skopeo skopeo(*staging);
     for (const ArchivedImage &each : *archived) {
         job->transfer->rename(each.names.first());
-        const QStringList source{contents->transport + ":archive" + each.selector};
-        const auto image =
-            co_await skopeo.copy(source, "Reading " + each.names.first(), 0, job->transfer);
+        const QString source = contents->transport + ":archive" + each.selector;
+        const auto image = co_await skopeo.extract(source, job->request.sizeBytes, job->transfer);
         if (!image)
             co_return fail(image.error());
         job->pins << m_store.pin(image->digest) << m_store.pin(image->manifest);

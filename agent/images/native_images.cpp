@@ -142,7 +142,6 @@ Task<PulledImage>
 NativeLibrary::download(Reference reference, Transfer *transfer, ImageStore::Pin *pin)
 {
     const QString name = reference.shortName();
-    QStringList source{"docker://" + reference.fullName()};
     transfer->report("Contacting " + reference.registry);
     const auto staging = m_store.stage();
     if (!staging)
@@ -150,7 +149,7 @@ NativeLibrary::download(Reference reference, Transfer *transfer, ImageStore::Pin
     Skopeo skopeo(*staging);
     if (const auto loggedIn = co_await skopeo.useCredentials(&m_clusterStore); !loggedIn)
         co_return fail(loggedIn.error());
-    const auto inspected = co_await skopeo.inspect(std::move(reference));
+    const auto inspected = co_await skopeo.inspect(reference);
     if (!inspected)
         co_return fail(inspected.error());
     const std::optional<Manifest> &manifest = *inspected;
@@ -158,14 +157,12 @@ NativeLibrary::download(Reference reference, Transfer *transfer, ImageStore::Pin
     if (const auto own = findPulled(name);
         own && manifest && own->digest == manifest->config.digest)
         co_return *own;
-    if (!manifest)
-        source.prepend("--format=v2s2");
     const qint64 totalBytes = manifest ? manifest->totalBytes() : 0;
     if (totalBytes > kMaxArchiveBytes)
         co_return fail(code::limit, "it is larger than " + formatSize(kMaxArchiveBytes));
     if (const auto space = checkFreeSpace(**staging, totalBytes); !space)
         co_return fail(space.error());
-    const auto image = co_await skopeo.copy(source, "Downloading", totalBytes, transfer);
+    const auto image = co_await skopeo.download(reference, manifest, transfer);
     if (!image)
         co_return fail(image.error());
     *pin = m_store.pin(image->digest);

@@ -112,17 +112,32 @@ Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
     co_return fail(code::notFound, "there is no image for linux/" + goArchitecture());
 }
 
-Task<VerifiedImage>
-Skopeo::copy(QStringList source, QString message, qint64 totalBytes, Transfer *transfer)
+Task<VerifiedImage> Skopeo::download(
+    const Reference &reference, const std::optional<Manifest> &manifest, Transfer *transfer)
+{
+    Source source{{"docker://" + reference.fullName()}, manifest ? manifest->totalBytes() : 0};
+    if (!manifest)
+        source.arguments.prepend("--format=v2s2");
+    return copy(source, transfer);
+}
+
+Task<VerifiedImage> Skopeo::extract(const QString &source, qint64 uploadedBytes, Transfer *transfer)
+{
+    return copy({{source}, 0, uploadedBytes}, transfer);
+}
+
+Task<VerifiedImage> Skopeo::copy(Source source, Transfer *transfer)
 {
     constexpr int stalledMs = 120'000;
     const QString name = QStringLiteral("image-%1").arg(++m_copies);
     const QString directory = *m_staging + u'/' + name;
-    const QString step = std::move(message);
-    QStringList arguments = std::move(source);
+    const qint64 totalBytes = source.downloadBytes;
+    const bool isDownload = source.uploadedBytes == 0;
+    const qint64 maxStoredBytes = isDownload ? kMaxArchiveBytes : source.uploadedBytes;
+    const QString step = isDownload ? QStringLiteral("Downloading") : QStringLiteral("Reading");
+    QStringList arguments = std::move(source.arguments);
     arguments = QStringList{"copy", "--quiet", "--remove-signatures"} + arguments;
     arguments.append("dir:" + name);
-    const bool isDownload = arguments.join(u' ').contains(u"docker://");
     qint64 copied = 0;
     QElapsedTimer sinceProgress;
     sinceProgress.start();
@@ -133,9 +148,12 @@ Skopeo::copy(QStringList source, QString message, qint64 totalBytes, Transfer *t
         transfer->report(step, totalBytes > 0 ? qMin(copied, totalBytes) : copied, totalBytes);
         if (isDownload && sinceProgress.hasExpired(stalledMs))
             return fail(code::deadline, "the registry has sent no data for 2 minutes");
-        if (copied > (isDownload ? kMaxArchiveBytes : kMaxUnpackedBytes))
-            return fail(code::limit, "it is larger than the size limit for images");
-        return checkFreeSpace(*m_staging, 0);
+        if (isDownload && copied > kMaxArchiveBytes)
+            return fail(code::limit, "it is larger than " + formatSize(kMaxArchiveBytes));
+        // skopeo decompresses the layers of a Docker archive.
+        return UnpackBudget(maxStoredBytes).addStreamBytes(copied).and_then([this] {
+            return checkFreeSpace(*m_staging, 0);
+        });
     };
     transfer->report(step, 0, totalBytes);
     if (const auto ran = co_await runTool(tool); !ran)
@@ -143,8 +161,8 @@ Skopeo::copy(QStringList source, QString message, qint64 totalBytes, Transfer *t
     if (totalBytes > 0)
         transfer->report(step, totalBytes, totalBytes);
     transfer->report("Verifying");
-    auto verify = onWorker<VerifiedImage>([directory](const CancelFlag &cancelled) {
-        return verifyCopiedImage(directory, cancelled);
+    auto verify = onWorker<VerifiedImage>([directory, maxStoredBytes](const CancelFlag &cancelled) {
+        return verifyCopiedImage(directory, maxStoredBytes, cancelled);
     });
     co_return co_await verify;
 }

@@ -19,11 +19,21 @@ public:
     Task<> useCredentials(store::StoreClient *store);
     /// The manifest for this machine. Empty if it is in a format that has to be converted.
     Task<std::optional<Manifest>> inspect(Reference reference);
-    /// Copies an image into the staging directory, and verifies it. `transfer` gets `message`.
-    Task<VerifiedImage>
-    copy(QStringList source, QString message, qint64 totalBytes, Transfer *transfer);
+    /// Both put an image into the staging directory, and verify it.
+    Task<VerifiedImage> download(
+        const Reference &reference, const std::optional<Manifest> &manifest, Transfer *transfer);
+    /// `source` is relative to the staging directory. `uploadedBytes` is the archive's size before
+    /// it was decompressed.
+    Task<VerifiedImage> extract(const QString &source, qint64 uploadedBytes, Transfer *transfer);
 
 private:
+    struct Source {
+        QStringList arguments;
+        qint64 downloadBytes = 0; ///< 0: unknown
+        qint64 uploadedBytes = 0; ///< 0: the source is a registry
+    };
+
+    Task<VerifiedImage> copy(Source source, Transfer *transfer);
     ToolCall call(const QStringList &arguments) const;
 
     ImageStore::Staging m_staging;

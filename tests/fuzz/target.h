@@ -29,6 +29,8 @@ std::vector<Target> targets();
 
 Target walTarget();
 Target sshFilesTarget();
+Target imageNameTarget();
+Target imageDocumentTarget();
 Target walSnapshotTarget();
 Target peerFrameTarget();
 Target snapshotShipTarget();

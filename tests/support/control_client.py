@@ -16,6 +16,8 @@ def encode(value):
         return b"\xf5" if value else b"\xf4"
     if isinstance(value, int):
         return head(0, value)
+    if isinstance(value, bytes):
+        return head(2, len(value)) + value
     if isinstance(value, str):
         return head(3, len(value.encode())) + value.encode()
     return head(5, len(value)) + b"".join(encode(key) + encode(item) for key, item in value.items())

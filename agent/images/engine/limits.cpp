@@ -37,6 +37,14 @@ UnpackBudget::addEntry(const QByteArray &path, const QByteArray &hardLinkTarget,
     if (++m_entries > kMaxEntries)
         return fail(code::limit, QStringLiteral("it has more than 500,000 entries"));
     m_fileBytes += std::clamp<qint64>(size, 0, kMaxUnpackedBytes + 1);
+    // These would delete a parent directory, which may be outside the root.
+    const auto isParentWhiteout = [](const QByteArray &name) {
+        return name == ".wh." || name == ".wh.." || name == ".wh...";
+    };
+    if (path.contains(".wh.") && std::ranges::any_of(path.split('/'), isParentWhiteout))
+        return fail(
+            code::badInput,
+            QStringLiteral("the whiteout %1 is invalid").arg(quoted(QString::fromUtf8(path))));
     return checkEntryPath(path)
         .and_then([&] { return checkEntryPath(hardLinkTarget); })
         .and_then([this] { return checkSize(m_fileBytes); });

@@ -9,7 +9,8 @@ std::vector<Target> targets()
             raftMessageTarget(), httpRequestTarget(),  formTarget(),      storeCommandTarget(),
             keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),  cloudConfigTarget(),
             logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget(),
-            userTextTarget(),    logSegmentTarget(),   sshFilesTarget(),  containerRequestTarget()};
+            userTextTarget(),    logSegmentTarget(),   sshFilesTarget(),  containerRequestTarget(),
+            imageNameTarget(),   imageDocumentTarget()};
 }
 
 } // namespace qd::fuzz

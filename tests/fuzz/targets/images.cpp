@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/images/engine/documents.h"
+#include "agent/images/engine/records.h"
+#include "agent/images/engine/reference.h"
+#include "tests/fuzz/target.h"
+
+namespace qd::fuzz {
+namespace {
+
+const QByteArray kDigest = "sha256:" + QByteArray(64, 'a');
+
+/// Checks that both spellings of an accepted name mean the same image, and are safe as arguments.
+Finding parseImageName(const QByteArray &input)
+{
+    const auto reference = images::parseReference(QString::fromUtf8(input));
+    if (!reference)
+        return {{}, reference.error().cause->message.toUtf8()};
+    for (const QString &name : {reference->fullName(), reference->shortName()}) {
+        if (images::parseReference(name) != reference.value())
+            return {"the name changes when it is parsed again: " + name, {}};
+        if (name.startsWith(u'-') || name.contains(u' ') || name.contains(u"/."))
+            return {"an unsafe name is accepted: " + name, {}};
+    }
+    return {{}, QByteArray::number(reference->shortName().count(u'/'))};
+}
+
+Finding parseImageDocument(const QByteArray &input)
+{
+    QByteArray way;
+    const auto note = [&way](const auto &result) {
+        way += result ? "ok " : result.error().code.toLatin1() + ' ';
+        return result;
+    };
+    if (const auto manifest = note(images::parseManifest(input))) {
+        if (images::parseManifest(images::ociManifest(*manifest)) != *manifest)
+            return {"the manifest does not survive encoding", {}};
+    }
+    if (const auto catalog = note(images::decodeCatalog(input))) {
+        const auto again = images::decodeCatalog(images::encodeRecord(*catalog));
+        if (!again || again->images != catalog->images)
+            return {"the catalog does not survive encoding", {}};
+    }
+    const auto named = [](const auto &archived) { return images::assignNames(archived, {}); };
+    note(images::parseDockerArchiveIndex(input).and_then(named));
+    note(images::parseOciArchiveIndex(input).and_then(named));
+    note(images::parseConfiguration(input));
+    note(images::decodeNodeRecord(input));
+    note(images::decodeCredentials(input));
+    return {{}, way};
+}
+
+QByteArrayList imageNameSeeds()
+{
+    return {
+        "busybox", "docker.io/library/busybox:1.36", "localhost:5000/a/b__c:v1.0",
+        "[::1]:5000/web@" + kDigest, "quay.io/coreos/etcd:v2@" + kDigest};
+}
+
+QByteArrayList imageDocumentSeeds()
+{
+    const images::Blob blob{kDigest, 100, false};
+    return {
+        images::ociManifest({blob, {blob, {kDigest, 7, true}}}),
+        images::ociIndex(blob),
+        R"([{"Config":"c.json","RepoTags":["web:1","quay.io/a/b:2"],"Layers":["l.tar"]}])",
+        R"({"os":"linux","created":"2023-06-10T00:00:00Z","rootfs":{"diff_ids":["x"]}})",
+        images::encodeRecord(images::CatalogRecord{1, {{"web:1", kDigest, kDigest, 5, 6}}}),
+        images::encodeRecord(
+            images::NodeRecord{1, {{"web:1", kDigest, 1, 2, 3}}, {{"a:1", kDigest}}})};
+}
+
+} // namespace
+
+Target imageNameTarget()
+{
+    return {"image-name", imageNameSeeds, parseImageName};
+}
+
+Target imageDocumentTarget()
+{
+    return {"image-document", imageDocumentSeeds, parseImageDocument};
+}
+
+} // namespace qd::fuzz
