@@ -229,13 +229,22 @@ void LocalCluster::writeOverlayDefault() const
     QFile marker(dir + QStringLiteral("/overlay.configured"));
     if (!network.isOwn || marker.exists())
         return;
-    const auto created = createKey(
-        firstMember(nodes).address, "/coreos.com/network/config",
-        R"({"Network":"10.244.0.0/16","Backend":{"Type":"vxlan"}})");
-    if (created)
+    const QStringList store{ownProgram(QStringLiteral("qdctl")),
+                            "--config",
+                            dir + "/console",
+                            "--profile",
+                            "local",
+                            "store"};
+    const QString key = QStringLiteral("/coreos.com/network/config");
+    const QString value =
+        QStringLiteral(R"({"Network":"10.244.0.0/16","Backend":{"Type":"vxlan"}})");
+    const auto created = ask(store + QStringList{"set", "--create", key, value});
+    if (created || ask(store + QStringList{"get", key}))
         marker.open(QIODevice::WriteOnly);
     else
-        fprintf(stderr, "quarterdeckd: warning: %s\n", qPrintable(created.error().text()));
+        fprintf(
+            stderr, "quarterdeckd: warning: cannot configure the overlay network: %s\n",
+            qPrintable(created.error().text()));
 }
 
 Result<LocalCluster> LocalCluster::create(const QString &dir, const QString &base, int count)
@@ -334,10 +343,11 @@ Result<void> LocalCluster::up()
         if (const auto up = startHost(spec); !up)
             return up;
     }
-    writeOverlayDefault();
     auto done = pairConsole();
-    if (done)
+    if (done) {
+        writeOverlayDefault();
         done = awaitHealth();
+    }
     if (network.isOwn)
         returnProfileToUser(*this);
     return done;

@@ -108,13 +108,14 @@ void superviseSlirp(
 }
 
 /// The other nodes' loopback addresses are routed through eth0. The HTTP ports stay local, where
-/// the relay accepts them, because only the relay can pass on the caller's uid.
+/// the relay accepts them, because only the relay can pass on the caller's uid. The source is
+/// eth0's address, because a container behind a published port cannot reply to a loopback address.
 QStringList peerRoutes(const NodeNetwork &network)
 {
     QStringList commands;
     for (const NodeAddresses &peer : network.peers)
         commands << QStringLiteral("route add %1 via %2 src %3 table 127")
-                        .arg(peer.loopback, peer.ip, network.self.loopback);
+                        .arg(peer.loopback, peer.ip, network.self.ip);
     for (const quint16 port : kHttpPorts)
         commands << QStringLiteral("rule add pref 10 to 127.0.0.0/8 ipproto tcp dport %1 lookup "
                                    "local")

@@ -95,18 +95,17 @@ Result<void> requireFree(const QString &address)
     return {};
 }
 
-/// The raw response to a request without a body. `target` is a method and a path.
-static QByteArray callEtcd(const QString &address, const QByteArray &target, time_t timeoutSeconds)
+bool answersHealthy(const QString &address)
 {
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    timeval limit{timeoutSeconds, 0};
+    timeval limit{1, 0};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     const sockaddr_in where = socketAddress(address, kEtcdPort);
     QByteArray answer;
     if (connect(fd, reinterpret_cast<const sockaddr *>(&where), sizeof where) == 0) {
         const QByteArray request =
-            target + " HTTP/1.1\r\nHost: " + address.toLatin1() + "\r\nConnection: close\r\n\r\n";
+            "GET /health HTTP/1.1\r\nHost: " + address.toLatin1() + "\r\nConnection: close\r\n\r\n";
         char buffer[4096];
         if (send(fd, request.constData(), size_t(request.size()), MSG_NOSIGNAL) > 0) {
             for (ssize_t got = recv(fd, buffer, sizeof buffer, 0); got > 0;
@@ -115,27 +114,7 @@ static QByteArray callEtcd(const QString &address, const QByteArray &target, tim
         }
     }
     close(fd);
-    return answer;
-}
-
-bool answersHealthy(const QString &address)
-{
-    const QByteArray answer = callEtcd(address, "GET /health", 1);
     return answer.startsWith("HTTP/1.1 200") && answer.contains("true");
-}
-
-Result<void> createKey(const QString &address, const QByteArray &key, const QByteArray &value)
-{
-    const QByteArray response = callEtcd(
-        address, "PUT /v2/keys" + key + "?prevExist=false&value=" + value.toPercentEncoding(), 20);
-    if (response.startsWith("HTTP/1.1 201") || response.startsWith("HTTP/1.1 412"))
-        return {};
-    const QString body =
-        QString::fromUtf8(response).section(QStringLiteral("\r\n\r\n"), 1).trimmed();
-    return fail(
-        code::io,
-        QStringLiteral("cannot create %1: %2")
-            .arg(QString::fromUtf8(key), body.isEmpty() ? QStringLiteral("no response") : body));
 }
 
 pid_t childRunning(pid_t parent, const QByteArrayList &words)

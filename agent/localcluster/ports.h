@@ -30,9 +30,6 @@ inline const QString kTaken = QStringLiteral("taken");
 /// Whether the agent at `address` answers GET /health with true. Blocks for at most a second.
 bool answersHealthy(const QString &address);
 
-/// Creates a key through the etcd API at `address`. A key that exists keeps its value.
-Result<void> createKey(const QString &address, const QByteArray &key, const QByteArray &value);
-
 /// The child of `parent` whose command line begins with these words, the first without its folder;
 /// 0 when there is none.
 pid_t childRunning(pid_t parent, const QByteArrayList &words);

@@ -3,3 +3,4 @@ qd_python_test(compatibility_stored_state SCRIPT stored_state.py TIMEOUT 120 LAB
 qd_python_test(compatibility_old_qdctl SCRIPT old_qdctl.py TIMEOUT 900 COST 300 LABEL conformance AREA compatibility
                FULL CPU_BOUND)
 qd_python_test(compatibility_old_consoles SCRIPT old_consoles.py TIMEOUT 120 LABEL conformance AREA compatibility)
+qd_python_test(compatibility_own_network SCRIPT own_network.py TIMEOUT 300 LABEL conformance AREA compatibility containers)

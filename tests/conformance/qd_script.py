@@ -6,6 +6,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+from pathlib import Path
 
 from qdtest import SOURCE, Case, main, proves, wait_for
 
@@ -13,6 +14,8 @@ PROGRAM = """#!/bin/sh
 echo "$(basename "$0") $*" >>"{notes}"
 {then}
 """
+UP = "quarterdeckd local up --dir .qd/local"
+OWN = "--network own --tools build/node-tools"
 
 
 class Script(Case):
@@ -27,6 +30,8 @@ class Script(Case):
         open(os.path.join(self.folder, "build/dev/build.ninja"), "w", encoding="ascii").close()
         self.stand_in("tools/cmake")
         self.stand_in("tools/dpkg-query", "printf installed")
+        self.stand_in("tools/apt-get")
+        self.stand_in("tools/fetch_node_tools.sh")
 
     def stand_in(self, name, then=""):
         path = os.path.join(self.folder, name)
@@ -90,11 +95,80 @@ class Script(Case):
         self.assertEqual(self.run_to_end("run", "--detach", "--headless", DISPLAY=":7")[0], 0)
         self.assertEqual(self.started()[2:], ["quarterdeckd local up"] * 2)
 
+    def calls(self, *prefixes):
+        """The calls so far that begin with a prefix, with the test's directory removed. Starts a new record."""
+        with open(self.notes, "r+", encoding="ascii") as file:
+            lines = file.read().replace(self.folder + "/", "").splitlines()
+            file.truncate(0)
+        return [line for line in lines if line.startswith(prefixes)]
+
+    def become_user(self, sudo):
+        self.stand_in("tools/id", "echo 1000")
+        self.stand_in("tools/sudo", sudo)
+
+    def record_running_cluster(self):
+        """A cluster with its own network, whose switch is this process."""
+        directory = Path(self.folder, ".qd/local")
+        directory.mkdir(parents=True, exist_ok=True)
+        started = Path("/proc/self/stat").read_text().rsplit(") ", 1)[1].split()[19]
+        (directory / "switch.pid").write_text(f"{os.getpid()} {started}\n")
+        (directory / "network.json").write_text('{"network": "own"}')
+
+    @proves()
+    def test_a_user_gets_own_networks_through_sudo(self):
+        self.become_user('[ "$1" != -n ] || shift; exec "$@"')
+        self.run_to_end("run", "--detach", "--network", "shared")
+        self.assertEqual(self.calls("sudo", "quarterdeckd"), [UP + " --network shared"])
+        self.run_to_end("run", "--detach")
+        self.assertEqual(self.calls("sudo build"), [f"sudo build/dev/bin/{UP} {OWN}"])
+        self.record_running_cluster()
+        for words in (("run", "--detach"), ("node", "crash", "1"), ("ctl", "node", "list"), ("stop",)):
+            self.assertEqual(self.run_to_end(*words)[0], 0, words)
+        self.assertEqual([line.split(" local ")[1] for line in self.calls("sudo build")],
+                         ["up --dir .qd/local", "crash --dir .qd/local --node 1 --", "down --dir .qd/local"])
+
+    @proves()
+    def test_without_sudo_the_network_is_shared(self):
+        self.become_user("exit 1")
+        status, errors = self.run_to_end("run", "--detach")
+        self.assertEqual((status, self.calls("quarterdeckd", "fetch")), (0, [UP + " --network shared"]))
+        self.assertIn("without containers, which need root or sudo", errors)
+        status, errors = self.run_to_end("run", "--detach", "--network", "own")
+        self.assertEqual((status, self.calls("quarterdeckd")), (1, []))
+        self.assertIn("needs root or sudo", errors)
+
+    @proves()
+    def test_a_machine_without_own_networks_falls_back_unless_they_were_requested(self):
+        self.stand_in("build/dev/bin/quarterdeckd", 'case "$*" in *"--network own"*) exit 4 ;; esac')
+        self.assertEqual(self.run_to_end("run", "--detach")[0], 0)
+        self.assertEqual(self.calls("quarterdeckd"), [f"{UP} {OWN}", UP + " --network shared"])
+        self.assertEqual(self.run_to_end("run", "--detach", "--network", "own")[0], 1)
+        self.stand_in("build/dev/bin/quarterdeckd", "exit 3")
+        self.assertEqual(self.run_to_end("run", "--detach")[0], 3)
+
+    @proves()
+    def test_a_failed_download_is_retried_and_does_not_prevent_the_cluster(self):
+        self.stand_in("tools/fetch_node_tools.sh", "exit 100")
+        self.assertEqual(self.run_to_end("run", "--detach")[0], 0)
+        fetch = "fetch_node_tools.sh build/node-tools"
+        self.assertEqual(self.calls("fetch", "apt-get", "quarterdeckd"),
+                         [fetch, "apt-get -q update", fetch, UP + " --network own --tools none"])
+
+    @proves()
+    def test_the_sample_image_is_imported_unless_the_cluster_has_it(self):
+        self.record_running_cluster()
+        self.stand_in("build/node-tools/bin/busybox")
+        self.stand_in("tools/python3")
+        for listed, imports in (("busybox:latest", 0), ("docker.io/library/busybox:latest", 0), ("mybusybox:latest", 1)):
+            self.stand_in("build/dev/bin/qdctl", f"""echo '{{"items": [{{"name": "{listed}"}}]}}'""")
+            self.assertEqual(self.run_to_end("run", "--detach")[0], 0)
+            self.assertEqual(sum(" image import " in line for line in self.calls("qdctl")), imports, listed)
+
     @proves()
     def test_what_is_wrong_with_the_words_is_status_2_and_starts_nothing(self):
         for words in (("run", "--nodes"), ("run", "--dir", ""), ("run", "--base"), ("run", "--bogus"), ("stop", "--dir"),
                       ("build", "--preset"), ("node", "crash"), ("node", "eat", "1"), ("node", "crash", "1", "--dir"),
-                      ("bench", "bogus"), ("screenshot",), ("bogus",), ()):
+                      ("run", "--network", "bogus"), ("bench", "bogus"), ("screenshot",), ("bogus",), ()):
             status, said = self.run_to_end(*words)
             self.assertEqual(status, 2, words)
             self.assertNotIn("line ", said)  # a sentence, not the shell's own complaint

@@ -29,7 +29,7 @@ def has_crashed(log):
 class LocalCluster:
     """Starts `count` nodes from loopback address `base`; stop() ends them and removes their folders."""
 
-    def __init__(self, count=3, base="127.0.0.31", network="shared"):
+    def __init__(self, count=3, base="127.0.0.31", network=os.environ.get("QD_TEST_NETWORK", "shared")):
         """With network="own", each node has its own network namespace, the address in `node_ips`, and Docker."""
         self.network = network
         self.node_ips = [f"192.168.231.{11 + i}" for i in range(count)] if network == "own" else []
