@@ -51,8 +51,10 @@ bool ExitEvents::isNewFailure(const Container &container, History &history) cons
                            container.state == Container::State::Restarting;
     if (!hasExited || std::exchange(history.lastExit, container.finished) == container.finished)
         return false;
+    // A native container's unit is the transient one that runs it, which has no events.
+    const bool belongsToUnit = !container.unit.isEmpty() && container.runtime != u"native";
     return container.exitCode != 0 && container.exitCode != kTerminatedStatus &&
-           container.finished >= m_since && container.unit.isEmpty() &&
+           container.finished >= m_since && !belongsToUnit &&
            history.expectedRun != container.started;
 }
 

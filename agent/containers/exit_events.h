@@ -10,8 +10,8 @@ namespace qd::containers {
 
 /// Decides which exits of this node's containers become `container.failed` events. Pure.
 ///
-/// It skips requested exits, exits by SIGTERM, and the containers of units, whose failures are
-/// already reported as `unit.failed`.
+/// It skips requested exits, exits by SIGTERM, and the Docker containers of units, whose failures
+/// are already reported as `unit.failed`.
 class ExitEvents {
 public:
     static constexpr qint64 kContainerIntervalMs = 600'000; ///< between two events of a container

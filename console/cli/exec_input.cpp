@@ -46,7 +46,9 @@ ExecInput::~ExecInput()
 
 void ExecInput::startReading(bool isRaw)
 {
-    if (fcntl(STDIN_FILENO, F_GETFD) < 0)
+    // If stdin was closed at the start, descriptor 0 is one of this process's own, which have
+    // FD_CLOEXEC. An inherited descriptor never has it.
+    if (fcntl(STDIN_FILENO, F_GETFD) != 0)
         return m_stream.closeInput();
     if (termios mode{}; isRaw && tcgetattr(STDIN_FILENO, &mode) == 0) {
         m_savedMode = mode;

@@ -116,8 +116,8 @@ class ContainerCommands(ContainerCommandCase):
             self.assertEqual((run.returncode, run.stdout, run.stderr), (7, "a $b %n box nobody /tmp\n", "oops\n"))
             self.assertNotIn("once", self.containers())
         self.each_runtime(check)
-        wait_for(lambda: "exited with status 7" in self.ctl("events", "--kind", "container.failed").stdout, 30,
-                 "an event for the failure")
+        wait_for(lambda: self.ctl("events", "--kind", "container.failed").stdout.count("exited with status 7") == 2, 30,
+                 "an event for each failure")
 
     @proves()
     def test_an_interrupt_stops_and_removes_a_foreground_container(self):
@@ -144,6 +144,7 @@ class ContainerCommands(ContainerCommandCase):
                                    "container", "exec", "-i", name, "cat"], input=data, capture_output=True,
                                   timeout=240, check=True)
             self.assertTrue(echo.stdout == data, f"{len(echo.stdout)} of {len(data)} bytes")
+            self.expect(DONE, "container", "exec", "-i", name, "cat", preexec_fn=lambda: os.close(0))
         self.each_runtime(check)
 
     @proves()
