@@ -49,5 +49,6 @@ Target notificationTarget();
 Target busCallTarget();
 Target commandLineTarget();
 Target userTextTarget();
+Target dockerApiTarget();
 
 } // namespace qd::fuzz

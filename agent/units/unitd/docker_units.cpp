@@ -31,7 +31,7 @@ EnvironmentFile=-@RUN@/docker.env
 # Wait until the agent has written the options for the overlay network.
 ExecStartPre=/bin/sh -c 'for i in $$(seq 600); do \
     test -e "$$0/docker.ready" -a ! -e "$$0/network/pending" && exit; sleep 0.1; done; \
-    echo "The overlay network is not ready after 60 s. Restart docker.service once it is."' "@RUN@"
+    echo "The overlay network is not ready after 60 s. See: qdctl network status"; exit 1' "@RUN@"
 # Imported images come from the agent's mirror. dockerd rejects a flag that daemon.json also sets.
 ExecStartPre=/bin/sh -c '{ grep -qs registry-mirrors /etc/docker/daemon.json || \
     grep -s . "$$0/images/docker.env"; true; } >"$$0/docker.env"' "@RUN@"

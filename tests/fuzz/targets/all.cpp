@@ -5,12 +5,12 @@ namespace qd::fuzz {
 
 std::vector<Target> targets()
 {
-    return {walTarget(),         walSnapshotTarget(),  peerFrameTarget(), snapshotShipTarget(),
-            raftMessageTarget(), httpRequestTarget(),  formTarget(),      storeCommandTarget(),
-            keyspaceTarget(),    rpcFrameTarget(),     unitFileTarget(),  cloudConfigTarget(),
-            logMessageTarget(),  notificationTarget(), busCallTarget(),   commandLineTarget(),
-            userTextTarget(),    logSegmentTarget(),   sshFilesTarget(),  containerRequestTarget(),
-            imageNameTarget(),   imageDocumentTarget()};
+    return {walTarget(),         walSnapshotTarget(),   peerFrameTarget(), snapshotShipTarget(),
+            raftMessageTarget(), httpRequestTarget(),   formTarget(),      storeCommandTarget(),
+            keyspaceTarget(),    rpcFrameTarget(),      unitFileTarget(),  cloudConfigTarget(),
+            logMessageTarget(),  notificationTarget(),  busCallTarget(),   commandLineTarget(),
+            userTextTarget(),    logSegmentTarget(),    sshFilesTarget(),  containerRequestTarget(),
+            imageNameTarget(),   imageDocumentTarget(), dockerApiTarget()};
 }
 
 } // namespace qd::fuzz
