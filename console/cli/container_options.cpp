@@ -4,7 +4,9 @@
 #include "console/cli/workload_output.h"
 
 #include <QRegularExpression>
+#include <cerrno>
 #include <cmath>
+#include <csignal>
 
 namespace qd::cli {
 
@@ -89,9 +91,19 @@ void printContainerOutput(Invocation &run, session::ContainerStream &stream, boo
         });
 }
 
+void finishIfOutputFailed(Invocation &run)
+{
+    const int error = run.out().writeError();
+    if (error == EPIPE)
+        run.finish(128 + SIGPIPE);
+    else if (error != 0)
+        run.fail({code::io, "Cannot write the output: " + qt_error_string(error), {}, nullptr});
+}
+
 void finishWithExitCode(Invocation &run, const Result<std::optional<int>> &exitCode)
 {
     constexpr int kMaxStatus = 255;
+    finishIfOutputFailed(run);
     if (!exitCode)
         return run.fail(exitCode.error());
     const std::optional<int> &status = *exitCode;

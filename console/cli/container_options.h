@@ -23,6 +23,8 @@ Result<qint64> parseMillicores(const QString &text);
 /// Copies the stream's output to stdout and stderr. With `isTerminal`, it is not filtered.
 void printContainerOutput(
     Invocation &run, session::ContainerStream &stream, bool isTerminal = false);
+/// Ends the command if stdout could not be written: quietly for a closed pipe, as SIGPIPE does.
+void finishIfOutputFailed(Invocation &run);
 /// Ends the command with the exit status of a process in a container.
 void finishWithExitCode(Invocation &run, const Result<std::optional<int>> &exitCode);
 

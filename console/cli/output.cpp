@@ -4,6 +4,7 @@
 #include "shared/base/terminal_filter.h"
 
 #include <QJsonDocument>
+#include <cerrno>
 #include <cstdio>
 #include <unistd.h>
 
@@ -29,11 +30,12 @@ const char *code(Tone tone)
     return "";
 }
 
-Output::Sink to(FILE *file)
+Output::Sink to(FILE *file, const std::shared_ptr<int> &error = {})
 {
-    return [file](const QByteArray &bytes) {
-        fwrite(bytes.constData(), 1, size_t(bytes.size()), file);
-        fflush(file);
+    return [file, error](const QByteArray &bytes) {
+        const size_t written = fwrite(bytes.constData(), 1, size_t(bytes.size()), file);
+        if ((fflush(file) != 0 || written != size_t(bytes.size())) && error)
+            *error = errno;
     };
 }
 
@@ -46,8 +48,10 @@ Output Output::standard()
                            isFiltered = unfiltered(stderr) != stderr](QByteArray bytes) {
         write(isFiltered ? bytes : bytes.replace(trustedEscape(), "\x1b"));
     };
-    Output out(to(stdout), toStderr, colours);
-    out.m_session = to(unfiltered(stdout));
+    const auto writeError = std::make_shared<int>(0);
+    Output out(to(stdout, writeError), toStderr, colours);
+    out.m_session = to(unfiltered(stdout), writeError);
+    out.m_writeError = writeError;
     return out;
 }
 

@@ -7,6 +7,7 @@
 #include <QJsonObject>
 #include <QString>
 #include <functional>
+#include <memory>
 
 namespace qd::cli {
 
@@ -29,6 +30,8 @@ public:
     /// stdout and stderr, which filterTerminalOutput() protects. NO_COLOR is respected.
     static Output standard();
 
+    /// The errno of the last failed write to stdout, or 0. SIGPIPE is ignored once a socket exists.
+    int writeError() const { return *m_writeError; }
     bool isTerminal() const { return m_terminal; }
     void line(const QString &text) { m_out(text.toUtf8() + '\n'); }
     void bytes(const QByteArray &bytes) { m_out(bytes); }
@@ -57,6 +60,7 @@ private:
     Sink m_out;
     Sink m_err;
     Sink m_session; ///< stdout without the terminal filter; empty: m_out
+    std::shared_ptr<int> m_writeError = std::make_shared<int>(0); ///< shared with the sinks
     bool m_terminal;
     bool m_stale = false;
     JsonFilter m_mark;

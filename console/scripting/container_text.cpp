@@ -31,10 +31,10 @@ private:
     void decode(const QByteArray &bytes, bool isStandardError)
     {
         const QString text = (isStandardError ? m_errDecoder : m_outDecoder).decode(bytes);
-        api::ContainerOutput line;
-        (isStandardError ? line.err : line.out) = text.toUtf8();
         if (!text.isEmpty())
-            Q_EMIT received(api::toJsonLine(line));
+            Q_EMIT received(api::jsonLineOf(
+                {{QLatin1String("out"), isStandardError ? QString() : text},
+                 {QLatin1String("err"), isStandardError ? text : QString()}}));
     }
 
     void finish(const Result<std::optional<int>> &exitCode)

@@ -12,8 +12,9 @@ constexpr QLatin1String kBase64Field("base64");
 
 QJsonValue jsonOfBytes(const QByteArray &bytes)
 {
-    const QString text = QString::fromUtf8(bytes);
-    if (text.toUtf8() == bytes)
+    // An escaped NUL takes six bytes, and archives are full of them.
+    if (const QString text = QString::fromUtf8(bytes);
+        !bytes.contains('\0') && text.toUtf8() == bytes)
         return text;
     return QJsonObject{{kBase64Field, QString::fromLatin1(bytes.toBase64())}};
 }

@@ -6,7 +6,7 @@
 #include <QJsonObject>
 
 /// QD_FIELDS records as JSON, and as the lines of a JsonLines stream. Bytes are a string if they
-/// are UTF-8, and {"base64": string} otherwise.
+/// are UTF-8 without NUL, and {"base64": string} otherwise.
 namespace qd::api {
 
 inline constexpr qsizetype kMaxJsonLineBytes = 1024 * 1024;

@@ -78,6 +78,13 @@ Applet containerListApplet()
     return applet;
 }
 
+void printUntilOutputFails(Invocation &run, session::ContainerStream &stream, bool isTerminal)
+{
+    printContainerOutput(run, stream, isTerminal);
+    QObject::connect(
+        &stream, &session::ContainerStream::output, &run, [&run] { finishIfOutputFailed(run); });
+}
+
 void showContainerLogs(Invocation &run)
 {
     const Values &values = run.values();
@@ -85,7 +92,7 @@ void showContainerLogs(Invocation &run)
         values.text("CONTAINER"), values.text("node"), intOption(values, "tail", -1),
         values.has("follow")};
     auto *const logs = run.keep(std::make_unique<session::ContainerStream>(run.client(), request));
-    printContainerOutput(run, *logs);
+    printUntilOutputFails(run, *logs, false);
     QObject::connect(logs, &session::ContainerStream::finished, &run, [&run](const auto &end) {
         end ? run.finish() : run.fail(end.error());
     });
@@ -133,7 +140,7 @@ void execInContainer(Invocation &run)
     auto *const stream =
         run.keep(std::make_unique<session::ContainerStream>(run.client(), request));
     run.keep(std::make_unique<ExecInput>(*stream, request));
-    printContainerOutput(run, *stream, request.terminal);
+    printUntilOutputFails(run, *stream, request.terminal);
     QObject::connect(stream, &session::ContainerStream::finished, &run, [&run](const auto &end) {
         finishWithExitCode(run, end);
     });

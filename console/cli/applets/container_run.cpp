@@ -79,13 +79,28 @@ private:
         m_logs = std::make_unique<session::ContainerStream>(
             m_run.client(), api::ContainerLogs{container.id, container.node, -1, true});
         printContainerOutput(m_run, *m_logs);
+        connect(m_logs.get(), &session::ContainerStream::output, this, [this] {
+            if (m_run.out().writeError() != 0 && !std::exchange(m_isAbandoned, true))
+                abandon();
+        });
         connect(m_logs.get(), &session::ContainerStream::finished, this, &ContainerLaunch::exited);
         if (m_isStopping)
             stop();
     }
 
+    /// The output cannot be written any more, so the container is stopped.
+    void abandon()
+    {
+        m_logs.release()->deleteLater();
+        m_run.settle(act(m_run.values().has("rm") ? "remove" : "stop"), [this](const auto &done) {
+            done ? finishIfOutputFailed(m_run) : m_run.fail(done.error());
+        });
+    }
+
     void exited(const Result<std::optional<int>> &exitCode)
     {
+        if (m_isAbandoned)
+            return;
         if (!exitCode)
             return m_run.fail(exitCode.error().during(
                 QStringLiteral("Cannot follow the container %1, which remains on %2")
@@ -134,6 +149,7 @@ private:
     Container m_container;
     std::unique_ptr<session::ContainerStream> m_logs;
     bool m_isStopping = false;
+    bool m_isAbandoned = false;
 };
 
 void runContainer(Invocation &run)
