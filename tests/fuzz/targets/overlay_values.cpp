@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/engine/allocation.h"
+#include "agent/network/engine/flannel_options.h"
+#include "agent/network/engine/packets.h"
+#include "tests/fuzz/target.h"
+
+namespace qd::fuzz {
+namespace {
+
+/// Reads the input as a configuration, a lease, a saved assignment, options and a packet.
+Finding readOverlayValue(const QByteArray &input)
+{
+    using namespace network;
+    const auto config = parseNetworkConfig(input);
+    if (config) {
+        SeededRandom random(1);
+        const auto step = nextLeaseStep({*config, {1, {}, {}}, {}, {}, 0, 0}, {}, random);
+        if (!step || !config->allows(step->lease.subnet) ||
+            !config->network.contains(step->lease.subnet) || config->device().size() > 15)
+            return {"an accepted configuration is unusable", {}};
+    }
+    const auto holder = parseLeaseValue(input);
+    if (holder && parseLeaseValue(formatLeaseValue(*holder)).value_or(LeaseHolder()) != *holder)
+        return {"a lease does not survive encoding", {}};
+    const auto saved = parseAssignment(input);
+    if (saved && parseAssignment(formatAssignment(*saved)).value_or(Assignment()) != *saved)
+        return {"an assignment does not survive encoding", {}};
+
+    std::vector<quint8> bytes(input.begin(), input.end());
+    QByteArray way =
+        config ? backendName(config->backend).toLatin1() : config.error().text().left(12).toUtf8();
+    if (const auto header = parsePacketHeader(bytes)) {
+        way += unreachablePacket(bytes, *header).isEmpty() ? 'i' : 'u';
+        way += decrementTtl(bytes) ? 't' : 'x';
+    }
+    for (const bool accepted :
+         {holder.has_value(), saved.has_value(), parseNodeRecord(input).has_value(),
+          parseFlannelOptions(input).has_value(), echoReplyToken(bytes).has_value()})
+        way += accepted ? '1' : '0';
+    return {{}, way};
+}
+
+QByteArrayList overlayValueSeeds()
+{
+    using namespace network;
+    const QByteArray vxlan = R"({"Network":"10.244.0.0/16","Backend":{"Type":"vxlan","VNI":7}})";
+    const LeaseHolder holder = leaseHolderFor(Backend::Vxlan, 0xc0a80001, QStringLiteral("a"));
+    return {
+        vxlan,
+        R"({"Network":"10.0.0.0/8","SubnetLen":20,"SubnetMin":"10.10.0.0","SubnetMax":"10.99.0.0",)"
+        R"("Backend":{"Type":"udp","Port":7890}})",
+        formatLeaseValue(holder),
+        formatAssignment({vxlan, {}, {0x0af40100, 24}, {{{0x0af40200, 24}, holder}}}),
+        formatNodeRecord({0xc0a80001, {0x0af40100, 24}}),
+        "FLANNELD_IFACE=eth0\nFLANNELD_IP_MASQ=false\nFLANNELD_PUBLIC_IP=10.0.0.1\n",
+        QByteArray::fromHex("450000240000000040010000"
+                            "0af401000af40200") +
+            QByteArray(16, '\0')};
+}
+
+} // namespace
+
+Target overlayValuesTarget()
+{
+    return {"overlay-values", overlayValueSeeds, readOverlayValue};
+}
+
+} // namespace qd::fuzz
