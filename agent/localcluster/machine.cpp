@@ -364,7 +364,7 @@ std::vector<Sibling> bootAgain(const NodeSpec &spec, const Power &power)
 
 /// Agent and engine, until SIGTERM or the power button end it. With which status the machine ends:
 /// a unit may say so (FailureAction=exit).
-int runSiblings(const NodeSpec &spec, Power &power, int rebootPipe)
+int runSiblings(const NodeSpec &spec, Power &power, int hostPipe)
 {
     const SystemClock clock;
     std::vector<Sibling> all = siblings(spec);
@@ -391,8 +391,8 @@ int runSiblings(const NodeSpec &spec, Power &power, int rebootPipe)
             endAll(SIGKILL);
         else if (asked == u"reboot" || asked == u"halt")
             stopAll(all);
-        if (asked == u"reboot" && rebootPipe >= 0)
-            return ::write(rebootPipe, "r", 1) == 1 ? 0 : 1;
+        if (asked == u"reboot" && hostPipe >= 0)
+            return ::write(hostPipe, "r", 1) == 1 ? 0 : 1;
         if (asked == u"reboot")
             all = bootAgain(spec, power);
         if (asked == u"halt")
@@ -428,7 +428,7 @@ Result<void> enterUserNamespace()
     return done;
 }
 
-int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int rebootPipe)
+int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int hostPipe)
 {
     Power power(spec);
     auto opened = prepareFiles(spec);
@@ -459,8 +459,10 @@ int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int 
         sigemptyset(&action.sa_mask);
         sigprocmask(SIG_SETMASK, &action.sa_mask, nullptr);
     }
+    if (hostPipe >= 0 && ::write(hostPipe, "b", 1) != 1)
+        return 1;
 
-    return runSiblings(spec, power, rebootPipe);
+    return runSiblings(spec, power, hostPipe);
 }
 
 } // namespace qd::host

@@ -32,7 +32,8 @@ void thawCgroupTree(const QString &directory);
 void joinControlGroupsOf(pid_t pid);
 
 /// The node's first process: mounts, host name, then unit engine and agent until SIGTERM.
-/// With a `rebootPipe` other than -1, it reboots by writing a byte there and returning.
-int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int rebootPipe);
+/// With a `hostPipe` other than -1, it writes one byte there when its mounts are complete, and
+/// reboots by writing another and returning.
+int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int hostPipe);
 
 } // namespace qd::host

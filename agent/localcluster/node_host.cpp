@@ -188,15 +188,14 @@ QStringList enterNodeCgroups(const NodeSpec &spec, const QStringList &groups, in
     return groups;
 }
 
-[[noreturn]] void
-becomeFirstProcess(const NodeSpec &spec, const QStringList &groups, int rebootPipe)
+[[noreturn]] void becomeFirstProcess(const NodeSpec &spec, const QStringList &groups, int hostPipe)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     int namespaces = CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP;
     const QStringList entered = enterNodeCgroups(spec, groups, &namespaces);
     if (unshare(namespaces) != 0)
         _exit(complain(noNamespaces()));
-    _exit(runFirstProcess(spec, entered, rebootPipe));
+    _exit(runFirstProcess(spec, entered, hostPipe));
 }
 
 void cleanUpAfterNode(const NodeSpec &spec, const QStringList &groups)
@@ -224,10 +223,10 @@ pid_t forkIntoPidNamespace()
     return pid;
 }
 
-/// Relays the node's connections until its first process closes `rebootPipe` by exiting. Returns
+/// Relays the node's connections until its first process closes `hostPipe` by exiting. Returns
 /// whether the node is to boot again.
 Result<bool> relayUntilExit(
-    const NodeNetwork &network, const NetworkNamespace &node, pid_t first, int rebootPipe,
+    const NodeNetwork &network, const NetworkNamespace &node, pid_t first, int hostPipe,
     int stopSignals)
 {
     const auto host = NetworkNamespace::current();
@@ -238,13 +237,23 @@ Result<bool> relayUntilExit(
     if (const auto started = relay.start(); !started)
         return fail(started.error());
     bool isStopping = false;
-    while (relay.runUntilReadable(stopSignals, rebootPipe) == stopSignals) {
+    while (relay.runUntilReadable(stopSignals, hostPipe) == stopSignals) {
         signalfd_siginfo received{};
         isStopping = read(stopSignals, &received, sizeof received) > 0 || isStopping;
         kill(first, SIGTERM);
     }
     char request = 0;
-    return read(rebootPipe, &request, 1) == 1 && !isStopping;
+    return read(hostPipe, &request, 1) == 1 && !isStopping;
+}
+
+/// The nsenter of an open `local shell` is in the node's cgroups, and ends a moment after the node.
+void retryCgroupRemoval(const QStringList &groups)
+{
+    const auto exists = [](const QString &group) { return QFile::exists(group); };
+    for (int attempt = 0; attempt < 200 && std::ranges::any_of(groups, exists); ++attempt) {
+        usleep(10'000);
+        std::ranges::for_each(groups, removeCgroupTree);
+    }
 }
 
 /// One boot of a node with its own network. Returns the exit status, or nothing for a reboot.
@@ -271,9 +280,14 @@ bootWithOwnNetwork(const NodeSpec &spec, const NodeNetwork &network, int stopSig
         return status;
     }
     writeEnd.reset();
-    const Result<bool> reboots = recordProcess(spec.pidFile(), pid).and_then([&] {
-        return relayUntilExit(network, *space, pid, readEnd.get(), stopSignals);
-    });
+    // The PID file comes after the mounts, or `local shell` could run a command on the host's
+    // files.
+    char booted = 0;
+    Result<bool> reboots = false;
+    if (read(readEnd.get(), &booted, 1) == 1)
+        reboots = recordProcess(spec.pidFile(), pid).and_then([&] {
+            return relayUntilExit(network, *space, pid, readEnd.get(), stopSignals);
+        });
     if (!reboots)
         kill(pid, SIGKILL);
     // A paused container cannot die, and the first process waits for it.
@@ -283,6 +297,7 @@ bootWithOwnNetwork(const NodeSpec &spec, const NodeNetwork &network, int stopSig
         usleep(10'000);
     }
     cleanUpAfterNode(spec, groups);
+    retryCgroupRemoval(groups);
     if (!reboots)
         return complain(reboots.error().text());
     if (*reboots)
