@@ -42,7 +42,8 @@ class ImageDistribution(Case):
         # The third node misses a replacement, and returns when only a damaged copy is left.
         third.stop(keep=True)
         new = small_image("web", "new")
-        [warning] = wait_for(lambda: first.healthy() and first.import_images(new), 20, "the import")["warnings"]
+        await_votes([first, second])
+        [warning] = first.import_images(new)["warnings"]
         self.assertIn("n3 has no copy yet", warning)
         first.kill()
         [layer] = second.store.glob(f"content/*/blobs/sha256/{sample_images.sha256(new.layers[0])}")

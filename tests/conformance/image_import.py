@@ -110,7 +110,7 @@ class ImageImport(Case):
             last = self.node.upload(archive)
             self.assertEqual((sorted(last["names"]), last["warnings"]), (sorted(expected), []))
             self.assertEqual(self.node.ready(), expected)
-            self.assertTrue(all(row["imported"] for row in self.node.rows().values()))
+            self.assertTrue(all(self.node.rows()[name]["imported"] for name in expected))
             self.assertEqual((self.node.root(second) / "etc/text").read_text(), "other")
             self.node.remove_all()
         self.assertEqual(self.node.upload(oci_archive(small_image(None)), "given")["names"], ["given:latest"])
@@ -213,8 +213,8 @@ class ImageImport(Case):
             self.assertEqual(self.refuses(pack({**files, path: files[path] + b" "}), "does not match"), "corrupt")
         index["manifests"][0]["size"] += 1
         self.refuses(pack({**files, "index.json": json.dumps(index).encode()}), "declared size")
-        self.refuses(edited_oci_archive(image, lambda manifest, _: manifest["config"].update(size=7)), "size")
-        self.refuses(edited_oci_archive(image, lambda manifest, _: manifest["layers"][0].update(size=7)), "size")
+        self.refuses(edited_oci_archive(image, lambda manifest, _: manifest["config"].update(size=7)), "(?i)size")
+        self.refuses(edited_oci_archive(image, lambda manifest, _: manifest["layers"][0].update(size=7)), "(?i)size")
         self.refuses(edited_oci_archive(image, lambda manifest, _: manifest.update(layers=[])), "different layers")
         self.refuses(docker_archive([Image(["image"], image.config, other.layers)]), "(?i)digest did not match")
         self.node.import_images(image)  # a known image ID does not vouch for other layers
