@@ -80,6 +80,8 @@ void Catalog::apply(const QByteArray &value, quint64 index)
     m_index = index;
     const auto record = decodeCatalog(value);
     const bool isNew = !m_isLoaded || (record && record->images != m_record.images);
+    if (!record && m_state)
+        Q_EMIT unreadable(record.error());
     m_state = record.map([this](const CatalogRecord &decoded) { m_record = decoded; });
     m_isLoaded = true;
     if (isNew)

@@ -41,6 +41,8 @@ public:
 
 Q_SIGNALS:
     void changed();
+    /// The stored catalog is damaged or too new. images() keeps the last one that could be read.
+    void unreadable(const qd::Error &error);
 
 private:
     void apply(const QByteArray &value, quint64 index);

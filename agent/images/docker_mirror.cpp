@@ -9,6 +9,7 @@
 #include <QJsonArray>
 #include <QRegularExpression>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -156,3 +157,4 @@ Task<> DockerMirror::sendBlob(http::Answer answer, QString repository, QString d
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

@@ -3,6 +3,7 @@
 
 #include <QFile>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 
 DockerSync::DockerSync(
@@ -125,7 +126,10 @@ Task<> DockerSync::removeFormerImports()
     const QMap<QString, QString> received = m_store.record().inDocker;
     for (auto it = received.cbegin(); it != received.cend(); ++it) {
         const QString &name = it.key();
-        if (m_catalog.find(name) || m_failed.value(name) == it.value())
+        const bool isInUse = std::ranges::any_of(m_docker.images(), [&](const Image &row) {
+            return row.name == name && row.containers > 0;
+        });
+        if (m_catalog.find(name) || isInUse || m_failed.value(name) == it.value())
             continue;
         auto removed = co_await m_catalog.confirm();
         if (m_catalog.find(name) || !m_docker.isRunning())
@@ -182,3 +186,4 @@ QList<Image> DockerSync::rows() const
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

@@ -99,12 +99,12 @@ ImageService::Private::Private(const control::FeatureContext &context, DockerIma
 
 void ImageService::Private::start(const control::FeatureContext &context)
 {
-    const auto warn = [&context](const Error &error) {
+    const auto warn = [&events = context.events](const Error &error) {
         ClusterEvent event;
         event.severity = ClusterEvent::Severity::Warning;
         event.kind = QStringLiteral("image.failed");
         event.message = error.text();
-        context.events.record(event);
+        events.record(event);
     };
     if (const auto loaded = m_store.load(); !loaded)
         warn(loaded.error().during("Pulled images will be downloaded again"));
@@ -126,6 +126,9 @@ void ImageService::Private::start(const control::FeatureContext &context)
     connect(&m_store, &ImageStore::changed, &m_tasks, publish);
     connect(&m_catalog, &Catalog::changed, &m_tasks, publish);
     connect(&m_native, &NativeLibrary::changed, &m_tasks, publish);
+    connect(&m_catalog, &Catalog::unreadable, &m_tasks, [warn](const Error &error) {
+        warn(error.during("Images are unavailable on this node"));
+    });
     m_catalog.start();
 }
 

@@ -10,6 +10,7 @@
 #include <QDir>
 #include <QFileInfo>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -246,3 +247,4 @@ Task<> ImageStore::deleteDiscarded()
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

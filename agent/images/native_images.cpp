@@ -4,6 +4,7 @@
 #include "agent/images/engine/limits.h"
 #include "agent/images/skopeo.h"
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -129,11 +130,11 @@ Task<QString> NativeLibrary::pull(Reference reference)
         pulled.removeIf([&name](const PulledImage &each) { return each.name == name; });
         image->usedSeconds = nowSeconds();
         pulled.append(*image);
-        m_evictionTimer.start();
-        m_isRecordDirty = true;
-        // The image is usable either way, and the next eviction pass tries again.
-        if (co_await m_store.saveRecord())
-            m_isRecordDirty = false;
+        if (!m_evictionTimer.isActive())
+            m_evictionTimer.start();
+        // The image is usable even if this fails, and the next eviction pass tries again.
+        const auto saved = co_await m_store.saveRecord();
+        m_isRecordDirty = m_isRecordDirty || !saved;
     }
     co_return transfer.finish(image, "Cannot pull " + name).map(&PulledImage::digest);
 }
@@ -384,3 +385,4 @@ QList<Image> NativeLibrary::rows() const
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

@@ -5,6 +5,7 @@
 #include "agent/images/transfers.h"
 #include "shared/api/json_lines.h"
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 
 ProgressStream::ProgressStream(std::shared_ptr<rpc::Stream> stream, QObject *parent)
@@ -77,3 +78,4 @@ Task<> ProgressStream::receive(QString path, qint64 sizeBytes, Transfer *transfe
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

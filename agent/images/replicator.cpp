@@ -7,6 +7,7 @@
 
 #include <QRandomGenerator>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -203,3 +204,4 @@ Task<> Replicator::fetchBlob(
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

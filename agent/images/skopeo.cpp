@@ -8,6 +8,7 @@
 #include <QDir>
 #include <QSysInfo>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -199,3 +200,4 @@ Task<> setCredentials(store::StoreClient *store, api::RegistryLogin login)
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

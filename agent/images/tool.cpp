@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -117,3 +118,4 @@ Task<QByteArray> runTool(ToolCall call)
 }
 
 } // namespace qd::images
+// NOLINTEND(performance-unnecessary-value-param)

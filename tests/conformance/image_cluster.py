@@ -92,6 +92,8 @@ class ImagesInRuntimes(Case):
         cls.cluster = LocalCluster(1, network="own")
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
+        # Docker resolves Docker Hub's name before it asks a mirror. Let that fail at once.
+        cls.cluster.in_node(1, "sh", "-c", "echo nameserver 127.0.0.1 >/etc/resolv.conf")
 
     def import_image(self, name, text):
         image = sample_images.image(name, {"/text": text}, {"Cmd": ["cat", "/text"]})
@@ -137,20 +139,19 @@ class ImagesInRuntimes(Case):
         self.docker("rm", "user")
         self.cluster.ctl("image", "rm", other.names[0])
         self.assertEqual(self.docker("images", "-q", other.names[0]), "")
-        wait_for(lambda: not self.docker("images", "-q", "web"), 40, "the removal from Docker")
+        wait_for(lambda: not self.docker("images", "-q", "web:latest"), 40, "the removal from Docker")
 
     @proves()
     def test_an_image_stays_while_a_native_container_uses_it(self):
         image = self.import_image("held", "held")
-        self.cluster.ctl("container", "run", "--detach", "--name", "holder", "--network", "none", "held", "--",
-                         "sleep", "600")
+        self.cluster.ctl("container", "run", "--detach", "--name", "holder", "--network", "none", "held", "sleep", "600")
         self.assertEqual(self.rows("native")["held:latest"]["containers"], 1)
         removal = self.cluster.ctl("image", "rm", "held", "--json", check=False)
         self.assertRegex("".join(json.loads(removal.stdout)["warnings"]), "stay while a native container uses it")
         self.cluster.restart_agent(1)
         wait_for(lambda: self.cluster.ctl("image", "prune", check=False).returncode == 0, 30, "the restarted agent")
         self.assertEqual(self.rows("native")[image.digest]["containers"], 1)
-        self.assertEqual(self.cluster.ctl("container", "exec", "holder", "--", "cat", "/text").stdout, "held")
+        self.assertEqual(self.cluster.ctl("container", "exec", "holder", "cat", "/text").stdout, "held")
         [root] = Path(self.cluster.dir).glob(f"node-1/state/images/roots/{image.digest.split(':')[1]}")
         self.cluster.ctl("container", "rm", "--force", "holder")
         wait_for(lambda: not root.exists(), 30, "the deletion of the image")

@@ -138,15 +138,15 @@ private Q_SLOTS:
     void recordsOfANewerVersionAreRefused()
     {
         const QByteArray digest = kDigest.toLatin1();
-        const QByteArray stored = R"({"images":[{"createdSeconds":6,"digest":")" + digest +
-                                  R"(","manifest":")" + digest +
-                                  R"(","name":"web:1","sizeBytes":5000000000}],"version":1})";
+        const QByteArray stored = "{\"images\":[{\"createdSeconds\":6,\"digest\":\"" + digest +
+                                  "\",\"manifest\":\"" + digest +
+                                  "\",\"name\":\"web:1\",\"sizeBytes\":5000000000}],\"version\":1}";
         const auto catalog = decodeCatalog(stored);
         QVERIFY(catalog);
         QCOMPARE(catalog->find("web:1").value_or(ImportedImage()).sizeBytes, 5'000'000'000);
         QCOMPARE(encodeRecord(*catalog), stored);
-        QCOMPARE(codeOf(decodeCatalog(R"({"version":2})")), code::unsupported);
-        QCOMPARE(codeOf(decodeCatalog(R"({"images":[]})")), code::corrupt);
+        QCOMPARE(codeOf(decodeCatalog("{\"version\":2}")), code::unsupported);
+        QCOMPARE(codeOf(decodeCatalog("{\"images\":[]}")), code::corrupt);
         QCOMPARE(
             codeOf(decodeCatalog(QByteArray(stored).replace("sha256:", "../"))), code::corrupt);
     }
@@ -154,15 +154,15 @@ private Q_SLOTS:
     void imagesWithTheSameTagInAnOciArchiveAreNotConfused()
     {
         const auto entry = [](char digit) {
-            return R"({"size":1,"digest":"sha256:)" + QByteArray(64, digit) +
-                   R"(","annotations":{"org.opencontainers.image.ref.name":"latest",)"
-                   R"("io.containerd.image.name":"docker.io/library/)" +
-                   digit + R"(:latest"}})";
+            return "{\"size\":1,\"digest\":\"sha256:" + QByteArray(64, digit) +
+                   "\",\"annotations\":{\"org.opencontainers.image.ref.name\":\"latest\","
+                   "\"io.containerd.image.name\":\"docker.io/library/" +
+                   digit + ":latest\"}}";
         };
-        const auto one = parseOciArchiveIndex(R"({"manifests":[)" + entry('a') + "]}");
+        const auto one = parseOciArchiveIndex("{\"manifests\":[" + entry('a') + "]}");
         QVERIFY(one);
         QCOMPARE(one->first().names, QStringList{"a:latest"});
-        const QByteArray two = R"({"manifests":[)" + entry('a') + ',' + entry('b') + "]}";
+        const QByteArray two = "{\"manifests\":[" + entry('a') + ',' + entry('b') + "]}";
         QCOMPARE(codeOf(parseOciArchiveIndex(two)), code::badInput);
     }
 
