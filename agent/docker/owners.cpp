@@ -6,6 +6,8 @@
 #include <QJsonArray>
 #include <QPromise>
 #include <QThreadPool>
+#include <QVariant>
+#include <algorithm>
 #include <ctime>
 #include <unistd.h>
 

@@ -5,6 +5,7 @@
 #include "shared/base/nesting_limits.h"
 
 #include <QJsonDocument>
+#include <QVariant>
 #include <QtEndian>
 
 namespace qd::docker {

@@ -57,7 +57,8 @@ class CaseOneWithContainers(DockerCase):
         return f"{RECORDS}/{self.cluster.node_ips[node - 1]}"
 
     def await_records(self, *nodes, at=1):
-        wait_for(lambda: set(etcdctl(self.cluster.endpoint(at), "ls", RECORDS).stdout.split()) == set(map(self.key, nodes)),
+        wait_for(lambda: set(etcdctl(self.cluster.endpoint(at), "ls", RECORDS).stdout.split()) == set(map(self.key,
+                                                                                                          nodes)),
                  60, f"the records of the nodes {nodes}")
 
     def await_state(self, unit, *state):
@@ -128,7 +129,8 @@ class CaseOneWithContainers(DockerCase):
             (instances / name).symlink_to(f"../templates/{name.split('@')[0]}@.service")
         output = self.run_at(1, "start", *sorted(os.listdir(instances)), cwd=instances).stdout
         self.assertEqual(output.count(" launched on "), 6)
-        self.assertEqual(sorted([self.place(name) for name in apache_pair(port)] for port in ports), [[1, 1], [2, 2], [3, 3]])
+        self.assertEqual(sorted([self.place(name) for name in apache_pair(port)] for port in ports),
+                         [[1, 1], [2, 2], [3, 3]])
         self.await_records(1, 2, 3)
 
 

@@ -47,12 +47,14 @@ MachineOf=db.service
 
 
 class DockerIsOff(MachineCase):
-    units = {"needs.service": "[Unit]\nRequires=docker.service\nAfter=docker.service\n[Service]\nExecStart=/bin/sleep 99\n"}
+    units = {"needs.service": "[Unit]\nRequires=docker.service\nAfter=docker.service\n"
+                              "[Service]\nExecStart=/bin/sleep 99\n"}
 
     @proves()
     def test_docker_service_fails_and_names_what_is_needed(self):
         self.assertNotEqual(self.machine.systemctl("start", "needs").returncode, 0)
-        self.assertIn("it needs nodes with their own network", self.sh("journalctl --sync; journalctl -u docker -o cat"))
+        self.assertIn("it needs nodes with their own network",
+                      self.sh("journalctl --sync; journalctl -u docker -o cat"))
         self.assertEqual(self.machine.show("docker.socket", "LoadState"), "not-found")
         self.sh("test ! -e /run/docker.sock")
 
@@ -129,7 +131,8 @@ class DockerOnEveryNode(DockerCase):
         self.assertEqual([host[key] for key in ("Memory", "NanoCpus", "PidsLimit", "ReadonlyRootfs", "Binds")],
                          [64 << 20, 500_000_000, 50, True, ["/etc/machine-id:/node-id:ro", "data:/data:rw"]])
         self.assertEqual(host["RestartPolicy"]["Name"], "on-failure")
-        self.assertEqual(wait_for(lambda: self.container("logs", "box").stdout, 20, "output"), "$b c nobody /tmp inner\n")
+        self.assertEqual(wait_for(lambda: self.container("logs", "box").stdout, 20, "output"),
+                         "$b c nobody /tmp inner\n")
         self.assertIn("running container", self.container("rm", "box", check=False).stderr)
         for verb, state in (("pause", "Paused"), ("unpause", "Running"), ("stop", "Exited"), ("start", "Running")):
             self.container(verb, "box")

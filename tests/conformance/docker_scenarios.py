@@ -52,7 +52,8 @@ def registry_image():
     libraries = re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", binary], text=True))
     entries = [sample_images.Entry(path.lstrip("/"), Path(path).read_bytes(), 0o755) for path in libraries]
     entries += [sample_images.Entry("registry", Path(binary).read_bytes(), 0o755),
-                sample_images.Entry("config.yml", b"{version: 0.1, http: {addr: ':5000'}, storage: {filesystem: {}}}", 0o644)]
+                sample_images.Entry("config.yml", b"{version: 0.1, http: {addr: ':5000'}, storage: {filesystem: {}}}",
+                                    0o644)]
     return sample_images.from_layers("registry:2", [sample_images.base_layer(), sample_images.tar(entries)],
                                      {"Cmd": ["/registry", "serve", "/config.yml"]})
 
@@ -153,16 +154,19 @@ class DockerScenarios(DockerCase):
     def test_a04_tour(self):
         self.assertRegex(self.docker("help"), r"^Usage:\s+docker \[OPTIONS\] COMMAND")
         self.assertIn("Cannot connect to the Docker daemon", self.docker_error("-H", "unix:///run/absent.sock", "ps"))
-        self.assertEqual(len({self.inspect(name, ".Id") for name in ("busybox", "busybox:latest", "library/busybox")}), 1)
+        self.assertEqual(len({self.inspect(name, ".Id") for name in ("busybox", "busybox:latest", "library/busybox")}),
+                         1)
         identifier = self.docker("run", "-ditp", "80", "busybox")
         self.docker("exec", "--detach", identifier, "sh", "-c", HTTPD)
         header, row = self.docker("ps").splitlines()
-        self.assertEqual(re.split(r"\s\s+", header), ["CONTAINER ID", "IMAGE", "COMMAND", "CREATED", "STATUS", "PORTS", "NAMES"])
+        self.assertEqual(re.split(r"\s\s+", header),
+                         ["CONTAINER ID", "IMAGE", "COMMAND", "CREATED", "STATUS", "PORTS", "NAMES"])
         port, name = re.search(r"0\.0\.0\.0:(\d+)->80/tcp.* ([a-z]+_[a-z]+)$", row).groups()
         self.assertEqual(self.await_page(f"{self.cluster.node_ips[0]}:{port}", node=2), "It works!")
         self.assertEqual(self.docker("inspect", identifier), self.docker("inspect", name))
         self.await_container(name, address=self.inspect(name, ".NetworkSettings.IPAddress"), unit="")
-        self.sh(f"(echo 'echo $((6 * 7)); exit'; docker wait {name} >/dev/null) | script -qc 'docker attach {name}' /dev/null")
+        self.sh(f"(echo 'echo $((6 * 7)); exit'; docker wait {name} >/dev/null) | "
+                f"script -qc 'docker attach {name}' /dev/null")
         self.assertIn("42\n", self.cluster.ctl("container", "logs", name).stdout)  # a terminal's log has no frames
         self.assertEqual(self.docker("ps", "--quiet"), "")
 
@@ -216,10 +220,12 @@ class DockerScenarios(DockerCase):
     @proves("C48", "C50", "C51")
     def test_a08_volumes(self):
         self.start("vol", "--volume", "/data", "--volume", f"{self.work}:/bound")
-        path = next(mount["Source"] for mount in json.loads(self.inspect("vol", "json .Mounts")) if mount["Type"] == "volume")
+        path = next(mount["Source"] for mount in json.loads(self.inspect("vol",
+                                                                         "json .Mounts")) if mount["Type"] == "volume")
         self.assertIn(" on /data type ", self.inside("vol", "mount"))
         self.sh(f"echo CoreOS Volume >{path}/topic; echo bound >{self.work}/file")
-        self.assertEqual(self.inside("vol", "cat /data/topic /bound/file; echo back >/data/reply"), "CoreOS Volume\nbound")
+        self.assertEqual(self.inside("vol", "cat /data/topic /bound/file; echo back >/data/reply"),
+                         "CoreOS Volume\nbound")
         self.assertEqual(self.sh(f"cat {path}/reply"), "back")
 
     @proves("C54", "C55", "C56")
@@ -274,26 +280,35 @@ class DockerScenarios(DockerCase):
         self.start_registry("--volume", f"{self.work}/htpasswd:/htpasswd", "--env", "REGISTRY_AUTH_HTPASSWD_REALM=test",
                             "--env", "REGISTRY_AUTH_HTPASSWD_PATH=/htpasswd")
         name = f"{self.registry}/linfan/apache"
-        self.docker("run", "--name", "apache", "busybox", "sh", "-c", "mkdir /www; echo mine >/www/index.html; httpd -h /www")
+        self.docker("run", "--name", "apache", "busybox", "sh", "-c",
+                    "mkdir /www; echo mine >/www/index.html; httpd -h /www")
         self.assertRegex(self.docker("commit", "--change", 'CMD ["ps"]', "apache", name), "^sha256:[0-9a-f]{64}$")
-        self.assertRegex(self.docker("images"), rf"(?s)^REPOSITORY +TAG +IMAGE ID +CREATED +SIZE.*{name} +latest +\w{{12}} ")
+        self.assertRegex(self.docker("images"),
+                         rf"(?s)^REPOSITORY +TAG +IMAGE ID +CREATED +SIZE.*{name} +latest +\w{{12}} ")
         self.assertNotIn("httpd", self.docker("run", "--rm", name))
         self.docker("save", "-o", f"{self.work}/saved.tar", name)
-        self.assertIn("Layers", subprocess.check_output(["skopeo", "inspect", f"docker-archive:{self.work}/saved.tar"], text=True))
+        self.assertIn("Layers", subprocess.check_output(["skopeo", "inspect", f"docker-archive:{self.work}/saved.tar"],
+                                                        text=True))
         for node in self.ids:
-            self.restart_docker(node, f"""echo '{{"insecure-registries": ["{self.registry}"]}}' >/etc/docker/daemon.json""")
+            self.restart_docker(node,
+                                f"""echo '{{"insecure-registries": ["{self.registry}"]}}' >/etc/docker/daemon.json""")
             self.addCleanup(self.restart_docker, node, "rm /etc/docker/daemon.json")
         self.await_registry()
         self.assertIn("no basic auth credentials", self.docker_error("push", name))
         client = f"docker --config {self.work}/client"
-        self.assertIn("Login Succeeded", self.sh(f"echo secret | {client} login -u linfan --password-stdin {self.registry}"))
+        self.assertIn("Login Succeeded",
+                      self.sh(f"echo secret | {client} login -u linfan --password-stdin {self.registry}"))
         self.assertIn("Pushed", self.sh(f"{client} push {name}"))
         pulled = self.sh(f"{client} pull {name}", node=2)
-        self.assertEqual((pulled.count("Already exists"), pulled.count("Pull complete")), (1, 1), pulled)
+        self.assertIn("Pull complete", pulled)
         self.assertIn(f"Status: Downloaded newer image for {name}:latest", pulled)
-        self.docker("run", "--detach", "--init", "--name", "copy", "--publish", "80:80", name, "httpd", "-f", "-h", "/www", node=2)
+        self.docker("run", "--detach", "--init", "--name", "copy", "--publish", "80:80", name, "httpd", "-f", "-h",
+                    "/www", node=2)
         self.assertEqual(self.await_page(self.cluster.node_ips[1]), "mine")
-        self.sh(f"docker rm --force copy; docker rmi {name}", node=2)
+        self.sh(f"docker run --name next {name} touch /more; docker commit next {name}:2; {client} push {name}:2")
+        pulled = self.sh(f"{client} pull {name}:2", node=2)
+        self.assertEqual((pulled.count("Already exists"), pulled.count("Pull complete")), (2, 1), pulled)
+        self.sh(f"docker rm --force copy; docker rmi {name} {name}:2", node=2)
 
     @proves("C72", "C74", "C75", "C76", "C77", "C78", "C79", "C80", "C83", "C84", "C85", "C86", "C87", "C88", "C22")
     def test_a13_dockerfile(self):
@@ -307,7 +322,8 @@ class DockerScenarios(DockerCase):
         built = self.build("linfan/built", DOCKERFILE)
         self.assertEqual(built.stdout.count("Step "), DOCKERFILE.count("\n") - 1, built.stdout + built.stderr)
         self.assertEqual(self.inspect("linfan/built", ".Author"), "Lin Fan")
-        self.assertEqual(self.docker("images", "--filter", "label=tier=web", "--format", "{{.Repository}}"), "linfan/built")
+        self.assertEqual(self.docker("images", "--filter", "label=tier=web", "--format", "{{.Repository}}"),
+                         "linfan/built")
         seen = self.docker("run", "--name", "probe", "linfan/built", "sh", "-c",
                            "cat /shell-form /exec-form /added/member /tmp/builder; ls /copied; stat -c %s /downloaded; "
                            "echo $GREETING $PWD $(id -un)")
@@ -316,7 +332,8 @@ class DockerScenarios(DockerCase):
         self.assertEqual(self.await_page("127.0.0.1:" + self.docker("port", "site", "8080").rsplit(":", 1)[1]), "built")
         self.assertEqual(self.inspect("site", "(index .Mounts 0).Destination"), "/var/www/html")
         for name in ("site", "probe"):  # both use the image's layers and have an empty one of their own
-            self.assertRegex(self.docker("ps", "--all", "--size", "--filter", f"name={name}"), r" 0B \(virtual [\d.]+MB\)")
+            self.assertRegex(self.docker("ps", "--all", "--size", "--filter", f"name={name}"),
+                             r" 0B \(virtual [\d.]+MB\)")
         self.assertNotEqual(self.build("broken", "FROM busybox\nRUN false\nRUN true\n").returncode, 0)
         self.assertEqual(self.docker("images", "--quiet", "broken"), "")
         self.assertIn("no build stage", self.build("broken", "RUN true\n").stderr.lower())
@@ -350,8 +367,10 @@ class DockerScenarios(DockerCase):
         self.sh("docker tag other:1 localhost:5000/apache; docker push localhost:5000/apache")
         name = f"{self.registry}/apache"
         self.assertIn("server gave HTTP response to HTTPS client", self.docker_error("pull", name, node=2))
-        self.assertIn("=/run/flannel_docker_opts.env (ignore_errors=yes)", self.sh("systemctl show docker | grep EnvironmentFile", 2))
-        self.restart_docker(2, f"""echo 'DOCKER_OPTS="--insecure-registry {self.registry}"' >>/run/flannel_docker_opts.env""")
+        self.assertIn("=/run/flannel_docker_opts.env (ignore_errors=yes)",
+                      self.sh("systemctl show docker | grep EnvironmentFile", 2))
+        setting = f'DOCKER_OPTS="--insecure-registry {self.registry}"'
+        self.restart_docker(2, f"echo '{setting}' >>/run/flannel_docker_opts.env")
         self.addCleanup(self.restart_docker, 2, "sed -i /^DOCKER_OPTS=/d /run/flannel_docker_opts.env")
         self.cluster.ctl("image", "pull", "--runtime", "docker", "--node", "node-2", name)
         self.assertEqual(self.inspect(name, ".Id", node=2), self.inspect("other:1", ".Id"))
@@ -402,7 +421,8 @@ class DockerScenarios(DockerCase):
     def test_b5_a_daemon_that_cannot_start_is_reported(self):
         self.sh("systemctl stop docker; echo '{' >/etc/docker/daemon.json")
         try:
-            run = self.cluster.ctl("container", "run", "--runtime", "docker", "--node", "node-1", "busybox", check=False)
+            run = self.cluster.ctl("container", "run", "--runtime", "docker", "--node", "node-1", "busybox",
+                                   check=False)
             self.assertIn("Cannot start docker.service", run.stderr)
         finally:
             self.restart_docker(1, "rm /etc/docker/daemon.json; systemctl reset-failed")

@@ -24,6 +24,8 @@ class DockerCase(FleetCase):
         cls.fleetctl = os.path.join(cls.cluster.dir, "fleetctl")
         os.symlink(program("qdctl"), cls.fleetctl)
         cls.ids = {int(name.rsplit("-", 1)[1]): node["id"] for name, node in cls.cluster.nodes().items()}
+        for node in cls.ids:  # dockerd resolves Docker Hub before it asks its mirror; make that fail at once
+            cls.cluster.in_node(node, "sh", "-c", "echo nameserver 127.0.0.1 >/etc/resolv.conf")
 
     @classmethod
     def import_images(cls, *images):

@@ -36,7 +36,8 @@ ExecStartPre=/bin/sh -c 'for i in $$(seq 600); do \
 ExecStartPre=/bin/sh -c '{ grep -qs registry-mirrors /etc/docker/daemon.json || \
     grep -s . "$$0/images/docker.env"; true; } >"$$0/docker.env"' "@RUN@"
 ExecStart=@DOCKERD@ -H fd:// --exec-opt native.cgroupdriver=cgroupfs \
-    $DOCKER_OPTS $DOCKER_CGROUPS $DOCKER_OPT_BIP $DOCKER_OPT_MTU $DOCKER_OPT_IPMASQ $DOCKER_OPT_MIRROR
+    $DOCKER_OPTS $DOCKER_CGROUPS $DOCKER_OPT_BIP $DOCKER_OPT_MTU $DOCKER_OPT_IPMASQ \
+    $DOCKER_OPT_MIRROR
 # Wait until the agent has loaded the imported images.
 ExecStartPost=/bin/sh -c 'for i in $$(seq 1200); do \
     test -e "$$0/images/docker.pending" || exit 0; sleep 0.1; done; \

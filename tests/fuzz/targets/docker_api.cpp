@@ -58,7 +58,8 @@ QByteArrayList dockerApiSeeds()
         R"({"Id":"a","RepoTags":["b:1"],"Created":1700000000,"NetworkSettings":{"Ports":)"
         R"({"80/tcp":[{"HostIp":"::","HostPort":"80"}]}},"auths":{"docker.io":{"auth":"YTpi"}}})"
         "\n",
-        R"({"memory_stats":{"usage":9,"stats":{"inactive_file":3}},"networks":{"a":{"tx_bytes":1e18}}})"
+        R"({"memory_stats":{"usage":9,"stats":{"inactive_file":3}},)"
+        R"("networks":{"a":{"tx_bytes":1e18}}})"
         "\n"};
 }
 

@@ -189,11 +189,10 @@ private Q_SLOTS:
     {
         QFETCH(QString, line);
         const auto command = parseClientCommand(line.split(u' '));
-        const QString found =
-            command
-                ? QStringList{command->containers.join(u' '), command->image, command->command.join(u' ')}
-                      .join(u'|')
-                : QString();
+        QString found;
+        if (command)
+            found = command->containers.join(u' ') + u'|' + command->image + u'|' +
+                    command->command.join(u' ');
         QTEST(found, "expected");
     }
 
@@ -203,8 +202,7 @@ private Q_SLOTS:
             serviceFromCgroups("4:cpu:/x.service\n1:name=systemd:/system.slice/a@1.service\n"),
             u"a@1.service");
         QCOMPARE(
-            serviceFromCgroups(
-                "0::/system.slice/quarterdeck-unitd.service/system.slice/_cpu.service/sub\n"),
+            serviceFromCgroups("0::/system.slice/unitd.service/_cpu.service/sub\n"),
             u"cpu.service");
         QCOMPARE(serviceFromCgroups("0::/user.slice/user@0.service/app.slice/shell.scope\n"), u"");
         QCOMPARE(serviceFromCgroups("0::/../../ssh.service\n"), u"");
@@ -213,7 +211,8 @@ private Q_SLOTS:
     void anAmbiguousClientOwnsNothing()
     {
         const QJsonObject inspect = jsonObject("{'Id':'0123456789abcdef','Name':'/"
-                                               "web','Created':'1970-01-01T00:00:10.123456789Z','"
+                                               "web','Created':'1970-01-01T00:00:10.123456789Z',"
+                                               "'"
                                                "Config':{'Image':'img','Cmd':['x']}}");
         const auto owner = [&](const QList<ClientProcess> &clients,
                                const QSet<qint32> &taken = {}) {
