@@ -15,6 +15,7 @@ from local_cluster import LocalCluster
 from qdctl_case import CANNOT_REACH, DONE, FAILED, Background, QdctlCase
 from qdtest import main, program, proves, wait_for
 
+REGISTRY_PORT = 5000
 RUNTIMES = ("native", "docker")
 # As process 1, a shell ignores SIGTERM unless it has a handler.
 SERVER = ("sh", "-c", "trap 'exit 0' TERM; echo up; echo warning >&2; sleep 9999 & wait")
@@ -56,6 +57,11 @@ class ContainerCommandCase(QdctlCase):
     def containers(self):
         return {row["name"]: row for row in self.cluster.items("container", "list")}
 
+    def redirected(self, *words, **streams):
+        """Runs qdctl with these binary streams."""
+        return subprocess.run([program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), *words],
+                              stderr=subprocess.PIPE, timeout=240, check=False, **streams)
+
     def script_file(self, text):
         path = os.path.join(self.folder(), "script.js")
         with open(path, "w", encoding="utf-8") as file:
@@ -73,7 +79,7 @@ class ContainerCommands(ContainerCommandCase):
     def setUpClass(cls):
         cls.cluster = LocalCluster(2, network="own")
         cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start()
+        cls.cluster.start("--host-ports", str(REGISTRY_PORT))
         # Larger than the stream's credit, so that the upload has to wait for the agent.
         image = sample_images.image("tool:1", files={"/filler": random.Random(1).randbytes(1_000_000)})
         archive = sample_images.save(os.path.join(cls.cluster.dir, "tool.tar"), image)
@@ -109,15 +115,15 @@ class ContainerCommands(ContainerCommandCase):
     @proves()
     def test_a_foreground_run_prints_the_output_and_returns_the_status(self):
         def check(runtime):
-            run = self.ctl("container", "run", "--rm", "--node", "node-2", "--runtime", runtime, "--name", "once",
+            run = self.ctl("container", "run", "--node", "node-2", "--runtime", runtime, "--name", f"{runtime}-once",
                            "-h", "box", "-u", "nobody", "-w", "/tmp", "-e", "TEXT=a $b %n", "-m", "64m", "--cpus", "1",
                            "--entrypoint", "sh", "tool:1",
                            "-c", 'echo "$TEXT" $(hostname) $(id -un) $PWD; echo oops >&2; exit 7')
             self.assertEqual((run.returncode, run.stdout, run.stderr), (7, "a $b %n box nobody /tmp\n", "oops\n"))
-            self.assertNotIn("once", self.containers())
+            wait_for(lambda: "exited with status 7" in self.ctl("events", "--subject", f"{runtime}-once").stdout, 30,
+                     "an event for the failure")
+            self.expect(DONE, "container", "rm", f"{runtime}-once")
         self.each_runtime(check)
-        wait_for(lambda: self.ctl("events", "--kind", "container.failed").stdout.count("exited with status 7") == 2, 30,
-                 "an event for each failure")
 
     @proves()
     def test_an_interrupt_stops_and_removes_a_foreground_container(self):
@@ -127,6 +133,33 @@ class ContainerCommands(ContainerCommandCase):
         run.process.terminate()
         self.assertEqual(run.process.wait(120), 0, run.text(run.errors))
         self.assertNotIn("brief", self.containers())
+
+    @proves()
+    def test_a_failed_write_to_stdout_ends_the_command(self):
+        reader, closed_pipe = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, closed_pipe)
+        endless = ("sh", "-c", "while echo again; do sleep 0.1; done")
+        for words in (("run", "--rm", "--name", "piped", "tool:1", *endless), ("exec", "native", *endless)):
+            self.assertEqual(self.redirected("container", *words, stdout=closed_pipe).returncode, 141)
+        self.assertNotIn("piped", self.containers())
+        with open("/dev/full", "wb") as full:
+            run = self.redirected("container", "exec", "native", "echo", "lost", stdout=full)
+        self.assertEqual((run.returncode, run.stderr),
+                         (FAILED, b"qdctl: Cannot write the output: No space left on device.\n"))
+
+    @proves()
+    def test_pull_and_remove_an_image(self):
+        with sample_images.Registry("127.0.0.1", REGISTRY_PORT) as registry:
+            name = registry.push(sample_images.image("pulled:1", files={"/pulled": "yes"}))
+            pull = self.expect(DONE, "image", "pull", "--node", "node-2", "--runtime", "docker", name)
+            self.assertEqual(pull.stdout, f"{name} pulled\n")
+            self.assertIn("Pull", pull.stderr)
+            self.assertEqual(self.script('print(cluster.pullImage(args[0], {node: "node-2", runtime: "docker"})[0]);',
+                                         name), [name])
+        self.assertEqual(self.expect(DONE, "image", "rm", "--node", "node-2", name).stdout,
+                         f"{name} removed from node-2 (docker)\n")
+        self.assertEqual(self.expect(DONE, "image", "prune").stdout, "")
 
     @proves()
     def test_logs_and_exec_on_another_node(self):
@@ -140,9 +173,8 @@ class ContainerCommands(ContainerCommandCase):
             run = self.ctl("container", "exec", "-e", "A=1", "-u", "nobody", name, "sh", "-c",
                            "echo $A $(id -un); echo oops >&2; exit 5")
             self.assertEqual((run.returncode, run.stdout, run.stderr), (5, "1 nobody\n", "oops\n"))
-            echo = subprocess.run([program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"),
-                                   "container", "exec", "-i", name, "cat"], input=data, capture_output=True,
-                                  timeout=240, check=True)
+            echo = self.redirected("container", "exec", "-i", name, "cat", input=data, stdout=subprocess.PIPE)
+            self.assertEqual(echo.returncode, DONE, echo.stderr)
             self.assertTrue(echo.stdout == data, f"{len(echo.stdout)} of {len(data)} bytes")
             self.expect(DONE, "container", "exec", "-i", name, "cat", preexec_fn=lambda: os.close(0))
         self.each_runtime(check)
@@ -192,7 +224,7 @@ class ContainerCommands(ContainerCommandCase):
                                                   command: ["sh", "-c", "echo up; exec sleep 9999"]});
                 print(box.state, cluster.containers().some(function (row) { return row.id === box.id; }));
                 print(box.exec(["sh", "-c", "cat; exit 3"], {input: "€".repeat(40000)}).out === "€".repeat(40000));
-                print(box.exec(["sh", "-c", "printf 'a\\\\377' >&2; exit 3"]));
+                print(box.exec(["sh", "-c", "printf 'a\\\\377\\\\0' >&2; exit 3"]));
                 print(box.pause().state, box.unpause().state, typeof box.inspect());
                 const usage = cluster.on("containerUsage", function (change) {
                     if (!change.rows.length)
@@ -208,7 +240,7 @@ class ContainerCommands(ContainerCommandCase):
                         }
                     });
                 }, {node: box.node, id: box.id});""", runtime)
-            self.assertEqual(printed, ["Running true", "true", '{"out":"","err":"a\ufffd","exitCode":3}',
+            self.assertEqual(printed, ["Running true", "true", '{"out":"","err":"a\ufffd\\u0000","exitCode":3}',
                                        "Paused Running object", "true", "137 137 up"])
         self.each_runtime(check)
         self.assertEqual(self.script("""
