@@ -1,0 +1,2 @@
+qd_python_test(conformance_overlay_network SCRIPT overlay_network.py TIMEOUT 400 COST 50 LABEL conformance AREA containers)
+qd_python_test(conformance_overlay_units SCRIPT overlay_units.py TIMEOUT 240 LABEL conformance AREA containers)
