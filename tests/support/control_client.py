@@ -9,7 +9,7 @@ from certificates import NEW_KEY, openssl
 
 
 def encode(value):
-    """CBOR for maps, text, booleans and non-negative integers."""
+    """CBOR for maps, lists, text, booleans and non-negative integers."""
     def head(major, number):
         return struct.pack(">BQ", major << 5 | 27, number)
     if isinstance(value, bool):
@@ -20,6 +20,8 @@ def encode(value):
         return head(2, len(value)) + value
     if isinstance(value, str):
         return head(3, len(value.encode())) + value.encode()
+    if isinstance(value, list):
+        return head(4, len(value)) + b"".join(map(encode, value))
     return head(5, len(value)) + b"".join(encode(key) + encode(item) for key, item in value.items())
 
 
