@@ -15,6 +15,7 @@ using MonitorState = monitor::Status::State;
 
 /// For the monitor's response to a start or a command.
 constexpr std::chrono::seconds kMonitorTimeout{120};
+constexpr std::chrono::seconds kRestartRetryInterval{10};
 
 bool isActive(MonitorState state)
 {
@@ -45,7 +46,7 @@ void Services::report(const QString &container, const Error &error) const
     qCWarning(lcNode).noquote() << error.text();
     ClusterEvent event;
     event.severity = ClusterEvent::Severity::Warning;
-    event.kind = QStringLiteral("container.failed");
+    event.kind = QStringLiteral("container.error");
     event.subject = container;
     event.message = error.text();
     events.record(event);
@@ -63,6 +64,8 @@ Instance::Instance(Services &services, Record record)
         if (!m_link.isOpen())
             Q_EMIT monitorExited();
     });
+    m_retryTimer.setSingleShot(true);
+    connect(&m_retryTimer, &QTimer::timeout, this, &Instance::monitorExited);
 }
 
 Task<> Instance::create(std::weak_ptr<void> caller)
@@ -149,6 +152,8 @@ Task<> Instance::perform(api::ContainerAction action)
         co_return wrongState("is paused; unpause it instead");
     if (verb == u"start" && isRunning)
         co_return {};
+    m_isRestartPending = false;
+    m_retryTimer.stop();
     const bool startsAgain = verb == u"start" || verb == u"restart";
     const auto marked = co_await inWorker(
         m_services.workers, setStoppedByRequest, m_services.layout, m_record.id, !startsAgain);
@@ -308,15 +313,21 @@ Task<> Instance::cleanUp(bool hasRebooted)
 
 Task<> Instance::cleanUpAndRestart(bool hasRebooted)
 {
-    if (m_link.isOpen() || (!m_report && !m_needsCleanUp))
+    const bool isRetry = !m_retryTimer.isActive() && std::exchange(m_isRestartPending, false);
+    if (m_link.isOpen() || (!m_report && !m_needsCleanUp && !isRetry))
         co_return {}; // it runs, or another operation has handled its exit
-    const bool restarts = m_report &&
-                          shouldRestart(m_record.launch.restartPolicy, *m_report, hasRebooted) &&
-                          !isStoppedByRequest(m_services.layout, m_record.id);
+    const bool restarts =
+        (isRetry ||
+         (m_report && shouldRestart(m_record.launch.restartPolicy, *m_report, hasRebooted))) &&
+        !isStoppedByRequest(m_services.layout, m_record.id);
     auto done = co_await cleanUp(hasRebooted);
     if (done && restarts)
         done = co_await start();
-    if (!done) {
+    if (!done && restarts) { // at boot, a volume or the overlay network may come later
+        m_isRestartPending = true;
+        m_retryTimer.start(kRestartRetryInterval);
+    }
+    if (!done && !isRetry) {
         const QString action = restarts ? QStringLiteral("restart") : QStringLiteral("clean up");
         m_services.report(
             m_record.name,

@@ -47,6 +47,7 @@ public:
 Q_SIGNALS:
     /// container() or isRemoved() has changed.
     void changed();
+    /// Also when a failed restart is due to be tried again.
     void monitorExited();
     /// Wakes the operations that wait.
     void stateUpdated();
@@ -75,6 +76,8 @@ private:
     monitor::Status m_status;
     /// The last report of the current monitor.
     std::optional<monitor::Status> m_report;
+    QTimer m_retryTimer;
+    bool m_isRestartPending = false; ///< the restart policy applies, but the start has failed
     bool m_needsCleanUp = false;
     bool m_isBusy = false;
     bool m_isRemoved = false;

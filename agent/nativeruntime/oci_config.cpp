@@ -72,7 +72,7 @@ QJsonObject ociResources(const Limits &limits)
     const QJsonObject denyAll{{"allow", false}, {"access", "rwm"}};
     QJsonObject resources{{"devices", QJsonArray{denyAll}}};
     if (limits.memoryBytes > 0)
-        resources.insert(u"memory", QJsonObject{{"limit", limits.memoryBytes}});
+        resources.insert(u"memory", QJsonObject{{"limit", limits.memoryBytes}, {"swappiness", 0}});
     if (limits.cpuMillicores > 0) {
         const qint64 quotaUs = limits.cpuMillicores * (kCpuPeriodUs / 1000);
         resources.insert(u"cpu", QJsonObject{{"quota", quotaUs}, {"period", kCpuPeriodUs}});

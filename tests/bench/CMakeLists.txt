@@ -13,3 +13,5 @@ qd_python_test(bench_units SCRIPT units/bench.py
     ARGS --alone --starts 3 --programs 20 --units 50 --lines 2000 --rate 20000 --services 5 TIMEOUT 120 LABEL bench
     AREA units)
 qd_python_test(bench_cluster SCRIPT cluster/bench.py ARGS --units 30 --seconds 2 TIMEOUT 180 LABEL bench AREA fleet)
+qd_python_test(bench_containers SCRIPT containers/bench.py ARGS --starts 2 --seconds 1 --rounds 1 TIMEOUT 300 LABEL bench
+    AREA containers)

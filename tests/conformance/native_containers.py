@@ -90,14 +90,14 @@ class NativeCase(Case):
 class NativeContainers(NativeCase):
     @proves("C1", "C2", "C5", "C6", "C7", "C10", "C22")
     def test_a_container_is_isolated(self):
-        lines = self.output("isolated", """echo $$ $(hostname) $(ls /sys/class/net/lo -d); grep -c . /proc/net/route
+        lines = self.output("isolated", """echo $$ $(hostname) /proc/[0-9]*; grep -c eth0 /proc/net/dev
             grep -E '^(Cap(Inh|Eff|Bnd|Amb)|Seccomp):' /proc/self/status | cut -f2
             echo private > /bin/written; wc -c < /proc/keys
             mknod /tmp/zero c 1 5; head -c3 /tmp/zero | wc -c
             for command in 'mount -t tmpfs x /tmp' 'unshare -U true' 'touch /proc/sys/kernel/hostname'
             do $command 2> /dev/null || echo denied; done""", hostname="box").splitlines()
         none = "0" * 16
-        self.assertEqual(lines[0], "1 box /sys/class/net/lo")
+        self.assertEqual(lines[:2], ["1 box /proc/1", "0"])
         self.assertEqual(lines[2:], [none, DOCKER_CAPABILITIES, DOCKER_CAPABILITIES, none, "2", "0", "3",
                                      "denied", "denied", "denied"])
         self.assertEqual(self.output("other", "ls /bin/written 2> /dev/null || echo absent"), "absent\n")
@@ -342,6 +342,18 @@ if FULL:
             self.await_up("web")
             script = f"until timeout 5 wget -qO- {web['address']}; do sleep 0.2; done"
             self.assertEqual(self.output("client", script, network="bridge"), "far\n")
+
+        @proves()
+        def test_a_failed_restart_is_tried_again(self):
+            volume = os.path.join(self.cluster.dir, "late")
+            os.mkdir(volume)
+            before = self.node.run("always", *IDLE, restart="always", volumes=[f"{volume}:/late"])
+            os.rmdir(volume)
+            self.shell(f"kill -KILL $(systemctl show --value -p MainPID {before['unit']})")
+            wait_for(lambda: "Cannot restart container always" in self.cluster.agent_log(1), 30, "the warning")
+            os.mkdir(volume)
+            row = self.node.await_row("always", lambda row: row["pid"] not in (0, before["pid"]), "restarted")
+            self.assertEqual(row["state"], "Running")
 
         @proves()
         def test_an_orderly_reboot(self):

@@ -17,6 +17,8 @@ target_sources(qd_fuzz PRIVATE targets/docker_api.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_docker)
 target_sources(qd_fuzz PRIVATE targets/overlay_values.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_network)
+target_sources(qd_fuzz PRIVATE targets/native_container.cpp)
+target_link_libraries(qd_fuzz PRIVATE qd_nativeruntime)
 set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 
 # Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
@@ -25,7 +27,7 @@ set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-re
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
 set(targets_base command-line user-text log-segment ssh-files)
-set(targets_containers overlay-values container-request image-name image-document docker-api)
+set(targets_containers native-container overlay-values container-request image-name image-document docker-api)
 set(all_targets)
 foreach(area store units cloudconfig base containers)
     set(seconds 12)

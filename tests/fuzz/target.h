@@ -39,6 +39,7 @@ Target httpRequestTarget();
 Target formTarget();
 Target containerRequestTarget();
 Target logSegmentTarget();
+Target nativeContainerTarget();
 Target overlayValuesTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();

@@ -35,8 +35,9 @@ class NativeNode:
         token = subprocess.run([program("quarterdeckd"), "token", "--state", os.path.join(cluster.dir, "node-1/state"),
                                 "--kind", "console", "--role", "admin"], capture_output=True, text=True, check=True)
         self.credentials = control_client.pair(cluster.addresses[0], token.stdout.strip(), cluster.dir, "containers")
-        archive = sample_images.save(os.path.join(cluster.dir, "images.tar"), sample_images.image(), *images)
-        cluster.ctl("image", "import", archive, timeout=240)
+        self.archive = os.path.join(cluster.dir, "images.tar")
+        sample_images.save(self.archive, sample_images.image(), *images)
+        cluster.ctl("image", "import", self.archive, timeout=240)
 
     def connect(self):
         return control_client.ControlClient(self.cluster.addresses[0], self.credentials)

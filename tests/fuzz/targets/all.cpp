@@ -5,13 +5,15 @@ namespace qd::fuzz {
 
 std::vector<Target> targets()
 {
-    return {
-        walTarget(),         walSnapshotTarget(),   peerFrameTarget(),     snapshotShipTarget(),
-        raftMessageTarget(), httpRequestTarget(),   formTarget(),          storeCommandTarget(),
-        keyspaceTarget(),    rpcFrameTarget(),      unitFileTarget(),      cloudConfigTarget(),
-        logMessageTarget(),  notificationTarget(),  busCallTarget(),       commandLineTarget(),
-        userTextTarget(),    logSegmentTarget(),    sshFilesTarget(),      containerRequestTarget(),
-        imageNameTarget(),   imageDocumentTarget(), overlayValuesTarget(), dockerApiTarget()};
+    return {walTarget(),          walSnapshotTarget(),      peerFrameTarget(),
+            snapshotShipTarget(), raftMessageTarget(),      httpRequestTarget(),
+            formTarget(),         storeCommandTarget(),     keyspaceTarget(),
+            rpcFrameTarget(),     unitFileTarget(),         cloudConfigTarget(),
+            logMessageTarget(),   notificationTarget(),     busCallTarget(),
+            commandLineTarget(),  userTextTarget(),         logSegmentTarget(),
+            sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
+            imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
+            dockerApiTarget()};
 }
 
 } // namespace qd::fuzz

@@ -1,0 +1,3 @@
+qd_test(tst_native_plans SOURCES tst_native_plans.cpp LINKS qd_nativeruntime)
+qd_test(tst_root_directory SOURCES tst_root_directory.cpp LINKS qd_nativeruntime)
+qd_test(tst_native_cancellation SOURCES tst_native_cancellation.cpp LINKS qd_nativeruntime)
