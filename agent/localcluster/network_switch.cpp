@@ -60,6 +60,21 @@ Result<void> configureUplink(const NetworkNamespace &space)
                : configured;
 }
 
+/// On a host that is offline, slirp4netns answers a DNS query with "network unreachable". Go's
+/// resolver ignores that, so each `docker pull` would wait for its timeouts, even for an imported
+/// image. This rewrites the answer, if nft is installed, to "port unreachable".
+void failDnsFastWhenOffline(const NetworkNamespace &space)
+{
+    // The two offsets are the protocol and the destination port of the packet that ICMP quotes.
+    const QString rules =
+        QStringLiteral("add table ip uplink; "
+                       "add chain ip uplink forward { type filter hook forward priority 0; }; "
+                       "add rule ip uplink forward iifname tap0 icmp type destination-unreachable "
+                       "icmp code { net-unreachable, host-unreachable } @th,136,8 17 @th,240,16 53 "
+                       "icmp code set port-unreachable");
+    space.call([&] { return runToEnd({"/usr/sbin/nft", rules}, kSwitchTimeoutMs).has_value(); });
+}
+
 void reportNoUplink(const Error &error)
 {
     fprintf(stderr, "the nodes have no outbound network: %s\n", qPrintable(error.text()));
@@ -78,7 +93,7 @@ pid_t startSlirp(const QString &clusterDirectory, const NetworkNamespace &space,
     return started.value_or(0);
 }
 
-/// Keeps slirp4netns running until one of `signals` other than SIGCHLD arrives.
+/// Keeps slirp4netns running until a signal of `signalSet` other than SIGCHLD arrives.
 void superviseSlirp(
     const QString &clusterDirectory, const NetworkNamespace &space, const sigset_t &signalSet)
 {
@@ -187,7 +202,9 @@ Result<void> runSwitch(const QString &clusterDirectory)
     if (const auto configured = configureBridge(*space); !configured)
         return configured;
     const auto uplink = configureUplink(*space);
-    if (!uplink)
+    if (uplink)
+        failDnsFastWhenOffline(*space);
+    else
         reportNoUplink(uplink.error());
     if (const auto recorded = recordProcess(switchPidFile(clusterDirectory), getpid()); !recorded)
         return recorded;

@@ -248,6 +248,17 @@ class NodesWithOwnNetwork(Case):
         self.assertEqual(self.curl(2, "--connect-timeout", "1", f"http://127.0.0.99:{PRIVATE_PORT}"), "")
 
     @proves()
+    def test_1_dns_queries_are_refused_while_the_host_is_offline(self):
+        """Go's resolver, which Docker uses, would wait out any other error."""
+        query = ("import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.settimeout(30); "
+                 "s.connect(('192.168.230.3', 53)); s.send(bytes(12) + b'\\0\\0\\1\\0\\1'); s.recv(512)")
+        route = (RESOLVER, "table", "local")
+        ip("route", "add", "throw", *route)
+        self.addCleanup(ip, "route", "delete", *route)
+        failure = self.cluster.in_node(2, sys.executable, "-c", query, check=False).stderr
+        self.assertIn("ConnectionRefusedError", failure)
+
+    @proves()
     def test_1_the_relay_applies_backpressure_and_passes_a_half_close(self):
         with socket.create_connection(self.start_echo_server(), timeout=60) as link:
             sent, total = hashlib.sha256(), 0
