@@ -17,7 +17,8 @@ Row {
     property var subject: ({})
     property string verb
     readonly property string unitWarning: {
-        if (!actions.subject.unit)
+        // A native container's unit is only the transient one that runs it.
+        if (!actions.subject.unit || actions.subject.runtime === "native")
             return "";
         return "\n\n" + qsTr("The unit %1 owns this container. It may fail, or start the container "
                              + "again. To stop the container for good, stop the unit.")

@@ -12,7 +12,7 @@ Column {
     NoticeStrip {
         objectName: "viewWarnings"
         width: parent.width
-        lines: notices.model.warnings
+        lines: notices.model.mergeByCause(notices.model.warnings)
     }
     NoticeStrip {
         width: parent.width

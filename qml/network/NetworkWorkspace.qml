@@ -177,7 +177,7 @@ Workspace {
 
         anchors.top: bar.bottom
         width: parent.width
-        lines: Array.from(network.nodes.problems).concat(Array.from(network.warnings))
+        lines: network.mergeByCause([...network.nodes.problems, ...network.warnings])
     }
     DetailBody {
         id: body

@@ -94,7 +94,9 @@ private Q_SLOTS:
         desk.select("containerTable", "node-probe");
         desk.press(Qt::Key_U);
         QTRY_COMPARE(desk.session().engine()->nodeName(), QString("node-2"));
-        QCOMPARE(desk.session().engine()->units()->currentKey(), QString("probe.service"));
+        QCOMPARE(
+            desk.session().engine()->units()->currentKey(),
+            QString("container-node-probe-4b4058ea.service"));
     }
 
     void destructiveActionsAreConfirmed()

@@ -31,6 +31,29 @@ bool ClusterViewModel::mayChange() const
            session()->mayOperate();
 }
 
+QStringList ClusterViewModel::mergeByCause(const QStringList &lines)
+{
+    QMap<QString, QStringList> nodesByCause;
+    for (const QString &line : lines) {
+        const QString firstWord = line.section(u' ', 0, 0);
+        const bool hasNode = firstWord.endsWith(u':');
+        QStringList &nodes = nodesByCause[hasNode ? line.section(u' ', 1) : line];
+        if (hasNode)
+            nodes.append(firstWord.chopped(1));
+    }
+    QStringList merged;
+    for (auto entry = nodesByCause.begin(); entry != nodesByCause.end(); ++entry) {
+        constexpr int kMaxNamedNodes = 5;
+        entry->removeDuplicates();
+        entry->sort();
+        const QString nodes =
+            entry->size() > kMaxNamedNodes ? tr("%1 nodes").arg(entry->size()) : entry->join(", ");
+        merged.append(nodes.isEmpty() ? entry.key() : nodes + ": " + entry.key());
+    }
+    merged.sort();
+    return merged;
+}
+
 void ClusterViewModel::addTable(LiveTable &table, const char *collection)
 {
     m_feeds.push_back({&table, collection});

@@ -26,6 +26,8 @@ public:
     void setActive(bool active);
     QStringList warnings() const { return m_warnings; }
     bool mayChange() const;
+    /// Merges lines of the form "NODE: cause" that have the same cause, and drops repetitions.
+    Q_INVOKABLE static QStringList mergeByCause(const QStringList &lines);
 
 Q_SIGNALS:
     void activeChanged();

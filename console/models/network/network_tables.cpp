@@ -113,19 +113,11 @@ QString OverlayTable::inEffect() const
 
 QStringList OverlayTable::problems() const
 {
-    QMap<QString, QStringList> reporters;
-    forEach([&reporters](const OverlayNode &row) {
-        if (!row.message.isEmpty() && !row.stale)
-            reporters[row.message].append(nodeLabel(row));
-    });
     QStringList lines;
-    for (auto entry = reporters.begin(); entry != reporters.end(); ++entry) {
-        constexpr int kMaxNamedNodes = 5;
-        entry->sort();
-        const QString nodes =
-            entry->size() > kMaxNamedNodes ? tr("%1 nodes").arg(entry->size()) : entry->join(", ");
-        lines.append(nodes + ": " + entry.key());
-    }
+    forEach([&lines](const OverlayNode &row) {
+        if (!row.message.isEmpty() && !row.stale)
+            lines.append(nodeLabel(row) + ": " + row.message);
+    });
     return lines;
 }
 

@@ -15,7 +15,7 @@ class OverlayTable : public QD_NODE_ROW_TABLE(OverlayNode) {
     Q_PROPERTY(int unreachableCount READ unreachableCount NOTIFY applied)
     /// The network, back end and MTU that the ready nodes use; one line for each combination.
     Q_PROPERTY(QString inEffect READ inEffect NOTIFY applied)
-    /// Each distinct message of the nodes, after the names of those that report it.
+    /// "NODE: message" for each node that has a message.
     Q_PROPERTY(QStringList problems READ problems NOTIFY applied)
 public:
     enum Columns { State, NodeName, Subnet, Backend, PublicIp, Device, Mtu, Peers };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/common/cluster_view_model.h"
 #include "console/models/containers/container_log.h"
 #include "console/models/containers/container_usage_history.h"
 #include "console/models/containers/run_form.h"
@@ -127,6 +128,15 @@ private Q_SLOTS:
         for (const QVariant &cell : result.rows.at(1).toMap()["cells"].toList())
             texts.append(cell.toMap()["text"].toString());
         QCOMPARE(texts, (QStringList{"1.23 ms", "", "no result"}));
+    }
+
+    void warningsWithOneCauseShareALine()
+    {
+        QCOMPARE(
+            models::ClusterViewModel::mergeByCause(
+                {"b: It is off: no root", "It is off: no root", "a: It is off: no root", "c: Lost",
+                 "Too many rows"}),
+            (QStringList{"Too many rows", "a, b: It is off: no root", "c: Lost"}));
     }
 
     void theListOfCausesIsBounded()
