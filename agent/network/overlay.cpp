@@ -18,6 +18,10 @@ using Severity = ClusterEvent::Severity;
 constexpr int kStoreDelayMs = 10;
 constexpr int kKernelDelayMs = 100;
 constexpr int kPassRetryMs = 5000;
+/// A failing pass may itself cause kernel events.
+constexpr int kKernelDelayAfterFailureMs = 1000;
+/// While it starts, dockerd briefly puts its previous address back on docker0.
+constexpr int kDockerRestartGraceMs = 30'000;
 constexpr std::chrono::milliseconds kStoreRetry{250};
 /// Deleting the configuration and writing it again at once does not disturb containers.
 constexpr int kRemovalGraceMs = 3000;
@@ -150,6 +154,11 @@ void Overlay::schedule(int delayMs)
         m_timer.start(delayMs);
 }
 
+void Overlay::noteKernelChange()
+{
+    schedule(m_applied ? kKernelDelayMs : kKernelDelayAfterFailureMs);
+}
+
 void Overlay::runPass()
 {
     m_needsAnotherPass = m_pass.isRunning();
@@ -182,10 +191,10 @@ Task<> Overlay::pass()
         if (!alone)
             co_return fail(alone.error());
         auto monitor = KernelMonitor::open(
-            {[this] { schedule(kKernelDelayMs); },
+            {[this] { noteKernelChange(); },
              [this] {
                  m_needsFirewallCheck = true;
-                 schedule(kKernelDelayMs);
+                 noteKernelChange();
              }});
         if (!monitor)
             co_return fail(monitor.error());
@@ -271,8 +280,11 @@ void Overlay::selectPeers(Assignment &assignment, Ipv4 publicIp)
 {
     assignment.peers.clear();
     for (const Lease &lease : m_registry->leases()) {
-        if (whyUnusable(lease, assignment, publicIp).isEmpty())
+        const QString reason = whyUnusable(lease, assignment, publicIp);
+        if (reason.isEmpty())
             assignment.peers.append({lease.subnet, lease.holder});
+        else if (lease.subnet != assignment.subnet && m_findings.notes.size() < kMaxPeerWarnings)
+            m_findings.notes.append("Ignoring the lease " + lease.subnet.text() + ": " + reason);
     }
 }
 
@@ -314,10 +326,14 @@ void Overlay::noteReport(const HostReport &report)
 {
     m_peerErrors = report.dataPath.peerErrors;
     m_needsDockerRestart = m_needsDockerRestart || report.dockerOptionsChanged;
-    if (!m_needsDockerRestart) // a restart resolves the warning about docker0
-        m_findings.warnings += report.warnings;
-    else
-        schedule(kPassRetryMs);
+    m_findings.warnings += report.warnings;
+    if (!report.bridgeWarnings.isEmpty()) {
+        const qint64 graceMs = m_dockerSettledMs - m_setup.clock.monotonicMs();
+        if (report.dockerOptionsChanged || graceMs > 0)
+            schedule(int(std::max<qint64>(graceMs, kKernelDelayMs)));
+        else
+            m_findings.warnings += report.bridgeWarnings;
+    }
     if (report.readdressedBridges.contains(u"qd0")) {
         record(
             Severity::Warning, "network.changed",
@@ -337,10 +353,12 @@ Task<> Overlay::updateDocker()
         co_return {};
     }
     m_needsDockerRestart = false;
-    if (*restarted)
+    if (*restarted) {
+        m_dockerSettledMs = m_setup.clock.monotonicMs() + kDockerRestartGraceMs;
         record(
             Severity::Info, "network.changed",
             "Restarting Docker, because its network options changed");
+    }
     co_return {};
 }
 
@@ -363,11 +381,11 @@ void Overlay::publishState()
             m_findings.warnings.append(
                 "No route to " + subnet.text() + ": " + m_peerErrors.value(subnet));
     }
-    const auto &[errors, waitingFor, warnings] = m_findings;
+    const auto &[errors, waitingFor, warnings, notes] = m_findings;
     row.state = !errors.isEmpty()      ? State::Failed
                 : waitingFor.isEmpty() ? State::Ready
                                        : State::Waiting;
-    QStringList messages = errors + QStringList{waitingFor} + warnings;
+    QStringList messages = errors + QStringList{waitingFor} + warnings + notes;
     messages.removeAll(QString());
     row.message = messages.join(QStringLiteral(". "));
 
@@ -395,7 +413,10 @@ void Overlay::publishState()
 
 void Overlay::record(Severity severity, const char *kind, const QString &message)
 {
-    qCWarning(lcNode).noquote() << "Overlay:" << message;
+    if (severity == Severity::Info)
+        qCInfo(lcNode).noquote() << "Overlay:" << message;
+    else
+        qCWarning(lcNode).noquote() << "Overlay:" << message;
     ClusterEvent event;
     event.severity = severity;
     event.kind = QLatin1String(kind);

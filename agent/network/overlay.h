@@ -49,9 +49,11 @@ private:
         QStringList errors;
         QString waitingFor;
         QStringList warnings;
+        QStringList notes; ///< not recorded as events, because every change causes some
     };
 
     void schedule(int delayMs = 0);
+    void noteKernelChange();
     void runPass();
     Task<> pass();
     Task<> connectStore();
@@ -80,6 +82,7 @@ private:
     std::optional<Plan> m_applied; ///< set if the last attempt to apply it succeeded
     QMap<Subnet, QString> m_peerErrors;
     std::optional<qint64> m_configMissingSinceMs;
+    qint64 m_dockerSettledMs = 0;
     bool m_needsReload = false;
     bool m_needsFirewallCheck = true;
     bool m_needsDockerRestart = false;

@@ -100,7 +100,9 @@ class OverlayNetwork(OverlayCase):
         for subnet, value in leases.items():
             self.put(lease_key(subnet), value)
             self.addCleanup(self.delete, lease_key(subnet))
-        self.await_ready(peers=3)
+        message = self.await_ready(peers=3)[1]["message"]
+        for reason in ("its value is invalid", "not for the back end vxlan", "outside the network"):
+            self.assertIn(reason, message)
         self.assertEqual(leases.keys() & self.routes(1).keys(), {"10.244.0.128/26"})
 
     @proves()

@@ -63,7 +63,7 @@ class OverlayUnits(Case):
                             "flannel[.0]|FLANNEL|subnet.env|network")
         self.assertFalse(os.path.exists(f"{self.agent.dir}/state/network"))
 
-    @proves("P22", "P23", "P25", "P26", "P29", "P30", "P31")
+    @proves("P22", "P23", "P25", "P26", "P27", "P30", "P31")
     def test_auto_waits_for_the_unit(self):
         self.start_agent("auto")
         self.node.sh(f"""{ETCDCTL} set {PREFIX}/config '{{"Network": "10.9.0.0/16"}}'""")
@@ -93,6 +93,9 @@ class OverlayUnits(Case):
         self.assertIn("FLANNELD_ETCD_PASSWORD", self.agent.log())
         self.assertNotIn("secret", self.agent.log())
 
+        self.node.sh("ip link add docker0 type bridge; ip address add 172.17.42.1/16 dev docker0")
+        self.await_status("docker0 has the address 172.17.42.1/16, outside this node's subnet")
+
         self.agent.kill()
         wait_for(lambda: not self.node.ip("link show flannel0"), 10, "the TUN device ends with the agent")
         self.start_agent("auto")
@@ -107,7 +110,7 @@ class OverlayUnits(Case):
         wait_for(lambda: "--overlay off" in self.node.attempt(journal).stdout, 20, "the reason in the journal")
         self.assert_untouched()
 
-    @proves("P9")
+    @proves("P9", "P15")
     def test_on_holds_containers_back_until_it_has_a_subnet(self):
         with tempfile.TemporaryDirectory() as directory:
             stand_in = shutil.copy("/bin/cat", f"{directory}/flanneld")

@@ -32,7 +32,7 @@ Result<void> syncBridges(
                     removed.error().during("Cannot remove the address of " + address.label));
             report.readdressedBridges.append(address.label);
         } else if (local && (isDocker || local->nativeRange())) {
-            report.warnings.append(
+            report.bridgeWarnings.append(
                 address.label + " has the address " + address.address.text() +
                 ", outside this node's subnet, so other nodes cannot reach its containers. " +
                 (isDocker ? "Restart Docker with the options in /run/flannel_docker_opts.env"

@@ -18,6 +18,7 @@ struct HostPaths {
 struct HostReport {
     DataPathState dataPath;
     QStringList warnings;
+    QStringList bridgeWarnings; ///< about bridges with an address outside the subnet
     bool dockerOptionsChanged = false;
     /// The overlay range changed or ended under a bridge, so its containers have stale addresses.
     QStringList readdressedBridges;
