@@ -56,6 +56,8 @@ class ImageDistribution(Case):
         self.await_images(third, {"web:latest": new.digest})
         wait_for(lambda: len(third.files()) == 1, 20, "the old image is deleted")
 
+        await_votes([second, third])
+        wait_for(lambda: len(second.call("image.list")["items"]) == 2, 20, "both nodes are listed")
         with self.assertRaisesRegex(Refused, "only be removed from all nodes"):
             second.call("image.remove", name="web", node="n2")
         removed = second.call("image.remove", name="web")
@@ -91,7 +93,8 @@ class ImagesInRuntimes(Case):
         cls.directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.cluster = LocalCluster(1, network="own")
         cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start()
+        cls.registry = cls.enterClassContext(sample_images.Registry(port=5000))
+        cls.cluster.start("--host-ports", "5000")
         # Docker resolves Docker Hub's name before it asks a mirror. Let that fail at once.
         cls.cluster.in_node(1, "sh", "-c", "echo nameserver 127.0.0.1 >/etc/resolv.conf")
 
@@ -102,6 +105,10 @@ class ImagesInRuntimes(Case):
 
     def docker(self, *words, check=True):
         return self.cluster.in_node(1, "docker", *words, check=check).stdout.strip()
+
+    def start_container(self, name, image):
+        self.cluster.ctl("container", "run", "--detach", "--name", name, "--network", "none", image, "sleep", "600",
+                         timeout=240)
 
     def rows(self, runtime):
         return {row["name"]: row for row in self.cluster.items("image", "list") if row["runtime"] == runtime}
@@ -144,7 +151,7 @@ class ImagesInRuntimes(Case):
     @proves()
     def test_an_image_stays_while_a_native_container_uses_it(self):
         image = self.import_image("held", "held")
-        self.cluster.ctl("container", "run", "--detach", "--name", "holder", "--network", "none", "held", "sleep", "600")
+        self.start_container("holder", "held")
         self.assertEqual(self.rows("native")["held:latest"]["containers"], 1)
         removal = self.cluster.ctl("image", "rm", "held", "--json", check=False)
         self.assertRegex("".join(json.loads(removal.stdout)["warnings"]), "stay while a native container uses it")
@@ -155,6 +162,23 @@ class ImagesInRuntimes(Case):
         [root] = Path(self.cluster.dir).glob(f"node-1/state/images/roots/{image.digest.split(':')[1]}")
         self.cluster.ctl("container", "rm", "--force", "holder")
         wait_for(lambda: not root.exists(), 30, "the deletion of the image")
+
+    @proves()
+    def test_pulled_images_are_removed_per_runtime_unless_they_are_in_use(self):
+        image = sample_images.image("pulled", {"/text": "pulled"})
+        name = self.registry.push(image)
+        self.cluster.in_node(1, "sh", "-c", 'printf "$0" >/etc/containers/registries.conf.d/local.conf',
+                             f'[[registry]]\nlocation = "{self.registry.host}"\ninsecure = true\n')
+        self.start_container("puller", name)
+        self.cluster.ctl("image", "pull", "--runtime", "docker", name, timeout=240)
+        self.assertEqual([self.rows(runtime)[name]["digest"] for runtime in ("native", "docker")], [image.digest] * 2)
+        self.assertEqual(self.cluster.items("image", "prune"), [])
+        refusal = self.cluster.ctl("image", "rm", "--runtime", "native", name, check=False)
+        self.assertIn("a native container uses it", refusal.stderr)
+        self.cluster.ctl("container", "rm", "--force", "puller")
+        self.assertEqual([row["runtime"] for row in self.cluster.items("image", "prune")], ["native"])
+        self.assertEqual([row["runtime"] for row in self.cluster.items("image", "rm", name)], ["docker"])
+        self.assertEqual(self.docker("images", "-q", name), "")
 
 
 if __name__ == "__main__":

@@ -6,12 +6,13 @@ import json
 import os
 import random
 import subprocess
+import tempfile
 from pathlib import Path
 
 from image_nodes import ImageNode, MockRegistry, Refused, is_running, small_image
 from local_cluster import call
 from qdtest import Case, main, proves, wait_for
-from sample_images import Entry, Registry, from_layers, tar
+from sample_images import Entry, Registry, from_layers, save, tar
 
 PASSWORD = "correct horse $HOME"
 HTPASSWD = "deploy:$2b$04$QLKmjvB79TSQTl3l.RFfHON0HOoetHLLY5N17kbrgw1Bz.4/DAg7u\n"
@@ -103,6 +104,17 @@ class ImagePull(Case):
         for name in names:
             self.node.pull(name)
         self.assertEqual(self.node.ready(), dict.fromkeys(names, self.web.digest))
+
+    @proves()
+    def test_a_schema_1_manifest_is_converted(self):
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run(["skopeo", "copy", "--quiet", "--format=v2s1", "--dest-compress",
+                        f"docker-archive:{save(directory / 'web.tar', self.web)}", f"dir:{directory}/old"], check=True,
+                       env={**os.environ, "_CONTAINERS_ROOTLESS_UID": "1", "XDG_DATA_HOME": str(directory)})
+        self.mock.objects.update({f"sha256:{path.name}": path.read_bytes() for path in directory.glob("old/*")})
+        self.mock.objects["old"] = (directory / "old/manifest.json").read_bytes()
+        self.node.pull(f"{self.mock.host}/web:old")
+        self.assertEqual([path.read_text() for path in self.node.store.glob("roots/*/rootfs/etc/text")], ["hello"])
 
     @proves()
     def test_content_that_does_not_match_its_digest_or_size_is_refused(self):

@@ -14,6 +14,7 @@ from control_client import ControlClient, decode, encode, pair
 from qdtest import wait_for
 from sample_images import MANIFEST_TYPE, sha256
 
+SCHEMA_1_TYPE = "application/vnd.docker.distribution.manifest.v1+prettyjws"
 ACCEPT_ALL = {"default": [{"type": "insecureAcceptAnything"}]}
 
 
@@ -179,7 +180,7 @@ class MockRegistry(http.server.ThreadingHTTPServer):
             self.send_response(404 if body is None else 200)
             body = body or b""
             if "/manifests/" in self.path and body:
-                self.send_header("Content-Type", json.loads(body)["mediaType"])
+                self.send_header("Content-Type", json.loads(body).get("mediaType", SCHEMA_1_TYPE))
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             with contextlib.suppress(OSError):
