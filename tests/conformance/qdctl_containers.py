@@ -13,7 +13,7 @@ import termios
 import sample_images
 from local_cluster import LocalCluster
 from qdctl_case import CANNOT_REACH, DONE, FAILED, Background, QdctlCase
-from qdtest import main, program, proves, wait_for
+from qdtest import FULL, main, program, proves, wait_for
 
 REGISTRY_PORT = 5000
 RUNTIMES = ("native", "docker")
@@ -88,8 +88,8 @@ class ContainerCommands(ContainerCommandCase):
             cls.cluster.ctl("container", "run", "-d", "--node", "node-2", "--runtime", runtime, "--name", runtime,
                             "--pull", "never", "-e", "PASSWORD=hunter2", "tool:1", *SERVER, timeout=240)
 
-    def each_runtime(self, check):
-        for runtime in RUNTIMES:
+    def each_runtime(self, check, runtimes=RUNTIMES):
+        for runtime in runtimes:
             with self.subTest(runtime=runtime):
                 check(runtime)
 
@@ -163,7 +163,7 @@ class ContainerCommands(ContainerCommandCase):
 
     @proves()
     def test_logs_and_exec_on_another_node(self):
-        data = random.Random(2).randbytes(1_500_000)
+        data = random.Random(2).randbytes(5_000_000 if FULL else 700_000)
 
         def check(name):
             def printed():
@@ -242,7 +242,7 @@ class ContainerCommands(ContainerCommandCase):
                 }, {node: box.node, id: box.id});""", runtime)
             self.assertEqual(printed, ["Running true", "true", '{"out":"","err":"a\ufffd\\u0000","exitCode":3}',
                                        "Paused Running object", "true", "137 137 up"])
-        self.each_runtime(check)
+        self.each_runtime(check, RUNTIMES if FULL else ["native"])
         self.assertEqual(self.script("""
             print(cluster.images().some(function (image) { return image.name === "tool:1"; }));
             try { cluster.api.image.import({}, print); } catch (error) { print(error.code); }
