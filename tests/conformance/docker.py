@@ -95,8 +95,10 @@ class DockerOnEveryNode(DockerCase):
             page = f"Hello from web-{i} on node-{nodes[i]}"
             neighbour = i % 3 + 1
             self.assertEqual(self.await_page(address, nodes[neighbour]), page)
-            self.assertEqual(self.container("exec", f"web-{neighbour}", "wget", "-qO-", address).stdout.strip(), page)
+            self.assertEqual(self.container("exec", "--node", f"node-{nodes[neighbour]}", f"web-{neighbour}", "wget",
+                                            "-qO-", address).stdout.strip(), page)
         self.assertIn("registry.invalid/team/tool", self.docker("images"))
+        self.await_running(1, *[f"web@{i}.service" for i in addresses])
         self.run_at(1, "stop", "web@1", "web@2", "web@3")
         wait_for(lambda: not self.containers() and not any(map(self.registered, addresses)), 60, "no web server")
         wait_for(lambda: set(self.states(1).values()) == {("inactive", "dead")}, 30, "the units to stop cleanly")
@@ -113,7 +115,7 @@ class DockerOnEveryNode(DockerCase):
         seen = self.docker("exec", "app-8080", "sh", "-c",
                            "echo $HOST_IP; hostname; cat /node-id /shared/table; wget -qO- database")
         self.assertEqual(seen.splitlines(), [address, "app.node-1", self.ids[1], "rows", "It works!"])
-        self.assertEqual(self.container("logs", "app-8080").stdout, "up\n")
+        self.assertEqual(wait_for(lambda: self.container("logs", "app-8080").stdout, 20, "the log"), "up\n")
         wait_for(lambda: "up" in self.sh("journalctl -u app@8080 -o cat").splitlines(), 20, "the output in the journal")
         self.run_at(1, "destroy", "app@8080", "db")
         wait_for(lambda: not self.containers(), 60, "the containers to be removed")
@@ -125,7 +127,7 @@ class DockerOnEveryNode(DockerCase):
             "data:/data", "--publish", "127.0.0.1:8053:53/udp", "--user", "nobody", "--workdir", "/tmp", "--hostname",
             "inner", "--memory", "64m", "--cpus", "0.5", "--pids-limit", "50", "--restart", "on-failure", "--read-only",
             "--pull", "never", "--entrypoint", "sh", "busybox", "-c", f'echo "$A" $(id -un) $PWD $(hostname); {IDLE}')
-        row = self.containers()["box"]
+        row = self.await_container("box")
         self.assertEqual((row["state"], row["ports"], row["unit"]), ("Running", ["127.0.0.1:8053->53/udp"], ""))
         host = json.loads(self.container("inspect", "box", "--json").stdout)["details"]["HostConfig"]
         self.assertEqual([host[key] for key in ("Memory", "NanoCpus", "PidsLimit", "ReadonlyRootfs", "Binds")],
@@ -136,7 +138,7 @@ class DockerOnEveryNode(DockerCase):
         self.assertIn("running container", self.container("rm", "box", check=False).stderr)
         for verb, state in (("pause", "Paused"), ("unpause", "Running"), ("stop", "Exited"), ("start", "Running")):
             self.container(verb, "box")
-            self.assertEqual(self.containers()["box"]["state"], state, verb)
+            self.assertEqual(self.await_container("box")["state"], state, verb)
 
     @proves()
     def test_5_exec_passes_streams_and_exit_codes(self):
@@ -178,17 +180,16 @@ class DockerOnEveryNode(DockerCase):
             self.assertIn(cause, self.run_container(*words, check=False).stderr)
         run = self.run_container("--rm", "busybox", "sh", "-c", "echo out; echo err >&2; exit 3", check=False)
         self.assertEqual((run.returncode, run.stdout, run.stderr), (3, "out\n", "err\n"))
-        self.assertEqual(list(self.containers()), ["box"])
+        self.assertEqual(list(wait_for(self.containers, 30, "the list")), ["box"])
 
     @proves()
     def test_8_a_stopped_daemon_stays_stopped_until_it_is_needed(self):
         self.sh("systemctl stop docker")  # stops `box`, whose events must not make the agent connect again
         wait_for(lambda: not self.containers(), 30, "an empty list")
-        self.cluster.restart_agent(1)
-        wait_for(lambda: self.container("list", check=False).returncode == 0, 60, "the agent")
+        self.restart_agent(1)
         self.assertEqual(self.unit_property("docker.service", "SubState"), "dead")
         self.run_container("--detach", "--name", "second", "registry.invalid/team/tool:1", "sleep", "1000")
-        self.assertEqual(sorted(self.containers()), ["box", "second"])
+        self.assertEqual(sorted(wait_for(self.containers, 30, "the list")), ["box", "second"])
 
     @proves()
     def test_9_a_crash_of_the_node_ends_its_containers(self):

@@ -405,8 +405,7 @@ class DockerScenarios(DockerCase):
             return sorted(row["unit"] for row in self.containers().values() if row["state"] == "Running")
         wait_for(lambda: owners() == ["attached.service", "detached.service", "unnamed.service"], 60, "three owners")
         self.docker("rm", "--force", "left")
-        self.cluster.restart_agent(1)
-        wait_for(lambda: self.cluster.ctl("container", "list", check=False).returncode == 0, 60, "the agent")
+        self.restart_agent(1)
         self.assertTrue(wait_for(lambda: owners() == ["attached.service", "unnamed.service"], 60, "the same owners"))
 
     @proves()

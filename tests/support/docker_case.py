@@ -66,5 +66,13 @@ class DockerCase(FleetCase):
             return row if row and all(row.get(key) == value for key, value in fields.items()) else None
         return wait_for(matching, 60, f"the container {name} with {fields}")
 
+    def restart_agent(self, node):
+        def lists_every_node():
+            run = self.cluster.ctl("container", "list", check=False)
+            return run.returncode == 0 and not run.stderr
+        before = self.cluster.agent_pid(node)
+        self.cluster.restart_agent(node)
+        wait_for(lambda: self.cluster.agent_pid(node) not in (0, before) and lists_every_node(), 60, "the next agent")
+
     def unit_property(self, unit, name, node=1):
         return self.sh(f"systemctl show --value --property {name} {unit}", node)

@@ -71,8 +71,8 @@ constexpr char kHostDockerService[] =
     R"(# Stopping this unit leaves the machine's Docker running.
 [Unit]
 Description=Docker Application Container Engine (provided by the machine)
-Wants=early-docker.target
-After=early-docker.target flanneld.service
+Wants=docker.socket early-docker.target
+After=docker.socket early-docker.target flanneld.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
