@@ -103,7 +103,7 @@ class DockerScenarios(DockerCase):
         return self.cluster.in_node(1, "docker", "build", "--force-rm", "--tag", tag, str(context), check=False)
 
     def restart_docker(self, node, script):
-        self.sh(f"{script}\nsystemctl daemon-reload; systemctl restart docker", node)
+        self.sh(f"{script}\nsystemctl daemon-reload; systemctl reset-failed; systemctl restart docker", node)
 
     @proves("C1", "C2", "C3", "C5", "C6", "C9", "C10", "C21", "C33")
     def test_a01_namespaces(self):
@@ -424,7 +424,30 @@ class DockerScenarios(DockerCase):
                                    check=False)
             self.assertIn("Cannot start docker.service", run.stderr)
         finally:
-            self.restart_docker(1, "rm /etc/docker/daemon.json; systemctl reset-failed")
+            self.restart_docker(1, "rm /etc/docker/daemon.json")
+
+    @proves("C12")
+    def test_b6_traffic_that_leaves_the_overlay_is_masqueraded(self):
+        self.start("outside", "--network", "host", node=2,
+                   script="mkdir /www; exec httpd -f -v -p 0.0.0.0:8081 -h /www")
+        self.addCleanup(self.docker, "rm", "--force", "outside", node=2)
+        self.start("client")
+        self.assertRegex(self.inside("client", "ls /sys/class/net; ip -4 address show eth0"),
+                         r"(?s)^eth0\nlo\n.* 10\.244\.")
+        first, second = self.cluster.node_ips
+
+        def server_log():
+            self.inside("client", f"wget -q {second}:8081 || true")
+            return self.sh("docker logs outside 2>&1", node=2)
+        self.assertTrue(wait_for(server_log, 30, "a request").startswith(f"{first}:"))
+
+    @proves("C24")
+    def test_b7_every_node_has_both_runtimes(self):
+        for node in self.ids:
+            for runtime in ("docker", "native"):
+                run = self.cluster.ctl("container", "run", "--rm", "--runtime", runtime, "--node", f"node-{node}",
+                                       "busybox", "echo", runtime)
+                self.assertEqual(run.stdout, f"{runtime}\n")
 
 
 if __name__ == "__main__":
