@@ -76,16 +76,24 @@ Task<> ContainerUnits::stop(QString unit)
     co_return {};
 }
 
+/// Waits for a unit engine that is restarting.
 Task<> ContainerUnits::runJob(QString method, QVariantList arguments)
 {
     const QDeadlineTimer deadline(kEngineTimeout);
-    while (!m_client.isOpen() && !m_client.open()) {
+    for (;;) {
+        if (!m_client.isOpen())
+            m_client.open();
+        const auto done = co_await tryJob(method, arguments);
+        if (done || done.error().code != code::unreachable)
+            co_return done;
         if (deadline.hasExpired())
-            co_return fail(
-                code::nodeUnreachable, QStringLiteral("Cannot connect to the unit engine: %1")
-                                           .arg(m_client.connectError()));
+            co_return fail(Error(done.error()).as(code::nodeUnreachable));
         co_await sleepFor(kEngineRetryInterval);
     }
+}
+
+Task<> ContainerUnits::tryJob(QString method, QVariantList arguments)
+{
     // The client does not notice a lost connection by itself.
     QTimer connectionCheck;
     connectionCheck.callOnTimeout([this] {

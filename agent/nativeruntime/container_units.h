@@ -26,6 +26,7 @@ public:
 
 private:
     Task<> runJob(QString method, QVariantList arguments);
+    Task<> tryJob(QString method, QVariantList arguments);
 
     systemd::Client m_client;
 };
