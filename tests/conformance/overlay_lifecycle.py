@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The overlay network with real containers, and across outages, range changes and removals."""
+import concurrent.futures
 import ipaddress
 
 from network_namespaces import node_namespace
@@ -75,7 +76,8 @@ class OverlayLifecycle(OverlayCase):
         rows = self.await_ready()
         for number in (1, 2, 3):
             self.cluster.crash(number)
-        self.cluster.start_node(3)
+        background = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
+        started = background.submit(self.cluster.start_node, 3)  # returns only when there is a quorum
         node = self.nodes[3] = node_namespace(self.cluster, 3)
         files = wait_for(lambda: node.variables(SUBNET_FILE), 30, "subnet.env")
         self.assertEqual(files["FLANNEL_SUBNET"], host(rows[3]["subnet"], 1) + "/24")
@@ -85,6 +87,7 @@ class OverlayLifecycle(OverlayCase):
         for number in (1, 2):
             self.cluster.start_node(number)
             self.nodes[number] = node_namespace(self.cluster, number)
+        started.result()
         self.cluster.await_leader(60)
         self.assertEqual(self.await_ready(stale=False), rows)
         self.assert_overlay_works()
@@ -101,7 +104,7 @@ class OverlayLifecycle(OverlayCase):
     @proves()
     def test_6_removing_a_node_cleans_up(self):
         subnet = self.await_ready()[3]["subnet"]
-        self.cluster.ctl("node", "remove", "--yes", "node-3")
+        self.cluster.ctl("node", "remove", "node-3")
         wait_for(lambda: not self.get(lease_key(subnet)), 30, "the lease is deleted")
         wait_for(lambda: self.nodes[3].read(DOCKER_OPTIONS) is None, 30, "the node has cleaned up")
         self.assert_clean(3)
@@ -116,7 +119,7 @@ class OverlayLifecycle(OverlayCase):
         self.delete(f"{PREFIX}/config")
         self.await_nodes("no subnet", lambda row: row["state"] == "Waiting" and not row["subnet"])
         wait_for(lambda: not self.status()["leases"], 20, "the leases are released")
-        wait_for(lambda: self.bridge_addresses(1, "docker0") == ["172.17.0.1/16"], 60, "Docker's default range")
+        wait_for(lambda: "! -o docker0 -j MASQUERADE" in self.nodes[1].sh("iptables-save"), 60, "Docker masquerades")
         self.assert_clean(2)
         self.assertEqual(self.configure(network="10.245.0.0/16")[1]["subnet"], before[1]["subnet"])
 

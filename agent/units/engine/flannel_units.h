@@ -59,10 +59,13 @@ Type=notify
 # With --bridge=none, dockerd would delete the docker0 of the main engine.
 ExecStartPre=-ip link add early-docker0 type bridge
 ExecStartPre=ip address replace 169.254.254.1/24 dev early-docker0
+# /etc/docker/daemon.json is for the main engine.
+ExecStartPre=/bin/sh -c 'echo {} >/run/early-docker.json'
 ExecStart=@DOCKERD@ -H fd:// --bridge=early-docker0 --iptables=false --ip-masq=false \
     --ip-forward=false --data-root=/var/lib/early-docker --exec-root=/run/early-docker \
-    --pidfile=/run/early-docker.pid --config-file=/dev/null --containerd-namespace=early \
-    --containerd-plugins-namespace=early-plugins --exec-opt native.cgroupdriver=cgroupfs
+    --pidfile=/run/early-docker.pid --config-file=/run/early-docker.json \
+    --containerd-namespace=early --containerd-plugins-namespace=early-plugins \
+    --exec-opt native.cgroupdriver=cgroupfs
 ExecStopPost=-ip link delete early-docker0
 LimitNOFILE=1048576
 TasksMax=infinity
