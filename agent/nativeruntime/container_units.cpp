@@ -20,12 +20,14 @@ QVariantList transientArguments(const TransientService &service)
     const auto setting = [](const char *name, const auto &value) {
         return Setting{QLatin1String(name), QDBusVariant(QVariant::fromValue(value))};
     };
-    const QList<nodeunits::FlaggedCommand> command{
-        {service.command.first(), service.command, {QStringLiteral("no-env-expand")}}};
+    // Not ExecStartEx with no-env-expand: systemd 252 loses that property in a reload.
+    QStringList words = service.command;
+    words.replaceInStrings(QStringLiteral("$"), QStringLiteral("$$"));
+    const QList<nodeunits::CommandSetting> command{{service.command.first(), words, false}};
     const QList<Setting> settings{
         setting("Description", service.description),
         setting("Type", QStringLiteral("exec")),
-        setting("ExecStartEx", command),
+        setting("ExecStart", command),
         setting("Slice", service.slice),
         setting("Delegate", true),
         setting("TasksMax", std::numeric_limits<qulonglong>::max()),
