@@ -3,10 +3,12 @@
 import ipaddress
 import json
 import os
+import re
 import signal
 import socket
 import struct
 
+from control_client import ControlClient, decode, pair
 from network_namespaces import NewNamespace
 from overlay_case import DOCKER_OPTIONS, PREFIX, SUBNET_FILE, OverlayCase, config, host, lease_key
 from qdtest import main, proves, wait_for
@@ -240,6 +242,25 @@ class OverlayNetwork(OverlayCase):
         self.assertIn("0.0.0.0:7890", self.nodes[1].sh("ss -uan"))
         self.assertNotIn("10.244.", self.nodes[1].sh("iptables-save; ip route"))
         self.assert_overlay_works()
+
+    @proves()
+    def test_14_collections_follow_changes(self):
+        printed = self.cluster.ctl("cluster", "token", "--kind", "console", "--role", "viewer").stdout
+        address = self.cluster.addresses[0]
+        credentials = pair(address, re.search(r"qd1\.\S+", printed)[0], self.cluster.dir, "viewer")
+        self.addCleanup(self.delete, lease_key(PEER_SUBNET))
+        for name, changed in (("subnetLeases", PEER_SUBNET), ("overlayNodes", "its value is invalid")):
+            with ControlClient(address, credentials) as client:
+                seen = [client.call("subscribe", {"collection": name})]
+                self.assertNotIn("error", seen[0])
+
+                def read_until(text, client=client, seen=seen):
+                    while text not in str(seen):
+                        client.input.read(4)
+                        seen.append(decode(client.input.read))
+                read_until(self.subnets[3])
+                self.put(lease_key(PEER_SUBNET), "{}" if name == "overlayNodes" else '{"PublicIP":"%s"}' % PEER_IP)
+                read_until(changed)
 
 
 if __name__ == "__main__":
