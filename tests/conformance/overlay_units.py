@@ -12,8 +12,8 @@ from overlay_case import DOCKER_OPTIONS, PREFIX, SUBNET_FILE
 from qdtest import Case, main, program, proves, wait_for
 
 RESOURCES = Path(__file__).parents[2] / "resources"
-SET_CONFIG = f"""/usr/bin/etcdctl set {PREFIX}/config '{{ "Network": "10.1.0.0/16" }}'"""
-ETCDCTL = "ETCDCTL_API=2 etcdctl"
+ETCDCTL = "/usr/bin/etcdctl --timeout 30s --total-timeout 60s"
+SET_CONFIG = f"""{ETCDCTL} set {PREFIX}/config '{{ "Network": "10.1.0.0/16" }}'"""
 
 
 class Machine(BareAgent):
@@ -66,7 +66,7 @@ class OverlayUnits(Case):
     @proves("P22", "P23", "P25", "P26", "P27", "P30", "P31")
     def test_auto_waits_for_the_unit(self):
         self.start_agent("auto")
-        self.node.sh(f"""{ETCDCTL} set {PREFIX}/config '{{"Network": "10.9.0.0/16"}}'""")
+        self.node.sh(f"""ETCDCTL_API=2 {ETCDCTL} set {PREFIX}/config '{{"Network": "10.9.0.0/16"}}'""")
         self.assertIn("Before=early-docker.target", self.node.sh("systemctl cat flanneld"))
         self.await_status("start flanneld.service")
         self.assert_untouched()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base of test cases with a local cluster whose nodes run the overlay network."""
+import contextlib
 import ipaddress
 import json
 import os
@@ -110,7 +111,13 @@ class OverlayCase(Case):
         return source
 
     def assert_overlay_works(self):
-        probes = self.probes()
+        probes = []
+
+        def all_reachable():  # a new lease is linked to its node a moment after the node is ready
+            probes[:] = self.probes()
+            return all(probe["reachable"] for probe in probes)
+        with contextlib.suppress(AssertionError):  # the assertion below shows the causes
+            wait_for(all_reachable, 15, "all probes succeed")
         count = len(self.nodes)
         self.assertEqual([(probe["reachable"], probe["error"]) for probe in probes], [(True, "")] * count * (count - 1))
         self.assertTrue(all(probe["roundTripUs"] > 0 for probe in probes))
