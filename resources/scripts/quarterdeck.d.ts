@@ -586,6 +586,37 @@ interface ClusterEvent {
     readonly pending: boolean;
 }
 
+interface Container {
+    readonly id: string;
+    readonly name: string;
+    readonly runtime: string;
+    readonly image: string;
+    readonly command: string;
+    readonly state: ("Created" | "Exited" | "Paused" | "Restarting" | "Running");
+    readonly exitCode: number;
+    readonly created: Time;
+    readonly started: Time;
+    readonly finished: Time;
+    readonly address: string;
+    readonly ports: string[];
+    readonly unit: string;
+    readonly pid: number;
+    readonly node: string;
+    readonly nodeName: string;
+    readonly stale: boolean;
+}
+
+interface ContainerUsage {
+    readonly id: string;
+    readonly time: Time;
+    readonly cpuMillicores: number;
+    readonly memoryBytes: number;
+    readonly memoryLimitBytes: number;
+    readonly receivedBytes: number;
+    readonly sentBytes: number;
+    readonly processes: number;
+}
+
 interface FleetTask {
     readonly id: string;
     readonly kind: ("Cordon" | "Drain" | "Failover" | "Rebalance" | "Rollout");
@@ -602,6 +633,24 @@ interface FleetTask {
     readonly goesBack: boolean;
     readonly reason: string;
     readonly uncordoned: boolean;
+}
+
+interface Image {
+    readonly id: string;
+    readonly name: string;
+    readonly runtime: string;
+    readonly digest: string;
+    readonly sizeBytes: number;
+    readonly created: Time;
+    readonly imported: boolean;
+    readonly containers: number;
+    readonly state: ("Failed" | "Importing" | "Pulling" | "Ready");
+    readonly doneBytes: number;
+    readonly totalBytes: number;
+    readonly message: string;
+    readonly node: string;
+    readonly nodeName: string;
+    readonly stale: boolean;
 }
 
 interface JournalBoot {
@@ -720,6 +769,21 @@ interface NodeUnit {
     readonly used: number;
 }
 
+interface OverlayNode {
+    readonly state: ("Failed" | "Off" | "Ready" | "Waiting");
+    readonly message: string;
+    readonly network: string;
+    readonly subnet: string;
+    readonly backend: string;
+    readonly device: string;
+    readonly publicIp: string;
+    readonly mtu: number;
+    readonly peers: number;
+    readonly node: string;
+    readonly nodeName: string;
+    readonly stale: boolean;
+}
+
 interface Placement {
     readonly unit: string;
     readonly machineId: string;
@@ -808,6 +872,14 @@ interface StoreOperation {
     readonly perSecond: number;
 }
 
+interface SubnetLease {
+    readonly subnet: string;
+    readonly publicIp: string;
+    readonly backend: string;
+    readonly nodeName: string;
+    readonly expires: Time;
+}
+
 interface Unit {
     readonly name: string;
     readonly description: string;
@@ -894,12 +966,28 @@ interface Collections {
     nodes: {row: Node, parameters: {}};
     /** The Raft status of each member. Role: viewer. */
     raft: {row: RaftStatus, parameters: {}};
+    /** The containers of all nodes. Role: viewer. */
+    containers: {row: Container, parameters: {}};
+    /** The containers of the connected node. Role: viewer. */
+    nodeContainers: {row: Container, parameters: {}};
+    /** The resource usage of one node's containers. Role: viewer. */
+    containerUsage: {row: ContainerUsage, parameters: {node?: string, id?: string}};
     /** The cluster's events of the last seven days. Role: viewer. */
     events: {row: ClusterEvent, parameters: {}};
     /** The changes requested in the last seven days. Role: operator. */
     audit: {row: AuditRecord, parameters: {}};
     /** Cordons, drains, rollouts and rebalances. Role: viewer. */
     fleetTasks: {row: FleetTask, parameters: {}};
+    /** The images of all nodes. Role: viewer. */
+    images: {row: Image, parameters: {}};
+    /** The images of the connected node. Role: viewer. */
+    nodeImages: {row: Image, parameters: {}};
+    /** The overlay's state on all nodes. Role: viewer. */
+    overlayNodes: {row: OverlayNode, parameters: {}};
+    /** The overlay's state on the connected node. Role: viewer. */
+    nodeOverlay: {row: OverlayNode, parameters: {}};
+    /** The overlay's subnet leases. Role: viewer. */
+    subnetLeases: {row: SubnetLease, parameters: {}};
     /** One node's units. Role: viewer. */
     nodeUnits: {row: NodeUnit, parameters: {node?: string, unit?: string}};
     /** One node's queued jobs. Role: viewer. */
@@ -941,6 +1029,22 @@ interface Api {
         /** Get whether the node is in contact with a quorum. Role: viewer. */
         quorum(request?: {}, node?: string): QuorumStatus;
     };
+    readonly container: {
+        /** List the containers of all nodes. Role: viewer. */
+        list(request?: {}, node?: string): {items: Container[], warnings: string[]};
+        /** Find a container by its name or ID. Role: viewer. */
+        get(request?: {name?: string, node?: string}, node?: string): Container;
+        /** Create and start a container. Role: operator. */
+        run(request?: {image?: string, node?: string, name?: string, runtime?: string, command?: string[], entrypoint?: string[], environment?: string[], volumes?: string[], ports?: string[], network?: string, user?: string, workingDirectory?: string, hostname?: string, memoryBytes?: number, cpuMillicores?: number, maxProcesses?: number, readOnly?: boolean, restart?: string, pull?: string}, node?: string): Container;
+        /** Start, stop, pause or remove a container. Role: operator. */
+        act(request?: {verb?: string, name?: string, node?: string, timeoutSeconds?: number, force?: boolean}, node?: string): {};
+        /** Get a container's configuration. Role: operator. */
+        inspect(request?: {name?: string, node?: string}, node?: string): {container: Container, json: string};
+        /** Stream a container's output. Role: viewer. */
+        logs(request: {name?: string, node?: string, tail?: number, follow?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Run a command in a container. Role: operator. */
+        exec(request: {name?: string, node?: string, command?: string[], environment?: string[], user?: string, input?: boolean, terminal?: boolean, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+    };
     readonly fleet: {
         /** Rebalance now, or set the policy. Role: operator. */
         rebalance(request?: {act?: string, threshold?: number, pause?: number}, node?: string): Partial<FleetTask>;
@@ -953,6 +1057,20 @@ interface Api {
         /** Send a change to fleet's HTTP API. Role: operator. */
         write(request?: {path?: string, method?: string, body?: string}, node?: string): {status: number, body: string};
     };
+    readonly image: {
+        /** List the images of all nodes. Role: viewer. */
+        list(request?: {}, node?: string): {items: Image[], warnings: string[]};
+        /** Pull an image from its registry. Role: operator. */
+        pull(request: {name?: string, node?: string, runtime?: string}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Distribute an image archive to every node. Role: operator. */
+        import(request: {name?: string, sizeBytes?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Remove an image. Returns what was removed. Role: operator. */
+        remove(request?: {name?: string, node?: string, runtime?: string}, node?: string): {items: Image[], warnings: string[]};
+        /** Remove the native runtime's unused pulled images. Role: operator. */
+        prune(request?: {node?: string}, node?: string): {items: Image[], warnings: string[]};
+        /** Set the native runtime's credentials for a registry. Role: admin. */
+        login(request?: {name?: string, username?: string, password?: string}, node?: string): {};
+    };
     readonly journal: {
         /** List the boots, oldest first. Role: viewer. */
         boots(request?: {}, node?: string): {items: JournalBoot[]};
@@ -962,6 +1080,12 @@ interface Api {
         vacuum(request?: {rotate?: boolean, size?: number, files?: number, age?: number}, node?: string): {files: string[], bytes: number};
         /** List the distinct values of a field. Role: viewer. */
         values(request?: {field?: string}, node?: string): {items: string[], more: boolean};
+    };
+    readonly network: {
+        /** Get the overlay's configuration, nodes and leases. Role: viewer. */
+        status(request?: {}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
+        /** Send probes between the nodes across the overlay. Role: viewer. */
+        test(request?: {node?: string}, node?: string): {items: {from: string, to: string, reachable: boolean, roundTripUs: number, error: string}[]};
     };
     readonly node: {
         /** List the nodes. Role: viewer. */
