@@ -12,6 +12,8 @@ QSslConfiguration base(const QList<QByteArray> &protocols)
     tls.setProtocol(QSsl::TlsV1_3OrLater);
     tls.setPeerVerifyMode(QSslSocket::QueryPeer);
     tls.setAllowedNextProtocols(protocols);
+    // Qt offers only P-384, the slowest group. It stays last for peers of the release.
+    tls.setBackendConfigurationOption("Groups", QByteArray("X25519:P-256:P-384"));
     return tls;
 }
 

@@ -68,6 +68,13 @@ class Listeners(Case):
         self.assertTrue(self.agent.token().startswith("qd1."))
 
     @proves()
+    def test_key_exchange_uses_x25519_and_still_accepts_the_group_of_the_release(self):
+        for offered, chosen in (("X25519:P-384", "X25519"), ("P-384", "secp384r1")):
+            client = subprocess.run(["openssl", "s_client", "-connect", f"{self.agent.address}:7443",
+                                     "-alpn", "qd-join/1", "-groups", offered],
+                                    input="", capture_output=True, text=True, timeout=60, check=False)
+            self.assertRegex(client.stdout, f"Server Temp Key: .*{chosen}")
+
     def test_idle_sessions_without_a_certificate_are_limited(self):
         for _ in range(450):
             self.enterContext(ControlClient(self.agent.address))
