@@ -20,21 +20,22 @@ def container_acts(runtime):
         "key Tab", "key Ctrl+A", f"type {SERVER}",
         "key Tab", "key End", "await Node: node-2",
         "key Tab", "key End" if runtime == "docker" else "key Home",
-        "click field Image", "key Return",
+        f"picture {runtime}-form", "click field Image", "key Return",
         f"await Details of {runtime}", "await 1 of 1 running",
-        "click button Overview", "await Address: 10.244.", f"picture {runtime}-overview",
-        "click button Logs", "await answer 42",
-        "click button Usage", "await no limit", f"picture {runtime}-usage",
-        "click button Inspect", "await field: Container configuration", f"picture {runtime}-inspect",
-        "click button Shell", "await / #", "type echo shell $((6 * 9))", "key Return", "await shell 54",
+        # Keys where possible: a click can arrive before the buttons of a new state are laid out.
+        "key 1", "await Address: 10.244.", f"picture {runtime}-overview",
+        "key 2", "await answer 42",
+        "key 3", "await no limit",
+        "key 4", "await field: Container configuration", f"picture {runtime}-inspect",
+        "key 5", "await / #", "type echo shell $((6 * 9))", "key Return", "await shell 54",
         # The terminal is narrower than 70 columns until the details are expanded.
         "type while [ $(stty size | cut -d' ' -f2) -lt 100 ]; do sleep 1; done; echo wide $((7 * 9))", "key Return",
         "click button Expand the details", "await wide 63",
-        "click button Shell", "type exit 3", "key Return", "await exited with status 3", f"picture {runtime}-shell",
-        "click button Restore the list",
-        "click button Pause", "click button Resume", f"await Resumed {runtime}", "await 1 of 1 running",
-        "click button Stop", "await Stop this container?", "key Tab", "key Return", "await exited (0)",
-        "click button Remove", "await Remove this container?", f"type {runtime}", "key Return",
+        "key 5", "type exit 3", "key Return", "await exited with status 3", "key F",
+        "key P", f"await Paused {runtime}", "await button: Resume",
+        "key P", f"await Resumed {runtime}", "await 1 of 1 running",
+        "key T", "await Stop this container?", "key Tab", "key Return", f"await Stopped {runtime}", "await exited (0)",
+        "key Delete", "await Remove this container?", f"type {runtime}", "key Return",
         "await No containers"]
 
 
