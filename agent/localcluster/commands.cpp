@@ -135,7 +135,8 @@ Result<void> forget(const QString &dir)
     for (const NodeSpec &spec : cluster.nodes) {
         // QDir cannot remove files whose names are not valid UTF-8, which images may contain.
         std::error_code ignored;
-        std::filesystem::remove_all(QFile::encodeName(spec.diskDir()).constData(), ignored);
+        for (const QString &path : spec.containerDirs())
+            std::filesystem::remove_all(QFile::encodeName(path).constData(), ignored);
     }
     if (!QDir(dir).removeRecursively())
         return fail(code::io, QStringLiteral("cannot remove %1").arg(dir));

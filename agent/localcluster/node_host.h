@@ -37,6 +37,11 @@ struct NodeSpec {
     QString supervisorPidFile() const { return dir + QStringLiteral("/supervisor.pid"); }
     /// With its own network: the node's changes to /etc, /opt and /var/lib.
     QString diskDir() const { return dir + QStringLiteral("/disk"); }
+    /// The directories with files of containers, whose owners and modes must not change.
+    QStringList containerDirs() const
+    {
+        return {diskDir(), stateDir() + "/images", stateDir() + "/native"};
+    }
     QString powerPipe() const { return dir + QStringLiteral("/power.pipe"); }
     QString powerFile() const { return dir + QStringLiteral("/power"); }
     /// Exists if the node cannot enforce resource limits, and contains the reason.

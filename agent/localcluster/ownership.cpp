@@ -57,10 +57,10 @@ void returnProfileToUser(const LocalCluster &cluster)
 
 void returnFilesToUser(const LocalCluster &cluster)
 {
-    QStringList disks;
+    QStringList skipped;
     for (const NodeSpec &spec : cluster.nodes)
-        disks.append(spec.diskDir());
-    returnTree(cluster.dir, disks);
+        skipped += spec.containerDirs();
+    returnTree(cluster.dir, skipped);
 }
 
 Result<void> requireControl(const LocalCluster &cluster)
