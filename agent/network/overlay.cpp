@@ -337,7 +337,8 @@ void Overlay::noteReport(const HostReport &report)
     if (report.readdressedBridges.contains(u"qd0")) {
         record(
             Severity::Warning, "network.changed",
-            "Running native containers have addresses in the previous subnet. Start them again");
+            "Running native containers have addresses in the previous subnet. Restart them with "
+            "qdctl container restart");
     }
 }
 

@@ -28,7 +28,8 @@ After=docker.socket docker.service
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=/usr/bin/docker pull busybox
-ExecStart=/usr/bin/docker create --name made busybox
+ExecStart=-/usr/bin/docker create --name made busybox
+ExecStart=/bin/sh -c 'echo started >>/run/needs.log'
 """
 
 
@@ -90,6 +91,7 @@ class DockerOfTheMachine(Case):
         config = json.dumps({"Network": "10.244.0.0/16", "Backend": {"Type": "vxlan"}})
         self.sh(f"etcdctl set /coreos.com/network/config '{config}'; systemctl start flanneld")
         self.assertTrue(wait_for(lambda: " 10.244." in self.bridge(), 60, "docker0 on the overlay"))
+        wait_for(lambda: self.sh("cat /run/needs.log").split() == ["started"] * 2, 60, "the restart of the unit")
 
     @proves()
     def test_4_the_machines_own_settings_win(self):
@@ -97,6 +99,16 @@ class DockerOfTheMachine(Case):
         self.sh(f"echo '{settings}' >/etc/docker/daemon.json; systemctl reset-failed docker; systemctl restart docker")
         self.assertIn("172.30.0.1/24", self.bridge())
         self.assertNotRegex(self.arguments(), "--bip|--ip-masq|--registry-mirror")
+
+    @proves()
+    def test_4_the_command_of_an_earlier_drop_in_wins(self):
+        directory = self.root / "etc/systemd/system/docker.service.d"
+        directory.mkdir(exist_ok=True)
+        (directory / "00-custom.conf").write_text("[Service]\nExecStart=\nExecStart=/usr/sbin/dockerd --label own\n")
+        command = self.sh("systemctl daemon-reload; systemctl show --value --property ExecStart docker")
+        (directory / "00-custom.conf").unlink()
+        self.sh("systemctl daemon-reload")
+        self.assertIn("argv[]=/usr/sbin/dockerd --label own ;", command)
 
     @proves()
     def test_5_stopping_quarterdeck_leaves_docker_running(self):

@@ -6,7 +6,8 @@
 namespace qd::network {
 namespace {
 
-Task<bool> restartDockerOf(QString socket)
+/// Restarts docker.service if its SubState is one of `states`.
+Task<bool> restartDockerOf(QString socket, QStringList states)
 {
     const systemd::Client::Setup setup{std::move(socket)};
     // The task resumes inside the client's callbacks, so the client is deleted later.
@@ -22,9 +23,7 @@ Task<bool> restartDockerOf(QString socket)
     const auto state = co_await read;
     if (!state && state.error().code == code::unreachable)
         co_return fail(state.error());
-    // In start-pre, dockerd has yet to read its options.
-    static const QStringList running{"start", "start-post", "running", "reload"};
-    if (!state || !running.contains(state->toString()))
+    if (!state || !states.contains(state->toString()))
         co_return false;
     auto restart = fromCallback<QVariantList>([&client](const auto &done) {
         client->manager(
@@ -39,11 +38,19 @@ Task<bool> restartDockerOf(QString socket)
 
 Task<bool> restartRunningDocker(QString engineSocket)
 {
-    const bool isSystemBus = engineSocket.isEmpty();
-    auto restarted = co_await restartDockerOf(std::move(engineSocket));
-    if (isSystemBus || !restarted || *restarted)
+    // In start-pre, dockerd has yet to read its options.
+    const QStringList running{"start", "start-post", "running", "reload"};
+    auto restarted = co_await restartDockerOf(engineSocket, running);
+    if (engineSocket.isEmpty() || !restarted || *restarted)
         co_return restarted;
-    co_return co_await restartDockerOf(QStringLiteral("/run/systemd/private"));
+    restarted = co_await restartDockerOf(QStringLiteral("/run/systemd/private"), running);
+    if (!restarted || !*restarted)
+        co_return restarted;
+    // The unit engine's docker.service stands for the machine's. Its restart restarts the units
+    // that require it, whose containers have just been stopped.
+    const QStringList exited{"exited"};
+    const auto dependents = co_await restartDockerOf(std::move(engineSocket), exited);
+    co_return dependents.map([](bool) { return true; });
 }
 
 } // namespace qd::network

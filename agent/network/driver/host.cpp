@@ -36,7 +36,7 @@ Result<void> syncBridges(
                 address.label + " has the address " + address.address.text() +
                 ", outside this node's subnet, so other nodes cannot reach its containers. " +
                 (isDocker ? "Restart Docker with the options in /run/flannel_docker_opts.env"
-                          : "Start them again"));
+                          : "Restart them with qdctl container restart"));
         }
     }
     return {};
