@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/node_filesystem.h"
 
+#include "agent/localcluster/core_user.h"
 #include "agent/localcluster/network_namespace.h"
 
 #include <QCoreApplication>
@@ -14,6 +15,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 namespace qd::host {
 
@@ -23,8 +25,9 @@ namespace {
 constexpr std::array kPrivateDirectories{
     "/etc/docker", "/etc/containerd", "/var/lib/docker", "/var/lib/containerd", "/var/lib/cni"};
 /// Mount points on a host that is itself a container. The node has its own.
-constexpr std::array kPrivateFiles{
-    "/etc/hosts", "/etc/resolv.conf", "/etc/hostname", "/etc/environment", "/etc/machine-id"};
+constexpr std::array kPrivateFiles{"/etc/hosts",       "/etc/resolv.conf", "/etc/hostname",
+                                   "/etc/environment", "/etc/machine-id",  "/etc/passwd",
+                                   "/etc/group"};
 
 /// A directory that stays reachable after something has been mounted over it. Its path also
 /// contains none of the characters that are special in mount options.
@@ -61,8 +64,8 @@ bool mountOverlay(const QString &target, const QByteArray &options)
     return mount("overlay", point.constData(), "overlay", 0, options.constData()) == 0;
 }
 
-/// Keeps the changes to `target` in `layer`/files.
-bool mountWritableOverlay(const QString &target, const QString &layer)
+/// Keeps the changes to `target` in `layer`/files. `lower` lists the layers below them.
+bool mountWritableOverlay(const QString &target, const QByteArray &lower, const QString &layer)
 {
     // Without "volatile", unmounting would sync the host's whole file system. Such a mount needs a
     // new work directory.
@@ -72,8 +75,8 @@ bool mountWritableOverlay(const QString &target, const QString &layer)
     chmod(QFile::encodeName(layer + "/files").constData(), 0755);
     const PinnedPath upper(layer + "/files");
     const PinnedPath work(layer + "/work");
-    const QByteArray options = "index=off,lowerdir=" + QFile::encodeName(target) +
-                               ",upperdir=" + upper.path() + ",workdir=" + work.path();
+    const QByteArray options =
+        "index=off,lowerdir=" + lower + ",upperdir=" + upper.path() + ",workdir=" + work.path();
     return mountOverlay(target, options + ",volatile") || mountOverlay(target, options);
 }
 
@@ -103,20 +106,24 @@ QStringList pathsToKeep(const QString &directory, const NodeNetwork &network)
     return kept;
 }
 
-Result<void>
-makeWritable(const QString &directory, const NodeSpec &spec, const NodeNetwork &network)
+/// The files in `defaults`, if that is given, replace the host's until the node changes them.
+Result<void> makeWritable(
+    const QString &directory, const NodeSpec &spec, const NodeNetwork &network,
+    const QByteArray &defaults = {})
 {
     if (!QFileInfo::exists(directory))
         return {};
     const PinnedPath original(directory);
     const QStringList kept = pathsToKeep(directory, network);
     const QString layer = spec.diskDir() + "/overlay" + directory;
-    if (!mountWritableOverlay(directory, layer)) {
+    const QByteArray lower =
+        (defaults.isEmpty() ? "" : defaults + ':') + QFile::encodeName(directory);
+    if (!mountWritableOverlay(directory, lower, layer)) {
         // The cluster's directory is itself on an overlay or on NFS, or is below `directory`.
         fprintf(
             stderr, "node: changes to %s last only until the node stops\n", qPrintable(directory));
         if (mount("tmpfs", QFile::encodeName(layer).constData(), "tmpfs", 0, "mode=700") != 0 ||
-            !mountWritableOverlay(directory, layer))
+            !mountWritableOverlay(directory, lower, layer))
             return errnoFailure(QStringLiteral("cannot mount an overlay on %1").arg(directory));
     }
     for (const QString &path : kept) {
@@ -139,18 +146,27 @@ Result<void> mountTools(const QString &tools)
     return {};
 }
 
+Result<void> createFile(const QString &path, const QByteArray &text)
+{
+    QFile file(path);
+    file.remove(); // it may be a symbolic link that leads out of the overlay
+    if (!file.open(QIODevice::WriteOnly | QIODevice::NewOnly) || file.write(text) < 0 ||
+        fchmod(file.handle(), 0644) != 0)
+        return errnoFailure(QStringLiteral("cannot write %1").arg(path));
+    return {};
+}
+
+QByteArray hostFile(const QString &path, const QByteArray &fallback)
+{
+    QFile file(path);
+    return file.open(QIODevice::ReadOnly) ? file.readAll() : fallback;
+}
+
 /// Replaces the host's file in the node's /etc, unless the node already has its own.
 Result<void> writeDefault(const NodeSpec &spec, const QString &name, const QByteArray &text)
 {
     const QFileInfo own(spec.diskDir() + "/overlay/etc/files/" + name);
-    if (own.isFile() || own.isSymLink())
-        return {};
-    QFile file("/etc/" + name);
-    file.remove(); // it may be a symbolic link that leads out of the overlay
-    if (!file.open(QIODevice::WriteOnly | QIODevice::NewOnly) || file.write(text) < 0 ||
-        fchmod(file.handle(), 0644) != 0)
-        return errnoFailure(QStringLiteral("cannot write %1").arg(file.fileName()));
-    return {};
+    return own.isFile() || own.isSymLink() ? Result<void>() : createFile("/etc/" + name, text);
 }
 
 /// The nodes' names, then the host's entries.
@@ -159,15 +175,29 @@ QByteArray hostsFile(const NodeNetwork &network)
     QByteArray text;
     for (const NodeAddresses &node : QList{network.self} + network.peers)
         text += node.ip.toLatin1() + ' ' + node.name.toLatin1() + '\n';
-    QFile original(QStringLiteral("/etc/hosts"));
-    return text +
-           (original.open(QIODevice::ReadOnly) ? original.readAll() : "127.0.0.1 localhost\n");
+    return text + hostFile(QStringLiteral("/etc/hosts"), "127.0.0.1 localhost\n");
 }
 
-Result<void> mountEtc(const NodeSpec &spec, const NodeNetwork &network)
+/// The accounts are derived from the host's at each boot, in a layer on a tmpfs of its own.
+Result<void>
+makeEtcWritable(const NodeSpec &spec, const NodeNetwork &network, const Accounts &accounts)
+{
+    const QString layer = spec.diskDir() + "/accounts";
+    auto done = createDirectory(layer);
+    if (done && mount("tmpfs", QFile::encodeName(layer).constData(), "tmpfs", 0, "mode=755") != 0)
+        done = errnoFailure(QStringLiteral("cannot mount %1").arg(layer));
+    if (done)
+        done = createFile(layer + "/passwd", accounts.passwd);
+    if (done)
+        done = createFile(layer + "/group", accounts.group);
+    return done ? makeWritable(QStringLiteral("/etc"), spec, network, PinnedPath(layer).path())
+                : done;
+}
+
+Result<void> mountEtc(const NodeSpec &spec, const NodeNetwork &network, const Accounts &accounts)
 {
     const QByteArray hosts = hostsFile(network);
-    auto done = makeWritable(QStringLiteral("/etc"), spec, network);
+    auto done = makeEtcWritable(spec, network, accounts);
     if (done)
         done = writeDefault(spec, QStringLiteral("hosts"), hosts);
     if (done)
@@ -192,6 +222,31 @@ Result<void> mountPrivateDirectory(const NodeSpec &spec, const QString &director
     if (done)
         done = createDirectory(directory);
     return done ? bindPath(QFile::encodeName(spec.diskDir() + directory), directory) : done;
+}
+
+/// Gives the node its own `directory`, in which the host's existing entries remain the host's.
+Result<void> mountOwnTopLevel(const NodeSpec &spec, const QString &directory)
+{
+    if (!QFileInfo(directory).isDir())
+        return {};
+    const PinnedPath original(directory);
+    const QFileInfoList entries =
+        QDir(directory).entryInfoList(QDir::AllEntries | QDir::Hidden | QDir::NoDotAndDotDot);
+    const QString own = spec.diskDir() + directory;
+    auto done = createDirectory(own);
+    for (const QFileInfo &entry : entries) {
+        const QString point = own + u'/' + entry.fileName();
+        if (done && !QFileInfo::exists(point))
+            done = entry.isDir() ? createDirectory(point) : createFile(point, {});
+    }
+    if (done)
+        done = bindPath(QFile::encodeName(own), directory);
+    for (const QFileInfo &entry : entries) {
+        if (done)
+            done = bindPath(
+                original.path() + '/' + QFile::encodeName(entry.fileName()), entry.filePath());
+    }
+    return done;
 }
 
 /// A new sysfs shows the node's interfaces. The host's cgroup mounts must leave the mount table,
@@ -221,8 +276,16 @@ Result<void> mountNodeFilesystem(const NodeSpec &spec, const NodeNetwork &networ
         done = errnoFailure(QStringLiteral("cannot protect %1").arg(spec.diskDir()));
     if (done)
         done = mountTools(network.settings.tools);
+    const Accounts accounts = withCoreUser(hostFile("/etc/passwd", {}), hostFile("/etc/group", {}));
     if (done)
-        done = mountEtc(spec, network);
+        done = mountEtc(spec, network, accounts);
+    for (const char *directory : {"/home", "/srv"}) {
+        if (done)
+            done = mountOwnTopLevel(spec, QLatin1StringView(directory));
+    }
+    if (done && mkdir("/home/core", 0755) == 0 &&
+        chown("/home/core", accounts.coreUid, accounts.coreGid) != 0)
+        done = errnoFailure(QStringLiteral("cannot create /home/core"));
     for (const char *directory : {"/opt", "/var/lib"}) {
         if (done)
             done = makeWritable(QLatin1StringView(directory), spec, network);

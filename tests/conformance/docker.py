@@ -32,6 +32,8 @@ Requires=docker.service db.service
 After=docker.service db.service
 
 [Service]
+User=core
+WorkingDirectory=/home/core
 TimeoutStartSec=0
 EnvironmentFile=/etc/environment
 ExecStartPre=-/usr/bin/docker kill %p-%i

@@ -75,6 +75,7 @@ class Listeners(Case):
                                     input="", capture_output=True, text=True, timeout=60, check=False)
             self.assertRegex(client.stdout, f"Server Temp Key: .*{chosen}")
 
+    @proves()
     def test_idle_sessions_without_a_certificate_are_limited(self):
         for _ in range(450):
             self.enterContext(ControlClient(self.agent.address))

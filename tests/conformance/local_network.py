@@ -176,6 +176,18 @@ class NodesWithOwnNetwork(Case):
         self.assertEqual(host_state(), self.host_before)
 
     @proves()
+    def test_1_new_entries_of_home_and_srv_belong_to_the_node(self):
+        self.cluster.in_node(1, "setpriv", "--reuid=core", "--regid=core", "--init-groups", "mkdir", "/home/core/data")
+        self.cluster.in_node(1, "mkdir", "/srv/qd-test-data")
+        self.assertIn("docker", self.cluster.in_node(1, "id", "-Gn", "core").stdout.split())
+        for path in ("/home/core/data", "/srv/qd-test-data"):
+            self.assertFalse(os.path.exists(path))
+            self.assertEqual(self.cluster.in_node(2, "test", "-e", path, check=False).returncode, 1)
+        for name in os.listdir("/home"):
+            inode = self.cluster.in_node(1, "stat", "--dereference", "--format=%i", f"/home/{name}").stdout
+            self.assertEqual(int(inode), os.stat(f"/home/{name}").st_ino)
+
+    @proves()
     def test_1_a_published_port_is_reachable_from_the_host_and_the_other_nodes(self):
         wait_for(lambda: accepts(self.cluster.addresses[0], 8080), 20, "the relayed port")
         for address in (self.cluster.addresses[0], self.cluster.node_ips[0]):
@@ -376,7 +388,13 @@ class SwitchingNetworks(Case):
         self.assertIn("10.244.0.0/16", get(endpoint, OVERLAY_CONFIG))
         self.assertEqual(call(endpoint, "DELETE", "/v2/keys" + OVERLAY_CONFIG)[0], 200)
         self.expect(1, "runs as root; repeat the command with sudo", "down")
+        programs = [Path(self.cluster.dir, "node-1/state", name, "program") for name in ("images", "native")]
+        for path in programs:
+            path.parent.mkdir(exist_ok=True)
+            path.touch()
+            path.chmod(0o4755)
         self.expect(0, "", "down", sudo=True)
+        self.assertEqual([(path.stat().st_uid, path.stat().st_mode & 0o7777) for path in programs], [(0, 0o4755)] * 2)
         self.expect(0, "", "up", sudo=True)
         self.assertTrue(self.has_own_network())
         self.cluster.in_node(1, "test", "-x", "/usr/sbin/dockerd")

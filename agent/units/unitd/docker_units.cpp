@@ -14,6 +14,7 @@ Description=Docker Socket for the API
 [Socket]
 ListenStream=/run/docker.sock
 SocketMode=0660
+SocketGroup=docker
 [Install]
 WantedBy=sockets.target
 )";
