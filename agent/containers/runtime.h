@@ -7,7 +7,7 @@
 
 namespace qd::containers {
 
-/// The streams of a command in a container, or of a container's log. Destroying it detaches.
+/// The streams of a command in a container, of a container, or of its log. Destroying it detaches.
 /// It emits nothing before control returns to the event loop.
 class Attachment : public QObject {
     Q_OBJECT
@@ -25,6 +25,13 @@ Q_SIGNALS:
     /// Emitted once, after all output: with the exit code, or without one for the log of a
     /// container that is still running.
     void finished(const qd::Result<std::optional<int>> &exitCode);
+};
+
+struct Started {
+    Container container;
+    /// With ContainerRun::attach, the output from its first byte. While it is paused, the
+    /// container's writes block.
+    std::unique_ptr<Attachment> output;
 };
 
 /// Cumulative counters of a running container.
@@ -47,7 +54,7 @@ public:
     /// The current containers, without `node` and `nodeName`. Never starts a daemon.
     virtual QList<Container> containers() const = 0;
     /// Ends once the process runs, or has already exited.
-    virtual Task<Container> run(api::ContainerRun request) = 0;
+    virtual Task<Started> run(api::ContainerRun request) = 0;
     virtual Task<> act(QString id, api::ContainerAction action) = 0;
     /// The runtime's description of the container, as JSON.
     virtual Task<QString> inspect(QString id) = 0;

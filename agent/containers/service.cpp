@@ -88,6 +88,7 @@ Service::Service(const Setup &setup)
     serveForContainer(api::kContainerAct, &Service::act);
     serveForContainer(api::kContainerInspect, &Service::inspect);
     serveForContainer(api::kContainerLogs, &Service::logs);
+    serveForContainer(api::kContainerAttach, &Service::claimOutput);
     serveForContainer(api::kContainerExec, &Service::exec);
     rpc::serveEach(setup.methods, api::kContainerUsage, std::bind_front(&Service::openUsage, this));
     for (const Runtime *runtime : m_setup.runtimes)
@@ -197,14 +198,40 @@ Task<> Service::run(rpc::CallOf<api::kContainerRun> call)
             code::conflict,
             QStringLiteral("%1 already has a container \"%2\". Remove it or choose another name.")
                 .arg(m_setup.nodes.selfName(), name));
+    if (const auto allowed = checkStreamLimit(); request->attach && !allowed)
+        co_return allowed;
     m_reservedNames.insert(name);
     request->node = m_setup.nodes.self();
-    const auto container = co_await (*runtime)->run(*request);
+    auto started = co_await (*runtime)->run(*request);
     m_reservedNames.remove(name);
     refresh();
-    if (!container)
-        co_return fail(container.error());
-    call.reply(asRow(*container, m_setup.nodes));
+    if (!started)
+        co_return fail(started.error());
+    if (started->output && !call.raw()->isSettled())
+        keepOutput(started->container.id, std::move(started->output));
+    call.reply(asRow(started->container, m_setup.nodes));
+    co_return {};
+}
+
+void Service::keepOutput(const QString &id, std::unique_ptr<Attachment> output)
+{
+    output->setPaused(true);
+    m_keptOutputs.emplace(id, std::move(output));
+    QTimer::singleShot(kAttachTimeout, &m_tasks, [this, id] { m_keptOutputs.erase(id); });
+}
+
+Task<> Service::claimOutput(rpc::CallOf<api::kContainerAttach> call, Target target)
+{
+    auto kept = m_keptOutputs.extract(target.container.id);
+    if (kept.empty())
+        co_return fail(
+            code::conflict, QStringLiteral("The output of %1 can be attached only once, right "
+                                           "after its start. Read its log instead.")
+                                .arg(target.container.name));
+    if (auto stream = call.raw()->stream()) {
+        kept.mapped()->setPaused(false);
+        new AttachmentStream(std::move(kept.mapped()), std::move(stream), false, &m_streams);
+    }
     co_return {};
 }
 
@@ -259,12 +286,19 @@ Task<> Service::exec(rpc::CallOf<api::kContainerExec> call, Target target)
     co_return co_await attached;
 }
 
+Result<void> Service::checkStreamLimit() const
+{
+    if (m_streams.children().size() + m_openingStreams + std::ssize(m_keptOutputs) < kMaxStreams)
+        return {};
+    return fail(
+        code::limit, QStringLiteral("%1 already serves %2 log and exec streams.")
+                         .arg(m_setup.nodes.selfName(), QString::number(kMaxStreams)));
+}
+
 Task<> Service::attach(rpc::CallPtr call, Task<std::unique_ptr<Attachment>> open, bool acceptsInput)
 {
-    if (m_streams.children().size() + m_openingStreams >= kMaxStreams)
-        co_return fail(
-            code::limit, QStringLiteral("%1 already serves %2 log and exec streams.")
-                             .arg(m_setup.nodes.selfName(), QString::number(kMaxStreams)));
+    if (const auto allowed = checkStreamLimit(); !allowed)
+        co_return allowed;
     ++m_openingStreams;
     auto attachment = co_await open;
     --m_openingStreams;

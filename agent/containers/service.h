@@ -5,6 +5,8 @@
 #include "agent/containers/runtime.h"
 #include "agent/control/cluster_collection.h"
 
+#include <map>
+
 namespace qd::containers {
 
 /// Serves the methods and collections of shared/api/methods/containers.h over this node's runtimes,
@@ -13,6 +15,8 @@ class Service : public QObject {
     Q_OBJECT
 public:
     static constexpr qsizetype kMaxStreams = 256;
+    /// How long the output of a run is kept for container.attach.
+    static constexpr std::chrono::seconds kAttachTimeout{30};
 
     /// All of it must outlive the service.
     struct Setup {
@@ -53,8 +57,11 @@ private:
     Task<> act(rpc::CallOf<api::kContainerAct> call, Target target);
     Task<> inspect(rpc::CallOf<api::kContainerInspect> call, Target target);
     Task<> logs(rpc::CallOf<api::kContainerLogs> call, Target target);
+    Task<> claimOutput(rpc::CallOf<api::kContainerAttach> call, Target target);
     Task<> exec(rpc::CallOf<api::kContainerExec> call, Target target);
     Task<> attach(rpc::CallPtr call, Task<std::unique_ptr<Attachment>> open, bool acceptsInput);
+    void keepOutput(const QString &id, std::unique_ptr<Attachment> output);
+    Result<void> checkStreamLimit() const;
     void openUsage(api::ContainerScope scope, const rpc::CollectionDone &done);
 
     Setup m_setup;
@@ -62,6 +69,7 @@ private:
     ExitEvents m_exits;
     QSet<QString> m_reservedNames;                                   ///< of the runs in flight
     QHash<QString, std::weak_ptr<rpc::LiveCollection>> m_usageFeeds; ///< by container ID
+    std::map<QString, std::unique_ptr<Attachment>> m_keptOutputs;    ///< paused; by container ID
     qsizetype m_openingStreams = 0;
     QObject m_streams; ///< the parent of the AttachmentStreams
     QObject m_tasks;   ///< last, so that the tasks are cancelled before the other members go

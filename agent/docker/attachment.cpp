@@ -4,6 +4,7 @@
 #include "agent/docker/wire.h"
 
 #include <QPointer>
+#include <QSocketNotifier>
 #include <csignal>
 #include <sys/syscall.h>
 
@@ -32,8 +33,8 @@ public:
     void setPaused(bool paused) override
     {
         m_isPaused = paused;
-        if (!paused && m_resume) // not from inside the caller
-            QTimer::singleShot(0, this, std::exchange(m_resume, {}));
+        if (!paused)
+            wake();
     }
 
 protected:
@@ -43,20 +44,46 @@ protected:
     bool hasTerminal() const { return m_hasTerminal; }
     /// For the destructor of a subclass whose members readExitCode() uses.
     void stopReading() const { m_reading.cancel(); }
+    /// Reads the rest of the body into memory, even while paused.
+    void readAhead()
+    {
+        m_readsAhead = true;
+        wake();
+    }
 
 private:
+    void wake()
+    {
+        if (m_resume) // not from inside the caller
+            QTimer::singleShot(0, this, std::exchange(m_resume, {}));
+    }
+
+    /// The next part of the body, once the attachment is not paused.
+    Task<QByteArray> readPart()
+    {
+        Result<QByteArray> rest = QByteArray();
+        bool hasRest = false;
+        while (m_isPaused) {
+            if (m_readsAhead && !std::exchange(hasRest, true)) {
+                rest = co_await m_connection.readAll();
+                continue;
+            }
+            auto resumed = fromCallback<void>(
+                [this](const auto &done) { m_resume = [done] { done(Result<void>()); }; });
+            co_await resumed;
+        }
+        if (hasRest)
+            co_return rest;
+        co_return co_await m_connection.read();
+    }
+
     Task<ExitCode> readOutput()
     {
         const QPointer<QObject> self(this); // a receiver may destroy the attachment
         FrameDecoder decoder;
         co_await sleepFor(0ms);
         for (;;) {
-            while (m_isPaused) {
-                auto resumed = fromCallback<void>(
-                    [this](const auto &done) { m_resume = [done] { done(Result<void>()); }; });
-                co_await resumed;
-            }
-            const auto bytes = co_await m_connection.read();
+            const auto bytes = co_await readPart();
             if (!bytes)
                 co_return fail(bytes.error());
             if (bytes->isEmpty())
@@ -80,8 +107,49 @@ private:
     Connection m_connection;
     bool m_hasTerminal;
     bool m_isPaused = false;
+    bool m_readsAhead = false;
     std::function<void()> m_resume;
     TaskHandle m_reading;
+};
+
+/// Reads the response to a /wait request.
+Task<ExitCode> awaitExit(Connection &waiting)
+{
+    const auto body = co_await waiting.readAll();
+    const auto json = body.and_then(parseJson);
+    if (!json)
+        co_return fail(
+            json.error().during(QStringLiteral("Cannot read the container's exit code")));
+    co_return ExitCode((*json)[u"StatusCode"].toInt());
+}
+
+class RunAttachment : public OutputAttachment {
+public:
+    RunAttachment(RunStreams streams, int pid)
+        : OutputAttachment(std::move(streams.output), false)
+        , m_waiting(std::move(streams.exit))
+        , m_process(int(syscall(SYS_pidfd_open, pid, 0)))
+    {
+        // Docker discards the output that is still blocked two seconds after the process exits.
+        if (!m_process.isValid()) {
+            readAhead();
+            return;
+        }
+        connect(&m_exit, &QSocketNotifier::activated, this, [this] {
+            m_exit.setEnabled(false);
+            readAhead();
+        });
+        m_exit.setSocket(m_process.get());
+        m_exit.setEnabled(true);
+    }
+    ~RunAttachment() override { stopReading(); }
+
+private:
+    Task<ExitCode> readExitCode() override { return awaitExit(m_waiting); }
+
+    Connection m_waiting;
+    FileDescriptor m_process; ///< a pidfd
+    QSocketNotifier m_exit{QSocketNotifier::Read};
 };
 
 class LogAttachment : public OutputAttachment {
@@ -102,12 +170,7 @@ private:
     {
         if (!m_waiting)
             co_return m_exitCode;
-        const auto body = co_await m_waiting->readAll();
-        const auto json = body.and_then(parseJson);
-        if (!json)
-            co_return fail(
-                json.error().during(QStringLiteral("Cannot read the container's exit code")));
-        co_return ExitCode((*json)[u"StatusCode"].toInt());
+        co_return co_await awaitExit(*m_waiting);
     }
 
     std::unique_ptr<Connection> m_waiting;
@@ -235,6 +298,26 @@ Task<Connection> openStream(Daemon &daemon, Request request)
 }
 
 } // namespace
+
+Task<RunStreams> openRunStreams(Daemon &daemon, QString id)
+{
+    const QString path = QStringLiteral("/containers/") + std::move(id);
+    const Request attach("POST", path + QStringLiteral("/attach?stream=1&stdout=1&stderr=1"));
+    auto output = co_await openStream(daemon, attach);
+    if (!output)
+        co_return fail(output.error());
+    const Request wait("POST", path + QStringLiteral("/wait?condition=next-exit"));
+    auto waiting = co_await openStream(daemon, wait);
+    if (!waiting)
+        co_return fail(waiting.error());
+    RunStreams streams{std::move(*output), std::move(*waiting)};
+    co_return std::move(streams);
+}
+
+std::unique_ptr<containers::Attachment> attachToRun(RunStreams streams, int pid)
+{
+    return std::make_unique<RunAttachment>(std::move(streams), pid);
+}
 
 Task<std::unique_ptr<containers::Attachment>>
 attachToLogs(Daemon &daemon, QString id, api::ContainerLogs request)

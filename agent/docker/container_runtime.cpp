@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/docker/container_runtime.h"
 
-#include "agent/docker/attachment.h"
 #include "agent/docker/wire.h"
 
 #include <QJsonDocument>
@@ -38,7 +37,7 @@ ContainerRuntime::ContainerRuntime(Daemon &daemon, Inventory &inventory, ImageSt
     connect(&inventory, &Inventory::containersChanged, this, &ContainerRuntime::changed);
 }
 
-Task<Container> ContainerRuntime::run(api::ContainerRun request)
+Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
 {
     if (const auto running = co_await m_inventory.startDaemon(); !running)
         co_return fail(running.error());
@@ -46,7 +45,7 @@ Task<Container> ContainerRuntime::run(api::ContainerRun request)
     if (!created)
         co_return fail(created.error());
     const QString id = (*created)[u"Id"].toString();
-    const auto started = co_await startCreated(*created);
+    auto started = co_await startCreated(*created, request.attach);
     if (!started) {
         const Request removal("DELETE", containerPath(id) + QStringLiteral("?force=1&v=1"));
         co_await m_daemon.call(removal);
@@ -55,8 +54,12 @@ Task<Container> ContainerRuntime::run(api::ContainerRun request)
     if (!started || !reloaded)
         co_return fail(started ? reloaded.error() : started.error());
     for (const Container &container : containers()) {
-        if (container.id == id)
-            co_return container;
+        if (container.id != id)
+            continue;
+        containers::Started result{container, nullptr};
+        if (std::optional<RunStreams> &streams = *started)
+            result.output = attachToRun(std::move(*streams), int(container.pid));
+        co_return std::move(result);
     }
     co_return fail(
         code::notFound,
@@ -81,7 +84,8 @@ Task<QJsonValue> ContainerRuntime::create(const api::ContainerRun &request)
     co_return co_await m_daemon.call(creation);
 }
 
-Task<> ContainerRuntime::startCreated(const QJsonValue &created)
+Task<std::optional<RunStreams>>
+ContainerRuntime::startCreated(const QJsonValue &created, bool attaches)
 {
     // Docker only warns when it drops a limit that the kernel lacks.
     const QStringList warnings = created[u"Warnings"].toVariant().toStringList();
@@ -89,11 +93,18 @@ Task<> ContainerRuntime::startCreated(const QJsonValue &created)
         co_return fail(
             code::unsupported,
             QStringLiteral("Docker cannot apply every setting: ") + dropped.join(u' '));
-    const Request start(
-        "POST", containerPath(created[u"Id"].toString()) + QStringLiteral("/start"));
+    const QString id = created[u"Id"].toString();
+    std::optional<RunStreams> streams;
+    if (attaches) {
+        auto opened = co_await openRunStreams(m_daemon, id);
+        if (!opened)
+            co_return fail(opened.error());
+        streams.emplace(std::move(*opened));
+    }
+    const Request start("POST", containerPath(id) + QStringLiteral("/start"));
     if (const auto started = co_await m_daemon.call(start); !started)
         co_return fail(started.error());
-    co_return {};
+    co_return std::move(streams);
 }
 
 Task<> ContainerRuntime::act(QString id, api::ContainerAction action)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/containers/runtime.h"
+#include "agent/docker/attachment.h"
 #include "agent/docker/image_store.h"
 
 namespace qd::docker {
@@ -13,7 +14,7 @@ public:
 
     QString name() const override { return QStringLiteral("docker"); }
     QList<Container> containers() const override { return m_inventory.containers(); }
-    Task<Container> run(api::ContainerRun request) override;
+    Task<containers::Started> run(api::ContainerRun request) override;
     Task<> act(QString id, api::ContainerAction action) override;
     Task<QString> inspect(QString id) override;
     Task<std::unique_ptr<containers::Attachment>>
@@ -25,7 +26,7 @@ public:
 private:
     /// Pulls as the request says. Produces Docker's response.
     Task<QJsonValue> create(const api::ContainerRun &request);
-    Task<> startCreated(const QJsonValue &created);
+    Task<std::optional<RunStreams>> startCreated(const QJsonValue &created, bool attaches);
 
     Daemon &m_daemon;
     Inventory &m_inventory;

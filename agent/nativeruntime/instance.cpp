@@ -68,8 +68,9 @@ Instance::Instance(Services &services, Record record)
     connect(&m_retryTimer, &QTimer::timeout, this, &Instance::monitorExited);
 }
 
-Task<> Instance::create(std::weak_ptr<void> caller)
+Task<> Instance::create(std::weak_ptr<void> caller, bool attaches)
 {
+    m_attaches = attaches;
     return exclusively(createAndStart(std::move(caller)));
 }
 
@@ -192,6 +193,12 @@ Task<> Instance::launch()
     const auto bundled = co_await bundling;
     if (!created || !bundled)
         co_return created ? bundled : created;
+    if (std::exchange(m_attaches, false)) {
+        auto output = m_link.createOutput();
+        if (!output)
+            co_return fail(output.error());
+        m_output = std::move(*output);
+    }
     m_link.open();
     const TransientService service{
         unitName(m_record),

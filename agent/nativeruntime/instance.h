@@ -37,7 +37,9 @@ public:
     bool isRemoved() const { return m_isRemoved; }
 
     /// Creates and starts the container. Leaves nothing if that fails or `caller` has expired.
-    Task<> create(std::weak_ptr<void> caller);
+    Task<> create(std::weak_ptr<void> caller, bool attaches);
+    /// The output FIFO, after create() with `attaches`. Its reader sets the container's pace.
+    FileDescriptor takeOutput() { return std::move(m_output); }
     /// Takes over a stored container. The status is current when this returns.
     Task<> recover(bool isCommitted, bool hasRebooted);
     Task<> act(api::ContainerAction action);
@@ -76,7 +78,9 @@ private:
     monitor::Status m_status;
     /// The last report of the current monitor.
     std::optional<monitor::Status> m_report;
+    FileDescriptor m_output;
     QTimer m_retryTimer;
+    bool m_attaches = false;         ///< the next start creates the output FIFO
     bool m_isRestartPending = false; ///< the restart policy applies, but the start has failed
     bool m_needsCleanUp = false;
     bool m_isBusy = false;

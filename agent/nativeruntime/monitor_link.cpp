@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/monitor_link.h"
 
+#include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/monitor/process.h"
 #include "agent/nativeruntime/monitor/protocol.h"
+
+#include <sys/stat.h>
 
 namespace qd::nativeruntime {
 namespace {
@@ -48,6 +51,17 @@ void MonitorLink::send(const QByteArray &command) const
     // O_RDWR, so that a missing reader causes no SIGPIPE.
     const FileDescriptor control = openFifo(m_bundleDirectory, monitor::kControlFifo, O_RDWR);
     monitor::writeFully(control.get(), command.toStdString() + '\n');
+}
+
+Result<FileDescriptor> MonitorLink::createOutput() const
+{
+    const QString path = m_bundleDirectory + u'/' + QLatin1String(monitor::kOutputFifo);
+    if (mkfifo(path.toStdString().c_str(), 0600) != 0)
+        return systemError(u"Cannot create", path);
+    FileDescriptor fifo = openFifo(m_bundleDirectory, monitor::kOutputFifo, O_RDONLY);
+    if (!fifo.isValid())
+        return systemError(u"Cannot open", path);
+    return fifo;
 }
 
 /// Returns whether the FIFO has a writer.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/base/file_descriptor.h"
+#include "shared/base/result.h"
 
 #include <QObject>
 #include <QSocketNotifier>
@@ -21,6 +22,8 @@ public:
     bool isOpen() const { return m_events.isValid(); }
     /// Does nothing if no monitor runs.
     void send(const QByteArray &command) const;
+    /// Creates and opens the output FIFO, for a monitor that has not started yet.
+    Result<FileDescriptor> createOutput() const;
 
 Q_SIGNALS:
     /// The status file has changed, or the monitor has exited.

@@ -8,6 +8,7 @@
 #include "agent/nativeruntime/exec_attachment.h"
 #include "agent/nativeruntime/instance.h"
 #include "agent/nativeruntime/log_attachment.h"
+#include "agent/nativeruntime/run_attachment.h"
 #include "shared/base/random.h"
 #include "shared/base/text_file.h"
 
@@ -159,7 +160,7 @@ QList<Container> NativeRuntime::containers() const
     return rows;
 }
 
-Task<Container> NativeRuntime::run(api::ContainerRun request)
+Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
 {
     if (!m_services)
         co_return fail(code::unsupported, m_unavailable);
@@ -177,11 +178,14 @@ Task<Container> NativeRuntime::run(api::ContainerRun request)
     }
     const InstancePointer instance = add(*record);
     const auto caller = std::make_shared<bool>(); // expires if this task is cancelled
-    const auto created = co_await complete(instance, instance->create(caller));
+    const auto created = co_await complete(instance, instance->create(caller, request.attach));
     if (!created)
         co_return fail(created.error());
     m_images.usageChanged();
-    co_return instance->container();
+    containers::Started started{instance->container(), nullptr};
+    if (request.attach)
+        started.output = std::make_unique<RunAttachment>(*instance, instance->takeOutput());
+    co_return std::move(started);
 }
 
 Task<> NativeRuntime::act(QString id, api::ContainerAction action)

@@ -25,7 +25,7 @@ public:
 
     QString name() const override { return QStringLiteral("native"); }
     QList<Container> containers() const override;
-    Task<Container> run(api::ContainerRun request) override;
+    Task<containers::Started> run(api::ContainerRun request) override;
     Task<> act(QString id, api::ContainerAction action) override;
     Task<QString> inspect(QString id) override;
     Task<std::unique_ptr<containers::Attachment>>

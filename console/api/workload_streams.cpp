@@ -69,6 +69,11 @@ ContainerStream::ContainerStream(Client &client, const api::ContainerExec &reque
 {
 }
 
+ContainerStream::ContainerStream(Client &client, const api::ContainerName &request)
+    : JsonLineStream(openStream(client, api::kContainerAttach, request, kWorkloadCall))
+{
+}
+
 void ContainerStream::write(const QByteArray &input)
 {
     for (qsizetype start = 0; start < input.size(); start += api::kJsonLineChunkBytes)

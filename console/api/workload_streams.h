@@ -40,12 +40,14 @@ private:
     bool m_hasEnded = false;
 };
 
-/// A container's log, or a command in a container.
+/// A container's log or output, or a command in a container.
 class ContainerStream final : public JsonLineStream {
     Q_OBJECT
 public:
     ContainerStream(Client &client, const api::ContainerLogs &request);
     ContainerStream(Client &client, const api::ContainerExec &request);
+    /// The output of a container that was just run with ContainerRun::attach.
+    ContainerStream(Client &client, const api::ContainerName &request);
 
     /// These three are for exec, and may be called at once.
     void write(const QByteArray &input);

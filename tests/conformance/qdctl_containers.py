@@ -122,7 +122,21 @@ class ContainerCommands(ContainerCommandCase):
             self.assertEqual((run.returncode, run.stdout, run.stderr), (7, "a $b %n box nobody /tmp\n", "oops\n"))
             wait_for(lambda: "exited with status 7" in self.ctl("events", "--subject", f"{runtime}-once").stdout, 30,
                      "an event for the failure")
+            wait_for(lambda: self.ctl("container", "logs", f"{runtime}-once").stdout == run.stdout, 30, "the log")
             self.expect(DONE, "container", "rm", f"{runtime}-once")
+        self.each_runtime(check)
+
+    @proves()
+    def test_a_foreground_run_copies_binary_output_exactly(self):
+        """The output exceeds the buffers on its way, so the container has to wait for qdctl."""
+        filler = random.Random(1).randbytes(1_000_000)
+
+        def check(runtime):
+            run = self.redirected("container", "run", "--rm", "--node", "node-2", "--runtime", runtime, "tool:1",
+                                  "sh", "-c", r"cat /filler /filler; printf 'a\0\377' >&2; exit 3",
+                                  stdout=subprocess.PIPE)
+            self.assertEqual((run.returncode, run.stderr), (3, b"a\0\xff"))
+            self.assertTrue(run.stdout == 2 * filler, f"{len(run.stdout)} of {2 * len(filler)} bytes")
         self.each_runtime(check)
 
     @proves()

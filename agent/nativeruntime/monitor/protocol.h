@@ -17,6 +17,16 @@ inline constexpr const char *kStatusFile = "status";
 inline constexpr const char *kEventsFifo = "events";
 /// A FIFO of lines: "stop SECONDS", "kill", "pause" or "resume".
 inline constexpr const char *kControlFifo = "control";
+/// A FIFO of OutputFrames. It exists only if the agent has attached before the first start.
+inline constexpr const char *kOutputFifo = "output";
+
+/// Precedes `size` bytes of output. Without an End frame, the output is incomplete.
+struct OutputFrame {
+    enum class Kind : uint32_t { End, StandardOutput, StandardError };
+
+    Kind kind;
+    uint32_t size;
+};
 
 // Files in a network sandbox's run directory.
 /// Locked with flock() while the network is being set up.

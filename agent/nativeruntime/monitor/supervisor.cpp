@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/monitor/commands.h"
 #include "agent/nativeruntime/monitor/log_framer.h"
+#include "agent/nativeruntime/monitor/output_copy.h"
 #include "agent/nativeruntime/monitor/process.h"
 #include "agent/nativeruntime/monitor/protocol.h"
 
@@ -99,6 +100,7 @@ private:
     struct Output {
         FileDescriptor pipe;
         LogFramer framer;
+        OutputFrame::Kind kind;
     };
 
     bool start();
@@ -118,7 +120,9 @@ private:
     FileDescriptor m_control;
     FileDescriptor m_signals;
     std::array<Output, 2> m_outputs{
-        {{{}, LogFramer(kStandardOutputPriority)}, {{}, LogFramer(kStandardErrorPriority)}}};
+        {{{}, LogFramer(kStandardOutputPriority), OutputFrame::Kind::StandardOutput},
+         {{}, LogFramer(kStandardErrorPriority), OutputFrame::Kind::StandardError}}};
+    OutputCopy m_copy;
     Status m_status;
     pid_t m_child = 0; ///< runc during a start, then the container's first process
     FileDescriptor m_childExit;
@@ -130,6 +134,7 @@ private:
 
 Supervisor::Supervisor(SupervisorOptions options)
     : m_options(std::move(options))
+    , m_copy(m_options.bundleDirectory + '/' + kOutputFifo)
 {
     const auto openFifo = [this](const char *name) {
         const std::string path = m_options.bundleDirectory + '/' + name;
@@ -173,7 +178,7 @@ int Supervisor::run()
             delay = kMinRestartDelay;
         publish(State::Restarting);
         m_deadline = Clock::now() + delay;
-        while (m_deadline && !m_isStopping)
+        while ((m_deadline || m_copy.isBehind()) && !m_isStopping)
             waitForEvents();
         if (m_isStopping)
             break;
@@ -183,6 +188,9 @@ int Supervisor::run()
             finishRun(kCannotStart);
         }
     }
+    m_copy.end();
+    while (m_copy.isBehind() && (!m_isStopping || m_deadline))
+        waitForEvents();
     publish(State::Exited);
     return m_isStopping ? 0 : m_status.exitCode;
 }
@@ -265,12 +273,14 @@ void Supervisor::waitForEvents()
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(*m_deadline - Clock::now());
         timeoutMs = int(std::clamp<int64_t>(left.count(), 0, kMaxRestartDelay.count()));
     }
+    const bool isBehind = m_copy.isBehind(); // then the container's writes block
     pollfd watched[] = {
-        {m_outputs[0].pipe.get(), POLLIN, 0},
-        {m_outputs[1].pipe.get(), POLLIN, 0},
+        {isBehind ? -1 : m_outputs[0].pipe.get(), POLLIN, 0},
+        {isBehind ? -1 : m_outputs[1].pipe.get(), POLLIN, 0},
         {m_control.get(), POLLIN, 0},
         {m_signals.get(), POLLIN, 0},
-        {m_childExit.get(), POLLIN, 0}};
+        {m_childExit.get(), POLLIN, 0},
+        {isBehind ? m_copy.descriptor() : -1, POLLOUT, 0}};
     poll(watched, std::size(watched), timeoutMs);
     for (size_t i = 0; i < m_outputs.size(); ++i) {
         if (watched[i].revents & POLLIN)
@@ -278,6 +288,8 @@ void Supervisor::waitForEvents()
         else if (watched[i].revents != 0)
             m_outputs[i].pipe.reset();
     }
+    if (watched[5].revents != 0)
+        m_copy.flush();
     if (watched[2].revents != 0)
         readCommands();
     if (watched[3].revents != 0 && !readAvailable(m_signals.get(), kReadBytes).empty())
@@ -292,7 +304,11 @@ void Supervisor::waitForEvents()
 
 void Supervisor::relay(Output &output, size_t maxBytes)
 {
-    writeFully(STDOUT_FILENO, output.framer.add(readAvailable(output.pipe.get(), maxBytes)));
+    const std::string bytes = readAvailable(output.pipe.get(), maxBytes);
+    if (bytes.empty())
+        return;
+    m_copy.add(output.kind, bytes);
+    writeFully(STDOUT_FILENO, output.framer.add(bytes));
 }
 
 void Supervisor::readCommands()

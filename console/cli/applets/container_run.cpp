@@ -42,6 +42,7 @@ Result<api::ContainerRun> runRequestOf(const Values &values)
     request.readOnly = values.has("read-only");
     request.restart = values.text("restart");
     request.pull = values.text("pull");
+    request.attach = !values.has("detach");
     return request;
 }
 
@@ -76,14 +77,15 @@ private:
                 m_run.out().line(visible(container.id));
             return m_run.finish();
         }
-        m_logs = std::make_unique<session::ContainerStream>(
-            m_run.client(), api::ContainerLogs{container.id, container.node, -1, true});
-        printContainerOutput(m_run, *m_logs);
-        connect(m_logs.get(), &session::ContainerStream::output, this, [this] {
+        m_output = std::make_unique<session::ContainerStream>(
+            m_run.client(), api::ContainerName{container.id, container.node});
+        printContainerOutput(m_run, *m_output);
+        connect(m_output.get(), &session::ContainerStream::output, this, [this] {
             if (m_run.out().writeError() != 0 && !std::exchange(m_isAbandoned, true))
                 abandon();
         });
-        connect(m_logs.get(), &session::ContainerStream::finished, this, &ContainerLaunch::exited);
+        connect(
+            m_output.get(), &session::ContainerStream::finished, this, &ContainerLaunch::exited);
         if (m_isStopping)
             stop();
     }
@@ -91,7 +93,7 @@ private:
     /// The output cannot be written any more, so the container is stopped.
     void abandon()
     {
-        m_logs.release()->deleteLater();
+        m_output.release()->deleteLater();
         m_run.settle(act(m_run.values().has("rm") ? "remove" : "stop"), [this](const auto &done) {
             done ? finishIfOutputFailed(m_run) : m_run.fail(done.error());
         });
@@ -147,7 +149,7 @@ private:
 
     Invocation &m_run;
     Container m_container;
-    std::unique_ptr<session::ContainerStream> m_logs;
+    std::unique_ptr<session::ContainerStream> m_output;
     bool m_isStopping = false;
     bool m_isAbandoned = false;
 };

@@ -35,10 +35,11 @@ struct ContainerRun {
     bool readOnly = false;    ///< mount the root file system read-only
     QString restart;          ///< "no" (default), "on-failure" or "always"
     QString pull;             ///< "missing" (default), "always" or "never"
+    bool attach = false; ///< keep the output for container.attach, which must follow within 30 s
     QD_FIELDS(
         image, node, name, runtime, command, entrypoint, environment, volumes, ports, network, user,
         workingDirectory, hostname, memoryBytes, cpuMillicores, maxProcesses, readOnly, restart,
-        pull)
+        pull, attach)
 };
 
 struct ContainerAction {
@@ -86,7 +87,7 @@ struct ContainerInput {
     QD_FIELDS(data, close, columns, rows)
 };
 
-/// A line of container.logs and container.exec.
+/// A line of container.logs, container.attach and container.exec.
 struct ContainerOutput {
     QByteArray out;
     QByteArray err;
@@ -112,6 +113,9 @@ inline constexpr Method<ContainerName, ContainerDetails> kContainerInspect{
     "container.inspect", Access::Operator, "Get a container's configuration.", Effect::Read};
 inline constexpr Method<ContainerLogs, JsonLines> kContainerLogs{
     "container.logs", Access::Viewer, "Stream a container's output."};
+inline constexpr Method<ContainerName, JsonLines> kContainerAttach{
+    "container.attach", Access::Operator,
+    "Stream the exact output of a container run with `attach`.", Effect::Read};
 inline constexpr Method<ContainerExec, JsonLines> kContainerExec{
     "container.exec", Access::Operator, "Run a command in a container."};
 inline constexpr Collection<Container> kContainers{

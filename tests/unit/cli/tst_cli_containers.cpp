@@ -74,7 +74,7 @@ private Q_SLOTS:
     {
         Shell shell(clusterWithContainer());
         shell.client->streams.insert(
-            api::kContainerLogs.name, api::toJsonLine(api::ContainerOutput{"\xff", "oops", 42}));
+            api::kContainerAttach.name, api::toJsonLine(api::ContainerOutput{"\xff", "oops", 42}));
         QCOMPARE(shell.run(words("container run --rm img")), 42);
         QCOMPARE(shell.out + shell.err, "\xffoops");
         QCOMPARE(shell.client->asked.last().params.value(s("verb")).toString(), "remove");

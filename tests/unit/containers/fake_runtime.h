@@ -44,13 +44,14 @@ public:
 
     QString name() const override { return QStringLiteral("native"); }
     QList<Container> containers() const override { return rows; }
-    Task<Container> run(api::ContainerRun request) override
+    Task<containers::Started> run(api::ContainerRun request) override
     {
         if (holdsRuns) {
             auto held = fromCallback<void>([this](const auto &done) { releaseRun = done; });
             co_await held;
         }
-        co_return add(request.name);
+        containers::Started started{add(request.name), request.attach ? attach() : nullptr};
+        co_return std::move(started);
     }
     Task<> act(QString id, api::ContainerAction action) override
     {

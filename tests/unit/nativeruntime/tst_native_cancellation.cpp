@@ -44,7 +44,7 @@ private Q_SLOTS:
         services.workers.start([&cancelled] { cancelled.acquire(); });
         bool hasResponded = false;
         const TaskHandle request =
-            shielded(&operations, instance.create(caller))
+            shielded(&operations, instance.create(caller, false))
                 .spawn(this, [&hasResponded](const Result<void> &) { hasResponded = true; });
         request.cancel();
         caller.reset();
