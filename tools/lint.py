@@ -227,6 +227,16 @@ class Cache:
                 pass  # Removed by a concurrent run, or the cache is read-only.
 
 
+def is_coroutine_parameter(finding: str, directory: Path) -> bool:
+    """A coroutine must take its parameters by value, which clang-tidy 14 reports as a needless copy."""
+    match = re.match(r"(.*?):(\d+):\d+: .*\[performance-unnecessary-value-param", finding)
+    if not match:
+        return False
+    lines = (directory / match[1]).read_text(encoding="utf-8", errors="replace").splitlines()[:int(match[2])]
+    declaration = re.split(r"[;{}]\n", "\n".join(line for line in lines if not line.lstrip().startswith("//")))[-1]
+    return re.search(r"\bTask<", declaration.split("(")[0]) is not None
+
+
 def run(job: Job) -> list[str]:
     """Returns the findings; a linter that fails without any is a finding too."""
     for command in filter(None, (job.shortcut, job.command)):
@@ -245,7 +255,7 @@ def run(job: Job) -> list[str]:
         # A compile error counts wherever it is, because it leaves the new file unchecked.
         if not match[1] or COMPILE_ERROR in text or (job.directory / match[1]).resolve() in (job.reported or ()):
             findings.append(text)
-    return findings
+    return [finding for finding in findings if not is_coroutine_parameter(finding, job.directory)]
 
 
 def run_batch(jobs: Sequence[Job]) -> list[list[str]]:

@@ -301,7 +301,7 @@ Task<Connection> openStream(Daemon &daemon, Request request)
 
 Task<RunStreams> openRunStreams(Daemon &daemon, QString id)
 {
-    const QString path = QStringLiteral("/containers/") + std::move(id);
+    const QString path = QStringLiteral("/containers/") + id;
     const Request attach("POST", path + QStringLiteral("/attach?stream=1&stdout=1&stderr=1"));
     auto output = co_await openStream(daemon, attach);
     if (!output)
@@ -320,10 +320,9 @@ std::unique_ptr<containers::Attachment> attachToRun(RunStreams streams, int pid)
 }
 
 Task<std::unique_ptr<containers::Attachment>>
-attachToLogs(Daemon &daemon, QString id, api::ContainerLogs request)
+attachToLogs(Daemon &daemon, QString id, api::ContainerLogs options)
 {
-    const QString path = QStringLiteral("/containers/") + std::move(id);
-    const api::ContainerLogs options = std::move(request);
+    const QString path = QStringLiteral("/containers/") + id;
     const Request inspecting("GET", path + QStringLiteral("/json"));
     const auto inspect = co_await daemon.call(inspecting);
     if (!inspect)
@@ -350,9 +349,8 @@ attachToLogs(Daemon &daemon, QString id, api::ContainerLogs request)
 }
 
 Task<std::unique_ptr<containers::Attachment>>
-attachToCommand(Daemon &daemon, QString id, api::ContainerExec request)
+attachToCommand(Daemon &daemon, QString id, api::ContainerExec options)
 {
-    const api::ContainerExec options = std::move(request);
     const QJsonObject settings{
         {"Cmd", QJsonArray::fromStringList(options.command)},
         {"Env", QJsonArray::fromStringList(options.environment)},
@@ -362,7 +360,7 @@ attachToCommand(Daemon &daemon, QString id, api::ContainerExec request)
         {"AttachStdout", true},
         {"AttachStderr", true}};
     const Request create(
-        "POST", QStringLiteral("/containers/") + std::move(id) + QStringLiteral("/exec"), settings);
+        "POST", QStringLiteral("/containers/") + id + QStringLiteral("/exec"), settings);
     const auto created = co_await daemon.call(create);
     if (!created)
         co_return fail(created.error());

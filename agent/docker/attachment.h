@@ -20,10 +20,10 @@ std::unique_ptr<containers::Attachment> attachToRun(RunStreams streams, int pid)
 
 /// The log of a container. `daemon` must outlive the attachment.
 Task<std::unique_ptr<containers::Attachment>>
-attachToLogs(Daemon &daemon, QString id, api::ContainerLogs request);
+attachToLogs(Daemon &daemon, QString id, api::ContainerLogs options);
 
 /// Starts a command in a container. `daemon` must outlive the attachment.
 Task<std::unique_ptr<containers::Attachment>>
-attachToCommand(Daemon &daemon, QString id, api::ContainerExec request);
+attachToCommand(Daemon &daemon, QString id, api::ContainerExec options);
 
 } // namespace qd::docker

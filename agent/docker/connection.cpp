@@ -107,7 +107,7 @@ Task<> Connection::send(Request request)
     m_body.clear();
     m_hasResponseBegun = false;
     return write(
-        std::move(request.line) + "Host: docker\r\n" + request.headers +
+        request.line + "Host: docker\r\n" + request.headers +
         "Content-Length: " + QByteArray::number(request.contentLength) + "\r\n\r\n" + request.body);
 }
 

@@ -9,7 +9,6 @@
 #include <QJsonArray>
 #include <QRegularExpression>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -157,4 +156,3 @@ Task<> DockerMirror::sendBlob(http::Answer answer, QString repository, QString d
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

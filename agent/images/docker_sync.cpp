@@ -3,7 +3,6 @@
 
 #include <QFile>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 
 DockerSync::DockerSync(
@@ -186,4 +185,3 @@ QList<Image> DockerSync::rows() const
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

@@ -10,7 +10,6 @@
 #include <QDir>
 #include <QFileInfo>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -247,4 +246,3 @@ Task<> ImageStore::deleteDiscarded()
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

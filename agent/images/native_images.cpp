@@ -4,7 +4,6 @@
 #include "agent/images/engine/limits.h"
 #include "agent/images/skopeo.h"
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -385,4 +384,3 @@ QList<Image> NativeLibrary::rows() const
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

@@ -5,7 +5,6 @@
 #include "agent/images/transfers.h"
 #include "shared/api/json_lines.h"
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 
 ProgressStream::ProgressStream(std::shared_ptr<rpc::Stream> stream, QObject *parent)
@@ -78,4 +77,3 @@ Task<> ProgressStream::receive(QString path, qint64 sizeBytes, Transfer *transfe
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

@@ -7,7 +7,6 @@
 
 #include <QRandomGenerator>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -204,4 +203,3 @@ Task<> Replicator::fetchBlob(
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

@@ -8,7 +8,6 @@
 #include <QDir>
 #include <QSysInfo>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -200,4 +199,3 @@ Task<> setCredentials(store::StoreClient *store, api::RegistryLogin login)
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines take their parameters by value
 namespace qd::images {
 namespace {
 
@@ -118,4 +117,3 @@ Task<QByteArray> runTool(ToolCall call)
 }
 
 } // namespace qd::images
-// NOLINTEND(performance-unnecessary-value-param)

@@ -122,6 +122,15 @@ class Lint(Case):
         self.assertIn("3 checks run, 0 cached, 2 with findings", output)
         self.assertIn("2 checks run, 1 cached, 2 with findings", self.lint(status=1))
 
+    def test_a_task_may_take_parameters_by_value(self):
+        self.write(".clang-tidy", CONFIG.replace("modernize-use-nullptr", "performance-unnecessary-value-param"))
+        self.write("src/new.cpp", "struct Big { Big(const Big &); };\ntemplate <class T> struct Task {};\n"
+                                  "Task<int> task(\n    Big first)\n{\n    return {};\n}\nvoid plain(Big second) {}\n")
+        self.configure()
+        output = self.lint(status=1)
+        self.assertIn("'second'", output)
+        self.assertNotIn("'first'", output)
+
     def test_a_compile_error_in_an_old_header_is_reported(self):
         self.add_clean_source()
         self.write("src/old.h", "#error broken\n")
