@@ -1035,13 +1035,15 @@ interface Api {
         /** Find a container by its name or ID. Role: viewer. */
         get(request?: {name?: string, node?: string}, node?: string): Container;
         /** Create and start a container. Role: operator. */
-        run(request?: {image?: string, node?: string, name?: string, runtime?: string, command?: string[], entrypoint?: string[], environment?: string[], volumes?: string[], ports?: string[], network?: string, user?: string, workingDirectory?: string, hostname?: string, memoryBytes?: number, cpuMillicores?: number, maxProcesses?: number, readOnly?: boolean, restart?: string, pull?: string}, node?: string): Container;
+        run(request?: {image?: string, node?: string, name?: string, runtime?: string, command?: string[], entrypoint?: string[], environment?: string[], volumes?: string[], ports?: string[], network?: string, user?: string, workingDirectory?: string, hostname?: string, memoryBytes?: number, cpuMillicores?: number, maxProcesses?: number, readOnly?: boolean, restart?: string, pull?: string, attach?: boolean}, node?: string): Container;
         /** Start, stop, pause or remove a container. Role: operator. */
         act(request?: {verb?: string, name?: string, node?: string, timeoutSeconds?: number, force?: boolean}, node?: string): {};
         /** Get a container's configuration. Role: operator. */
         inspect(request?: {name?: string, node?: string}, node?: string): {container: Container, json: string};
         /** Stream a container's output. Role: viewer. */
         logs(request: {name?: string, node?: string, tail?: number, follow?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Stream the exact output of a container run with `attach`. Role: operator. */
+        attach(request: {name?: string, node?: string}, onLine: (line: any) => void, node?: string): Stoppable;
         /** Run a command in a container. Role: operator. */
         exec(request: {name?: string, node?: string, command?: string[], environment?: string[], user?: string, input?: boolean, terminal?: boolean, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
     };
