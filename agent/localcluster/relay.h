@@ -16,6 +16,7 @@ namespace qd::host {
 struct TcpAddress {
     quint32 ip = 0;
     quint16 port = 0;
+    // NOLINTNEXTLINE(modernize-use-nullptr): a false positive of clang-tidy 14
     auto operator<=>(const TcpAddress &) const = default;
 };
 
@@ -34,6 +35,7 @@ public:
         TcpAddress listen;
         const NetworkNamespace *to = nullptr;
         TcpAddress target;
+        // NOLINTNEXTLINE(modernize-use-nullptr): a false positive of clang-tidy 14
         auto operator<=>(const Rule &) const = default;
     };
 

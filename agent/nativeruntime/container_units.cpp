@@ -70,7 +70,7 @@ Task<> ContainerUnits::start(TransientService service)
 
 Task<> ContainerUnits::stop(QString unit)
 {
-    const QVariantList arguments{std::move(unit), QStringLiteral("replace")};
+    const QVariantList arguments{unit, QStringLiteral("replace")};
     const QString method = QStringLiteral("StopUnit");
     const auto stopped = co_await runJob(method, arguments);
     if (!stopped && stopped.error().code != code::notFound)

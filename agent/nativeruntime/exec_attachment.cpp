@@ -78,9 +78,9 @@ Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
     if (child < 0)
         return systemError(u"Cannot run", layout.monitorProgram);
     monitor::waitForExit(child); // it continues in the background
-    return std::make_shared<ExecDescriptors>(
+    return std::make_shared<ExecDescriptors>(ExecDescriptors{
         std::move(channel), std::move(input.writer), std::move(output.reader),
-        std::move(errors.reader));
+        std::move(errors.reader)});
 }
 
 Error execError(const FileDescriptor &errors)

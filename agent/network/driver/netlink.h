@@ -53,6 +53,7 @@ struct Route {
     bool isOnLink = false;
     quint8 protocol = kRouteProtocol;
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): a false positive of clang-tidy 14
     auto operator<=>(const Route &) const = default;
 };
 

@@ -31,6 +31,7 @@ struct Subnet {
     Subnet gateway() const { return {address + 1, length}; }
     QString text(char separator = '/') const;
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): a false positive of clang-tidy 14
     auto operator<=>(const Subnet &) const = default;
 };
 

@@ -53,11 +53,13 @@ QByteArrayList dockerApiSeeds()
         QByteArray::fromHex("0100000000000003 6f7574 0200000000000001 65"),
         "docker -H x run --rm -itp 80 --name=web busybox sh",
         "0::/system.slice/web@1.service\n",
-        R"({"status":"Downloading","id":"a","progressDetail":{"current":5,"total":10}})"
-        "\n",
-        R"({"Id":"a","RepoTags":["b:1"],"Created":1700000000,"NetworkSettings":{"Ports":)"
-        R"({"80/tcp":[{"HostIp":"::","HostPort":"80"}]}},"auths":{"docker.io":{"auth":"YTpi"}}})"
-        "\n",
+        QByteArray(R"({"status":"Downloading","id":"a","progressDetail":{"current":5,"total":10}})"
+                   "\n"),
+        QByteArray(
+            R"({"Id":"a","RepoTags":["b:1"],"Created":1700000000,"NetworkSettings":{"Ports":)"
+            R"({"80/tcp":[{"HostIp":"::","HostPort":"80"}]}},)"
+            R"("auths":{"docker.io":{"auth":"YTpi"}}})"
+            "\n"),
         R"({"memory_stats":{"usage":9,"stats":{"inactive_file":3}},)"
         R"("networks":{"a":{"tx_bytes":1e18}}})"
         "\n"};

@@ -47,8 +47,8 @@ QByteArrayList overlayValueSeeds()
     const LeaseHolder holder = leaseHolderFor(Backend::Vxlan, 0xc0a80001, QStringLiteral("a"));
     return {
         vxlan,
-        R"({"Network":"10.0.0.0/8","SubnetLen":20,"SubnetMin":"10.10.0.0","SubnetMax":"10.99.0.0",)"
-        R"("Backend":{"Type":"udp","Port":7890}})",
+        QByteArray(R"({"Network":"10.0.0.0/8","SubnetLen":20,"SubnetMin":"10.10.0.0",)"
+                   R"("SubnetMax":"10.99.0.0","Backend":{"Type":"udp","Port":7890}})"),
         formatLeaseValue(holder),
         formatAssignment({vxlan, {}, {0x0af40100, 24}, {{{0x0af40200, 24}, holder}}}),
         formatNodeRecord({0xc0a80001, {0x0af40100, 24}}),
