@@ -112,6 +112,12 @@ private Q_SLOTS:
         constexpr int kLimit = systemd::Client::kMaxCallsInFlight;
         systemd::Client client({socket()}, systemd::Client::Subscription::JobResults);
         QVERIFY(client.open());
+        // QDBusServer can dispatch the calls that arrive while it accepts a connection after later
+        // ones.
+        bool isAccepted = false;
+        client.manager("Ping", {}, [&isAccepted](const auto &) { isAccepted = true; });
+        QTRY_VERIFY(isAccepted);
+        m_engine->calls.clear();
         m_engine->holdsReplies = true;
         QStringList expected;
         for (int i = 0; i < kCalls; ++i) {
