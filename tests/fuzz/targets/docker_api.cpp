@@ -60,9 +60,9 @@ QByteArrayList dockerApiSeeds()
             R"({"80/tcp":[{"HostIp":"::","HostPort":"80"}]}},)"
             R"("auths":{"docker.io":{"auth":"YTpi"}}})"
             "\n"),
-        R"({"memory_stats":{"usage":9,"stats":{"inactive_file":3}},)"
-        R"("networks":{"a":{"tx_bytes":1e18}}})"
-        "\n"};
+        QByteArray(R"({"memory_stats":{"usage":9,"stats":{"inactive_file":3}},)"
+                   R"("networks":{"a":{"tx_bytes":1e18}}})"
+                   "\n")};
 }
 
 } // namespace
