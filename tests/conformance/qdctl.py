@@ -205,10 +205,15 @@ class Qdctl(QdctlCase):
         self.assertEqual(self.expect(DONE, "run", path).stdout,
                          "3 get,set,create,update,delete,compareAndSwap,compareAndDelete,expire\n")
 
+    def is_replicating(self):
+        table = self.expect(DONE, "raft", "status").stdout
+        return table.count(" replicate ") == 2 and table.count(" Follower ") == 2
+
     @proves()
     def test_nodes_and_consensus_are_shown(self):
         # Each node tells the others once a second how it is: one that had no time for it is shown as out of reach.
         self.assertIn("3 nodes ready", self.expect(DONE, "cluster", "health", "--wait", "20").stdout)
+        wait_for(self.is_replicating, 20, "a sample of every member after the previous test's restart")
         lines = self.expect(DONE, "node", "list").stdout.splitlines()
         self.assertEqual([line.split()[:3] for line in lines],
                          [["NAME", "STATE", "ADDRESS"]] + [[f"node-{n}", "Ready", self.cluster.addresses[n - 1]]
