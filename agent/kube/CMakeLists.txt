@@ -1,0 +1,5 @@
+file(GLOB modules CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
+foreach(module ${modules})
+    cmake_path(GET module PARENT_PATH directory)
+    add_subdirectory(${directory})
+endforeach()

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/object.h"
+#include "shared/base/task.h"
+#include "shared/kube/patch_type.h"
+
+namespace qd::kube {
+
+enum class FieldValidation { Ignore, Warn, Strict };
+
+struct WriteOptions {
+    QString manager; ///< the field manager; empty: a built-in component, which records no fields
+    bool dryRun = false;
+    bool status = false; ///< the status subresource
+    bool force = false;  ///< server-side apply takes over conflicting fields
+    FieldValidation fieldValidation = FieldValidation::Warn;
+};
+
+struct Written {
+    ObjectPtr object;
+    bool created = false;
+    QStringList warnings;
+};
+
+struct DeleteOptions {
+    enum class Propagation { Default, Background, Foreground, Orphan };
+    Propagation propagation = Propagation::Default;
+    std::optional<qint64> gracePeriodSeconds;
+    QString uid;                 ///< a precondition, if not empty
+    quint64 resourceVersion = 0; ///< a precondition, if not 0
+    bool dryRun = false;
+};
+
+struct Removed {
+    ObjectPtr object;
+    bool gone = false; ///< false: it waits for finalizers or for its containers to stop
+};
+
+/// Edits a copy of the current version. It may run several times. An error cancels the write.
+using Mutation = std::function<Result<void>(QJsonObject &object)>;
+
+/// Writes API objects, for the API server and the built-in components alike.
+///
+/// When a write succeeds, this node's Cache already includes it. A write that changes nothing is
+/// not stored. Errors are those of shared/kube/status.h, or the store's (code::noLeader,
+/// code::unknownOutcome, ...); after the latter, await Cache::sync() before deciding again.
+class Api {
+public:
+    virtual ~Api() = default;
+
+    /// These check types, apply defaults and validate. Objects carry their namespace. An update or
+    /// patch that has a resourceVersion is conditional on it.
+    virtual Task<Written> create(Kind kind, QJsonObject object, WriteOptions options) = 0;
+    virtual Task<Written> update(Kind kind, QJsonObject object, WriteOptions options) = 0;
+    virtual Task<Written>
+    patch(Key key, PatchType type, QJsonValue patch, WriteOptions options) = 0;
+
+    /// A pod on a node is only marked, until its kubelet deletes it with a grace period of 0. A
+    /// namespace gets the phase Terminating, and goes when spec.finalizers is empty. Foreground and
+    /// Orphan add the finalizers "foregroundDeletion" and "orphan" for the garbage collector.
+    virtual Task<Removed> remove(Key key, DeleteOptions options) = 0;
+
+    /// For built-in components: changes any field, without validation, and retries on conflicts.
+    /// NotFound if the object is gone or has another UID (an empty `uid` matches any). Like
+    /// update(), it increments the generation and removes a deleted object that has no finalizers.
+    virtual Task<ObjectPtr> mutate(Key key, QString uid, Mutation mutation) = 0;
+
+    /// Creates the system namespaces and the `kubernetes` Service if they are missing.
+    virtual Task<> activate() = 0;
+};
+
+} // namespace qd::kube

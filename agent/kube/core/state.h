@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/object.h"
+
+#include <QHash>
+#include <array>
+#include <map>
+#include <vector>
+
+namespace qd::kube {
+
+/// All API objects, with indexes. Pure: it is the input of controllers and the scheduler.
+/// Every list is sorted by key.
+class State {
+public:
+    using Objects = std::map<Key, ObjectPtr>;
+
+    /// Null if there is no such object.
+    ObjectPtr find(const Key &key) const;
+    const Objects &all(Kind kind) const { return m_objects[size_t(kind)]; }
+    std::vector<ObjectPtr> inNamespace(Kind kind, const QString &ns) const;
+    /// An empty name gives the pods that have no node yet.
+    std::vector<ObjectPtr> podsOnNode(const QString &nodeName) const;
+    /// The objects that have an owner reference to this UID.
+    std::vector<ObjectPtr> dependentsOf(const QString &uid) const;
+
+    /// Both return the previous version, if any.
+    ObjectPtr put(const ObjectPtr &object);
+    ObjectPtr remove(const Key &key);
+
+private:
+    std::array<Objects, kKindCount> m_objects;
+    QHash<QString, Objects> m_podsByNode;
+    QHash<QString, Objects> m_byOwner;
+};
+
+} // namespace qd::kube

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QStringList>
+#include <span>
+
+/// The stored kinds of the Kubernetes API.
+namespace qd::kube {
+
+enum class Kind {
+    Namespace,
+    Node,
+    Pod,
+    ReplicationController,
+    ReplicaSet,
+    Deployment,
+    DaemonSet,
+    Job,
+    Service,
+    Endpoints,
+    EndpointSlice,
+    ConfigMap,
+    Secret,
+    ServiceAccount,
+    Event,
+};
+inline constexpr size_t kKindCount = size_t(Kind::Event) + 1;
+
+struct Resource {
+    enum Trait { Namespaced = 1, Status = 2, Scale = 4, InCategoryAll = 8, Generation = 16 };
+
+    Kind kind;
+    QString kindName;  ///< "Deployment"
+    QString group;     ///< "apps"; empty for the core group. The version is always v1.
+    QString plural;    ///< "deployments"
+    QString shortName; ///< "deploy"; may be empty
+    int traits = 0;
+
+    bool has(Trait trait) const { return (traits & trait) != 0; }
+    /// "apps/v1" or "v1".
+    QString apiVersion() const;
+    /// "deployments.apps" or "pods", as in error messages.
+    QString qualifiedName() const;
+    /// The URL path of a collection, or of one object. `ns` is ignored for cluster-scoped kinds.
+    QString path(const QString &ns = {}, const QString &name = {}) const;
+};
+
+/// In the order of Kind.
+std::span<const Resource> resources();
+const Resource &resourceOf(Kind kind);
+/// Accepts a kind, a plural or a short name in any case, with an optional ".group". May be null.
+const Resource *findResource(const QString &name);
+
+/// Identifies an object. Keys sort by kind, namespace and name.
+struct Key {
+    Kind kind = Kind::Namespace;
+    QString ns; ///< empty for cluster-scoped kinds
+    QString name;
+
+    friend bool operator==(const Key &, const Key &) = default;
+    friend bool operator<(const Key &a, const Key &b)
+    {
+        return std::tie(a.kind, a.ns, a.name) < std::tie(b.kind, b.ns, b.name);
+    }
+};
+
+} // namespace qd::kube
