@@ -33,8 +33,8 @@ struct Selector {
 /// none, in which case it selects no pods.
 std::optional<Selector> podSelectorOf(const QJsonObject &object);
 
-bool isDnsLabel(const QString &text);     ///< RFC 1123, at most 63 characters
-bool isDnsSubdomain(const QString &text); ///< RFC 1123, at most 253 characters
+bool isDnsLabel(const QString &text);      ///< RFC 1123, at most 63 characters
+bool isDnsSubdomain(const QString &text);  ///< RFC 1123, at most 253 characters
 bool isQualifiedName(const QString &text); ///< a label or annotation key
 bool isLabelValue(const QString &text);
 

@@ -16,7 +16,10 @@ MAX_LINE, MAX_FUNCTION, MAX_FILE = 100, 70, 800
 
 # Decision code: no clock, timer, file, socket or random source of its own.
 PURE = ("agent/raft/", "agent/store/", "agent/units/engine/", "agent/fleet/engine/", "agent/scheduler/",
-        "shared/unitfile/", "shared/codec/", "agent/events/engine/", "agent/images/engine/", "agent/network/engine/")
+        "shared/unitfile/", "shared/codec/", "agent/events/engine/", "agent/images/engine/", "agent/network/engine/",
+        "shared/kube/", "agent/kube/schema/", "agent/kube/admission/",
+        *(f"agent/kube/{module}/engine/"
+          for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns")))
 PURE_BANS = {
     r"\bQTimer\b": "take time as an input (qd::Clock)",
     r"\bQElapsedTimer\b": "take time as an input (qd::Clock)",

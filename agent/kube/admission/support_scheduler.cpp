@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/admission/support.h"
+
+namespace qd::kube::admission {
+
+UnsupportedFields unsupportedByScheduler()
+{
+    return {};
+}
+
+UnsupportedFields unsupportedInNodes()
+{
+    return {};
+}
+
+} // namespace qd::kube::admission

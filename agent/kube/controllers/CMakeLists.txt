@@ -1,0 +1,1 @@
+qd_library(qd_kube_controllers LINKS qd_kube_core)

@@ -1,0 +1,1 @@
+qd_library(qd_kube_dns LINKS qd_kube_core)

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/images/image_service.h"
+#include "agent/kube/core/context.h"
+#include "agent/kube/core/local_pods.h"
+#include "agent/nativeruntime/native_runtime.h"
+
+namespace qd::kube::kubelet {
+
+/// Runs the pods of this node until the result is destroyed, which leaves their containers running.
+std::unique_ptr<LocalPods> start(
+    const Context &context, const control::FeatureContext &agent,
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images);
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,1 @@
+qd_library(qd_kube_proxy LINKS qd_kube_core)
