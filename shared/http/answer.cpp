@@ -56,6 +56,20 @@ void Answer::abort() const
         connection->abort(m_number);
 }
 
+void Answer::upgrade(
+    const QByteArray &fields, std::function<void(const QByteArray &)> received) const
+{
+    reportStatus(101);
+    if (const auto connection = m_connection.lock())
+        connection->upgrade(m_number, fields, std::move(received));
+}
+
+void Answer::pauseInput(bool paused) const
+{
+    if (const auto connection = m_connection.lock())
+        connection->pauseInput(m_number, paused);
+}
+
 void Answer::also(const QByteArray &fields) const
 {
     if (const auto connection = m_connection.lock())

@@ -34,6 +34,14 @@ public:
     /// Cuts the answer short; the client sees that it is not whole.
     void abort() const;
 
+    /// Responds with 101 Switching Protocols, which turns the connection into a byte stream.
+    /// `fields` are complete lines and include Upgrade. part(), whenRoom(), end(), abort() and
+    /// hold() then apply to the raw bytes. `received` is never called from within a call to this
+    /// object. The stream closes when the client stops sending, which releases what is held.
+    void upgrade(const QByteArray &fields, std::function<void(const QByteArray &)> received) const;
+    /// Back-pressure after upgrade(): nothing is read from the client while this is set.
+    void pauseInput(bool paused) const;
+
     /// Complete lines that the head of this answer has beside its own.
     void also(const QByteArray &fields) const;
 

@@ -76,7 +76,7 @@ void Connection::halfClosed()
     const auto self = shared_from_this();
     m_noMoreInput = true;
     // A held answer may never come: it is not kept for someone who seems to have left.
-    if (m_held || m_lingering)
+    if (m_held || m_lingering || m_received)
         return close();
     process();
 }
@@ -95,6 +95,7 @@ void Connection::close()
     ++m_number;
     m_stream.reset();
     m_whenRoom = nullptr;
+    m_received = nullptr;
     m_host.ended(*this);
     const auto held = std::exchange(m_held, nullptr); // goes last: it may call back
 }
@@ -121,6 +122,7 @@ void Connection::process()
             break;
         handleOne();
     }
+    deliverUpgraded();
     const bool hasMore = m_noMoreInput || !m_in.isEmpty();
     m_waitsForRoom = hasMore && !m_answering && !m_closing && isBehind();
     if (m_noMoreInput && !m_answering && !m_waitsForRoom)
@@ -153,6 +155,14 @@ void Connection::handleOne()
         m_in.remove(0, m_parser.size());
     m_parser.reset();
     m_sinceMs = m_host.nowMs();
+}
+
+void Connection::deliverUpgraded()
+{
+    if (!m_received || m_inputPaused || m_in.isEmpty())
+        return;
+    const auto received = m_received; // the call may end the stream, which resets the member
+    received(std::exchange(m_in, {}));
 }
 
 /// What does not parse is answered, and nothing after it can be trusted.
@@ -266,6 +276,30 @@ void Connection::abort(quint64 number)
         close();
 }
 
+void Connection::upgrade(
+    quint64 number, const QByteArray &fields, std::function<void(const QByteArray &)> received)
+{
+    if (!isOpen(number) || m_streaming)
+        return;
+    if (m_noMoreInput)
+        return close();
+    m_streaming = m_lingers = true;
+    m_chunked = m_keepAlive = m_headOnly = false;
+    m_received = std::move(received);
+    m_out.append("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n");
+    m_out.append(fields).append(m_also).append("\r\n");
+    m_goesOn = true; // bytes may have arrived behind the request
+    m_host.flushLater(shared_from_this());
+}
+
+void Connection::pauseInput(quint64 number, bool paused)
+{
+    if (!isOpen(number) || !m_received || std::exchange(m_inputPaused, paused) == paused)
+        return;
+    m_goesOn = true;
+    m_host.flushLater(shared_from_this());
+}
+
 void Connection::also(quint64 number, const QByteArray &fields)
 {
     if (isOpen(number))
@@ -288,6 +322,8 @@ void Connection::finish()
     m_answering = false;
     m_streaming = false;
     m_whenRoom = nullptr;
+    m_received = nullptr;
+    m_inputPaused = false;
     m_also.clear();
     ++m_number;
     m_sinceMs = m_host.nowMs();
@@ -368,7 +404,7 @@ void Connection::want()
     const bool waits = m_answering || m_waitsForRoom;
     const bool reading =
         !m_noMoreInput && (!m_closing || m_lingering) && !(waits && m_in.size() > most);
-    m_stream->want(reading, !isWritten());
+    m_stream->want(reading && !m_inputPaused, !isWritten());
 }
 
 /// It is tried once more: perhaps it was the server that had no time.
@@ -383,7 +419,8 @@ bool Connection::isLeftSince(qint64 ms)
 void Connection::checkTime(qint64 nowMs)
 {
     const Limits &limits = m_host.limits();
-    if (!m_stream)
+    // An upgraded stream may stall for as long as its client likes, for example behind a pager.
+    if (!m_stream || m_received)
         return;
     if (m_lingering) {
         if (nowMs - m_sinceMs > kLingerMs)

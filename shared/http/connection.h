@@ -56,6 +56,9 @@ public:
     void whenRoom(quint64 number, std::function<void()> told);
     void end(quint64 number);
     void abort(quint64 number);
+    void upgrade(
+        quint64 number, const QByteArray &fields, std::function<void(const QByteArray &)> received);
+    void pauseInput(quint64 number, bool paused);
     void also(quint64 number, const QByteArray &fields);
     void hold(quint64 number, std::shared_ptr<void> owned);
     bool isOpen(quint64 number) const { return m_answering && number == m_number; }
@@ -68,6 +71,7 @@ private:
 
     void process();
     void handleOne();
+    void deliverUpgraded();
     void turnAway();
     void finish();
     bool linger();
@@ -90,6 +94,8 @@ private:
     std::shared_ptr<void> m_held;
     std::function<void()> m_whenRoom; ///< who feeds the present answer waits for it
     QByteArray m_also;                ///< fields for the head of the present answer
+    std::function<void(const QByteArray &)> m_received; ///< set while the connection is upgraded
+    bool m_inputPaused = false;
     quint64 m_number = 0;
     qint64 m_sinceMs = 0;     ///< the present request's first byte, or the end of the last one
     qint64 m_progressMs = 0;  ///< when the client last took a byte
