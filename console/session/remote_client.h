@@ -38,6 +38,7 @@ public:
     /// All addresses that are known by now: those given, then those learnt from node.list.
     QStringList addresses() const { return m_addresses; }
     QString connectedTo() const { return m_connectedTo; }
+    const rpc::Tunnel &tunnel() const { return m_setup.tunnel; }
     /// Changes apply from the next connection on.
     security::Credentials &credentials() { return m_setup.credentials; }
     /// Empty without a connection.
