@@ -9,6 +9,8 @@
 namespace qd::kube {
 
 inline constexpr qsizetype kMaxManifestBytes = 8 << 20;
+/// In all YAML documents of one text, with aliases expanded.
+inline constexpr qsizetype kMaxManifestNodes = 1'000'000;
 
 /// The non-empty documents. An error is code::badInput or code::limit, with the detail "line".
 Result<QList<QJsonObject>> parseYamlDocuments(const QByteArray &text);

@@ -11,6 +11,14 @@
 /// shared/kube/status.h.
 namespace qd::kube::schema {
 
+inline constexpr qsizetype kMaxListItems = 50'000;
+inline constexpr qsizetype kMaxUnknownFields = 100; ///< further ones are removed but not listed
+inline constexpr qsizetype kMaxJsonPatchOperations = 10'000;
+inline constexpr qsizetype kMaxJsonPatchCopyBytes = 3 << 20;
+inline constexpr qsizetype kMaxJsonPatchDepth = 64;
+/// Entries of managedFields with the operation Update. The oldest ones beyond it are merged.
+inline constexpr qsizetype kMaxUpdateManagers = 10;
+
 struct Conformed {
     QJsonObject object;
     QStringList unknownFields; ///< paths such as "spec.containers[0].imagee"
@@ -28,7 +36,7 @@ void applyDefaults(Kind kind, QJsonObject &object);
 /// kind. Covers the stored kinds, DeleteOptions, Scale, Eviction, Binding and the reviews.
 Result<QJsonObject> decodeProtobuf(QByteArrayView body);
 
-/// For every type but PatchType::Apply.
+/// For every type but PatchType::Apply. The result is not conformed.
 Result<QJsonObject>
 applyPatch(Kind kind, PatchType type, const QJsonObject &current, const QJsonValue &patch);
 
@@ -38,14 +46,16 @@ struct FieldManager {
     bool status = false;
 };
 
-/// Server-side apply of a conformed configuration. `current` is empty for a new object. The result
-/// has its metadata.managedFields updated, and equals `current` if nothing changes.
+/// Server-side apply. Pass the configuration as it was sent: conform() would remove zeros such as
+/// `paused: false`, which claim their field. Unknown fields are ignored. `current` is empty for a
+/// new object. The result is conformed and defaulted, has its metadata.managedFields updated, and
+/// equals `current` if nothing changes.
 Result<QJsonObject> serverSideApply(
     Kind kind, const QJsonObject &current, const QJsonObject &configuration,
     const FieldManager &manager, bool force);
 
 /// Updates metadata.managedFields of `after` for a write other than an apply. `before` is empty for
-/// a new object. Does nothing if no field changed.
+/// a new object. If `after` has no managedFields, it inherits those of `before`.
 void recordUpdate(
     Kind kind, const QJsonObject &before, QJsonObject &after, const FieldManager &manager);
 
