@@ -184,6 +184,25 @@ void NodeLinks::call(
         });
 }
 
+void NodeLinks::open(
+    const QString &nodeId, const QString &method, const QCborMap &params, int deadlineMs,
+    const Opened &done)
+{
+    const QString name = nameOf(nodeId);
+    withConnection(nodeId, [=](const Result<std::shared_ptr<rpc::Connection>> &connection) {
+        if (!connection)
+            return done(fail(notReached(connection.error(), name)));
+        const auto held = std::make_shared<std::shared_ptr<rpc::Stream>>();
+        *held = (*connection)->open(method, params, deadlineMs, [=](const Result<QCborMap> &reply) {
+            const auto stream = std::exchange(*held, nullptr);
+            if (reply)
+                done(stream);
+            else
+                done(fail(lostNode(reply.error(), lostSentence(name))));
+        });
+    });
+}
+
 QString NodeLinks::nameOf(const QString &nodeId) const
 {
     QString name;

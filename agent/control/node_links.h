@@ -22,6 +22,12 @@ public:
     void call(
         const QString &nodeId, const QString &method, const QCborMap &params, int deadlineMs,
         rpc::Answer done);
+    using Opened = std::function<void(Result<std::shared_ptr<rpc::Stream>>)>;
+    /// Calls a streaming method as this node. Connect to the stream inside `done`, or its first
+    /// bytes are lost. code::nodeUnreachable if there is no connection.
+    void open(
+        const QString &nodeId, const QString &method, const QCborMap &params, int deadlineMs,
+        const Opened &done);
     /// Passes the call on and its answer back; a stream goes on as a stream. The caller hears
     /// code::nodeUnreachable when the node cannot be reached, or is lost on the way.
     void route(const rpc::CallPtr &call) { route(call, call->node()); }

@@ -91,6 +91,11 @@ void Framer::ping()
     queue(WSLAY_PING, {});
 }
 
+void Framer::pong()
+{
+    queue(WSLAY_PONG, {});
+}
+
 void Framer::close()
 {
     wslay_event_queue_close(m_context, WSLAY_CODE_NORMAL_CLOSURE, nullptr, 0);

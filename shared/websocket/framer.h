@@ -30,6 +30,8 @@ public:
     /// Queues a binary message, unless a close frame has been queued.
     void send(QByteArrayView message);
     void ping();
+    /// Queues an unsolicited pong: a heartbeat that needs no reply.
+    void pong();
     /// Queues a close frame for a normal closure.
     void close();
     QByteArray takeOutput() { return std::exchange(m_output, {}); }

@@ -1,1 +1,3 @@
-qd_library(qd_kube_streams LINKS qd_kube_core qd_containers qd_http)
+qd_library(qd_kube_streams LINKS qd_kube_streams_engine qd_kube_core qd_containers qd_http)
+
+add_subdirectory(engine)

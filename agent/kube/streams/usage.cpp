@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/streams/usage.h"
+
+#include "shared/base/text_file.h"
+
+namespace qd::kube::streams {
+namespace {
+
+constexpr std::chrono::milliseconds kSampleWindow{500};
+constexpr qsizetype kMaxProcFileBytes = 4 << 20;
+
+struct UsageSample {
+    containers::Counters counters;
+    qint64 timeMs = 0;
+};
+/// By pod UID and container name, which are both empty for the node.
+using UsageSamples = std::map<std::pair<QString, QString>, UsageSample>;
+
+/// The numbers on the line of a /proc file that starts with `label`.
+QList<qint64> procNumbers(const QByteArray &text, const QByteArray &label)
+{
+    QList<qint64> numbers;
+    for (const QByteArray &line : text.split('\n')) {
+        if (!line.startsWith(label))
+            continue;
+        for (const QByteArray &word : line.sliced(label.size()).simplified().split(' '))
+            numbers.append(word.toLongLong());
+    }
+    return numbers;
+}
+
+std::optional<containers::Counters> nodeCounters()
+{
+    const auto read = [](const char *path) {
+        return readFileBytes(QString::fromLatin1(path), kMaxProcFileBytes).value_or(QByteArray());
+    };
+    const QByteArray memory = read("/proc/meminfo");
+    const QList<qint64> totalKiB = procNumbers(memory, "MemTotal:");
+    const QList<qint64> availableKiB = procNumbers(memory, "MemAvailable:");
+    // user, nice, system, idle, iowait, irq, softirq
+    const QList<qint64> ticks = procNumbers(read("/proc/stat"), "cpu ");
+    if (totalKiB.isEmpty() || availableKiB.isEmpty() || ticks.size() < 7)
+        return std::nullopt;
+    const qint64 busyTicks = ticks[0] + ticks[1] + ticks[2] + ticks[5] + ticks[6];
+    return containers::Counters{
+        .cpuUs = busyTicks * (1'000'000 / sysconf(_SC_CLK_TCK)),
+        .memoryBytes = (totalKiB[0] - availableKiB[0]) * 1024};
+}
+
+Task<UsageSamples> takeSamples(LocalPods *pods, const Clock *clock, QStringList uids)
+{
+    UsageSamples samples;
+    if (const auto node = nodeCounters())
+        samples[{}] = {*node, clock->monotonicMs()};
+    for (const QString &uid : std::as_const(uids)) {
+        const auto counters = co_await pods->counters(uid);
+        if (!counters)
+            continue;
+        for (auto each = counters->begin(); each != counters->end(); ++each)
+            samples[{uid, each.key()}] = {each.value(), clock->monotonicMs()};
+    }
+    co_return samples;
+}
+
+QJsonObject usageQuantities(const api::ResourceUsage &usage)
+{
+    return {
+        {"cpu", QStringLiteral("%1n").arg(usage.cpuNanocores)},
+        {"memory", QStringLiteral("%1Ki").arg(usage.memoryBytes / 1024)}};
+}
+
+} // namespace
+
+Task<Usages> sampleUsage(LocalPods *pods, const Clock *clock, QStringList uids)
+{
+    const auto first = co_await takeSamples(pods, clock, uids);
+    co_await sleepFor(kSampleWindow);
+    const auto second = co_await takeSamples(pods, clock, uids);
+    Usages usages;
+    for (const auto &[key, after] : *second) {
+        const auto before = first->find(key);
+        if (before == first->end())
+            continue;
+        const qint64 cpuUs = after.counters.cpuUs - before->second.counters.cpuUs;
+        const qint64 windowMs = after.timeMs - before->second.timeMs;
+        if (cpuUs >= 0 && windowMs > 0) // a restart resets the counter
+            usages.items.append(
+                {key.first, key.second, cpuUs * 1'000'000 / windowMs, after.counters.memoryBytes,
+                 windowMs});
+    }
+    co_return usages;
+}
+
+QJsonObject metricsItem(const Object &object, const QList<api::ResourceUsage> &usages, qint64 nowMs)
+{
+    const bool isNode = object.key.kind == Kind::Node;
+    QJsonObject item{
+        {"kind", isNode ? "NodeMetrics" : "PodMetrics"},
+        {"apiVersion", "metrics.k8s.io/v1beta1"},
+        {"timestamp", formatTime(nowMs)},
+        {"window", QStringLiteral("%1ms").arg(usages.first().windowMs)}};
+    for (const char *path : {"metadata.name", "metadata.namespace", "metadata.labels"})
+        setAt(item, path, valueAt(object.json, path));
+    setAt(item, "metadata.creationTimestamp", formatTime(nowMs));
+    if (isNode) {
+        item.insert(u"usage", usageQuantities(usages.first()));
+        return item;
+    }
+    QJsonArray containers;
+    for (const api::ResourceUsage &usage : usages)
+        containers.append(
+            QJsonObject{{"name", usage.container}, {"usage", usageQuantities(usage)}});
+    item.insert(u"containers", containers);
+    return item;
+}
+
+} // namespace qd::kube::streams
