@@ -83,4 +83,6 @@ private:
     std::shared_ptr<Transport> m_transport;
 };
 
+QString podPath(const QString &ns, const QString &pod, const char *subresource);
+
 } // namespace qd::kubeclient

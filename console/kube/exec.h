@@ -3,6 +3,8 @@
 
 #include "console/kube/client.h"
 
+class QTcpSocket;
+
 namespace qd::kubeclient {
 
 struct ExecOptions {
@@ -37,5 +39,11 @@ private:
     QByteArray m_status;
     bool m_closeWhenOpen = false;
 };
+
+/// Connects `socket` to a port of a pod, and takes ownership of it. `failed` gets the error, if
+/// the connection ends with one. Destroying the socket or its parent ends the connection.
+void forwardConnection(
+    const Client &client, const QString &ns, const QString &pod, quint16 port, QTcpSocket *socket,
+    const std::function<void(const Error &)> &failed);
 
 } // namespace qd::kubeclient

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/kube/transport.h"
+#include "shared/base/task.h"
+#include "shared/rpc/dial.h"
+
+namespace qd::kubeclient {
+
+/// How to reach an API server and authenticate to it.
+struct Endpoint {
+    QString host;
+    quint16 port = 0;
+    QString pathPrefix;
+    std::optional<QSslConfiguration> tls; ///< none: plain HTTP, without the token
+    QString serverName;                   ///< in the certificate; empty: the host
+    /// Optional. Checks the server after the handshake, before anything is sent.
+    std::function<Result<void>(const QSslSocket &)> verify;
+    rpc::Tunnel tunnel;
+    QByteArray token;
+    std::function<void()> onUnauthorized;
+};
+
+/// HTTP/1.1 with one connection for each request. `resolve` is called for each request.
+std::shared_ptr<Transport> httpTransport(std::function<Task<Endpoint>()> resolve);
+
+} // namespace qd::kubeclient
