@@ -123,24 +123,21 @@ private:
 
     void writeRequest()
     {
-        if (const auto trusted = m_endpoint.verify ? m_endpoint.verify(*m_socket) : Result<void>();
-            !trusted)
-            return finish(trusted.error());
         m_socket->setSocketOption(QAbstractSocket::LowDelayOption, 1);
         askForSignsOfLife(int(m_socket->socketDescriptor()), kDeadPeerSeconds);
-        QByteArray head = m_request.method + ' '
-                          + QUrl::toPercentEncoding(m_endpoint.pathPrefix + m_request.path, "/:");
+        QByteArray head = m_request.method + ' ' +
+                          QUrl::toPercentEncoding(m_endpoint.pathPrefix + m_request.path, "/:");
         char separator = '?';
         for (const auto &[name, value] : std::as_const(m_request.query))
-            head += std::exchange(separator, '&') + name.toLatin1() + '='
-                    + QUrl::toPercentEncoding(value);
-        head += " HTTP/1.1\r\nHost: " + formatHostPort(m_endpoint.host, m_endpoint.port).toUtf8()
-                + "\r\nUser-Agent: quarterdeck/" QD_VERSION "\r\nAccept: application/json, */*\r\n";
+            head += std::exchange(separator, '&') + name.toLatin1() + '=' +
+                    QUrl::toPercentEncoding(value);
+        head += " HTTP/1.1\r\nHost: " + formatHostPort(m_endpoint.host, m_endpoint.port).toUtf8() +
+                "\r\nUser-Agent: quarterdeck/" QD_VERSION "\r\nAccept: application/json, */*\r\n";
         if (m_endpoint.tls && !m_endpoint.token.isEmpty())
             head += "Authorization: Bearer " + m_endpoint.token + "\r\n";
         if (!m_request.contentType.isEmpty())
-            head += "Content-Type: " + m_request.contentType
-                    + "\r\nContent-Length: " + QByteArray::number(m_request.body.size()) + "\r\n";
+            head += "Content-Type: " + m_request.contentType +
+                    "\r\nContent-Length: " + QByteArray::number(m_request.body.size()) + "\r\n";
         if (!m_request.protocols.isEmpty()) {
             m_handshakeKey = websocket::makeKey();
             head += websocket::requestFields(m_handshakeKey, m_request.protocols);

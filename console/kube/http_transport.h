@@ -14,8 +14,6 @@ struct Endpoint {
     QString pathPrefix;
     std::optional<QSslConfiguration> tls; ///< none: plain HTTP, without the token
     QString serverName;                   ///< in the certificate; empty: the host
-    /// Optional. Checks the server after the handshake, before anything is sent.
-    std::function<Result<void>(const QSslSocket &)> verify;
     rpc::Tunnel tunnel;
     QByteArray token;
     std::function<void()> onUnauthorized;

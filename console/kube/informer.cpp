@@ -18,6 +18,15 @@ QString versionOf(const QJsonObject &object)
     return kube::stringAt(object, "metadata.resourceVersion");
 }
 
+bool isFinal(const Error &error)
+{
+    if (!error.code.startsWith(QLatin1String("kube.")))
+        return error.code == code::denied || error.code == code::notFound ||
+               error.code == code::unsupported;
+    const int status = kube::httpCodeOf(error);
+    return status / 100 == 4 && status != 408 && status != 410 && status != 429;
+}
+
 /// The difference between two states of a collection.
 struct Delta {
     QList<QJsonObject> added;
@@ -40,8 +49,8 @@ struct Delta {
 QString keyOf(const QJsonObject &object)
 {
     const QJsonObject metadata = object.value(QLatin1String("metadata")).toObject();
-    return metadata.value(QLatin1String("namespace")).toString() + u'/'
-           + metadata.value(QLatin1String("name")).toString();
+    return metadata.value(QLatin1String("namespace")).toString() + u'/' +
+           metadata.value(QLatin1String("name")).toString();
 }
 
 Informer::Informer(Client client, kube::Resource type, Query query, QObject *parent)
@@ -51,9 +60,8 @@ Informer::Informer(Client client, kube::Resource type, Query query, QObject *par
     , m_query(std::move(query))
 {
     m_retryTimer.setSingleShot(true);
-    connect(&m_retryTimer, &QTimer::timeout, this, [this] {
-        m_version.isEmpty() ? list() : watch();
-    });
+    connect(
+        &m_retryTimer, &QTimer::timeout, this, [this] { m_version.isEmpty() ? list() : watch(); });
     m_retryTimer.start(0);
 }
 
@@ -154,14 +162,11 @@ void Informer::retry(const Error &error)
 {
     const Error reason = error; // `error` may belong to the watch
     m_watch.reset();
-    const int status = reason.code.startsWith("kube.") || reason.code == code::denied
-                               || reason.code == code::badInput
-                           ? kube::httpCodeOf(reason)
-                           : 0;
+    const int status = kube::httpCodeOf(reason);
     if (status == 410)
         m_version.clear();
     const bool mayHaveExpired = status == 401 && m_hasListing && m_failures == 0;
-    if (status / 100 == 4 && status != 408 && status != 410 && status != 429 && !mayHaveExpired) {
+    if (isFinal(reason) && !mayHaveExpired) {
         m_failures = 0;
         const QPointer self(this);
         if (!m_objects.isEmpty())
