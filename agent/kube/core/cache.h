@@ -14,6 +14,7 @@ class Cache : public QObject {
     Q_OBJECT
 public:
     static constexpr size_t kMaxHistory = 4096;
+    static constexpr qsizetype kMaxHistoryBytes = 32 << 20;
 
     explicit Cache(store::StoreClient &store);
 
@@ -47,7 +48,8 @@ Q_SIGNALS:
 private:
     void replaceAll(const store::Node *root);
     void apply(const store::Event &event);
-    void publish(Change change);
+    void removeBelow(const QString &directory);
+    void publish(const Change &change, qsizetype bytes);
     void wakeWaiters();
 
     store::StoreClient &m_store;
@@ -55,6 +57,8 @@ private:
     quint64 m_revision = 0;
     std::deque<Change> m_history;
     quint64 m_historyStart = 0;
+    qsizetype m_historyBytes = 0;
+    bool m_isFollowing = false;                                          ///< the mirror has a watch
     std::multimap<quint64, std::function<void(Result<void>)>> m_waiters; ///< by revision
     store::Mirror m_mirror;
 };

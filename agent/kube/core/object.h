@@ -36,6 +36,7 @@ struct Change {
     quint64 revision = 0;
     ObjectPtr before;
     ObjectPtr after;
+    qsizetype storedBytes = 0; ///< of both versions, to bound the history
 
     const Object &object() const { return after ? *after : *before; }
     Kind kind() const { return object().key.kind; }

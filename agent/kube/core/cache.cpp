@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/core/cache.h"
+
+#include "agent/kube/core/storage.h"
+
+namespace qd::kube {
+namespace {
+
+void collectObjects(const store::Node &node, const State &known, State &listed)
+{
+    for (const store::Node &child : node.children)
+        collectObjects(child, known, listed);
+    const auto key = node.dir ? std::nullopt : storage::keyAt(node.key);
+    if (!key)
+        return;
+    ObjectPtr object = known.find(*key);
+    if (!object || object->resourceVersion != node.modifiedIndex)
+        object = storage::decode(*key, node.value, node.modifiedIndex);
+    if (object)
+        listed.put(object);
+}
+
+} // namespace
+
+Cache::Cache(store::StoreClient &store)
+    : m_store(store)
+    , m_mirror(
+          store, {.key = storage::kRoot},
+          {.reset = [this](const store::Node *root) { replaceAll(root); },
+           .changed = [this](const store::Event &event) { apply(event); },
+           .interrupted = [this](const Error &) { m_isFollowing = false; }})
+{
+    m_mirror.start();
+}
+
+Task<> Cache::reach(quint64 revision)
+{
+    return fromCallback<void>([this, revision](const auto &done) {
+        if (revision <= m_revision)
+            done(Result<void>());
+        else
+            m_waiters.emplace(revision, done);
+    });
+}
+
+Task<> Cache::sync()
+{
+    constexpr int kKeyNotFound = 100;
+    auto read = fromCallback<store::Event>(
+        [this](const auto &done) { m_store.get({.key = storage::kRoot, .quorum = true}, done); });
+    const auto result = co_await read;
+    if (!result && result.error().code != store::etcdErrorCode(kKeyNotFound))
+        co_return fail(Error(result.error()).as(code::noLeader));
+    // The store delivers a watch's events before the response to a later read. Without a watch,
+    // wait for a listing that was taken after this read.
+    const quint64 index =
+        result ? result->etcdIndex : result.error().detail.value("index").toULongLong();
+    while (!m_isFollowing) {
+        auto listing = fromCallback<void>([this](const auto &done) {
+            connect(
+                this, &Cache::listed, this, [done] { done(Result<void>()); },
+                Qt::SingleShotConnection);
+        });
+        co_await listing;
+        if (m_revision < index)
+            co_return co_await sync();
+    }
+    co_return {};
+}
+
+void Cache::replaceAll(const store::Node *root)
+{
+    State listedState;
+    if (root)
+        collectObjects(*root, m_state, listedState);
+    const State old = std::exchange(m_state, std::move(listedState));
+    m_revision = m_historyStart = m_mirror.index();
+    m_history.clear();
+    m_historyBytes = 0;
+    m_isFollowing = true;
+    Q_EMIT historyLost();
+    for (const Resource &resource : resources()) {
+        for (const auto &[key, before] : old.all(resource.kind)) {
+            const ObjectPtr after = m_state.find(key);
+            if (!after || after->uid != before->uid)
+                Q_EMIT changed({m_revision, before, nullptr});
+        }
+        for (const auto &[key, after] : m_state.all(resource.kind)) {
+            const ObjectPtr before = old.find(key);
+            if (before != after)
+                Q_EMIT changed(
+                    {m_revision, before && before->uid == after->uid ? before : nullptr, after});
+        }
+    }
+    Q_EMIT listed();
+    wakeWaiters();
+}
+
+void Cache::apply(const store::Event &event)
+{
+    const store::Node &node = event.node;
+    m_revision = node.modifiedIndex;
+    if (const auto key = node.dir ? std::nullopt : storage::keyAt(node.key)) {
+        const ObjectPtr after =
+            store::isRemoval(event) ? nullptr : storage::decode(*key, node.value, m_revision);
+        const qsizetype bytes =
+            node.value.size() + (event.prevNode ? event.prevNode->value.size() : 0);
+        const ObjectPtr before = m_state.find(*key);
+        if (before && (!after || after->uid != before->uid))
+            publish({m_revision, m_state.remove(*key), nullptr}, bytes);
+        if (after)
+            publish({m_revision, m_state.put(after), after}, bytes);
+    } else if (node.dir && store::isRemoval(event)) {
+        removeBelow(node.key + '/');
+    }
+    wakeWaiters();
+}
+
+void Cache::removeBelow(const QString &directory)
+{
+    std::vector<Key> keys;
+    for (const Resource &resource : resources()) {
+        for (const auto &[key, object] : m_state.all(resource.kind)) {
+            if (storage::pathOf(key).startsWith(directory))
+                keys.push_back(key);
+        }
+    }
+    for (const Key &key : keys)
+        publish({m_revision, m_state.remove(key), nullptr}, 0);
+}
+
+void Cache::publish(const Change &change, qsizetype bytes)
+{
+    m_history.push_back(change);
+    m_history.back().storedBytes = bytes;
+    m_historyBytes += bytes;
+    while (m_history.size() > kMaxHistory || m_historyBytes > kMaxHistoryBytes) {
+        m_historyStart = m_history.front().revision;
+        m_historyBytes -= m_history.front().storedBytes;
+        m_history.pop_front();
+    }
+    Q_EMIT changed(change);
+}
+
+void Cache::wakeWaiters()
+{
+    while (!m_waiters.empty() && m_waiters.begin()->first <= m_revision)
+        m_waiters.extract(m_waiters.begin()).mapped()(Result<void>());
+}
+
+} // namespace qd::kube

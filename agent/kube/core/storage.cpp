@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/core/storage.h"
+
+#include "agent/kube/core/settings.h"
+#include "shared/kube/labels.h"
+
+namespace qd::kube::storage {
+namespace {
+
+const QString &directoryOf(Kind kind)
+{
+    static const QStringList directories = [] {
+        const QMap<Kind, QString> historic{
+            {Kind::Node, "minions"},
+            {Kind::ReplicationController, "controllers"},
+            {Kind::Service, "services/specs"},
+            {Kind::Endpoints, "services/endpoints"}};
+        QStringList all;
+        for (const Resource &resource : resources())
+            all.append(kRoot + '/' + historic.value(resource.kind, resource.plural) + '/');
+        return all;
+    }();
+    return directories[qsizetype(kind)];
+}
+
+/// Components build file names from a UID.
+bool isUid(const QString &text)
+{
+    return text.size() == 36 && isDnsLabel(text);
+}
+
+} // namespace
+
+QString pathOf(const Key &key)
+{
+    return directoryOf(key.kind) + (key.ns.isEmpty() ? key.name : key.ns + '/' + key.name);
+}
+
+std::optional<Key> keyAt(const QString &path)
+{
+    for (const Resource &resource : resources()) {
+        const QString &directory = directoryOf(resource.kind);
+        if (!path.startsWith(directory))
+            continue;
+        const QStringList parts = path.mid(directory.size()).split('/');
+        if (parts.size() != (resource.has(Resource::Namespaced) ? 2 : 1))
+            break;
+        return Key{resource.kind, parts.size() == 2 ? parts.first() : QString(), parts.last()};
+    }
+    return std::nullopt;
+}
+
+QByteArray encode(QJsonObject json)
+{
+    removeAt(json, "metadata.resourceVersion");
+    setAt(json, "storageVersion", kVersion);
+    return toCompactJson(json);
+}
+
+ObjectPtr decode(const Key &key, const QByteArray &value, quint64 index)
+{
+    if (value.size() > kMaxObjectBytes)
+        return nullptr;
+    auto json = parseJsonObject(value);
+    if (!json || json->take(QLatin1String("storageVersion")).toInt() != kVersion)
+        return nullptr;
+    ObjectPtr object = makeObject(key.kind, std::move(*json), index);
+    return object->key == key && isUid(object->uid) ? object : nullptr;
+}
+
+} // namespace qd::kube::storage
