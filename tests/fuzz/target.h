@@ -37,6 +37,7 @@ Target snapshotShipTarget();
 Target raftMessageTarget();
 Target httpRequestTarget();
 Target formTarget();
+Target podStreamTarget();
 Target containerRequestTarget();
 Target logSegmentTarget();
 Target nativeContainerTarget();

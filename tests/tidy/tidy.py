@@ -19,7 +19,7 @@ PURE = ("agent/raft/", "agent/store/", "agent/units/engine/", "agent/fleet/engin
         "shared/unitfile/", "shared/codec/", "agent/events/engine/", "agent/images/engine/", "agent/network/engine/",
         "shared/kube/", "agent/kube/schema/", "agent/kube/admission/",
         *(f"agent/kube/{module}/engine/"
-          for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns")))
+          for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns", "streams")))
 PURE_BANS = {
     r"\bQTimer\b": "take time as an input (qd::Clock)",
     r"\bQElapsedTimer\b": "take time as an input (qd::Clock)",

@@ -13,7 +13,7 @@ std::vector<Target> targets()
             commandLineTarget(),  userTextTarget(),         logSegmentTarget(),
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
-            dockerApiTarget()};
+            dockerApiTarget(),    podStreamTarget()};
 }
 
 } // namespace qd::fuzz
