@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/admission/field.h"
+
+#include "shared/kube/labels.h"
+
+#include <QHostAddress>
+#include <QJsonDocument>
+
+namespace qd::kube::admission {
+namespace {
+
+using Visitor = std::function<void(const Field &)>;
+
+void visitPath(const Field &field, std::string_view path, const Visitor &visit)
+{
+    const size_t list = path.find("[]");
+    const Field head = path.empty() ? field : field[path.substr(0, list)];
+    if (list == std::string_view::npos)
+        return visit(head);
+    for (const Field &element : head.elements())
+        visitPath(element, path.substr(std::min(list + 3, path.size())), visit);
+}
+
+bool isPortName(const QString &text)
+{
+    return text.size() <= 15 && isDnsLabel(text) && !text.contains("--") &&
+           std::any_of(text.begin(), text.end(), [](QChar c) { return c.isLetter(); });
+}
+
+} // namespace
+
+Field::Field(Findings &findings, QJsonValue value, QString path)
+    : m_findings(&findings)
+    , m_value(std::move(value))
+    , m_path(std::move(path))
+{
+}
+
+Field Field::operator[](std::string_view name) const
+{
+    const QLatin1String suffix(name.data(), qsizetype(name.size()));
+    return {
+        *m_findings, valueAt(m_value.toObject(), name),
+        m_path.isEmpty() ? QString(suffix) : m_path + '.' + suffix};
+}
+
+std::vector<Field> Field::elements() const
+{
+    const QJsonArray array = m_value.toArray();
+    std::vector<Field> result;
+    for (qsizetype i = 0; i < array.size(); ++i)
+        result.emplace_back(*m_findings, array.at(i), m_path + '[' + QString::number(i) + ']');
+    return result;
+}
+
+std::vector<std::pair<QString, Field>> Field::entries() const
+{
+    const QJsonObject map = m_value.toObject();
+    std::vector<std::pair<QString, Field>> result;
+    for (auto entry = map.begin(); entry != map.end(); ++entry)
+        result.emplace_back(
+            entry.key(), Field(*m_findings, entry.value(), m_path + '[' + entry.key() + ']'));
+    return result;
+}
+
+bool Field::isEmpty() const
+{
+    switch (m_value.type()) {
+    case QJsonValue::String:
+        return text().isEmpty();
+    case QJsonValue::Array:
+        return m_value.toArray().isEmpty();
+    case QJsonValue::Object:
+        return m_value.toObject().isEmpty();
+    default:
+        return !isPresent();
+    }
+}
+
+void Field::report(const char *reason, const QString &message) const
+{
+    if (m_findings->errors.size() < kMaxFindings)
+        m_findings->errors.append({QStringLiteral("FieldValue") + reason, m_path, message});
+}
+
+QString Field::quoted() const
+{
+    constexpr qsizetype kMaxQuotedLength = 300;
+    const QString list =
+        QString::fromUtf8(QJsonDocument(QJsonArray{m_value}).toJson(QJsonDocument::Compact));
+    const QString value = list.mid(1, list.size() - 2);
+    return value.size() <= kMaxQuotedLength ? value : value.left(kMaxQuotedLength) + "...";
+}
+
+void Field::invalid(const QString &why) const
+{
+    report("Invalid", "Invalid value: " + quoted() + ": " + why);
+}
+
+void Field::missing(const QString &why) const
+{
+    report("Required", why.isEmpty() ? "Required value" : "Required value: " + why);
+}
+
+void Field::forbidden(const QString &why) const
+{
+    report("Forbidden", "Forbidden: " + why);
+}
+
+void Field::notFound() const
+{
+    report("NotFound", "Not found: " + quoted());
+}
+
+void Field::tooLong(qsizetype maxBytes) const
+{
+    report("TooLong", QStringLiteral("Too long: may not be more than %1 bytes").arg(maxBytes));
+}
+
+void Field::warn(const QString &why) const
+{
+    if (m_findings->warnings.size() < kMaxFindings)
+        m_findings->warnings.append(m_path + ": " + why);
+}
+
+bool Field::require() const
+{
+    if (isEmpty())
+        missing();
+    return !isEmpty();
+}
+
+void Field::expectOneOf(const QStringList &values) const
+{
+    if (isPresent() && !values.contains(text()))
+        report(
+            "NotSupported", "Unsupported value: " + quoted() + ": supported values: \"" +
+                                values.join("\", \"") + '"');
+}
+
+void Field::expectAtLeast(qint64 minimum) const
+{
+    if (isPresent() && number() < minimum)
+        invalid(QStringLiteral("must be greater than or equal to %1").arg(minimum));
+}
+
+void Field::expectBetween(qint64 minimum, qint64 maximum) const
+{
+    if (isPresent() && (number() < minimum || number() > maximum))
+        invalid(QStringLiteral("must be between %1 and %2, inclusive").arg(minimum).arg(maximum));
+}
+
+void Field::expectPortOrName() const
+{
+    if (!m_value.isString())
+        expectPort();
+    else if (!isPortName(text()))
+        invalid("must be a port name: at most 15 lower case alphanumeric characters or '-', with "
+                "at least one letter");
+}
+
+void Field::expectDnsLabel() const
+{
+    if (!isEmpty() && !isDnsLabel(text()))
+        invalid("a lowercase RFC 1123 label must consist of at most 63 lower case alphanumeric "
+                "characters or '-', and must start and end with an alphanumeric character");
+}
+
+void Field::expectDnsSubdomain() const
+{
+    if (!isEmpty() && !isDnsSubdomain(text()))
+        invalid("a lowercase RFC 1123 subdomain must consist of at most 253 lower case "
+                "alphanumeric characters, '-' or '.', and must start and end with an alphanumeric "
+                "character");
+}
+
+void Field::expectIp() const
+{
+    if (!isPresent())
+        return;
+    // QHostAddress also accepts "1.2" and "010.0.0.1", and any text as an IPv6 zone.
+    const QHostAddress address(text());
+    const bool isExact = address.protocol() == QHostAddress::IPv4Protocol
+                             ? address.toString() == text()
+                             : !text().contains('%') && text() == text().trimmed();
+    if (address.isNull() || !isExact)
+        invalid("must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
+}
+
+void Field::expectLabels() const
+{
+    const QString syntax = "at most 63 alphanumeric characters, '-', '_' or '.', and must start "
+                           "and end with an alphanumeric character";
+    const QJsonObject labels = m_value.toObject();
+    for (auto label = labels.begin(); label != labels.end(); ++label) {
+        if (!isQualifiedName(label.key()))
+            Field(*m_findings, label.key(), m_path).invalid("name part must consist of " + syntax);
+        if (!isLabelValue(label.value().toString()))
+            Field(*m_findings, label.value(), m_path)
+                .invalid("a valid label must be an empty string or consist of " + syntax);
+    }
+}
+
+void Field::expectRelativePath() const
+{
+    if (text().startsWith('/'))
+        invalid("must be a relative path");
+    else if (text().split('/').contains(".."))
+        invalid("must not contain '..'");
+    else if (text().contains(QChar(0)))
+        invalid("must not contain a NUL character");
+}
+
+void Field::expectUnique(QSet<QString> &seen) const
+{
+    if (!isEmpty() && seen.contains(text()))
+        report("Duplicate", "Duplicate value: " + quoted());
+    seen.insert(text());
+}
+
+void Field::expectUnchanged(const QJsonValue &previous) const
+{
+    if (m_value != previous)
+        invalid("field is immutable");
+}
+
+void Field::expectSupported(const UnsupportedFields &rules) const
+{
+    constexpr std::string_view kEachContainer = "container.";
+    std::vector<Field> containers = (*this)["containers"].elements();
+    for (Field &container : (*this)["initContainers"].elements())
+        containers.push_back(std::move(container));
+    for (const UnsupportedField &rule : rules) {
+        const Visitor judge = [&rule](const Field &field) {
+            if (field.isEmpty() || rule.obeyed.contains(field.value()))
+                return;
+            if (rule.verdict == UnsupportedField::Verdict::Refuse)
+                field.forbidden(QStringLiteral("not supported: ") + rule.reason);
+            else
+                field.warn(QStringLiteral("ignored: ") + rule.reason);
+        };
+        const std::string_view path = rule.path;
+        if (!path.starts_with(kEachContainer)) {
+            visitPath(*this, path, judge);
+            continue;
+        }
+        for (const Field &container : containers)
+            visitPath(container, path.substr(kEachContainer.size()), judge);
+    }
+}
+
+bool isConfigKey(const QString &text)
+{
+    const auto isAllowed = [](QChar c) {
+        return c.unicode() < 128 && (c.isLetterOrNumber() || c == '-' || c == '_' || c == '.');
+    };
+    return !text.isEmpty() && text.size() <= 253 && text != "." && !text.startsWith("..") &&
+           std::all_of(text.begin(), text.end(), isAllowed);
+}
+
+} // namespace qd::kube::admission

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/admission/support.h"
+#include "agent/kube/admission/validation.h"
+#include "shared/kube/json.h"
+
+#include <QSet>
+
+namespace qd::kube::admission {
+
+/// A value and its path in the object being validated. Messages have Kubernetes' wording.
+class Field {
+public:
+    static constexpr qsizetype kMaxFindings = 100;
+
+    Field(Findings &findings, QJsonValue value, QString path = {});
+
+    /// A field below this one, by a dotted path.
+    Field operator[](std::string_view name) const;
+    std::vector<Field> elements() const;
+    /// The entries of a map, with their keys.
+    std::vector<std::pair<QString, Field>> entries() const;
+
+    const QJsonValue &value() const { return m_value; }
+    QString text() const { return m_value.toString(); }
+    qint64 number() const { return m_value.toInteger(); }
+    bool isPresent() const { return !m_value.isUndefined() && !m_value.isNull(); }
+    /// Missing, or an empty string, list or map.
+    bool isEmpty() const;
+
+    void invalid(const QString &why) const;
+    void missing(const QString &why = {}) const;
+    void forbidden(const QString &why) const;
+    void notFound() const;
+    void tooLong(qsizetype maxBytes) const;
+    void warn(const QString &why) const;
+
+    /// Reports an empty field and returns false for it.
+    bool require() const;
+    /// These accept a field that is not present.
+    void expectOneOf(const QStringList &values) const;
+    void expectAtLeast(qint64 minimum) const;
+    void expectBetween(qint64 minimum, qint64 maximum) const;
+    void expectPort() const { expectBetween(1, 65535); }
+    void expectPortOrName() const;
+    void expectDnsLabel() const;
+    void expectDnsSubdomain() const;
+    void expectIp() const;
+    void expectLabels() const;
+    void expectRelativePath() const;
+    void expectUnique(QSet<QString> &seen) const;
+    void expectUnchanged(const QJsonValue &previous) const;
+    void expectSupported(const UnsupportedFields &rules) const;
+
+private:
+    void report(const char *reason, const QString &message) const;
+    QString quoted() const;
+
+    Findings *m_findings;
+    QJsonValue m_value;
+    QString m_path;
+};
+
+bool isConfigKey(const QString &text);
+
+void checkMetadata(Kind kind, const Field &metadata);
+void checkLabelsAndAnnotations(const Field &metadata);
+void checkPodSpec(const Field &spec);
+void checkPodUpdate(const Field &spec, const QJsonObject &previous);
+/// `previous` is the previous spec, or empty for a new object.
+void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous);
+void checkService(const Field &spec);
+void checkEndpoints(const Field &object);
+void checkEndpointSlice(const Field &object);
+
+} // namespace qd::kube::admission

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/admission/field.h"
+#include "shared/kube/labels.h"
+
+#include <QHostAddress>
+
+namespace qd::kube::admission {
+namespace {
+
+/// An address that traffic is forwarded to must not lead to the node itself or its link.
+void checkRoutableIp(const Field &ip)
+{
+    if (!ip.require())
+        return;
+    ip.expectIp();
+    const QHostAddress address(ip.text());
+    if (address.isLoopback())
+        ip.invalid("may not be in the loopback range (127.0.0.0/8, ::1/128)");
+    else if (address.isLinkLocal() || address.isMulticast())
+        ip.invalid("may not be in the link-local or multicast range");
+    else if (address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6)
+        ip.invalid("may not be unspecified");
+}
+
+void checkNamedPorts(const Field &list, bool needsNumber)
+{
+    const std::vector<Field> ports = list.elements();
+    QSet<QString> names;
+    for (const Field &port : ports) {
+        if (ports.size() > 1 && needsNumber)
+            port["name"].require();
+        port["name"].expectDnsLabel();
+        port["name"].expectUnique(names);
+        port["protocol"].expectOneOf({"SCTP", "TCP", "UDP"});
+        if (needsNumber)
+            port["port"].require();
+        port["port"].expectPort();
+    }
+}
+
+void checkServicePorts(const Field &spec, bool hasNodePorts)
+{
+    checkNamedPorts(spec["ports"], true);
+    QSet<QString> used;
+    for (const Field &port : spec["ports"].elements()) {
+        port["targetPort"].expectPortOrName();
+        if (!hasNodePorts && port["nodePort"].isPresent())
+            port["nodePort"].forbidden(
+                "may not be used when `type` is '" + spec["type"].text() + '\'');
+        for (const char *name : {"port", "nodePort"}) {
+            const QString key =
+                name + port["protocol"].text() + QString::number(port[name].number());
+            if (port[name].isPresent() && used.contains(key))
+                port[name].invalid("is used twice with the same protocol");
+            used.insert(key);
+        }
+    }
+}
+
+} // namespace
+
+void checkService(const Field &spec)
+{
+    const QString type = spec["type"].text();
+    const bool hasNodePorts = type == "NodePort" || type == "LoadBalancer";
+    const bool isHeadless = spec["clusterIP"].text() == "None";
+    spec["type"].expectOneOf({"ClusterIP", "ExternalName", "LoadBalancer", "NodePort"});
+    if (type == "ExternalName") {
+        const Field name = spec["externalName"];
+        if (name.require() &&
+            !isDnsSubdomain(name.text().chopped(name.text().endsWith('.') ? 1 : 0)))
+            name.expectDnsSubdomain();
+        if (!spec["clusterIP"].isEmpty())
+            spec["clusterIP"].forbidden("may not be set for ExternalName services");
+    } else if (!isHeadless) {
+        spec["ports"].require();
+    } else if (hasNodePorts) {
+        spec["clusterIP"].invalid("may not be set to 'None' for " + type + " services");
+    }
+    checkServicePorts(spec, hasNodePorts);
+    spec["selector"].expectLabels();
+    spec["sessionAffinity"].expectOneOf({"ClientIP", "None"});
+    spec["sessionAffinityConfig.clientIP.timeoutSeconds"].expectBetween(1, 86400);
+    spec["internalTrafficPolicy"].expectOneOf({"Cluster", "Local"});
+    spec["externalTrafficPolicy"].expectOneOf({"Cluster", "Local"});
+    for (const Field &ip : spec["externalIPs"].elements())
+        checkRoutableIp(ip);
+    static const UnsupportedFields unsupported = unsupportedInServices();
+    spec.expectSupported(unsupported);
+}
+
+void checkEndpoints(const Field &object)
+{
+    for (const Field &subset : object["subsets"].elements()) {
+        if (subset["addresses"].isEmpty() && subset["notReadyAddresses"].isEmpty())
+            subset.missing("must specify `addresses` or `notReadyAddresses`");
+        for (const char *list : {"addresses", "notReadyAddresses"}) {
+            for (const Field &address : subset[list].elements()) {
+                checkRoutableIp(address["ip"]);
+                address["hostname"].expectDnsLabel();
+            }
+        }
+        checkNamedPorts(subset["ports"], true);
+    }
+}
+
+void checkEndpointSlice(const Field &object)
+{
+    constexpr size_t kMaxEndpoints = 1000;
+    const Field type = object["addressType"];
+    if (type.require())
+        type.expectOneOf({"FQDN", "IPv4", "IPv6"});
+    if (type.text() == "FQDN" || type.text() == "IPv6")
+        type.warn("ignored: only IPv4 endpoints receive traffic");
+    const std::vector<Field> endpoints = object["endpoints"].elements();
+    if (endpoints.size() > kMaxEndpoints)
+        object["endpoints"].forbidden(
+            QStringLiteral("must have at most %1 items").arg(kMaxEndpoints));
+    for (const Field &endpoint : endpoints) {
+        endpoint["addresses"].require();
+        endpoint["hostname"].expectDnsLabel();
+        for (const Field &address : endpoint["addresses"].elements()) {
+            if (type.text() != "FQDN")
+                checkRoutableIp(address);
+        }
+    }
+    checkNamedPorts(object["ports"], false);
+}
+
+} // namespace qd::kube::admission

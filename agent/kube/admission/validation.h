@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/kube/status.h"
+
+/// Decides whether an object may be stored. Pure.
+namespace qd::kube::admission {
+
+struct Findings {
+    QList<FieldError> errors;
+    QStringList warnings;
+};
+
+/// `object` has its defaults. `previous` is empty for a new object.
+Findings validate(Kind kind, const QJsonObject &object, const QJsonObject &previous);
+
+/// Only the metadata, for a write to the status.
+Findings validateMetadata(Kind kind, const QJsonObject &object);
+
+} // namespace qd::kube::admission

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/core/settings.h"
+#include "agent/kube/registry/engine/generated_fields.h"
+#include "shared/kube/status.h"
+
+#include <QHostAddress>
+#include <QSet>
+
+namespace qd::kube::registry {
+namespace {
+
+constexpr qint64 kServiceAddresses = qint64(1) << (32 - kServicePrefixLength);
+/// The start of each range is left to those who ask for a specific value.
+constexpr qint64 kStaticAddresses = 256;
+constexpr qint64 kStaticNodePorts = 86;
+
+struct Taken {
+    QSet<qint64> addresses;
+    QSet<qint64> nodePorts;
+
+    void add(const QJsonObject &service)
+    {
+        addresses.insert(QHostAddress(stringAt(service, "spec.clusterIP")).toIPv4Address());
+        for (const QJsonObject &port : objectsAt(service, "spec.ports"))
+            nodePorts.insert(integerAt(port, "nodePort"));
+    }
+};
+
+std::optional<qint64> pickFree(const QSet<qint64> &taken, qint64 first, qint64 last, Random &random)
+{
+    const qint64 count = last - first + 1;
+    const auto start = qint64(random.below(count));
+    for (qint64 i = 0; i < count; ++i) {
+        if (const qint64 value = first + (start + i) % count; !taken.contains(value))
+            return value;
+    }
+    return std::nullopt;
+}
+
+tl::unexpected<Error>
+rejected(const Key &key, const QString &field, const QString &value, const QString &why)
+{
+    return fail(
+        invalidError(key, {{"FieldValueInvalid", field, "Invalid value: " + value + ": " + why}}));
+}
+
+bool hasNodePorts(const QJsonObject &spec)
+{
+    const QString type = stringAt(spec, "type");
+    return type == "NodePort" || type == "LoadBalancer";
+}
+
+Result<QString> chooseAddress(const Inputs &in, const QString &wanted, const Taken &taken)
+{
+    const qint64 last = kServiceNetwork + kServiceAddresses - 2;
+    if (wanted.isEmpty()) {
+        const auto free =
+            pickFree(taken.addresses, kServiceNetwork + kStaticAddresses, last, in.random);
+        if (!free)
+            return fail(code::internal, "failed to allocate a serviceIP: range is full");
+        return QHostAddress(quint32(*free)).toString();
+    }
+    const auto refuse = [&](const QString &why) {
+        return rejected(in.key, "spec.clusterIP", '"' + wanted + '"', why);
+    };
+    const quint32 address = QHostAddress(wanted).toIPv4Address();
+    if (QHostAddress(address).toString() != wanted || address <= kServiceNetwork || address > last)
+        return refuse(
+            QStringLiteral(
+                "the provided IP is not in the valid range. The range of valid IPs is %1/%2")
+                .arg(QHostAddress(kServiceNetwork).toString())
+                .arg(kServicePrefixLength));
+    const bool isApiService = in.key.ns == "default" && in.key.name == "kubernetes";
+    if (taken.addresses.contains(address) || wanted == kDnsServiceIp ||
+        (wanted == kApiServiceIp && !isApiService))
+        return refuse("provided IP is already allocated");
+    return wanted;
+}
+
+Result<bool>
+allocateClusterIp(const Inputs &in, QJsonObject &spec, const QJsonObject &old, const Taken &taken)
+{
+    const QString had = stringAt(old, "clusterIP");
+    QString address = stringAt(spec, "clusterIP");
+    if (address.isEmpty())
+        address = stringsAt(spec, "clusterIPs").value(0, had);
+    if (stringAt(spec, "type") == "ExternalName") {
+        if (address != had)
+            return false; // validation refuses it
+        for (const char *name :
+             {"clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"})
+            removeAt(spec, name);
+        return false;
+    }
+    if (!had.isEmpty() && address != had)
+        return rejected(in.key, "spec.clusterIP", '"' + address + '"', "may not change once set");
+    const bool isNew = had.isEmpty() && address != "None";
+    if (isNew) {
+        const auto chosen = chooseAddress(in, address, taken);
+        if (!chosen)
+            return fail(chosen.error());
+        address = *chosen;
+    }
+    setAt(spec, "clusterIP", address);
+    // Further addresses and other families stay, for validation to report.
+    if (arrayAt(spec, "clusterIPs").size() < 2)
+        setAt(spec, "clusterIPs", QJsonArray{address});
+    if (!spec.contains("ipFamilies"))
+        setAt(spec, "ipFamilies", QJsonArray{"IPv4"});
+    if (!spec.contains("ipFamilyPolicy"))
+        setAt(spec, "ipFamilyPolicy", "SingleStack");
+    return isNew;
+}
+
+/// A port that has no node port gets the one that the port of the same name had.
+QList<QJsonObject> withOldNodePorts(const QJsonObject &spec, const QJsonObject &old)
+{
+    QList<QJsonObject> ports = objectsAt(spec, "ports");
+    QSet<qint64> requested;
+    for (const QJsonObject &port : ports)
+        requested.insert(integerAt(port, "nodePort"));
+    QHash<QString, qint64> had;
+    for (const QJsonObject &port : objectsAt(old, "ports"))
+        had.insert(stringAt(port, "name"), integerAt(port, "nodePort"));
+    for (QJsonObject &port : ports) {
+        const qint64 number = had.value(stringAt(port, "name"));
+        if (number == 0)
+            continue;
+        if (!hasNodePorts(spec) && integerAt(port, "nodePort") == number)
+            removeAt(port, "nodePort");
+        else if (
+            hasNodePorts(spec) && integerAt(port, "nodePort") == 0 && !requested.contains(number))
+            setAt(port, "nodePort", number);
+    }
+    return ports;
+}
+
+Result<bool>
+allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, const Taken &taken)
+{
+    Taken own;
+    own.add({{"spec", old}});
+    Taken unavailable = taken;
+    unavailable.add({{"spec", spec}});
+    unavailable.nodePorts += own.nodePorts;
+    bool isNew = false;
+    QJsonArray ports;
+    for (QJsonObject port : withOldNodePorts(spec, old)) {
+        const qint64 number = integerAt(port, "nodePort");
+        const auto refuse = [&](const QString &why) {
+            return rejected(
+                in.key, QStringLiteral("spec.ports[%1].nodePort").arg(ports.size()),
+                QString::number(number), why);
+        };
+        if (hasNodePorts(spec) && (number == 0 || !own.nodePorts.contains(number))) {
+            isNew = true;
+            if (number == 0) {
+                const auto free = pickFree(
+                    unavailable.nodePorts, kMinNodePort + kStaticNodePorts, kMaxNodePort,
+                    in.random);
+                if (!free)
+                    return fail(code::internal, "failed to allocate a nodePort: range is full");
+                unavailable.nodePorts.insert(*free);
+                setAt(port, "nodePort", *free);
+            } else if (number < kMinNodePort || number > kMaxNodePort) {
+                return refuse(QStringLiteral("provided port is not in the valid range. The range "
+                                             "of valid ports is %1-%2")
+                                  .arg(kMinNodePort)
+                                  .arg(kMaxNodePort));
+            } else if (taken.nodePorts.contains(number)) {
+                return refuse("provided port is already allocated");
+            }
+        }
+        ports.append(port);
+    }
+    if (!ports.isEmpty())
+        setAt(spec, "ports", ports);
+    if (hasNodePorts(old) && !hasNodePorts(spec) && arrayAt(spec, "externalIPs").isEmpty())
+        removeAt(spec, "externalTrafficPolicy");
+    return isNew;
+}
+
+} // namespace
+
+Result<bool> allocateAddresses(const Inputs &in, QJsonObject &service)
+{
+    QJsonObject spec = objectAt(service, "spec");
+    const QJsonObject old = in.current ? objectAt(in.current->json, "spec") : QJsonObject();
+    if (spec == old)
+        return false;
+    Taken taken;
+    for (const auto &[key, other] : in.state.all(Kind::Service)) {
+        if (key != in.key)
+            taken.add(other->json);
+    }
+    const auto newAddress = allocateClusterIp(in, spec, old, taken);
+    const auto newPorts = newAddress ? allocateNodePorts(in, spec, old, taken) : newAddress;
+    if (!newPorts)
+        return newPorts;
+    setAt(service, "spec", spec);
+    return *newAddress || *newPorts;
+}
+
+} // namespace qd::kube::registry

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/api.h"
+#include "agent/kube/core/state.h"
+#include "shared/base/random.h"
+
+/// Turns a request and the current version of its object into a store write. Pure.
+namespace qd::kube::registry {
+
+struct Inputs {
+    const State &state;
+    Key key;
+    ObjectPtr current; ///< null if the object does not exist
+    qint64 nowMs;
+    Random &random;
+};
+
+struct Decision {
+    enum class Action { None, Put, Delete };
+    Action action = Action::None;
+    QJsonObject object;
+    QStringList warnings = {};
+    /// The object takes a cluster IP or node port that it did not have.
+    bool allocates = false;
+};
+
+/// The prefix, shortened if necessary, and five random characters.
+QString generateName(const QString &prefix, Random &random);
+
+Result<Decision>
+decideCreate(const Inputs &in, const QJsonObject &object, const WriteOptions &options);
+Result<Decision>
+decideUpdate(const Inputs &in, const QJsonObject &object, const WriteOptions &options);
+Result<Decision>
+decidePatch(const Inputs &in, PatchType type, const QJsonValue &patch, const WriteOptions &options);
+Result<Decision> decideDelete(const Inputs &in, const DeleteOptions &options);
+Result<Decision> decideMutation(const Inputs &in, const QString &uid, const Mutation &mutation);
+
+/// The last step of every change to an existing object: increments the generation, and chooses
+/// between no write, a put, and the deletion of an object that nothing holds back any longer.
+Decision settleChange(const Object &current, QJsonObject next);
+
+} // namespace qd::kube::registry

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/registry/engine/generated_fields.h"
+
+#include "shared/kube/quantity.h"
+
+#include <QUuid>
+
+namespace qd::kube::registry {
+namespace {
+
+QString randomUid(Random &random)
+{
+    const std::array<quint64, 2> words{random.next(), random.next()};
+    QByteArray bytes(reinterpret_cast<const char *>(words.data()), sizeof(words));
+    bytes[6] = char((bytes[6] & 0x0f) | 0x40);
+    bytes[8] = char((bytes[8] & 0x3f) | 0x80);
+    return QUuid::fromRfc4122(bytes).toString(QUuid::WithoutBraces);
+}
+
+QString qosClassOf(const QJsonObject &pod)
+{
+    bool any = false;
+    bool isGuaranteed = true;
+    for (const QJsonObject &container :
+         objectsAt(pod, "spec.containers") + objectsAt(pod, "spec.initContainers")) {
+        for (const char *name : {"cpu", "memory"}) {
+            const qint64 request =
+                milliOf(valueAt(objectAt(container, "resources.requests"), name));
+            const qint64 limit = milliOf(valueAt(objectAt(container, "resources.limits"), name));
+            any = any || request > 0 || limit > 0;
+            isGuaranteed = isGuaranteed && limit > 0 && request == limit;
+        }
+    }
+    return !any ? "BestEffort" : isGuaranteed ? "Guaranteed" : "Burstable";
+}
+
+void setIfMissing(QJsonObject &object, std::string_view path, const QJsonValue &value)
+{
+    if (valueAt(object, path).isUndefined())
+        setAt(object, path, value);
+}
+
+void completePodSpec(QJsonObject &pod)
+{
+    setIfMissing(pod, "spec.serviceAccountName", "default");
+    setIfMissing(pod, "spec.serviceAccount", valueAt(pod, "spec.serviceAccountName"));
+}
+
+/// A Job selects its pods by its own UID, unless it says otherwise.
+void generateJobSelector(QJsonObject &job)
+{
+    if (boolAt(job, "spec.manualSelector"))
+        return;
+    const QJsonValue uid = valueAt(job, "metadata.uid");
+    const char *labels = "spec.template.metadata.labels";
+    for (const QString prefix : {"", "batch.kubernetes.io/"}) {
+        setEntry(job, labels, prefix + "controller-uid", uid);
+        setEntry(job, labels, prefix + "job-name", valueAt(job, "metadata.name"));
+    }
+    setEntry(job, "spec.selector.matchLabels", "batch.kubernetes.io/controller-uid", uid);
+    setIfMissing(job, "metadata.labels", valueAt(job, labels));
+}
+
+QJsonObject initialStatus(Kind kind, const QJsonObject &object)
+{
+    switch (kind) {
+    case Kind::Namespace:
+        return {{"phase", "Active"}};
+    case Kind::Node:
+        return objectAt(object, "status");
+    case Kind::Pod:
+        return {{"phase", "Pending"}, {"qosClass", qosClassOf(object)}};
+    case Kind::ReplicationController:
+    case Kind::ReplicaSet:
+        return {{"replicas", 0}};
+    case Kind::DaemonSet:
+        return {
+            {"currentNumberScheduled", 0},
+            {"desiredNumberScheduled", 0},
+            {"numberMisscheduled", 0},
+            {"numberReady", 0}};
+    case Kind::Service:
+        return {{"loadBalancer", QJsonObject()}};
+    default:
+        return {};
+    }
+}
+
+void completeByKind(const Key &key, QJsonObject &object)
+{
+    if (key.kind == Kind::Pod)
+        completePodSpec(object);
+    else if (key.kind == Kind::Job)
+        generateJobSelector(object);
+    else if (key.kind == Kind::Namespace)
+        setEntry(object, "metadata.labels", "kubernetes.io/metadata.name", key.name);
+}
+
+} // namespace
+
+void mergeStringData(QJsonObject &secret)
+{
+    const StringMap texts = stringMapAt(secret, "stringData");
+    QJsonObject data = objectAt(secret, "data");
+    for (auto entry = texts.begin(); entry != texts.end(); ++entry)
+        data.insert(entry.key(), QString::fromLatin1(entry.value().toUtf8().toBase64()));
+    removeAt(secret, "stringData");
+    if (!data.isEmpty())
+        setAt(secret, "data", data);
+}
+
+void initializeObject(const Inputs &in, QJsonObject &object)
+{
+    const Resource &resource = resourceOf(in.key.kind);
+    QJsonObject metadata = objectAt(object, "metadata");
+    for (const char *name :
+         {"deletionTimestamp", "deletionGracePeriodSeconds", "generation", "selfLink"})
+        removeAt(metadata, name);
+    setAt(metadata, "uid", randomUid(in.random));
+    setAt(metadata, "creationTimestamp", formatTime(in.nowMs));
+    if (resource.has(Resource::Generation))
+        setAt(metadata, "generation", 1);
+    setAt(object, "metadata", metadata);
+    if (resource.has(Resource::Status))
+        setAt(object, "status", initialStatus(in.key.kind, object));
+    if (in.key.kind == Kind::Namespace)
+        setAt(object, "spec.finalizers", QJsonArray{"kubernetes"});
+    completeByKind(in.key, object);
+}
+
+void keepGeneratedFields(const Object &current, QJsonObject &next)
+{
+    const QJsonObject old = objectAt(current.json, "metadata");
+    QJsonObject metadata = objectAt(next, "metadata");
+    for (const char *name :
+         {"uid", "resourceVersion", "creationTimestamp", "generation", "deletionTimestamp",
+          "deletionGracePeriodSeconds"})
+        setAt(metadata, name, valueAt(old, name));
+    setAt(next, "metadata", metadata);
+    if (current.key.kind == Kind::Namespace)
+        setAt(next, "spec", valueAt(current.json, "spec"));
+    completeByKind(current.key, next);
+}
+
+} // namespace qd::kube::registry
