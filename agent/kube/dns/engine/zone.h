@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/dns/engine/sky_records.h"
+
+namespace qd::kube::dns {
+
+struct Resolution {
+    enum class Outcome { Found, NoSuchName, Forward, Loop };
+    Outcome outcome = Outcome::Found;
+    Records answers; ///< the CNAME records that were followed come first
+    Records additional;
+    Name name; ///< the last name of the CNAME chain; for Forward, the one to request
+    Name apex; ///< of that name's zone, if the response is negative
+};
+
+/// The names for which the cluster is authoritative.
+class Zone {
+public:
+    static constexpr quint32 kTtl = 30;
+    static constexpr quint32 kNegativeTtl = 5;
+    static constexpr size_t kMaxAliases = 8;
+
+    /// Replaces the records of a Service.
+    void set(const proxy::Service &service);
+    SkyRecords &sky() { return m_sky; }
+
+    Resolution resolve(const Name &name, Type type, qint64 nowUs) const;
+
+    /// The SOA record of a zone.
+    static Record startOfAuthority(const Name &apex);
+
+private:
+    using Index = std::multimap<Name, Record>;
+
+    /// Empty if the name does not exist.
+    std::optional<Records> find(const Name &name, Type type, qint64 nowUs) const;
+    bool hasRecordsAtOrBelow(const Name &name) const;
+    bool isOpenToSkyDns(const Name &name) const;
+
+    Index m_records;
+    std::map<Key, std::vector<Index::iterator>> m_byService;
+    SkyRecords m_sky;
+};
+
+} // namespace qd::kube::dns

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/dns/server.h"
+
+#include "shared/base/text_file.h"
+
+#include <QNetworkDatagram>
+#include <QNetworkProxy>
+#include <QPointer>
+#include <QRandomGenerator>
+#include <QTcpSocket>
+#include <QtEndian>
+#include <bit>
+#include <ifaddrs.h>
+#include <netinet/in.h>
+
+namespace qd::kube::dns {
+namespace {
+
+constexpr int kResolverTimeoutMs = 2000;
+constexpr int kConnectionIdleMs = 10'000;
+constexpr int kResolvConfLifetimeMs = 1000;
+constexpr qsizetype kMaxResolvConfBytes = 64 << 10;
+/// How long the interfaces' addresses are cached for known and for unknown clients.
+constexpr int kClientRangesLifetimeMs = 5000;
+constexpr int kClientRangesRetryMs = 50;
+/// A flood of queries must not hold up the event loop.
+constexpr int kDatagramBatch = 64;
+constexpr qint64 kMaxUnsentBytes = 256 << 10;
+
+/// The node's own addresses and the subnets of its container bridges. A response to one of these
+/// never leaves the node, so a forged source address gains nothing.
+std::vector<network::Subnet> readClientRanges()
+{
+    std::vector<network::Subnet> ranges;
+    ifaddrs *first = nullptr;
+    if (getifaddrs(&first) != 0)
+        return ranges;
+    const auto ipv4Of = [](const sockaddr *address) {
+        return ntohl(reinterpret_cast<const sockaddr_in *>(address)->sin_addr.s_addr);
+    };
+    for (const ifaddrs *entry = first; entry; entry = entry->ifa_next) {
+        if (!entry->ifa_addr || entry->ifa_addr->sa_family != AF_INET)
+            continue;
+        const QByteArray name(entry->ifa_name);
+        const bool isBridge = name == "qd0" || name == "docker0";
+        ranges.push_back(
+            {ipv4Of(entry->ifa_addr), isBridge ? std::popcount(ipv4Of(entry->ifa_netmask)) : 32});
+    }
+    freeifaddrs(first);
+    return ranges;
+}
+
+QByteArray withLength(const QByteArray &message)
+{
+    return packNumbers({quint16(message.size())}) + message;
+}
+
+/// The next message of a TCP stream, once all of it has arrived.
+std::optional<QByteArray> readMessage(QAbstractSocket &socket)
+{
+    const QByteArray prefix = socket.peek(2);
+    if (prefix.size() < 2)
+        return std::nullopt;
+    const qint64 size = qFromBigEndian<quint16>(prefix.constData());
+    if (socket.bytesAvailable() < 2 + size)
+        return std::nullopt;
+    return socket.read(2 + size).sliced(2);
+}
+
+/// Each query has its own socket, and so a random source port. Empty if the resolver fails.
+Task<QByteArray> queryResolver(QString resolver, QByteArray query, bool isTcp)
+{
+    const QScopedPointer<QAbstractSocket, QScopedPointerDeleteLater> owned(
+        isTcp ? static_cast<QAbstractSocket *>(new QTcpSocket) : new QUdpSocket);
+    QAbstractSocket *socket = owned.get();
+    auto exchange = fromCallback<QByteArray>([&](const auto &done) {
+        const auto giveUp = [done] { done(QByteArray()); };
+        QObject::connect(socket, &QAbstractSocket::connected, [socket, query, isTcp] {
+            socket->write(isTcp ? withLength(query) : query);
+        });
+        QObject::connect(socket, &QAbstractSocket::readyRead, [socket, isTcp, done] {
+            if (const auto message = isTcp ? readMessage(*socket) : socket->read(kMaxMessageBytes))
+                done(*message);
+        });
+        QObject::connect(socket, &QAbstractSocket::errorOccurred, giveUp);
+        QTimer::singleShot(kResolverTimeoutMs, socket, giveUp);
+        socket->setProxy(QNetworkProxy::NoProxy);
+        socket->setReadBufferSize(isTcp ? 2 + kMaxMessageBytes : 0);
+        socket->connectToHost(QHostAddress(resolver), 53);
+    });
+    co_return co_await exchange;
+}
+
+} // namespace
+
+Server::Server(Responder responder)
+    : m_responder(std::move(responder))
+{
+    m_udp.setProxy(QNetworkProxy::NoProxy);
+    m_tcp.setProxy(QNetworkProxy::NoProxy);
+    connect(&m_udp, &QUdpSocket::readyRead, this, &Server::readDatagrams);
+    connect(&m_tcp, &QTcpServer::newConnection, this, &Server::acceptConnections);
+    // QTcpServer stops accepting after an error, such as a lack of descriptors.
+    connect(&m_tcp, &QTcpServer::acceptError, this, [this] {
+        QTimer::singleShot(kResolverTimeoutMs, &m_tcp, &QTcpServer::resumeAccepting);
+    });
+}
+
+Result<void> Server::listen(quint16 port)
+{
+    if (!m_tcp.isListening() && !m_tcp.listen(QHostAddress::AnyIPv4, port))
+        return fail(code::io, m_tcp.errorString());
+    if (!m_udp.bind(QHostAddress::AnyIPv4, port, QAbstractSocket::DontShareAddress))
+        return fail(code::io, m_udp.errorString());
+    return {};
+}
+
+bool Server::isLocalClient(const QHostAddress &address)
+{
+    const auto isKnown = [this, client = address.toIPv4Address()] {
+        return std::ranges::any_of(m_clientRanges, [client](const network::Subnet &range) {
+            return range.contains(client);
+        });
+    };
+    const qint64 ageMs = kClientRangesLifetimeMs - m_clientRangesExpiry.remainingTime();
+    if (ageMs >= (isKnown() ? kClientRangesLifetimeMs : kClientRangesRetryMs)) {
+        m_clientRanges = readClientRanges();
+        m_clientRangesExpiry.setRemainingTime(kClientRangesLifetimeMs);
+    }
+    return isKnown();
+}
+
+void Server::readDatagrams()
+{
+    // Reading at least once makes Qt signal the remaining datagrams.
+    for (int i = 0; i < kDatagramBatch; ++i) {
+        const QNetworkDatagram datagram = m_udp.receiveDatagram(kMaxQueryBytes + 1);
+        if (!datagram.isValid())
+            return;
+        if (!isLocalClient(datagram.senderAddress()))
+            continue;
+        handle(datagram.data(), false, [this, datagram](const QByteArray &response) {
+            QNetworkDatagram reply = datagram.makeReply(response);
+            reply.setInterfaceIndex(0);
+            m_udp.writeDatagram(reply);
+        });
+    }
+}
+
+void Server::acceptConnections()
+{
+    while (QTcpSocket *connection = m_tcp.nextPendingConnection()) {
+        if (!isLocalClient(connection->peerAddress()) ||
+            m_tcp.children().size() > kMaxConnections) {
+            delete connection;
+            continue;
+        }
+        connection->setReadBufferSize(2 + kMaxQueryBytes);
+        auto *idle = new QTimer(connection);
+        idle->start(kConnectionIdleMs);
+        connect(idle, &QTimer::timeout, connection, &QObject::deleteLater);
+        connect(connection, &QTcpSocket::disconnected, connection, &QObject::deleteLater);
+        connect(connection, &QTcpSocket::readyRead, this, [this, connection, idle] {
+            readQueries(connection, idle);
+        });
+    }
+}
+
+void Server::readQueries(QTcpSocket *connection, QTimer *idle)
+{
+    const Send send = [alive = QPointer(connection)](const QByteArray &response) {
+        if (alive && alive->isOpen())
+            alive->write(withLength(response));
+    };
+    while (const auto message = readMessage(*connection)) {
+        if (connection->bytesToWrite() > kMaxUnsentBytes)
+            return connection->abort();
+        idle->start();
+        handle(*message, true, send);
+    }
+}
+
+void Server::handle(const QByteArray &message, bool isTcp, const Send &send)
+{
+    const Request request{message, isTcp, QRandomGenerator::system()->generate64()};
+    const Action action = m_responder(request, std::nullopt);
+    if (!action.response.isEmpty())
+        send(action.response);
+    if (action.forward.isEmpty())
+        return;
+    ++m_forwardsInFlight;
+    forward(action.forward, isTcp).spawn(this, [this, request, send](const auto &upstream) {
+        --m_forwardsInFlight;
+        const Action last = m_responder(request, upstream.value_or(QByteArray()));
+        if (!last.response.isEmpty())
+            send(last.response);
+    });
+}
+
+Task<QByteArray> Server::forward(QByteArray query, bool isTcp)
+{
+    if (m_forwardsInFlight > kMaxForwardsInFlight)
+        co_return QByteArray();
+    if (m_resolversExpiry.hasExpired()) {
+        const auto text = readTextFile(QStringLiteral("/etc/resolv.conf"), kMaxResolvConfBytes);
+        m_resolvers = parseResolvers(text.value_or(QByteArray()));
+        m_resolversExpiry.setRemainingTime(kResolvConfLifetimeMs);
+    }
+    const QStringList resolvers = m_resolvers;
+    for (const QString &resolver : resolvers) {
+        const auto response = co_await queryResolver(resolver, query, isTcp);
+        if (response && isUsableResponse(query, *response))
+            co_return response;
+    }
+    co_return QByteArray();
+}
+
+} // namespace qd::kube::dns

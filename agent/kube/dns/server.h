@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/dns/engine/responder.h"
+#include "shared/base/task.h"
+
+#include <QDeadlineTimer>
+#include <QTcpServer>
+#include <QUdpSocket>
+
+namespace qd::kube::dns {
+
+/// Serves DNS over UDP and TCP to the node and its containers, and forwards to the node's
+/// resolvers.
+class Server : public QObject {
+public:
+    static constexpr int kMaxConnections = 128;
+    static constexpr int kMaxForwardsInFlight = 256;
+
+    using Responder = std::function<Action(const Request &, const std::optional<QByteArray> &)>;
+
+    explicit Server(Responder responder);
+
+    Result<void> listen(quint16 port);
+
+private:
+    using Send = std::function<void(const QByteArray &response)>;
+
+    bool isLocalClient(const QHostAddress &address);
+    void readDatagrams();
+    void acceptConnections();
+    void readQueries(QTcpSocket *connection, QTimer *idle);
+    void handle(const QByteArray &message, bool isTcp, const Send &send);
+    Task<QByteArray> forward(QByteArray query, bool isTcp);
+
+    Responder m_responder;
+    QUdpSocket m_udp;
+    QTcpServer m_tcp;
+    int m_forwardsInFlight = 0;
+    std::vector<network::Subnet> m_clientRanges;
+    QDeadlineTimer m_clientRangesExpiry;
+    QStringList m_resolvers;
+    QDeadlineTimer m_resolversExpiry;
+};
+
+} // namespace qd::kube::dns

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/proxy/engine/service.h"
+
+/// The nftables objects of a Service. All their text is made of constants and numbers.
+namespace qd::kube::proxy {
+
+inline constexpr char kTableName[] = "quarterdeck";
+/// The agent's DNS server listens here; port 53 of kDnsServiceIp is redirected to it.
+inline constexpr quint16 kDnsListenPort = 10053;
+
+struct Item {
+    enum class Type { Set, Chain, Element };
+    Type type = Type::Chain;
+    QByteArray name; ///< for an element, that of its set or map
+    QByteArray key;  ///< elements only
+
+    friend bool operator<(const Item &a, const Item &b)
+    {
+        return std::tie(a.type, a.name, a.key) < std::tie(b.type, b.name, b.key);
+    }
+};
+
+/// An address and a port. The address 0 stands for a NodePort.
+using Target = std::pair<Ipv4, quint16>;
+/// The backends of each UDP frontend.
+using UdpRoutes = std::map<Target, std::set<Target>>;
+using NodePort = std::pair<Protocol, quint16>;
+
+struct ServiceRules {
+    /// A set's declaration, a chain's rules (one a line), or an element's verdict, if it has one.
+    std::map<Item, QByteArray> items;
+    UdpRoutes udpRoutes;
+    std::set<NodePort> nodePorts;
+};
+
+ServiceRules rulesFor(const Service &service, const QString &nodeName);
+
+/// The table's maps and base chains, as an nft script.
+QByteArray baseRules();
+
+/// A UDP entry of the connection tracking table.
+struct UdpFlow {
+    Target destination; ///< before NAT
+    Target backend;     ///< after NAT
+};
+
+/// Whether the flow goes to one of these frontends, but not to one of its backends.
+bool isStale(const UdpFlow &flow, const UdpRoutes &routes, Ipv4 nodeIp);
+
+} // namespace qd::kube::proxy
