@@ -68,11 +68,12 @@ class LocalNode(Case):
 
     @proves()
     def test_3_memory_limit_holds_after_a_reboot_of_the_node(self):
-        def boot_id():
-            return self.node("cat", "/proc/sys/kernel/random/boot_id")
-        before = boot_id()
+        def boot_id(check):
+            return self.node("cat", "/proc/sys/kernel/random/boot_id", check=check)
+        before = boot_id(check=True)
         Path(self.cluster.dir, "node-1/power.pipe").write_text("reboot\n")
-        wait_for(lambda: boot_id() != before, 60, "the reboot")
+        # The reboot kills a command that is running in the node.
+        wait_for(lambda: boot_id(check=False) not in ("", before), 60, "the reboot")
         wait_for(lambda: self.node("systemctl", "is-system-running", check=False) == "running", 60, "the unit engine")
         self.assert_memory_limit_holds()
 

@@ -17,6 +17,7 @@ class _Graph:
         self.fails = self.chance(0.6)
         self.after = {number: set() for number in range(self.count)}
         self.lines = {number: [] for number in range(self.count)}
+        self.unneeded = set()
 
     def below(self, limit):
         return int(self.random.random() * limit)
@@ -64,6 +65,7 @@ class _Graph:
             unit += "ConditionPathExists=/nowhere/at/all\n"
         if not self.fails and self.chance(0.3):
             unit += "StopWhenUnneeded=yes\n"
+            self.unneeded.add(number)
         return f"== u{number}.service\n[Unit]\n{unit}[Service]\n{kind}{start}ExecStop={{say}} u{number} stops\n"
 
     def script(self):
@@ -74,9 +76,20 @@ class _Graph:
         lines += [f"start u{self.count}.service", "changes", "log", "stop t.target"]
         return "\n".join(lines) + "\n"
 
+    def stops_in_order(self, number, other):
+        """After= orders only jobs that are queued together. An unneeded unit gets its stop job in a transaction of its
+        own, which races with the other unit's stop unless a dependency ties the two."""
+        ties = ("Requires", "Requisite", "BindsTo", "PartOf", "Conflicts")
+        return number not in self.unneeded or any(f"{tie}=u{other}.service" in self.lines[number] for tie in ties)
+
     def pairs(self):
-        return [pair for number, others in self.after.items() for other in sorted(others)
-                for pair in ((f"u{other}", f"u{number}"), (f"u{number} stops", f"u{other} stops"))]
+        pairs = []
+        for number, others in self.after.items():
+            for other in sorted(others):
+                pairs.append((f"u{other}", f"u{number}"))
+                if self.stops_in_order(number, other):
+                    pairs.append((f"u{number} stops", f"u{other} stops"))
+        return pairs
 
 
 def graph(seed):
