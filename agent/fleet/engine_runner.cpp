@@ -13,6 +13,7 @@ namespace qd::fleet {
 
 namespace {
 constexpr int kVersion = 1;
+constexpr int kVersionWithPods = 2;
 constexpr int kSoonMs = 200;
 } // namespace
 
@@ -75,6 +76,21 @@ void EngineRunner::stop()
     m_store.write(request, [](const Result<store::Event> &) {});
 }
 
+void EngineRunner::enablePods()
+{
+    if (m_podsSinceMs)
+        return;
+    m_podsSinceMs = m_clock.monotonicMs();
+    if (leads())
+        claim();
+}
+
+void EngineRunner::planSoon()
+{
+    if (leads() && !m_soon.isActive())
+        m_soon.start();
+}
+
 void EngineRunner::tick()
 {
     claim();
@@ -86,13 +102,18 @@ void EngineRunner::claim()
     if (m_claiming || m_stopped || !m_mirror.isReady())
         return;
     const QString key = m_mirror.state().keys().lease();
+    const int version = m_podsSinceMs ? kVersionWithPods : kVersion;
+    // A holder that supports pods gets half a lease to write the new version itself.
+    const bool outranks =
+        m_podsSinceMs && m_clock.monotonicMs() - *m_podsSinceMs >= m_setup.leaseSeconds * 500LL;
     store::WriteRequest request =
-        putRequest(key, encode(LeaseDocument{m_setup.machineId, kVersion}), m_setup.leaseSeconds);
+        putRequest(key, encode(LeaseDocument{m_setup.machineId, version}), m_setup.leaseSeconds);
     const auto held = m_store.getLocal(store::GetRequest{key, false, false, false});
     if (held) {
         const LeaseDocument lease = readLease(held->node.value);
         // Our own of before a restart is ours; an older engine's is taken over.
-        if (lease.machineId != m_setup.machineId && lease.version >= kVersion)
+        if (lease.machineId != m_setup.machineId &&
+            lease.version >= (outranks ? version : kVersion))
             return;
         request.prevIndex = held->node.modifiedIndex;
     } else {
@@ -209,6 +230,12 @@ void EngineRunner::forgetPlans()
 
 void EngineRunner::round()
 {
+    plan();
+    Q_EMIT planned();
+}
+
+void EngineRunner::plan()
+{
     if (m_stopped || !leads()) {
         forgetPlans();
         (void)m_mirror.takePlanChanges();
@@ -254,6 +281,12 @@ void EngineRunner::mindTasks()
     const QDateTime now = QDateTime::fromMSecsSinceEpoch(m_clock.wallUs() / 1000, Qt::UTC);
     if (std::exchange(m_isNew, false) && takeOverTasks(now))
         return; // they come again as they have been written
+    QMap<QString, DrainedPods> pods;
+    for (const FleetTask &task : tasks) {
+        if (m_mirror.state().cordonOf(task.id) == Node::Cordon::Draining && task.isCordon())
+            pods.insert(task.id, podsOn(task.id));
+    }
+    m_view->setPods(pods);
     TaskRound round = taskRound(tasks, m_view->view(), now);
     if (isToBalance && round.tasks.isEmpty()) {
         if (const auto task = dueRebalance(tasks, m_view->view(), now))

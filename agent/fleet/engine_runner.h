@@ -10,6 +10,8 @@ namespace qd::fleet {
 
 /// How machines are called, by id; lost ones too.
 using MachineNames = std::function<QMap<QString, QString>()>;
+/// The pods that a drain of this machine has to remove.
+using PodSource = std::function<DrainedPods(const QString &machineId)>;
 
 /// The engine of this node: holds the lease when it can, and while it does, carries out the rounds
 /// of a Planner (F71, F72), and then those of the tasks.
@@ -33,11 +35,28 @@ public:
     void stop();
     bool leads() const { return m_clock.monotonicMs() < m_leadsUntilMs; }
 
+    /// The cluster uses pods. From now on, this engine takes the lease from one that cannot
+    /// schedule them.
+    void enablePods();
+    void setPodSource(PodSource source) { m_podSource = std::move(source); }
+    DrainedPods podsOn(const QString &machineId) const
+    {
+        return m_podSource ? m_podSource(machineId) : DrainedPods();
+    }
+    /// Null unless this engine leads and has planned.
+    Planner *planner() { return leads() && m_planner ? &*m_planner : nullptr; }
+    void planSoon();
+
+Q_SIGNALS:
+    /// After each round, including the empty rounds of an engine that does not lead.
+    void planned();
+
 private:
     void tick();
     void claim();
     void claimed(const Result<store::Event> &event, qint64 sentMs);
     void round();
+    void plan();
     /// The planner knows what the mirror shows, and so does the tasks' view.
     void informPlanner();
     template <class Listener>
@@ -62,6 +81,8 @@ private:
     StoreMirror &m_mirror;
     const Clock &m_clock;
     MachineNames m_names;
+    PodSource m_podSource;
+    std::optional<qint64> m_podsSinceMs;
     QTimer m_timer;
     QTimer m_graceOver;
     QTimer m_soon;                    ///< a unit that was moved may run by now

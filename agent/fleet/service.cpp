@@ -138,6 +138,13 @@ void Service::mirrorChanged(bool decisive)
         m_tasks = state().tasks();
         Q_EMIT tasksChanged();
     }
+    Q_EMIT stateChanged();
+}
+
+void Service::setPodRequests(const QString &machineId, const Resources &requests)
+{
+    if (m_mirror.setPodRequests(machineId, requests))
+        m_engine.planSoon();
 }
 
 std::optional<Unit> Service::unit(const QString &name) const

@@ -53,6 +53,10 @@ public:
     UnitRegistry &registry() { return m_registry; }
     TaskRegistry &tasks() { return m_taskRegistry; }
     UnitBackend &backend() { return *m_backend; }
+    EngineRunner &engine() { return m_engine; }
+    const Resources &capacity() const { return m_setup.capacity; }
+    /// Reserves a part of the machine's capacity for pods.
+    void setPodRequests(const QString &machineId, const Resources &requests);
     bool isEngineLeader() const { return m_engine.leads(); }
     /// The store has been read, so that what follows tells something.
     bool isReady() const { return m_mirror.isReady(); }
@@ -78,6 +82,8 @@ Q_SIGNALS:
     /// The rows of these units may be other ones now.
     void unitsChanged(const QSet<QString> &units);
     void tasksChanged();
+    /// Any change of state(). While there is a quorum, lease renewals cause one every few seconds.
+    void stateChanged();
 
 private:
     void mirrorChanged(bool decisive);

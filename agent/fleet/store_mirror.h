@@ -24,6 +24,10 @@ public:
     QSet<QString> takeChanged() { return m_state.takeChanged(); }
     QSet<QString> takeStopped() { return m_state.takeStopped(); }
     ClusterState::PlanChanges takePlanChanges() { return m_state.takePlanChanges(); }
+    bool setPodRequests(const QString &machineId, const Resources &requests)
+    {
+        return m_state.setPodRequests(machineId, requests);
+    }
     /// The store's index up to which `state` has everything.
     quint64 index() const { return m_mirror.index(); }
     /// Calls `then` once the mirror has seen the index, at the latest after `patienceMs` (0: no

@@ -110,11 +110,8 @@ Ranking::Standing Places::standing(const Place &place, bool packs) const
 {
     if (!place.isThere || place.machine.cordoned)
         return {};
-    const Resources used = place.tenants.uses();
-    const Resources &all = place.machine.capacity;
     return {
-        rankOf(place.machine, place.tenants, packs),
-        {std::max<qint64>(0, all.memory - used.memory), std::max<qint64>(0, all.cpu - used.cpu)}};
+        rankOf(place.machine, place.tenants, packs), freeResources(place.machine, place.tenants)};
 }
 
 void Places::refresh(const Place &place)

@@ -86,8 +86,7 @@ QString roomObstacle(const Workload &workload, const Machine &machine, const Ten
         return {};
     if (all == Resources())
         return QStringLiteral("it has not said how much memory and CPU it has");
-    const qint64 memory = std::max<qint64>(0, all.memory - there.uses().memory);
-    const qint64 cpu = std::max<qint64>(0, all.cpu - there.uses().cpu);
+    const auto [memory, cpu] = freeResources(machine, there);
     if (uses.memory > memory)
         return QStringLiteral("not enough memory: %1 needed, %2 of %3 free")
             .arg(memoryText(uses.memory), memoryText(memory), memoryText(all.memory));
@@ -169,6 +168,15 @@ bool packs(const Requirements &need, Policy policy)
     return policy == Policy::Pack && need.uses != Resources();
 }
 
+Resources freeResources(const Machine &machine, const Tenants &there)
+{
+    const Resources units = there.uses();
+    const Resources &pods = machine.podRequests;
+    return {
+        std::max<qint64>(0, machine.capacity.memory - units.memory - pods.memory),
+        std::max<qint64>(0, machine.capacity.cpu - units.cpu - pods.cpu)};
+}
+
 double rankOf(const Machine &machine, const Tenants &there, bool packs)
 {
     if (!packs)
@@ -177,8 +185,8 @@ double rankOf(const Machine &machine, const Tenants &there, bool packs)
         return all > 0 ? double(used) / double(all) : 0;
     };
     return -std::max(
-        part(there.uses().memory, machine.capacity.memory),
-        part(there.uses().cpu, machine.capacity.cpu));
+        part(there.uses().memory + machine.podRequests.memory, machine.capacity.memory),
+        part(there.uses().cpu + machine.podRequests.cpu, machine.capacity.cpu));
 }
 
 Choice schedule(const Workload &workload, const Snapshot &snapshot)

@@ -10,8 +10,9 @@ struct Machine {
     QString id;
     QString name; ///< for sentences
     QMap<QString, QString> metadata;
-    bool cordoned = false; ///< it keeps what it has, and takes no more
-    Resources capacity;    ///< zeros: it has not said
+    bool cordoned = false;      ///< it keeps what it has, and takes no more
+    Resources capacity;         ///< zeros: it has not said
+    Resources podRequests = {}; ///< the part of the capacity that pods have reserved
 
     bool operator==(const Machine &) const = default;
 };
@@ -50,6 +51,9 @@ struct Choice {
 /// nor a lack of room speaks against a workload that is there already.
 QString obstacle(const Workload &workload, const Machine &machine, const Tenants &there);
 QString obstacle(const Workload &workload, const QString &machineId, const Snapshot &snapshot);
+
+/// The capacity that neither units nor pods have reserved; never negative.
+Resources freeResources(const Machine &machine, const Tenants &there);
 
 /// Of the able machines the one with the lowest rank is chosen, of equals the lowest id. `there`:
 /// without the workload itself.

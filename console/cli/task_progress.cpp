@@ -2,6 +2,7 @@
 #include "console/cli/task_progress.h"
 
 #include "shared/api/methods/fleet.h"
+#include "shared/model/pod_move.h"
 #include "shared/unitfile/time_span.h"
 
 namespace qd::cli {
@@ -33,8 +34,16 @@ QString replacedText(const UnitMove &move, const FleetTask &task, const QString 
                   : QStringLiteral("%1 is being replaced").arg(who);
 }
 
+QString podSentence(const UnitMove &move, const char *verb)
+{
+    const QString sentence = move.unit + u' ' + QLatin1String(verb);
+    return move.reason.isEmpty() ? sentence : sentence + QStringLiteral(": ") + move.reason;
+}
+
 QString sentenceOf(const UnitMove &move, const FleetTask &task, const Names &names)
 {
+    if (isPodMove(move) && move.state != State::Waiting)
+        return podSentence(move, move.state == State::Moved ? "is evicted" : "is terminating");
     const QString where = nameOf(names, move.to);
     const bool stays = task.kind == FleetTask::Kind::Rollout;
     if (stays && (move.state == State::Moving || move.state == State::Moved))
@@ -192,6 +201,8 @@ QStringList planOf(const FleetTask &plan, const Names &names)
         const QString to = nameOf(names, move.to);
         if (move.state == State::Blocked)
             out.append(sentenceOf(move, plan, names));
+        else if (isPodMove(move))
+            out.append(podSentence(move, "would be evicted"));
         else if (isRollout)
             out.append(QStringLiteral("%1 would be replaced").arg(replacedOne(move, plan, to)));
         else

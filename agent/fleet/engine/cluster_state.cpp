@@ -250,6 +250,14 @@ bool ClusterState::applyCapacity(const QStringList &path, const std::optional<QB
     return true;
 }
 
+bool ClusterState::setPodRequests(const QString &machineId, const Resources &requests)
+{
+    if (std::exchange(m_podRequests[machineId], requests) == requests)
+        return false;
+    m_planChanges.machines.insert(machineId);
+    return true;
+}
+
 bool ClusterState::applyMachine(const QStringList &path, const std::optional<QByteArray> &value)
 {
     const bool gone = !value;

@@ -20,6 +20,8 @@ public:
     /// passed over. True when it may change what is to be done (not a mere heartbeat or state).
     bool apply(const QString &key, const std::optional<QByteArray> &value);
     void clear();
+    /// Pods are not among fleet's keys, so clear() keeps this. False: nothing has changed.
+    bool setPodRequests(const QString &machineId, const Resources &requests);
 
     struct Job {
         QString hash;
@@ -61,6 +63,7 @@ public:
     bool keepsResult(const QString &name) const { return m_results.contains(name); }
     std::optional<QString> text(const QString &hash) const;
     const std::optional<LeaseDocument> &lease() const { return m_lease; }
+    Policy policy() const { return m_policy; }
     const RebalancePolicy &rebalancePolicy() const { return m_rebalance; }
     /// Whether what `Global=true` makes void is refused, instead of being warned of.
     bool isStrict() const { return m_isStrict; }
@@ -148,7 +151,8 @@ private:
             {},
             metadataOf(document),
             cordonOf(document.id) != Node::Cordon::None,
-            m_capacities.value(document.id)};
+            m_capacities.value(document.id),
+            m_podRequests.value(document.id)};
     }
     void fillGlobal(Unit &unit, const Job &job, const QMap<QString, QString> &names) const;
 
@@ -156,6 +160,7 @@ private:
     QMap<QString, MachineDocument> m_machines;
     QMap<QString, QMap<QString, QString>> m_metadata; ///< set from outside, over the machine's own
     QMap<QString, Resources> m_capacities;
+    QHash<QString, Resources> m_podRequests;
     Policy m_policy = Policy::Spread;
     RebalancePolicy m_rebalance;
     bool m_isStrict = false;

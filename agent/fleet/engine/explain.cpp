@@ -34,7 +34,7 @@ QMap<QString, QString> refusalsOfGlobal(Workload workload, const Snapshot &snaps
 MachineVerdict verdictOf(const Machine &machine, const Tenants &there, const QString &refusal)
 {
     const Resources &all = machine.capacity;
-    const Resources used = there.uses();
+    const Resources free = freeResources(machine, there);
     MachineVerdict out;
     out.machineId = machine.id;
     out.machineName = nameOf(machine);
@@ -42,9 +42,9 @@ MachineVerdict verdictOf(const Machine &machine, const Tenants &there, const QSt
     out.units = qint32(there.size());
     out.load = there.weight();
     out.memory = all.memory;
-    out.memoryFree = std::max<qint64>(0, all.memory - used.memory);
+    out.memoryFree = free.memory;
     out.cpu = double(all.cpu) / 1000;
-    out.cpuFree = double(std::max<qint64>(0, all.cpu - used.cpu)) / 1000;
+    out.cpuFree = double(free.cpu) / 1000;
     return out;
 }
 

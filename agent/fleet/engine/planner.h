@@ -23,6 +23,8 @@ public:
     void removeUnit(const QString &name);
 
     EngineRound round();
+    /// Includes the decisions that are not stored yet.
+    const Tenants &unitsOn(const QString &machineId) { return m_places.of(machineId).tenants; }
     /// How many units and machines it has looked at so far: what the work grows with.
     quint64 looks() const { return m_looks + m_places.looks(); }
 

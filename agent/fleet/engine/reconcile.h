@@ -41,6 +41,12 @@ struct PlannedUnit {
     bool operator==(const PlannedUnit &) const = default;
 };
 
+/// The pods that a drain still has to remove from a machine (shared/model/pod_move.h).
+struct DrainedPods {
+    QList<UnitMove> moves;
+    bool isFinal = true; ///< false: more pods may arrive, so the drain must not end
+};
+
 struct ClusterView {
     QMap<QString, Machine> machines;  ///< those whose presence stands
     QMap<QString, PlannedUnit> units; ///< by name
@@ -51,6 +57,7 @@ struct ClusterView {
     std::optional<QMap<QString, Tenants>> placed = {};
     /// The units that leave a machine where they fail, likewise.
     std::optional<std::set<QString>> movers = {};
+    QMap<QString, DrainedPods> pods = {}; ///< by the ID of a machine that is being drained
 };
 
 /// A change of job/<unit>/target: Assign creates it (only when there is none), Unassign removes it

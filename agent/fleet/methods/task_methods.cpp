@@ -185,7 +185,10 @@ void TaskMethods::plan(const rpc::CallOf<api::kFleetPlan> &call) const
             code::notFound,
             QStringLiteral("%1 is no machine, no template and no global unit.").arg(task.id)));
     }
-    task.moves = forecast(task, m_service.view(), m_service.state().tasks());
+    ClusterView view = m_service.view();
+    if (task.kind == FleetTask::Kind::Drain)
+        view.pods.insert(task.id, m_service.engine().podsOn(task.id));
+    task.moves = forecast(task, view, m_service.state().tasks());
     call.reply(task);
 }
 

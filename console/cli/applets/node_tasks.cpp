@@ -61,7 +61,8 @@ Applet drainApplet()
         "Instances of a template move one at a time: each waits until the previous one is\n"
         "running elsewhere. Units that cannot run elsewhere stay and are listed with the\n"
         "reason. Global units also stay. The drain continues if this command is interrupted.\n"
-        "`qdctl node uncordon` cancels it; until then, the node accepts no new units.";
+        "`qdctl node uncordon` cancels it; until then, the node accepts no new units.\n"
+        "Pods are evicted, one ready pod of a workload at a time. DaemonSet pods stay.";
     out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.options = {
         {"deadline", "TIME",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "task_words.h"
 
+#include "shared/model/pod_move.h"
+
 namespace qd::models {
 namespace {
 
@@ -45,6 +47,10 @@ QString wordsOf(const UnitMove &move, const FleetTask &task)
         return QStringLiteral("Can run nowhere else");
     if (move.state == State::Failed)
         return QStringLiteral("Does not run");
+    if (isPodMove(move) && move.state == State::Waiting)
+        return QStringLiteral("Will be evicted");
+    if (isPodMove(move))
+        return QLatin1String(move.state == State::Moved ? "Evicted" : "Terminating");
     const bool isPlan = !task.since.isValid();
     if (isPlan && task.kind == Kind::Rollout)
         return QStringLiteral("Would restart with the new text");

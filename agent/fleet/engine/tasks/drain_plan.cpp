@@ -2,6 +2,7 @@
 #include "agent/fleet/engine/tasks/drain_plan.h"
 
 #include "agent/fleet/engine/tasks/relocation.h"
+#include "shared/model/pod_move.h"
 #include "shared/unitfile/unit_name.h"
 
 #include <QSet>
@@ -66,6 +67,7 @@ private:
     /// What has become of its units since the last round.
     void follow(FleetTask &task)
     {
+        const QList<UnitMove> pods = followPods(task);
         task.moves.removeIf([this](const UnitMove &move) { return !isWanted(move.unit); });
         QSet<QString> known;
         for (UnitMove &move : task.moves) {
@@ -78,6 +80,20 @@ private:
             if (isWanted(unit) && !known.contains(unit))
                 task.moves.append({unit, task.id, {}, State::Waiting, {}});
         });
+        task.moves += pods;
+    }
+    /// The node controller evicts pods; the drain only reports them and waits.
+    QList<UnitMove> followPods(const FleetTask &task) const
+    {
+        QMap<QString, UnitMove> pods;
+        for (const UnitMove &move : task.moves) {
+            if (isPodMove(move))
+                pods.insert(move.unit, {move.unit, move.from, {}, State::Moved, {}});
+        }
+        const DrainedPods remaining = m_view.pods.value(task.id);
+        for (const UnitMove &move : remaining.moves)
+            pods.insert(move.unit, move);
+        return pods.values();
     }
     bool isWanted(const QString &unit) const
     {
@@ -91,12 +107,13 @@ private:
         const auto isOpen = [](const UnitMove &move) {
             return isStillThere(move) || move.state == State::Moving;
         };
-        if (std::none_of(task.moves.begin(), task.moves.end(), isOpen))
+        if (std::none_of(task.moves.begin(), task.moves.end(), isOpen) &&
+            m_view.pods.value(task.id).isFinal)
             return endTask(task, Stage::Done, m_now);
         if (task.deadline.isValid() && m_now >= task.deadline)
             return endTask(task, Stage::DeadlinePassed, m_now);
         for (qsizetype i = 0; i < task.moves.size(); ++i) {
-            if (isStillThere(task.moves[i]))
+            if (isStillThere(task.moves[i]) && !isPodMove(task.moves[i]))
                 letGo(task, task.moves[i]);
         }
     }

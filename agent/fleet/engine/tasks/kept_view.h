@@ -16,6 +16,7 @@ public:
 
     const ClusterView &view() const { return m_view; }
     void setNames(const QMap<QString, QString> &names) { m_view.names = names; }
+    void setPods(const QMap<QString, DrainedPods> &pods) { m_view.pods = pods; }
     void setMachine(const Machine &machine);
     void removeMachine(const QString &id);
     void setUnit(const PlannedUnit &unit);

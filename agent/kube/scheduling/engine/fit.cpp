@@ -11,6 +11,13 @@ bool Toleration::tolerates(const Taint &taint) const
            (exists || value == taint.value);
 }
 
+QString machineIdOf(const QJsonObject &node)
+{
+    const QJsonValue member = objectAt(node, "metadata.annotations").value(kMemberAnnotation);
+    return member == valueAt(node, "metadata.name") ? stringAt(node, "status.nodeInfo.machineID")
+                                                    : QString();
+}
+
 QList<Toleration> tolerationsOf(const QJsonObject &podSpec)
 {
     QList<Toleration> tolerations;

@@ -73,6 +73,11 @@ struct NodeConstraints {
     bool canKeepRunning(const NodeTraits &node) const;
 };
 
+/// An agent sets this annotation of its Node to the Node's name, so that a copy does not count.
+inline const QString kMemberAnnotation = QStringLiteral("quarterdeck/member");
+/// Empty for a Node that no agent has registered.
+QString machineIdOf(const QJsonObject &node);
+
 QList<Toleration> tolerationsOf(const QJsonObject &podSpec);
 
 } // namespace qd::kube::scheduling
