@@ -5,12 +5,32 @@ namespace qd::kube::admission {
 
 UnsupportedFields unsupportedByScheduler()
 {
-    return {};
+    constexpr auto warn = UnsupportedField::Verdict::Warn;
+    const char *const noPriority = "pods have no priority and are never preempted";
+    const char *const allNamespaces = "the term applies to all namespaces";
+    return {
+        {"priorityClassName", warn, noPriority},
+        {"priority", warn, noPriority, {0}},
+        {"overhead", warn, "only the containers' requests are reserved"},
+        {"affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector",
+         warn, allNamespaces},
+        {"affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm."
+         "namespaceSelector",
+         warn, allNamespaces},
+        {"affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[]."
+         "namespaceSelector",
+         warn, allNamespaces},
+        {"affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[]."
+         "podAffinityTerm.namespaceSelector",
+         warn, allNamespaces},
+    };
 }
 
 UnsupportedFields unsupportedInNodes()
 {
-    return {};
+    constexpr auto warn = UnsupportedField::Verdict::Warn;
+    const char *const ownSubnet = "the overlay network assigns each node's subnet";
+    return {{"podCIDR", warn, ownSubnet}, {"podCIDRs", warn, ownSubnet}};
 }
 
 } // namespace qd::kube::admission

@@ -1,1 +1,3 @@
-qd_library(qd_kube_nodes LINKS qd_kube_core qd_fleet)
+qd_library(qd_kube_nodes LINKS qd_kube_core qd_kube_nodes_engine qd_fleet)
+
+add_subdirectory(engine)

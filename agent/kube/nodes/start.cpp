@@ -1,17 +1,67 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/nodes/start.h"
 
-qd::control::Feature qd::kube::nodes::start(
-    const Context &, const control::FeatureContext &, Leadership &, fleet::Service &)
+#include "agent/kube/nodes/node_controller.h"
+#include "agent/kube/nodes/registration.h"
+
+namespace qd::kube::nodes {
+namespace {
+
+/// The holder of fleet's scheduler lease leads.
+class FleetLeadership : public Leadership {
+public:
+    FleetLeadership(const Context &context, fleet::Service &fleet)
+        : m_context(context)
+        , m_fleet(fleet)
+    {
+        connect(&fleet.engine(), &fleet::EngineRunner::planned, this, &FleetLeadership::update);
+        connect(&fleet, &fleet::Service::stateChanged, this, &FleetLeadership::update);
+        connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
+            if (change.kind() == Kind::Namespace)
+                QTimer::singleShot(0, this, &FleetLeadership::update);
+        });
+    }
+
+    bool isLeader() const override { return m_isLeader; }
+
+private:
+    void update()
+    {
+        const bool isActive = m_context.cache.isActive();
+        if (isActive)
+            m_fleet.engine().enablePods();
+        const auto &lease = m_fleet.state().lease();
+        const bool leads = isActive && m_fleet.isEngineLeader() && lease &&
+                           lease->machineId == m_context.machineId;
+        if (std::exchange(m_isLeader, leads) != leads)
+            Q_EMIT changed();
+    }
+
+    Context m_context;
+    fleet::Service &m_fleet;
+    bool m_isLeader = false;
+};
+
+struct NodeComponents : QObject {
+    std::optional<Registration> registration;
+    std::optional<NodeController> controller;
+};
+
+} // namespace
+
+std::unique_ptr<Leadership> startLeadership(const Context &context, fleet::Service &fleet)
 {
-    return nullptr;
+    return std::make_unique<FleetLeadership>(context, fleet);
 }
 
-std::unique_ptr<qd::kube::Leadership>
-qd::kube::nodes::startLeadership(const Context &, fleet::Service &)
+control::Feature start(
+    const Context &context, const control::FeatureContext &agent, Leadership &leadership,
+    fleet::Service &fleet, quint16 apiPort)
 {
-    struct Never : Leadership {
-        bool isLeader() const override { return false; }
-    };
-    return std::make_unique<Never>();
+    auto components = std::make_unique<NodeComponents>();
+    components->registration.emplace(context, agent.workloads, fleet, apiPort);
+    components->controller.emplace(context, leadership, fleet);
+    return components;
 }
+
+} // namespace qd::kube::nodes

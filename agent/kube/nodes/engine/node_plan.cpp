@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/nodes/engine/node_plan.h"
+
+#include "agent/kube/nodes/engine/node_object.h"
+#include "agent/kube/scheduling/engine/fit.h"
+#include "shared/kube/pod.h"
+#include "shared/model/pod_move.h"
+
+#include <algorithm>
+
+namespace qd::kube::nodes {
+namespace {
+
+using scheduling::Taint;
+
+constexpr qint64 kMaxTolerationSeconds = qint64(1) << 32;
+
+/// Empty: the pod tolerates the taint for ever.
+std::optional<qint64> toleranceMs(const QList<scheduling::Toleration> &all, const Taint &taint)
+{
+    bool tolerated = false;
+    std::optional<qint64> shortest;
+    for (const scheduling::Toleration &toleration : all) {
+        if (!toleration.tolerates(taint))
+            continue;
+        tolerated = true;
+        if (toleration.seconds) {
+            const qint64 ms =
+                1000 * std::clamp<qint64>(*toleration.seconds, 0, kMaxTolerationSeconds);
+            shortest = std::min(ms, shortest.value_or(ms));
+        }
+    }
+    if (tolerated)
+        return shortest;
+    if (taint.key == scheduling::kUnreachableTaint)
+        return kUnreachableToleranceMs;
+    return taint.key == scheduling::kNotReadyTaint ? kNotReadyToleranceMs : 0;
+}
+
+QString podPath(const Object &pod)
+{
+    return pod.key.ns + u'/' + pod.key.name;
+}
+
+bool belongsToDaemonSet(const Object &pod)
+{
+    return std::ranges::any_of(
+        objectsAt(pod.json, "metadata.ownerReferences"), [](const QJsonObject &owner) {
+            return boolAt(owner, "controller") && stringAt(owner, "kind") == u"DaemonSet";
+        });
+}
+
+/// A terminating pod and its unready replacement count as one. Pods on unreachable nodes stay
+/// terminating, so they do not count.
+int unavailablePods(const State &state, const QString &controllerUid)
+{
+    int terminating = 0;
+    int unready = 0;
+    for (const ObjectPtr &pod : state.dependentsOf(controllerUid)) {
+        if (pod->key.kind != Kind::Pod || isPodTerminal(pod->json))
+            continue;
+        if (!pod->deleting)
+            unready += int(!isPodReady(pod->json));
+        else if (const ObjectPtr node = state.find({Kind::Node, {}, pod->nodeName}))
+            terminating += int(!isUnreachable(node->json));
+    }
+    return std::max(terminating, unready);
+}
+
+class NodePlanner {
+public:
+    NodePlanner(const State &state, const NodeInput &input, FirstSeen &firstSeen)
+        : m_state(state)
+        , m_input(input)
+        , m_seenBefore(std::exchange(firstSeen, {}))
+        , m_seen(firstSeen)
+    {
+    }
+
+    NodePlan run()
+    {
+        const ObjectPtr node = m_state.find({Kind::Node, {}, m_input.name});
+        const std::optional<Member> &member = m_input.member;
+        if (!node) {
+            m_plan.watchesPods = !pods().empty();
+            if (m_plan.watchesPods && isDue(QStringLiteral("missing"), kMissingNodeToleranceMs))
+                deleteAllPods();
+        } else if (member && member->presence == Member::Presence::Removed) {
+            deleteAllPods();
+            m_plan.removeNode = !node->deleting;
+        } else {
+            if (member)
+                followMember(*node, *member);
+            enforceTaints(*node);
+        }
+        return m_plan;
+    }
+
+private:
+    std::vector<ObjectPtr> pods() const { return m_state.podsOnNode(m_input.name); }
+
+    bool isDue(const QString &cause, qint64 afterMs)
+    {
+        const qint64 since = m_seenBefore.value(cause, m_input.monotonicMs);
+        m_seen.insert(cause, since);
+        if (m_input.monotonicMs >= since + afterMs)
+            return true;
+        m_plan.wakeAtMs = std::min(since + afterMs, m_plan.wakeAtMs.value_or(since + afterMs));
+        return false;
+    }
+
+    void deleteAllPods()
+    {
+        for (const ObjectPtr &pod : pods()) {
+            // With a grace period of 0, only finalizers keep the pod.
+            if (integerAt(pod->json, "metadata.deletionGracePeriodSeconds", -1) != 0)
+                m_plan.evictions.push_back(
+                    {pod, true, QStringLiteral("NodeDeleted"),
+                     QStringLiteral("Node %1 no longer exists").arg(m_input.name)});
+        }
+    }
+
+    void followMember(const Object &node, const Member &member)
+    {
+        const bool unschedulable = boolAt(node.json, "spec.unschedulable");
+        const bool changedByApi = unschedulable != agreedCordon(node.json);
+        const bool cordoned = changedByApi ? unschedulable : member.cordoned;
+        if (cordoned != member.cordoned)
+            m_plan.cordonInFleet = cordoned;
+
+        const bool isLost = member.presence == Member::Presence::Lost;
+        const Mutation edit = [=, now = m_input.wallMs](QJsonObject &current) {
+            if (cordoned != unschedulable)
+                setUnschedulable(current, cordoned);
+            setAgreedCordon(current, cordoned);
+            applyLifecycle(current, isLost, now);
+            return Result<void>();
+        };
+        if (QJsonObject edited = node.json; edit(edited) && edited != node.json)
+            m_plan.editNode = edit;
+
+        if (isLost) {
+            m_plan.watchesPods = true;
+            for (const ObjectPtr &pod : pods()) {
+                if (isPodReady(pod->json))
+                    m_plan.notReady.push_back(pod);
+            }
+        }
+        if (member.drainAtOnce > 0 && cordoned) {
+            m_plan.watchesPods = true;
+            for (const DrainStep &step : planDrain(m_state, node, member.drainAtOnce)) {
+                if (step.evictsNow)
+                    m_plan.evictions.push_back(
+                        {step.pod, false, QStringLiteral("Evicted"),
+                         QStringLiteral("Node %1 is being drained").arg(m_input.name)});
+            }
+        }
+    }
+
+    /// The taint of a member that has returned is about to be removed.
+    bool isEnforced(const Taint &taint) const
+    {
+        if (taint.key != scheduling::kUnreachableTaint || !m_input.member)
+            return taint.effect == scheduling::kNoExecute;
+        return taint.effect == scheduling::kNoExecute && !m_input.holdsEvictions &&
+               m_input.member->presence == Member::Presence::Lost;
+    }
+
+    void enforceTaints(const Object &node)
+    {
+        for (const Taint &taint : scheduling::NodeTraits::of(node.json).taints) {
+            if (!isEnforced(taint))
+                continue;
+            m_plan.watchesPods = true;
+            for (const ObjectPtr &pod : pods()) {
+                if (pod->deleting || isPodTerminal(pod->json))
+                    continue;
+                const auto tolerance =
+                    toleranceMs(scheduling::tolerationsOf(objectAt(pod->json, "spec")), taint);
+                if (tolerance && isDue(taint.key + u' ' + pod->uid, *tolerance))
+                    m_plan.evictions.push_back(
+                        {pod, false, QStringLiteral("TaintManagerEviction"),
+                         QStringLiteral("Marking for deletion Pod %1: node %2 has the taint %3")
+                             .arg(podPath(*pod), m_input.name, taint.key)});
+            }
+        }
+    }
+
+    const State &m_state;
+    const NodeInput &m_input;
+    FirstSeen m_seenBefore;
+    FirstSeen &m_seen;
+    NodePlan m_plan;
+};
+
+} // namespace
+
+NodePlan planNode(const State &state, const NodeInput &input, FirstSeen &firstSeen)
+{
+    return NodePlanner(state, input, firstSeen).run();
+}
+
+void markPodNotReady(QJsonObject &pod, qint64 nowMs)
+{
+    const QJsonObject condition{
+        {"type", "Ready"},
+        {"status", "False"},
+        {"reason", "NodeNotReady"},
+        {"message", "The pod's node is unreachable"},
+        {"lastProbeTime", QJsonValue()}};
+    setCondition(pod, condition, nowMs);
+}
+
+std::vector<DrainStep> planDrain(const State &state, const Object &node, int atOnce)
+{
+    const bool canConfirm = !isUnreachable(node.json);
+    QHash<QString, int> unavailable; // by the controller's UID
+    std::vector<DrainStep> steps;
+    for (const ObjectPtr &pod : state.podsOnNode(node.key.name)) {
+        if (isPodTerminal(pod->json) || belongsToDaemonSet(*pod) || (pod->deleting && !canConfirm))
+            continue;
+        DrainStep step{pod, UnitMove{.unit = kPodMovePrefix + podPath(*pod)}, !pod->deleting};
+        const QString &controller = pod->controllerUid;
+        if (controller.isEmpty())
+            step.move.reason = QStringLiteral("it has no controller and will not be replaced");
+        if (pod->deleting) {
+            step.move.state = UnitMove::State::Moving;
+        } else if (!controller.isEmpty() && isPodReady(pod->json)) {
+            if (!unavailable.contains(controller))
+                unavailable.insert(controller, unavailablePods(state, controller));
+            step.evictsNow = unavailable[controller]++ < atOnce;
+            if (!step.evictsNow)
+                step.move.reason =
+                    QStringLiteral("waits until its workload's other pods are ready");
+        }
+        steps.push_back(step);
+    }
+    return steps;
+}
+
+void Recovery::noteRestart(qint64 nowMs)
+{
+    m_progressMs = m_recoveredMs = nowMs;
+}
+
+void Recovery::noteProgress(qint64 nowMs, bool allPresent)
+{
+    if (m_progressMs && nowMs - *m_progressMs > kOutageMs)
+        m_recoveredMs = nowMs;
+    m_progressMs = nowMs;
+    if (m_recoveredMs && nowMs - *m_recoveredMs >= (allPresent ? kSettleMs : kMaxHoldMs))
+        m_recoveredMs.reset();
+}
+
+bool Recovery::isSettling(qint64 nowMs) const
+{
+    return (m_progressMs && nowMs - *m_progressMs > kOutageMs) ||
+           (m_recoveredMs && nowMs - *m_recoveredMs < kSettleMs);
+}
+
+bool Recovery::holdsEvictions(qint64 nowMs) const
+{
+    return m_recoveredMs || isSettling(nowMs);
+}
+
+} // namespace qd::kube::nodes

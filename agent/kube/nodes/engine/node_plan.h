@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/api.h"
+#include "shared/model/fleet_task.h"
+
+/// What the leader does about one node and its pods.
+namespace qd::kube::nodes {
+
+/// How long a pod without a toleration of its own stays on a node in each state.
+inline constexpr qint64 kUnreachableToleranceMs = 5'000;
+inline constexpr qint64 kNotReadyToleranceMs = 300'000;
+inline constexpr qint64 kMissingNodeToleranceMs = 40'000;
+
+/// Fleet's view of the machine that has registered a Node.
+struct Member {
+    enum class Presence { Present, Lost, Removed };
+
+    Presence presence = Presence::Present;
+    bool cordoned = false;
+    int drainAtOnce = 0; ///< 0: no drain is running
+
+    bool operator==(const Member &) const = default;
+};
+
+struct NodeInput {
+    QString name;
+    std::optional<Member> member; ///< empty for a Node that a user has created
+    bool holdsEvictions = false;  ///< see Recovery
+    qint64 wallMs = 0;
+    qint64 monotonicMs = 0;
+};
+
+/// When this leader first saw each cause for eviction: a pod under a taint, or a missing Node.
+using FirstSeen = QMap<QString, qint64>;
+
+struct Eviction {
+    ObjectPtr pod;
+    bool force = false; ///< no kubelet will confirm the deletion
+    QString reason;     ///< of the event
+    QString message;
+};
+
+struct NodePlan {
+    std::optional<bool> cordonInFleet; ///< must succeed before `editNode` is applied
+    Mutation editNode;
+    bool removeNode = false; ///< after the evictions
+    std::vector<ObjectPtr> notReady;
+    std::vector<Eviction> evictions;
+    bool watchesPods = false;       ///< plan again when a pod of this node changes
+    std::optional<qint64> wakeAtMs; ///< monotonic
+
+    bool isEmpty() const
+    {
+        return !editNode && !removeNode && notReady.empty() && evictions.empty();
+    }
+};
+
+NodePlan planNode(const State &state, const NodeInput &input, FirstSeen &firstSeen);
+void markPodNotReady(QJsonObject &pod, qint64 nowMs);
+
+struct DrainStep {
+    ObjectPtr pod;
+    UnitMove move; ///< without `from`
+    bool evictsNow = false;
+};
+/// The pods that a drain still has to remove. A ready pod waits while `atOnce` pods of its
+/// controller are unavailable.
+std::vector<DrainStep> planDrain(const State &state, const Object &node, int atOnce);
+
+/// Detects outages of the store, after which missing presence does not yet mean a lost node.
+class Recovery {
+public:
+    /// Longer than the failover of a leader.
+    static constexpr qint64 kOutageMs = 10'000;
+    /// Running agents have renewed their presence, and silent ones have lost it, after this time.
+    static constexpr qint64 kSettleMs = 5'000;
+    /// How long agents get to return.
+    static constexpr qint64 kMaxHoldMs = 30'000;
+
+    /// Counts as an outage, because the other agents may be starting too.
+    void noteRestart(qint64 nowMs);
+    /// Call it whenever the store has committed a change to fleet's keys.
+    void noteProgress(qint64 nowMs, bool allPresent);
+    /// No node is marked as lost yet.
+    bool isSettling(qint64 nowMs) const;
+    bool holdsEvictions(qint64 nowMs) const;
+
+private:
+    std::optional<qint64> m_progressMs;
+    std::optional<qint64> m_recoveredMs;
+};
+
+} // namespace qd::kube::nodes

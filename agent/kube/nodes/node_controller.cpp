@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/nodes/node_controller.h"
+
+#include "agent/kube/nodes/engine/node_object.h"
+#include "agent/kube/scheduling/engine/fit.h"
+#include "shared/base/log.h"
+#include "shared/kube/status.h"
+
+#include <limits>
+
+namespace qd::kube::nodes {
+namespace {
+
+constexpr qint64 kPassRetryMs = 500;
+constexpr qint64 kMaxSleepMs = 3'600'000;
+const QString kNodeComponent = QStringLiteral("node-controller");
+const Key kApiEndpoints{Kind::Endpoints, QStringLiteral("default"), QStringLiteral("kubernetes")};
+
+/// An object that is gone needs no write.
+template <class T>
+Result<void> unlessGone(const Result<T> &result)
+{
+    return result || hasReason(result.error(), "NotFound") ? Result<void>() : fail(result.error());
+}
+
+/// Runs the tasks concurrently, and fails if any of them does. Cancelling it cancels them.
+Task<> runAll(std::vector<Task<>> tasks)
+{
+    Result<void> outcome;
+    size_t running = tasks.size();
+    QObject owner;
+    auto finished = fromCallback<void>([&](const auto &done) {
+        for (Task<> &task : tasks) {
+            std::move(task).spawn(&owner, [&outcome, &running, done](const Result<void> &result) {
+                if (!result)
+                    outcome = result;
+                if (--running == 0)
+                    done(outcome);
+            });
+        }
+    });
+    if (running > 0)
+        co_await finished;
+    co_return outcome;
+}
+
+} // namespace
+
+NodeController::NodeController(
+    const Context &context, Leadership &leadership, fleet::Service &fleet)
+    : m_context(context)
+    , m_leadership(leadership)
+    , m_fleet(fleet)
+{
+    m_timer.setSingleShot(true);
+    m_timer.setTimerType(Qt::PreciseTimer);
+    connect(&m_timer, &QTimer::timeout, this, &NodeController::startPass);
+    connect(&leadership, &Leadership::changed, this, &NodeController::followLeadership);
+    connect(&context.cache, &Cache::changed, this, &NodeController::followCache);
+    connect(&fleet, &fleet::Service::stateChanged, this, &NodeController::followFleet);
+    fleet.engine().setPodSource([this](const QString &id) { return drainedPods(id); });
+
+    const auto noteStart = [this] {
+        if (m_context.cache.isActive())
+            m_recovery.noteRestart(m_context.clock.monotonicMs());
+    };
+    if (context.cache.isReady())
+        noteStart();
+    else
+        connect(&context.cache, &Cache::listed, this, noteStart, Qt::SingleShotConnection);
+    for (const auto &entry : context.state().all(Kind::Node))
+        noteNode(entry.first.name);
+    followLeadership();
+}
+
+NodeController::~NodeController()
+{
+    m_pass.cancel();
+    m_fleet.engine().setPodSource({});
+}
+
+void NodeController::followLeadership()
+{
+    m_pass.cancel();
+    m_timer.stop();
+    m_members.clear();
+    m_watched.clear();
+    m_draining.clear();
+    m_dirty.clear();
+    if (!m_leadership.isLeader())
+        return;
+    for (const auto &entry : m_context.state().all(Kind::Node))
+        m_dirty.insert(entry.first.name);
+    for (const auto &entry : m_context.state().all(Kind::Pod))
+        m_dirty.insert(entry.second->nodeName);
+    m_dirty.remove(QString());
+    m_endpointsDirty = true;
+    schedule();
+}
+
+void NodeController::noteNode(const QString &name)
+{
+    const ObjectPtr node = m_context.state().find({Kind::Node, {}, name});
+    const QString machineId = node ? scheduling::machineIdOf(node->json) : QString();
+    if (machineId.isEmpty())
+        m_endpointsDirty |= m_machineIds.remove(name);
+    else
+        m_machineIds.insert(name, machineId);
+    m_endpointsDirty |= !machineId.isEmpty();
+}
+
+void NodeController::followCache(const Change &change)
+{
+    const Object &object = change.object();
+    if (change.kind() == Kind::Node)
+        noteNode(object.key.name);
+    if (!m_leadership.isLeader())
+        return;
+    if (change.kind() == Kind::Node) {
+        markDirty(object.key.name);
+    } else if (change.kind() == Kind::Pod) {
+        const QString &name = object.nodeName;
+        if (!name.isEmpty() &&
+            (m_watched.contains(name) || !m_context.state().find({Kind::Node, {}, name})))
+            markDirty(name);
+        for (const QString &draining : std::as_const(m_draining))
+            markDirty(draining); // it may wait for a replacement on another node
+    } else if (object.key == kApiEndpoints || change.kind() == Kind::Namespace) {
+        m_endpointsDirty = true;
+        schedule();
+    }
+}
+
+void NodeController::followFleet()
+{
+    if (!m_context.cache.isActive())
+        return;
+    const qint64 now = m_context.clock.monotonicMs();
+    m_recovery.noteProgress(now, std::ranges::all_of(m_machineIds, [this](const QString &id) {
+                                return m_fleet.state().machines().contains(id);
+                            }));
+    if (!m_leadership.isLeader())
+        return;
+    const bool holds = m_recovery.holdsEvictions(now);
+    const bool holdChanged = std::exchange(m_heldEvictions, holds) != holds;
+    for (auto it = m_machineIds.cbegin(); it != m_machineIds.cend(); ++it) {
+        if (holdChanged || m_members.value(it.key()) != memberOf(it.value()))
+            markDirty(it.key());
+    }
+}
+
+Member NodeController::memberOf(const QString &machineId) const
+{
+    const fleet::ClusterState &state = m_fleet.state();
+    const qd::Node::Cordon cordon = state.cordonOf(machineId);
+    Member member{.cordoned = cordon != qd::Node::Cordon::None};
+    if (!state.machines().contains(machineId) &&
+        !m_recovery.isSettling(m_context.clock.monotonicMs()))
+        member.presence =
+            m_fleet.knows(machineId) ? Member::Presence::Lost : Member::Presence::Removed;
+    if (cordon == qd::Node::Cordon::Draining)
+        member.drainAtOnce = std::max(1, state.tasks().value(machineId).atOnce);
+    return member;
+}
+
+fleet::DrainedPods NodeController::drainedPods(const QString &machineId) const
+{
+    const ObjectPtr node = m_context.state().find({Kind::Node, {}, m_machineIds.key(machineId)});
+    if (!node)
+        return {{}, m_context.cache.isReady()};
+    // Binds that were in flight when the drain began are stored before the Node's cordon is.
+    fleet::DrainedPods pods{{}, boolAt(node->json, "spec.unschedulable")};
+    const int atOnce = memberOf(machineId).drainAtOnce; // 0 in a dry run
+    for (DrainStep &step : planDrain(
+             m_context.state(), *node, atOnce > 0 ? atOnce : std::numeric_limits<int>::max())) {
+        step.move.from = machineId;
+        pods.moves.append(step.move);
+    }
+    return pods;
+}
+
+void NodeController::markDirty(const QString &name)
+{
+    m_dirty.insert(name);
+    schedule();
+}
+
+void NodeController::schedule()
+{
+    if (m_pass.isRunning())
+        return;
+    const qint64 now = m_context.clock.monotonicMs();
+    std::optional<qint64> dueMs;
+    if (!m_dirty.isEmpty() || m_endpointsDirty) {
+        dueMs = now;
+    } else {
+        for (const Watch &watch : std::as_const(m_watched)) {
+            if (watch.wakeAtMs)
+                dueMs = std::min(*watch.wakeAtMs, dueMs.value_or(*watch.wakeAtMs));
+        }
+    }
+    if (dueMs)
+        m_timer.start(int(std::clamp<qint64>(std::max(*dueMs, m_retryAtMs) - now, 0, kMaxSleepMs)));
+}
+
+void NodeController::startPass()
+{
+    for (auto it = m_watched.cbegin(); it != m_watched.cend(); ++it) {
+        if (it->wakeAtMs && *it->wakeAtMs <= m_context.clock.monotonicMs())
+            m_dirty.insert(it.key());
+    }
+    if (!m_draining.isEmpty())
+        m_fleet.engine().planSoon();
+    QSet<QString> names = std::exchange(m_dirty, {});
+    names.removeIf([this](const QString &name) { return plan(name).isEmpty(); });
+    m_endpointsDirty = m_endpointsDirty && !areEndpointsCurrent();
+    if (names.isEmpty() && !m_endpointsDirty)
+        return schedule();
+
+    m_pass = runPass(names).spawn(this, [this, names](const Result<void> &result) {
+        if (!result) {
+            qCDebug(lcFleet).noquote() << "Node controller:" << result.error().text();
+            m_dirty += names;
+            m_endpointsDirty = true;
+            m_retryAtMs = m_context.clock.monotonicMs() + kPassRetryMs;
+        }
+        schedule();
+    });
+}
+
+NodePlan NodeController::plan(const QString &name)
+{
+    const qint64 now = m_context.clock.monotonicMs();
+    NodeInput input{name, std::nullopt, m_recovery.holdsEvictions(now), m_context.nowMs(), now};
+    m_members.remove(name);
+    m_draining.remove(name);
+    if (const auto id = m_machineIds.constFind(name); id != m_machineIds.cend()) {
+        input.member = m_members[name] = memberOf(*id);
+        if (input.member->drainAtOnce > 0)
+            m_draining.insert(name);
+    }
+    Watch watch = m_watched.take(name);
+    NodePlan planned = planNode(m_context.state(), input, watch.firstSeen);
+    watch.wakeAtMs = planned.wakeAtMs;
+    if (planned.watchesPods)
+        m_watched.insert(name, watch);
+    return planned;
+}
+
+Task<> NodeController::runPass(QSet<QString> names)
+{
+    // A leader that has lost its quorum, or whose replica is behind, must not act.
+    if (const auto synced = co_await m_context.cache.sync(); !synced)
+        co_return synced;
+    std::vector<Task<>> tasks;
+    for (const QString &name : std::as_const(names))
+        tasks.push_back(carryOut(m_context.state().find({Kind::Node, {}, name}), plan(name)));
+    if (std::exchange(m_endpointsDirty, false))
+        tasks.push_back(writeEndpoints());
+    auto all = runAll(std::move(tasks));
+    co_return co_await all;
+}
+
+Task<> NodeController::carryOut(ObjectPtr node, NodePlan plan)
+{
+    std::vector<Task<>> tasks;
+    if (plan.editNode)
+        tasks.push_back(editNode(node, plan));
+    for (const ObjectPtr &pod : plan.notReady)
+        tasks.push_back(markNotReady(pod));
+    for (const Eviction &eviction : plan.evictions)
+        tasks.push_back(evict(eviction));
+    auto all = runAll(std::move(tasks));
+    const auto done = co_await all;
+    if (!done || !plan.removeNode)
+        co_return done;
+    const DeleteOptions options{.uid = node->uid};
+    const auto removed = co_await m_context.api.remove(node->key, options);
+    co_return unlessGone(removed);
+}
+
+Task<> NodeController::editNode(ObjectPtr node, NodePlan plan)
+{
+    if (plan.cordonInFleet) {
+        auto change = fromCallback<FleetTask>([&](const auto &done) {
+            const QString machineId = scheduling::machineIdOf(node->json);
+            if (*plan.cordonInFleet)
+                m_fleet.tasks().cordon(machineId, done);
+            else
+                m_fleet.tasks().cancel(machineId, done);
+        });
+        if (const auto changed = co_await change; !changed)
+            co_return fail(changed.error());
+    }
+    const auto written = co_await m_context.api.mutate(node->key, node->uid, plan.editNode);
+    if (written && isUnreachable((*written)->json) && !isUnreachable(node->json))
+        m_context.events.record(
+            *node, kNodeComponent, EventType::Normal, QStringLiteral("NodeNotReady"),
+            QStringLiteral("Node %1 status is now: NodeNotReady").arg(node->key.name));
+    co_return unlessGone(written);
+}
+
+Task<> NodeController::markNotReady(ObjectPtr pod)
+{
+    const Mutation edit = [now = m_context.nowMs()](QJsonObject &current) {
+        markPodNotReady(current, now);
+        return Result<void>();
+    };
+    const auto written = co_await m_context.api.mutate(pod->key, pod->uid, edit);
+    co_return unlessGone(written);
+}
+
+Task<> NodeController::evict(Eviction eviction)
+{
+    DeleteOptions options{.uid = eviction.pod->uid};
+    if (eviction.force)
+        options.gracePeriodSeconds = 0;
+    const auto removed = co_await m_context.api.remove(eviction.pod->key, options);
+    if (removed)
+        m_context.events.record(
+            *eviction.pod, kNodeComponent, EventType::Normal, eviction.reason, eviction.message);
+    co_return unlessGone(removed);
+}
+
+bool NodeController::areEndpointsCurrent() const
+{
+    const State &state = m_context.state();
+    if (!state.find({Kind::Namespace, {}, kApiEndpoints.ns}))
+        return true;
+    const ObjectPtr endpoints = state.find(kApiEndpoints);
+    return endpoints && arrayAt(endpoints->json, "subsets") == apiSubsets(state);
+}
+
+Task<> NodeController::writeEndpoints()
+{
+    if (areEndpointsCurrent())
+        co_return {};
+    // It is created empty, because validation rejects the loopback addresses of a local cluster.
+    if (!m_context.state().find(kApiEndpoints)) {
+        QJsonObject empty{{"apiVersion", "v1"}, {"kind", "Endpoints"}};
+        setAt(empty, "metadata.namespace", kApiEndpoints.ns);
+        setAt(empty, "metadata.name", kApiEndpoints.name);
+        const WriteOptions options;
+        const auto created = co_await m_context.api.create(Kind::Endpoints, empty, options);
+        co_return created.map([](const Written &) {});
+    }
+    const Mutation edit = [subsets = apiSubsets(m_context.state())](QJsonObject &current) {
+        setAt(current, "subsets", subsets.isEmpty() ? QJsonValue(QJsonValue::Undefined) : subsets);
+        return Result<void>();
+    };
+    const QString anyUid;
+    const auto written = co_await m_context.api.mutate(kApiEndpoints, anyUid, edit);
+    co_return unlessGone(written);
+}
+
+} // namespace qd::kube::nodes

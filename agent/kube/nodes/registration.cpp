@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/nodes/registration.h"
+
+#include "agent/kube/scheduling/engine/fit.h"
+#include "shared/base/log.h"
+#include "shared/kube/status.h"
+
+#include <QStorageInfo>
+#include <QSysInfo>
+
+namespace qd::kube::nodes {
+namespace {
+
+constexpr int kRegistrationRetryMs = 1'000;
+
+QString architecture()
+{
+    static const StringMap kGoNames{{"x86_64", "amd64"}, {"i386", "386"}, {"power64", "ppc64le"}};
+    const QString name = QSysInfo::buildCpuArchitecture();
+    return kGoNames.value(name, name);
+}
+
+} // namespace
+
+Registration::Registration(
+    const Context &context, const control::WorkloadSettings &settings, fleet::Service &fleet,
+    quint16 apiPort)
+    : m_context(context)
+    , m_fleet(fleet)
+    , m_stateDirectory(settings.stateDirectory)
+    , m_key{Kind::Node, {}, context.nodeName}
+    , m_report{
+          .name = context.nodeName,
+          .address = context.nodeIp,
+          .apiPort = apiPort,
+          .capacity = fleet.capacity(),
+          .unavailable = settings.unavailable}
+{
+    m_timer.setSingleShot(true);
+    connect(&m_timer, &QTimer::timeout, this, [this] {
+        if (m_updating.isRunning())
+            return m_timer.start(kRegistrationRetryMs / 10);
+        m_updating = update().spawn(this, [this](const Result<void> &updated) {
+            if (updated)
+                return;
+            qCDebug(lcFleet).noquote() << "Cannot update the Node:" << updated.error().text();
+            m_timer.start(kRegistrationRetryMs);
+        });
+    });
+    connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
+        if (change.kind() == Kind::Namespace || change.object().key == m_key)
+            checkSoon();
+    });
+    connect(&fleet, &fleet::Service::stateChanged, this, &Registration::followPresence);
+    checkSoon();
+}
+
+void Registration::checkSoon()
+{
+    if (!m_context.cache.isActive() || m_timer.isActive())
+        return;
+    m_timer.start(0);
+}
+
+void Registration::followPresence()
+{
+    if (!m_context.cache.isActive())
+        return;
+    const auto machine = m_fleet.state().machine(m_context.machineId, {});
+    const auto metadata = machine ? std::optional(machine->metadata) : std::nullopt;
+    if (std::exchange(m_report.metadata, metadata) != metadata)
+        checkSoon();
+}
+
+void Registration::describeMachine()
+{
+    const QString version = QStringLiteral("v1.34.0+quarterdeck");
+    m_report.storageBytes = std::max<qint64>(0, QStorageInfo(m_stateDirectory).bytesTotal());
+    m_report.nodeInfo = QJsonObject{
+        {"machineID", m_context.machineId},
+        {"systemUUID", ""},
+        {"bootID", QString::fromLatin1(QSysInfo::bootUniqueId())},
+        {"kernelVersion", QSysInfo::kernelVersion()},
+        {"osImage", QSysInfo::prettyProductName()},
+        {"containerRuntimeVersion", "quarterdeck://" QD_VERSION},
+        {"kubeletVersion", version},
+        {"kubeProxyVersion", ""},
+        {"operatingSystem", "linux"},
+        {"architecture", architecture()}};
+}
+
+Task<> Registration::update()
+{
+    if (m_report.nodeInfo.isEmpty())
+        describeMachine();
+    followPresence();
+    const Mutation edit = [this](QJsonObject &node) -> Result<void> {
+        const QString owner = scheduling::machineIdOf(node);
+        if (!owner.isEmpty() && owner != m_context.machineId)
+            return fail(conflictError(m_key, QStringLiteral("it belongs to machine ") + owner));
+        applySelfReport(node, m_report, m_context.nowMs());
+        return {};
+    };
+    const ObjectPtr known = m_context.state().find(m_key);
+    QJsonObject node = known ? known->json : QJsonObject{{"apiVersion", "v1"}, {"kind", "Node"}};
+    setAt(node, "metadata.name", m_key.name);
+    if (const Result<void> edited = edit(node); !edited)
+        co_return edited;
+    if (!known) {
+        const WriteOptions options;
+        const auto created = co_await m_context.api.create(Kind::Node, node, options);
+        co_return created.map([](const Written &) {});
+    }
+    if (node == known->json)
+        co_return {};
+    const auto written = co_await m_context.api.mutate(m_key, known->uid, edit);
+    co_return written.map([](const ObjectPtr &) {});
+}
+
+} // namespace qd::kube::nodes

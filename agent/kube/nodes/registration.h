@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/control/feature.h"
+#include "agent/fleet/service.h"
+#include "agent/kube/core/context.h"
+#include "agent/kube/nodes/engine/node_object.h"
+
+namespace qd::kube::nodes {
+
+/// Keeps this agent's Node up to date while the cluster uses pods.
+class Registration : public QObject {
+public:
+    Registration(
+        const Context &context, const control::WorkloadSettings &settings, fleet::Service &fleet,
+        quint16 apiPort);
+
+private:
+    void checkSoon();
+    void followPresence();
+    void describeMachine();
+    Task<> update();
+
+    Context m_context;
+    fleet::Service &m_fleet;
+    QString m_stateDirectory;
+    Key m_key;
+    SelfReport m_report;
+    QTimer m_timer;
+    TaskHandle m_updating;
+};
+
+} // namespace qd::kube::nodes
