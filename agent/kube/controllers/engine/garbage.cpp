@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/controllers/engine/workload.h"
+
+// The state is a prefix of one log, so an owner that it lacks is gone; it cannot arrive later.
+namespace qd::kube::controllers {
+namespace {
+
+bool waitsForDependents(const Object &object)
+{
+    return object.deleting && hasFinalizer(object, kForegroundFinalizer);
+}
+
+struct Owners {
+    bool anyRemains = false; ///< exists and stays, or is of a kind that is not served here
+    bool anyWaits = false;   ///< is being deleted in the foreground
+    QStringList leaving;     ///< the UIDs of those that are gone or wait
+};
+
+Owners classifyOwners(const State &state, const Object &object)
+{
+    Owners owners;
+    for (const QJsonObject &reference : objectsAt(object.json, "metadata.ownerReferences")) {
+        const QString uid = reference["uid"].toString();
+        const auto key = ownerKey(object, reference);
+        const ObjectPtr owner = key ? state.find(*key) : nullptr;
+        const bool exists = owner && owner->uid == uid;
+        if (!key || (exists && !waitsForDependents(*owner))) {
+            owners.anyRemains = true;
+        } else {
+            owners.anyWaits |= exists;
+            owners.leaving.append(uid);
+        }
+    }
+    return owners;
+}
+
+bool blocksDeletionOf(const Object &dependent, const Object &owner)
+{
+    return std::ranges::any_of(
+        objectsAt(dependent.json, "metadata.ownerReferences"), [&](const QJsonObject &reference) {
+            return reference["uid"] == owner.uid && reference["blockOwnerDeletion"].toBool() &&
+                   ownerKey(dependent, reference) == owner.key;
+        });
+}
+
+/// Whether `object` is waiting, directly or through others, for the deletion of `root`.
+bool waitsFor(const State &state, const Object &object, const Object &root)
+{
+    std::set<QString> visited{root.uid};
+    std::vector<const Object *> pending{&root};
+    while (!pending.empty()) {
+        const Object &next = *pending.back();
+        pending.pop_back();
+        for (const QJsonObject &reference : objectsAt(next.json, "metadata.ownerReferences")) {
+            const auto key = ownerKey(next, reference);
+            const ObjectPtr owner = key ? state.find(*key) : nullptr;
+            if (!owner || !waitsForDependents(*owner) || !blocksDeletionOf(next, *owner))
+                continue;
+            if (owner->uid == object.uid)
+                return true;
+            if (visited.insert(owner->uid).second)
+                pending.push_back(owner.get());
+        }
+    }
+    return false;
+}
+
+void finalizeOwner(const State &state, Plan &plan)
+{
+    const Object &owner = *plan.subject;
+    const std::vector<ObjectPtr> dependents = state.dependentsOf(owner.uid);
+    plan.cooldownMs = std::ssize(dependents) / kPodsPerCooldownMs;
+    if (hasFinalizer(owner, kOrphanFinalizer)) {
+        for (auto it = dependents.begin(); it != dependents.end() && !plan.isFull(); ++it)
+            plan.updateInBulk(*it, withoutOwners((*it)->json, {owner.uid}));
+        if (dependents.empty())
+            plan.update(plan.subject, withoutFinalizer(owner.json, kOrphanFinalizer));
+        return;
+    }
+    // In a cycle of owners, each would wait for the next forever.
+    const auto blocks = [&](const ObjectPtr &dependent) {
+        return blocksDeletionOf(*dependent, owner) && !waitsFor(state, *dependent, owner);
+    };
+    if (std::ranges::none_of(dependents, blocks))
+        plan.update(plan.subject, withoutFinalizer(owner.json, kForegroundFinalizer));
+}
+
+void ensureDefaultAccount(const State &state, const QString &ns, Plan &plan)
+{
+    if (state.find({Kind::ServiceAccount, ns, "default"}))
+        return;
+    const QJsonObject metadata{{"namespace", ns}, {"name", "default"}};
+    plan.create(
+        Kind::ServiceAccount,
+        {{"apiVersion", "v1"}, {"kind", "ServiceAccount"}, {"metadata", metadata}});
+}
+
+} // namespace
+
+bool needsCollection(const State &state, const Object &object)
+{
+    if (object.deleting)
+        return hasFinalizer(object, kForegroundFinalizer) || hasFinalizer(object, kOrphanFinalizer);
+    return !object.ownerUids.isEmpty() && !classifyOwners(state, object).leaving.isEmpty();
+}
+
+void collectGarbage(const Input &input, Plan &plan)
+{
+    using Propagation = DeleteOptions::Propagation;
+    const Object &object = *plan.subject;
+    if (!needsCollection(input.state, object))
+        return;
+    if (object.deleting)
+        return finalizeOwner(input.state, plan);
+    const Owners owners = classifyOwners(input.state, object);
+    if (owners.anyRemains)
+        plan.update(plan.subject, withoutOwners(object.json, owners.leaving));
+    else if (hasFinalizer(object, kOrphanFinalizer))
+        plan.remove(plan.subject, Propagation::Orphan);
+    else if (
+        hasFinalizer(object, kForegroundFinalizer) ||
+        (owners.anyWaits && !input.state.dependentsOf(object.uid).empty()))
+        plan.remove(plan.subject, Propagation::Foreground);
+    else
+        plan.remove(plan.subject);
+}
+
+void reconcileNamespace(const Input &input, Plan &plan)
+{
+    const Object &ns = *plan.subject;
+    if (!ns.deleting)
+        return ensureDefaultAccount(input.state, ns.key.name, plan);
+    QStringList remaining;
+    for (const Resource &resource : resources()) {
+        if (!resource.has(Resource::Namespaced))
+            continue;
+        const std::vector<ObjectPtr> objects = input.state.inNamespace(resource.kind, ns.key.name);
+        for (const ObjectPtr &object : objects) {
+            if (!object->deleting)
+                plan.remove(object);
+        }
+        if (!objects.empty()) {
+            remaining.append(QStringLiteral("%1.%2 has %3 resource instances")
+                                 .arg(resource.plural, resource.group)
+                                 .arg(objects.size()));
+        }
+        plan.cooldownMs += std::ssize(objects) / kPodsPerCooldownMs;
+    }
+    if (!plan.actions.empty())
+        return;
+    QJsonObject json = ns.json;
+    if (remaining.isEmpty()) {
+        removeCondition(json, "NamespaceContentRemaining");
+        json = withoutFinalizer(json, "kubernetes", "spec.finalizers");
+    } else {
+        const QString message = "Some resources are remaining: " + remaining.join(", ");
+        setCondition(
+            json, makeCondition("NamespaceContentRemaining", "True", "SomeResourcesRemain", message),
+            input.nowMs);
+    }
+    plan.update(plan.subject, json);
+}
+
+} // namespace qd::kube::controllers

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/index.h"
+
+#include "agent/kube/controllers/engine/endpoints.h"
+#include "agent/kube/controllers/engine/objects.h"
+
+namespace qd::kube::controllers {
+namespace {
+
+constexpr std::array kSelectingKinds{Kind::ReplicationController, Kind::ReplicaSet,
+    Kind::Deployment, Kind::DaemonSet, Kind::Job, Kind::Service};
+
+Kind kindSelectedBy(Kind kind)
+{
+    return kind == Kind::Deployment ? Kind::ReplicaSet : Kind::Pod;
+}
+
+bool isAdoptable(const ObjectPtr &object)
+{
+    return object && object->controllerUid.isEmpty() && !object->deleting;
+}
+
+template <class Map>
+const typename Map::mapped_type &findOrEmpty(const Map &map, const typename Map::key_type &key)
+{
+    static const typename Map::mapped_type empty{};
+    const auto found = map.find(key);
+    return found == map.end() ? empty : found->second;
+}
+
+template <class Map>
+void eraseNested(Map &map, const typename Map::key_type &key, const QString &name)
+{
+    const auto found = map.find(key);
+    if (found != map.end() && found->second.erase(name) > 0 && found->second.empty())
+        map.erase(found);
+}
+
+} // namespace
+
+PodInfo PodInfo::of(const ObjectPtr &pod)
+{
+    static const QStringList phases{"Pending", "Unknown", "Running", "Succeeded", "Failed"};
+    const QJsonObject &json = pod->json;
+    const QJsonObject ready = findCondition(json, "Ready");
+    PodInfo info{pod};
+    info.phase = Phase(std::max<qsizetype>(0, phases.indexOf(stringAt(json, "status.phase"))));
+    info.ready = ready["status"] == "True";
+    info.tracked = hasFinalizer(*pod, kJobFinalizer);
+    info.createdMs = timeAt(json, "metadata.creationTimestamp");
+    info.readySinceMs = info.ready ? timeAt(ready, "lastTransitionTime") : 0;
+    info.finishedMs = info.createdMs;
+    info.deletionCost = annotationOf(json, "controller.kubernetes.io/pod-deletion-cost").toInt();
+    for (const char *path : {"status.initContainerStatuses", "status.containerStatuses"}) {
+        for (const QJsonObject &container : objectsAt(json, path)) {
+            info.restarts += integerAt(container, "restartCount");
+            if (info.isTerminal()) {
+                info.finishedMs =
+                    std::max(info.finishedMs, timeAt(container, "state.terminated.finishedAt"));
+            }
+        }
+    }
+    return info;
+}
+
+bool Index::Selection::apply(const Change &change)
+{
+    const bool matches = change.after && selector.matches(change.after->labels);
+    if (owner->key.kind != Kind::Service) {
+        if (matches && isAdoptable(change.after))
+            return orphans.insert(change.after->key).second;
+        return orphans.erase(change.object().key) > 0;
+    }
+    std::optional<Endpoint> previous;
+    if (change.before && selector.matches(change.before->labels)) {
+        if (auto entry = endpoints.extract(endpointIdOf(*change.before)))
+            previous = std::move(entry.mapped());
+    }
+    const auto current = matches ? endpointOf(*change.after, *owner) : std::nullopt;
+    if (current)
+        endpoints[endpointIdOf(*change.after)] = *current;
+    return previous != current;
+}
+
+std::vector<Key> Index::apply(const State &state, const Change &change)
+{
+    const Key &key = change.object().key;
+    if (std::ranges::count(kSelectingKinds, key.kind) > 0)
+        applyToSelection(state, change);
+    else if (key.kind == Kind::Pod)
+        applyToPods(change);
+    else if (key.kind == Kind::EndpointSlice)
+        applyToSlices(change);
+
+    std::vector<Key> changed;
+    const bool adoptable = isAdoptable(change.before) || isAdoptable(change.after);
+    for (const Kind kind : kSelectingKinds) {
+        if (kindSelectedBy(kind) != key.kind || (kind != Kind::Service && !adoptable))
+            continue;
+        for (auto it = m_selections.lower_bound({kind, key.ns, {}});
+             it != m_selections.end() && it->first.kind == kind && it->first.ns == key.ns; ++it) {
+            if (it->second.apply(change))
+                changed.push_back(it->first);
+        }
+    }
+    return changed;
+}
+
+void Index::applyToSelection(const State &state, const Change &change)
+{
+    const Key &key = change.object().key;
+    // A Service's endpoints depend on much of its spec; a workload's orphans only on the selector.
+    const char *path = key.kind == Kind::Service ? "spec" : "spec.selector";
+    if (change.before && change.after &&
+        valueAt(change.before->json, path) == valueAt(change.after->json, path))
+        return;
+    m_selections.erase(key);
+    const auto selector = change.after ? podSelectorOf(change.after->json) : std::nullopt;
+    if (!selector)
+        return;
+    Selection &selection = m_selections[key] = {change.after, *selector};
+    for (const ObjectPtr &candidate : state.inNamespace(kindSelectedBy(key.kind), key.ns)) {
+        if (key.kind == Kind::Service || isAdoptable(candidate))
+            selection.apply({.after = candidate});
+    }
+}
+
+void Index::applyToPods(const Change &change)
+{
+    const Key &key = change.object().key;
+    if (change.before)
+        eraseNested(m_pods, {key.ns, change.before->controllerUid}, key.name);
+    if (change.after && !change.after->controllerUid.isEmpty())
+        m_pods[{key.ns, change.after->controllerUid}][key.name] = PodInfo::of(change.after);
+}
+
+void Index::applyToSlices(const Change &change)
+{
+    const QString &name = change.object().key.name;
+    if (const auto service = serviceOfSlice(change.before))
+        eraseNested(m_slices, *service, name);
+    if (const auto service = serviceOfSlice(change.after))
+        m_slices[*service][name] = parseSlice(change.after);
+}
+
+const Selector *Index::selectorOf(const Key &key) const
+{
+    const Selection &selection = findOrEmpty(m_selections, key);
+    return selection.owner ? &selection.selector : nullptr;
+}
+
+const std::map<QString, PodInfo> &Index::podsOf(const Object &owner) const
+{
+    return findOrEmpty(m_pods, {owner.key.ns, owner.uid});
+}
+
+const std::set<Key> &Index::orphansFor(const Key &workload) const
+{
+    return findOrEmpty(m_selections, workload).orphans;
+}
+
+const EndpointMap &Index::endpointsOf(const Key &service) const
+{
+    return findOrEmpty(m_selections, service).endpoints;
+}
+
+const std::map<QString, SliceInfo> &Index::slicesOf(const Key &service) const
+{
+    return findOrEmpty(m_slices, service);
+}
+
+} // namespace qd::kube::controllers

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/state.h"
+
+/// Small operations on objects that several controllers share.
+namespace qd::kube::controllers {
+
+inline const QString kJobFinalizer = QStringLiteral("batch.kubernetes.io/job-tracking");
+inline const QString kForegroundFinalizer = QStringLiteral("foregroundDeletion");
+inline const QString kOrphanFinalizer = QStringLiteral("orphan");
+
+qint64 generationOf(const Object &object);
+QString annotationOf(const QJsonObject &object, const QString &key);
+/// 0 if the field is missing.
+qint64 timeAt(const QJsonObject &object, std::string_view path);
+/// A field in seconds, as milliseconds. Saturates at 68 years.
+qint64 durationAt(const QJsonObject &object, std::string_view path);
+/// A number, or a percentage of `total`.
+qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp);
+
+/// Removes the field if the value is 0 or empty, as the API omits such values.
+void setOrOmit(QJsonObject &object, std::string_view path, const QJsonValue &value);
+QJsonObject makeCondition(
+    const QString &type, const QString &status, const QString &reason, const QString &message);
+void removeCondition(QJsonObject &object, const QString &type);
+
+bool hasFinalizer(const Object &object, const QString &finalizer);
+QJsonObject withoutFinalizer(
+    QJsonObject object, const QString &finalizer, std::string_view path = "metadata.finalizers");
+
+/// A controller reference to `owner`.
+QJsonObject referenceTo(const Object &owner);
+QJsonObject withoutOwners(QJsonObject object, const QStringList &uids);
+/// Empty if the kind is not served here, or if `dependent` cannot have an owner of that kind.
+std::optional<Key> ownerKey(const Object &dependent, const QJsonObject &reference);
+/// Null if the object has no controller, or if the controller no longer exists.
+ObjectPtr controllerOf(const State &state, const Object &object);
+
+/// An object with only its type, namespace and owner.
+QJsonObject newDependent(Kind kind, const Object &owner);
+QJsonObject podFromTemplate(const Object &owner);
+/// Ten characters that are valid in a name and in a label.
+QString templateHash(const QJsonObject &podTemplate, qint64 collisions);
+
+} // namespace qd::kube::controllers

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/reconcile.h"
+
+#include "agent/kube/controllers/engine/endpoints.h"
+#include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/scheduling/engine/fit.h"
+
+namespace qd::kube::controllers {
+namespace {
+
+/// Collects the work that one change causes.
+struct Triggers {
+    const State &state;
+    const Change &change;
+    std::vector<Work> work;
+
+    void addPrimary(const Key &key);
+    void addControllers(const Object &object);
+    void addCollection();
+    void addJobPods();
+    void addDaemonSets();
+    void addNamespace();
+};
+
+/// The controllers whose subject is this key.
+void Triggers::addPrimary(const Key &key)
+{
+    switch (key.kind) {
+    case Kind::ReplicationController:
+    case Kind::ReplicaSet:
+        return work.push_back({Controller::ReplicaSet, key});
+    case Kind::Deployment:
+        return work.push_back({Controller::Deployment, key});
+    case Kind::DaemonSet:
+        return work.push_back({Controller::DaemonSet, key});
+    case Kind::Job:
+        return work.push_back({Controller::Job, key});
+    case Kind::Namespace:
+        return work.push_back({Controller::Namespace, key});
+    case Kind::Service:
+    case Kind::Endpoints:
+        work.push_back({Controller::EndpointSlice, {Kind::Service, key.ns, key.name}});
+        return work.push_back({Controller::Endpoints, {Kind::Service, key.ns, key.name}});
+    default:
+        return;
+    }
+}
+
+/// A Deployment counts the pods of its ReplicaSets, so a pod's change goes up two levels.
+void Triggers::addControllers(const Object &object)
+{
+    const ObjectPtr controller = controllerOf(state, object);
+    if (!controller)
+        return;
+    addPrimary(controller->key);
+    if (const ObjectPtr next = controllerOf(state, *controller))
+        addPrimary(next->key);
+}
+
+void Triggers::addCollection()
+{
+    const Object &object = change.object();
+    if (needsCollection(state, object))
+        work.push_back({Controller::GarbageCollector, object.key});
+    const auto isWaiting = [](const ObjectPtr &version) {
+        return version && version->deleting && hasFinalizer(*version, kForegroundFinalizer);
+    };
+    const bool isGone = change.before && (!change.after || change.after->uid != change.before->uid);
+    if (isGone || (isWaiting(change.after) && !isWaiting(change.before))) {
+        for (const ObjectPtr &dependent : state.dependentsOf((isGone ? *change.before : object).uid))
+            work.push_back({Controller::GarbageCollector, dependent->key});
+    }
+    if (!change.before || change.before->ownerUids.isEmpty())
+        return;
+    for (const auto &reference : objectsAt(change.before->json, "metadata.ownerReferences")) {
+        const auto key = ownerKey(*change.before, reference);
+        if (const ObjectPtr owner = key ? state.find(*key) : nullptr; owner && owner->deleting)
+            work.push_back({Controller::GarbageCollector, *key});
+    }
+}
+
+void Triggers::addJobPods()
+{
+    if (change.kind() == Kind::Pod) {
+        if (change.after && hasFinalizer(*change.after, kJobFinalizer))
+            work.push_back({Controller::JobPod, change.after->key});
+    } else if (
+        isCountingPods(change.before) &&
+        (!isCountingPods(change.after) || change.after->uid != change.before->uid)) {
+        for (const ObjectPtr &pod : state.dependentsOf(change.before->uid))
+            work.push_back({Controller::JobPod, pod->key});
+    }
+}
+
+void Triggers::addDaemonSets()
+{
+    using scheduling::NodeTraits;
+    if (change.before && change.after &&
+        NodeTraits::of(change.before->json) == NodeTraits::of(change.after->json))
+        return;
+    for (const auto &entry : state.all(Kind::DaemonSet))
+        addPrimary(entry.first);
+}
+
+void Triggers::addNamespace()
+{
+    const ObjectPtr ns = state.find({Kind::Namespace, {}, change.object().key.ns});
+    if (ns && (ns->deleting || change.kind() == Kind::ServiceAccount))
+        addPrimary(ns->key);
+}
+
+} // namespace
+
+std::vector<Work>
+workFor(const State &state, const Change &change, const std::vector<Key> &selections)
+{
+    Triggers triggers{state, change, {}};
+    triggers.addPrimary(change.object().key);
+    for (const Key &key : selections)
+        triggers.addPrimary(key);
+    for (const ObjectPtr &version : {change.before, change.after}) {
+        if (const auto service = serviceOfSlice(version))
+            triggers.work.push_back({Controller::EndpointSlice, *service});
+        else if (version)
+            triggers.addControllers(*version);
+    }
+    if (change.kind() == Kind::Node)
+        triggers.addDaemonSets();
+    triggers.addJobPods();
+    triggers.addCollection();
+    triggers.addNamespace();
+    return std::move(triggers.work);
+}
+
+Plan reconcile(const Input &input, const Work &work)
+{
+    Plan plan;
+    plan.subject = input.state.find(work.key);
+    // A terminating namespace accepts no new objects, and the existing ones are being deleted.
+    const ObjectPtr ns = input.state.find({Kind::Namespace, {}, work.key.ns});
+    if (ns && ns->deleting && work.controller != Controller::JobPod &&
+        work.controller != Controller::GarbageCollector)
+        return plan;
+
+    const auto withSubject = [&](void (*controller)(const Input &, Plan &)) {
+        if (plan.subject)
+            controller(input, plan);
+    };
+    switch (work.controller) {
+    case Controller::EndpointSlice:
+        reconcileEndpointSlices(input, work.key, plan);
+        break;
+    case Controller::Endpoints:
+        reconcileEndpoints(input, work.key, plan);
+        break;
+    case Controller::ReplicaSet:
+        withSubject(reconcileReplicaSet);
+        break;
+    case Controller::Deployment:
+        withSubject(reconcileDeployment);
+        break;
+    case Controller::DaemonSet:
+        withSubject(reconcileDaemonSet);
+        break;
+    case Controller::Job:
+        withSubject(reconcileJob);
+        break;
+    case Controller::JobPod:
+        withSubject(reconcileJobPod);
+        break;
+    case Controller::Namespace:
+        withSubject(reconcileNamespace);
+        break;
+    case Controller::GarbageCollector:
+        withSubject(collectGarbage);
+        break;
+    }
+    return plan;
+}
+
+} // namespace qd::kube::controllers

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/controllers/engine/workload.h"
+
+namespace qd::kube::controllers {
+namespace {
+
+/// Pods that fail as soon as they are created, because their node rejects them for example, must
+/// not be replaced in a tight loop. This many, or the replica count, may fail within the window.
+constexpr qint64 kMaxQuickFailures = 10;
+constexpr qint64 kQuickFailureWindowMs = 60'000;
+
+void updateReplicaSetStatus(const Input &input, const PodCounts &counts, bool isScaled, Plan &plan)
+{
+    const Object &set = *plan.subject;
+    const Selector templateLabels =
+        Selector::fromMap(stringMapAt(set.json, "spec.template.metadata.labels"));
+    qint64 fullyLabeled = 0;
+    for (const auto &[name, pod] : input.index.podsOf(set))
+        fullyLabeled += pod.isActive() && templateLabels.matches(pod.object->labels);
+
+    QJsonObject json = set.json;
+    setAt(json, "status.replicas", counts.active);
+    setOrOmit(json, "status.fullyLabeledReplicas", fullyLabeled);
+    setOrOmit(json, "status.readyReplicas", counts.ready);
+    setOrOmit(json, "status.availableReplicas", counts.available);
+    setOrOmit(json, "status.observedGeneration", generationOf(set));
+    // The first message is kept: later ones differ in the generated pod name.
+    if (!input.podFailure || isScaled) {
+        removeCondition(json, "ReplicaFailure");
+    } else if (!isConditionTrue(json, "ReplicaFailure")) {
+        const Notice &failure = *input.podFailure;
+        setCondition(
+            json, makeCondition("ReplicaFailure", "True", failure.reason, failure.message),
+            input.nowMs);
+    }
+    plan.update(plan.subject, json);
+}
+
+void createReplicas(const Input &input, qint64 replicas, qint64 missing, Plan &plan)
+{
+    qint64 quickFailures = 0;
+    qint64 oldestMs = input.nowMs;
+    for (const auto &[name, pod] : input.index.podsOf(*plan.subject)) {
+        if (pod.isTerminal() && !pod.object->deleting &&
+            pod.createdMs + kQuickFailureWindowMs > input.nowMs) {
+            ++quickFailures;
+            oldestMs = std::min(oldestMs, pod.createdMs);
+        }
+    }
+    if (quickFailures > std::max(kMaxQuickFailures, replicas))
+        return plan.requeueAt(oldestMs + kQuickFailureWindowMs);
+    const QJsonObject pod = podFromTemplate(*plan.subject);
+    for (; missing > 0 && !plan.isFull(); --missing)
+        plan.createPod(pod);
+}
+
+void removeReplicas(const Input &input, qint64 surplus, Plan &plan)
+{
+    std::vector<const PodInfo *> pods;
+    for (const auto &[name, pod] : input.index.podsOf(*plan.subject)) {
+        if (pod.isActive())
+            pods.push_back(&pod);
+    }
+    if (surplus < std::ssize(pods))
+        sortForDeletion(pods, input.nowMs - durationAt(plan.subject->json, "spec.minReadySeconds"));
+    for (const PodInfo *pod : std::span(pods).first(surplus))
+        plan.removePod(pod->object);
+}
+
+} // namespace
+
+void reconcileReplicaSet(const Input &input, Plan &plan)
+{
+    if (claimDependents(input, plan))
+        return;
+    const Object &set = *plan.subject;
+    const qint64 replicas = std::max<qint64>(0, integerAt(set.json, "spec.replicas", 1));
+    const PodCounts counts = countPods(input, set, plan);
+    updateReplicaSetStatus(input, counts, counts.active == replicas, plan);
+    if (set.deleting)
+        return;
+    if (counts.active < replicas)
+        createReplicas(input, replicas, replicas - counts.active, plan);
+    else if (counts.active > replicas)
+        removeReplicas(input, counts.active - replicas, plan);
+}
+
+} // namespace qd::kube::controllers
