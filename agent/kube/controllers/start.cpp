@@ -65,8 +65,6 @@ private:
             if (synced)
                 break;
         }
-        // A sync can end in the middle of a listing, whose remaining changes are then reported.
-        co_await sleepFor(std::chrono::milliseconds(0));
         m_manager.emplace(m_context.state(), m_context.clock);
         connect(&m_context.cache, &Cache::changed, this, [this](const Change &change) {
             m_manager->observe(change);
@@ -90,7 +88,8 @@ private:
             m_timer.start(int(std::clamp<qint64>(delayMs, 0, kMaxWakeIntervalMs)));
         }
         for (const auto &[subject, component, notice] : output.events)
-            m_context.events.record(*subject, component, notice.type, notice.reason, notice.message);
+            m_context.events.record(
+                *subject, component, notice.type, notice.reason, notice.message);
         for (const Manager::Request &request : output.requests) {
             perform(m_context, request.action)
                 .spawn(this, [this, id = request.id](const Result<ObjectPtr> &result) {
@@ -112,10 +111,13 @@ public:
         , m_leadership(leadership)
     {
         // Queued, because a term must not be destroyed from inside one of its own writes.
-        connect(&leadership, &Leadership::changed, this, [this] {
-            m_term.reset();
-            update();
-        }, Qt::QueuedConnection);
+        connect(
+            &leadership, &Leadership::changed, this,
+            [this] {
+                m_term.reset();
+                update();
+            },
+            Qt::QueuedConnection);
         connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
             if (change.kind() == Kind::Namespace)
                 update();

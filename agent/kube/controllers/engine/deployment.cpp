@@ -40,7 +40,7 @@ struct Revision {
     }
     /// Pods above the replica count are about to be deleted, so they do not count.
     qint64 available() const { return std::min(pods.available, replicas); }
-    /// If so, no plan for an earlier replica count is still creating pods.
+    /// If so, no plan for an earlier replica count is still creating or deleting pods.
     bool isObserved() const
     {
         return !stored || integerAt(json, "status.observedGeneration") >= generationOf(*stored);
@@ -255,15 +255,15 @@ void Rollout::resizeProportionally(std::vector<Revision *> active)
 
 void Rollout::rollingUpdate()
 {
+    if (!std::ranges::all_of(m_revisions, &Revision::isObserved))
+        return;
     qint64 occupied = 0;
     qint64 removable = m_current->available() - (m_replicas - m_maxUnavailable);
     for (const Revision &revision : m_revisions) {
         occupied += std::max(revision.replicas, revision.pods.active);
         removable += &revision == m_current ? 0 : revision.replicas;
     }
-    const qint64 headroom = std::ranges::all_of(m_revisions, &Revision::isObserved)
-                                ? std::max<qint64>(0, m_replicas + m_maxSurge - occupied)
-                                : 0;
+    const qint64 headroom = std::max<qint64>(0, m_replicas + m_maxSurge - occupied);
     const qint64 target = std::min(m_replicas, m_current->replicas + headroom);
     if (target != m_current->replicas)
         scale(*m_current, target);
@@ -302,7 +302,7 @@ void Rollout::writeRevisions()
         const qint64 before = it->stored ? integerAt(it->stored->json, "spec.replicas") : 0;
         QList<Notice> events;
         if (before != it->replicas) {
-            events.append(
+            events.push_back(
                 {"ScalingReplicaSet", QStringLiteral("Scaled %1 replica set %2 from %3 to %4")
                                           .arg(before < it->replicas ? "up" : "down", it->name())
                                           .arg(before)
@@ -386,9 +386,8 @@ void Rollout::updateProgress()
     const auto change = [this](const char *path) {
         return integerAt(m_json, path) - integerAt(m_deployment.json, path);
     };
-    const bool isNewRevision =
-        previous.isEmpty() ||
-        annotationOf(m_json, kRevision) != annotationOf(m_deployment.json, kRevision);
+    const bool isNewRevision = previous.isEmpty() || annotationOf(m_json, kRevision) !=
+                                                         annotationOf(m_deployment.json, kRevision);
     // Losing a pod after a rollout has finished does not start the deadline.
     if (!isNewRevision && previous == "NewReplicaSetAvailable" &&
         m_total.active == m_current->pods.active)

@@ -66,15 +66,18 @@ QJsonObject withCompletionIndex(QJsonObject pod, const QString &jobName, qint64 
     const QString number = QString::number(index);
     setEntry(pod, "metadata.labels", kCompletionIndex, number);
     setEntry(pod, "metadata.annotations", kCompletionIndex, number);
-    setAt(pod, "metadata.generateName",
-          QString(jobName.left(56 - number.size()) + u'-' + number + u'-'));
+    setAt(
+        pod, "metadata.generateName",
+        QString(jobName.left(56 - number.size()) + u'-' + number + u'-'));
     if (stringAt(pod, "spec.hostname").isEmpty())
         setAt(pod, "spec.hostname", QString(jobName + u'-' + number));
     const QJsonObject variable{{"name", "JOB_COMPLETION_INDEX"}, {"value", number}};
     for (const char *path : {"spec.initContainers", "spec.containers"}) {
         QJsonArray containers;
         for (QJsonObject container : objectsAt(pod, path)) {
-            const auto isIndex = [&](const QJsonObject &v) { return v["name"] == variable["name"]; };
+            const auto isIndex = [&](const QJsonObject &v) {
+                return v["name"] == variable["name"];
+            };
             if (std::ranges::none_of(objectsAt(container, "env"), isIndex))
                 setAt(container, "env", arrayAt(container, "env") << variable);
             containers.append(container);
@@ -138,7 +141,7 @@ private:
     QStringList m_succeededUids;
     QStringList m_failedUids;
     bool m_hasBacklog = false; ///< more pods have finished than m_finished holds
-    qint64 m_succeeded = 0; ///< including the uncounted
+    qint64 m_succeeded = 0;    ///< including the uncounted
     qint64 m_failed = 0;
 };
 
@@ -185,7 +188,9 @@ void JobReconcile::classify(const PodInfo &pod)
 
 void JobReconcile::run()
 {
-    setAt(m_json, "status.uncountedTerminatedPods", objectAt(m_json, "status.uncountedTerminatedPods"));
+    setAt(
+        m_json, "status.uncountedTerminatedPods",
+        objectAt(m_json, "status.uncountedTerminatedPods"));
     m_failed = count("status.failed", "status.uncountedTerminatedPods.failed", m_failedUids);
     m_succeeded =
         count("status.succeeded", "status.uncountedTerminatedPods.succeeded", m_succeededUids);
@@ -222,7 +227,8 @@ void JobReconcile::run()
 }
 
 /// Advances one counter and its list of uncounted UIDs. Returns their sum.
-qint64 JobReconcile::count(const char *counter, const char *uncounted, const QStringList &finishedUids)
+qint64
+JobReconcile::count(const char *counter, const char *uncounted, const QStringList &finishedUids)
 {
     QSet<QString> tracked;
     for (const auto &[name, pod] : m_input.index.podsOf(m_job)) {
@@ -230,8 +236,9 @@ qint64 JobReconcile::count(const char *counter, const char *uncounted, const QSt
             tracked.insert(pod.object->uid);
     }
     QStringList uids = stringsAt(m_json, uncounted);
-    const qint64 counted = integerAt(m_json, counter) +
-                           uids.removeIf([&](const QString &uid) { return !tracked.contains(uid); });
+    const qint64 counted = integerAt(m_json, counter) + uids.removeIf([&](const QString &uid) {
+        return !tracked.contains(uid);
+    });
     // A pod keeps its first verdict, even if it succeeds while it terminates.
     QSet<QString> listed;
     for (const QJsonValue &list : objectAt(m_json, "status.uncountedTerminatedPods")) {
@@ -253,10 +260,10 @@ void JobReconcile::updateSuspension()
     const bool wasSuspended = isConditionTrue(m_json, "Suspended");
     if (suspend && !wasSuspended) {
         setJobCondition("Suspended", "True", {"JobSuspended", "Job suspended"});
-        m_events.append({"Suspended", "Job suspended"});
+        m_events.push_back({"Suspended", "Job suspended"});
     } else if (!suspend && wasSuspended) {
         setJobCondition("Suspended", "False", {"JobResumed", "Job resumed"});
-        m_events.append({"Resumed", "Job resumed"});
+        m_events.push_back({"Resumed", "Job resumed"});
     }
     if (!suspend && (wasSuspended || stringAt(m_json, "status.startTime").isEmpty()))
         setAt(m_json, "status.startTime", formatTime(m_input.nowMs));
@@ -294,7 +301,8 @@ void JobReconcile::decideOutcome()
 void JobReconcile::finish()
 {
     const bool failed = isConditionTrue(m_json, "FailureTarget");
-    const QJsonObject cause = findCondition(m_json, failed ? "FailureTarget" : "SuccessCriteriaMet");
+    const QJsonObject cause =
+        findCondition(m_json, failed ? "FailureTarget" : "SuccessCriteriaMet");
     const Notice why{cause["reason"].toString(), cause["message"].toString(), EventType::Warning};
     setJobCondition(failed ? "Failed" : "Complete", "True", why);
     m_events.append(failed ? why : Notice{"Completed", "Job completed"});

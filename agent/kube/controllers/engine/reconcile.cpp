@@ -65,9 +65,8 @@ void Triggers::addCollection()
     const auto isWaiting = [](const ObjectPtr &version) {
         return version && version->deleting && hasFinalizer(*version, kForegroundFinalizer);
     };
-    const bool isGone = change.before && (!change.after || change.after->uid != change.before->uid);
-    if (isGone || (isWaiting(change.after) && !isWaiting(change.before))) {
-        for (const ObjectPtr &dependent : state.dependentsOf((isGone ? *change.before : object).uid))
+    if (!change.after || (isWaiting(change.after) && !isWaiting(change.before))) {
+        for (const ObjectPtr &dependent : state.dependentsOf(object.uid))
             work.push_back({Controller::GarbageCollector, dependent->key});
     }
     if (!change.before || change.before->ownerUids.isEmpty())
@@ -84,9 +83,7 @@ void Triggers::addJobPods()
     if (change.kind() == Kind::Pod) {
         if (change.after && hasFinalizer(*change.after, kJobFinalizer))
             work.push_back({Controller::JobPod, change.after->key});
-    } else if (
-        isCountingPods(change.before) &&
-        (!isCountingPods(change.after) || change.after->uid != change.before->uid)) {
+    } else if (isCountingPods(change.before) && !isCountingPods(change.after)) {
         for (const ObjectPtr &pod : state.dependentsOf(change.before->uid))
             work.push_back({Controller::JobPod, pod->key});
     }
