@@ -1,3 +1,3 @@
 qd_library(qd_scripting
-    LINKS qd_base qd_session qd_console_api qd_logs Qt6::Core Qt6::Qml)
-qt_add_resources(qd_scripting scripting PREFIX /quarterdeck FILES argument_checks.js prelude.js)
+    LINKS qd_base qd_session qd_console_api qd_kube_client qd_logs Qt6::Core Qt6::Qml)
+qt_add_resources(qd_scripting scripting PREFIX /quarterdeck FILES argument_checks.js kube_calls.js prelude.js)

@@ -745,6 +745,9 @@
         }));
     }
 
+    cluster.kube = global.__kubeCalls(checks, freeze); // kube_calls.js
+    delete global.__kubeCalls;
+
     guardCluster();
     guardRebootLock();
     guardStore();

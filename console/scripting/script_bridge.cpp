@@ -13,6 +13,7 @@
 #include "console/logs/log_lines.h"
 #include "console/scripting/container_text.h"
 #include "console/scripting/handover.h"
+#include "console/scripting/kube_stream.h"
 #include "console/session/calls.h"
 #include "console/session/error_text.h"
 #include "shared/api/catalog.h"
@@ -314,6 +315,8 @@ ScriptBridge::opened(const QString &method, const QCborMap &params)
 {
     if (method == kLog)
         return logs::openLogLines(m_client, params);
+    if (method == kKubeStream)
+        return openKubeStream(m_client, params.toJsonObject());
     if (isContainerOutput(method))
         return openContainerText(m_client, method, params);
     const QString node = params.value(QLatin1String("node")).toString();

@@ -17,7 +17,9 @@ namespace {
 /// A promise's next step takes the engine no more than this many.
 constexpr int kQuietRounds = 4;
 
-const QStringList kBuiltInFiles{QStringLiteral("argument_checks.js"), QStringLiteral("prelude.js")};
+const QStringList kBuiltInFiles{
+    QStringLiteral("argument_checks.js"), QStringLiteral("kube_calls.js"),
+    QStringLiteral("prelude.js")};
 
 bool isBuiltIn(const QString &file)
 {

@@ -141,6 +141,78 @@ interface Cluster {
     images(): readonly Image[];
     /** Pulls an image to one node, and returns its names. */
     pullImage(name: string, options?: {node?: string, runtime?: string}): readonly string[];
+
+    /** The Kubernetes API. */
+    readonly kube: Kube;
+}
+
+/** `kind` is a kind, a plural or a short name, such as "Pod", "pods" or "po". */
+interface Kube {
+    /** Returns one object; throws an error with the code "kube.NotFound" if there is none. */
+    get(kind: string, name: string, options?: KubeScope): KubeObject;
+    /** Returns the matching objects. */
+    list(kind: string, options?: KubeQuery): readonly KubeObject[];
+    /** Reports each matching object as added, then each change. */
+    watch(
+        kind: string,
+        onEvent: (event: {type: "ADDED" | "MODIFIED" | "DELETED", object: KubeObject}) => void,
+        options?: KubeQuery): Stoppable;
+    /** Applies YAML text or a list of objects on the server, in order. */
+    apply(manifest: string | readonly object[], options?: KubeApplyOptions): readonly KubeObject[];
+    /** Applies one object on the server. */
+    apply(manifest: object, options?: KubeApplyOptions): KubeObject;
+    /** Deletes an object and its dependents, without waiting until they are gone. */
+    remove(kind: string, name: string, options?: KubeScope): void;
+    /** Sets the number of replicas, without waiting for them. */
+    scale(kind: string, name: string, replicas: number, options?: KubeScope): void;
+    /** Returns a container's log. */
+    logs(pod: string, options?: KubeLogOptions): string;
+    /** Follows a container's log. The pieces of text need not be whole lines. */
+    logs(
+        pod: string, options: KubeLogOptions | undefined,
+        onOutput: (text: string) => void): Stoppable;
+    /** Runs a command in a container and waits for it to exit. */
+    exec(
+        pod: string, command: readonly string[],
+        options?: KubeScope & {container?: string, input?: string}
+    ): Readonly<{out: string, err: string, exitCode: number}>;
+}
+
+/** An object of the Kubernetes API in its JSON form. */
+type KubeObject = Readonly<Record<string, any>>;
+
+interface KubeScope {
+    /** "default" by default. */
+    namespace?: string;
+}
+
+interface KubeQuery extends KubeScope {
+    /** Searches every namespace. */
+    allNamespaces?: boolean;
+    /** For example, "app=web,tier!=cache". */
+    labelSelector?: string;
+    /** For example, "spec.nodeName=node-1". */
+    fieldSelector?: string;
+}
+
+interface KubeApplyOptions extends KubeScope {
+    /** Takes over fields that another manager owns. */
+    force?: boolean;
+    /** Returns the result without storing it. */
+    dryRun?: boolean;
+}
+
+interface KubeLogOptions extends KubeScope {
+    /** Required if the pod has several containers. */
+    container?: string;
+    /** Reads the log of the container's previous run. */
+    previous?: boolean;
+    /** Starts each line with its time. */
+    timestamps?: boolean;
+    /** Only this many lines from the end. */
+    tailLines?: number;
+    /** Only lines that are at most this old. */
+    sinceSeconds?: number;
 }
 
 /** The options of `cluster.restartMembers`. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/kube/yaml.h"
 
+#include "shared/base/text_file.h"
 #include "shared/kube/json.h"
 #include "shared/yaml/yaml_graph.h"
 
 #include <QRegularExpression>
-#include <QStringDecoder>
 #include <algorithm>
 #include <array>
 #include <map>
@@ -304,9 +304,10 @@ Result<QList<QJsonObject>> parseYamlDocuments(const QByteArray &text)
         return yamlFailure(
             code::limit, 1, QStringLiteral("the text exceeds %1 MiB").arg(kMaxManifestBytes >> 20));
     }
-    QByteArray utf8 = text.startsWith("\xef\xbb\xbf") ? text.mid(3) : text;
-    if (text.startsWith("\xff\xfe") || text.startsWith("\xfe\xff"))
-        utf8 = QString(QStringDecoder(QStringDecoder::Utf16).decode(text)).toUtf8();
+    const Result<QByteArray> decoded = decodeText(text);
+    if (!decoded)
+        return yamlFailure(code::badInput, 1, decoded.error().text());
+    const QByteArray &utf8 = *decoded;
     QList<QJsonObject> documents;
     ManifestReader reader;
     qsizetype line = 1;

@@ -13,7 +13,8 @@ std::vector<Target> targets()
             commandLineTarget(),  userTextTarget(),         logSegmentTarget(),
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
-            dockerApiTarget(),    podStreamTarget()};
+            dockerApiTarget(),    podStreamTarget(),        kubeProtobufTarget(),
+            kubePatchTarget(),    kubeYamlTarget()};
 }
 
 } // namespace qd::fuzz

@@ -1,0 +1,1 @@
+qd_library(qd_rolling_update LINKS qd_kube)

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Builds `cluster.kube` for prelude.js. kube_stream.h describes the requests and their responses.
+this.__kubeCalls = function (checks, freeze) {
+    "use strict";
+
+    const is = checks.types;
+    const optional = is.optional;
+
+    function encode(request) {
+        const options = request.options || {};
+        const call = "cluster.kube." + request.verb;
+        if (options.allNamespaces && options.namespace)
+            checks.reject(call + ": namespace and allNamespaces exclude each other");
+        return checks.encode(call, request);
+    }
+
+    /** Raises an alert for a warning, and passes any other line on. */
+    function receive(text, onLine) {
+        const line = freeze(JSON.parse(text));
+        if (line.warning === undefined)
+            onLine(line);
+        else
+            __host.alert(line.warning);
+    }
+
+    function read(request) {
+        const whole = { objects: [], out: "", err: "" };
+        __host.readStream("kube", encode(request)).forEach(function (text) {
+            receive(text, function (line) {
+                if (line.object)
+                    whole.objects.push(line.object);
+                whole.out += line.out || "";
+                whole.err += line.err || "";
+                whole.exitCode = line.exitCode;
+            });
+        });
+        Object.freeze(whole.objects);
+        return whole;
+    }
+
+    function follow(request, onLine) {
+        const stream = __host.stream("kube", encode(request), function (text) {
+            receive(text, onLine);
+        });
+        return Object.freeze({ stop: function () { __host.endStream(stream); } });
+    }
+
+    const kube = {
+        get: function (kind, name, options) {
+            return read({ verb: "get", kind, name, options }).objects[0];
+        },
+        list: function (kind, options) { return read({ verb: "list", kind, options }).objects; },
+        watch: function (kind, onEvent, options) {
+            return follow({ verb: "watch", kind, options }, onEvent);
+        },
+        apply: function (manifest, options) {
+            const items = [].concat(manifest);
+            const text = typeof manifest === "string" ? manifest
+                : items.map(function (item) {
+                    checks.checkValue("cluster.kube.apply", "each manifest", is.object, item);
+                    return checks.encode("cluster.kube.apply", item);
+                }).join("\n");
+            const objects = read({ verb: "apply", text, options }).objects;
+            return is.object.accepts(manifest) && manifest.kind !== "List" ? objects[0] : objects;
+        },
+        remove: function (kind, name, options) { read({ verb: "remove", kind, name, options }); },
+        scale: function (kind, name, replicas, options) {
+            read({ verb: "scale", kind, name, replicas, options });
+        },
+        logs: function (name, options, onOutput) {
+            const request = { verb: "logs", name, options, follow: Boolean(onOutput) };
+            return onOutput ? follow(request, function (line) { onOutput(line.out); })
+                : read(request).out;
+        },
+        exec: function (name, command, options) {
+            const whole = read({ verb: "exec", name, command: Array.from(command), options });
+            return Object.freeze({ out: whole.out, err: whole.err, exitCode: whole.exitCode });
+        }
+    };
+
+    const text = optional(is.string);
+    const flag = optional(is.boolean);
+    const count = {
+        expected: "a whole number that is not negative",
+        accepts: function (value) { return value === (value | 0) && value >= 0; }
+    };
+    function scoped(fields) { return is.options(Object.assign({ namespace: text }, fields)); }
+    const query = scoped({ allNamespaces: flag, labelSelector: text, fieldSelector: text });
+    const named = { kind: is.string, name: is.string, options: scoped() };
+    return Object.freeze(checks.guard(kube, "cluster.kube.", {
+        get: named,
+        remove: named,
+        list: { kind: is.string, options: query },
+        watch: { kind: is.string, onEvent: is.callback, options: query },
+        apply: {
+            manifest: is.either(is.string, is.either(is.object, is.list)),
+            options: scoped({ force: flag, dryRun: flag })
+        },
+        scale: { kind: is.string, name: is.string, replicas: count, options: scoped() },
+        logs: {
+            pod: is.string,
+            options: scoped({
+                container: text, previous: flag, timestamps: flag,
+                tailLines: optional(count), sinceSeconds: optional(count)
+            }),
+            onOutput: optional(is.callback)
+        },
+        exec: {
+            pod: is.string, command: is.strings, options: scoped({ container: text, input: text })
+        }
+    }));
+};
