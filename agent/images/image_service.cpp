@@ -432,6 +432,11 @@ Task<UnpackedImage> ImageService::prepare(QString name, PullPolicy policy)
     return d->native().prepare(std::move(name), policy);
 }
 
+Task<UnpackedImage> ImageService::prepareWith(QString name, PullPolicy policy, RegistryAuths auths)
+{
+    return d->native().prepareWith(std::move(name), policy, std::move(auths));
+}
+
 void ImageService::setUsage(std::function<QMap<QString, int>()> usage)
 {
     d->native().setUsage(std::move(usage));

@@ -13,6 +13,9 @@ using ProgressHandler = std::function<void(const api::ImageProgress &)>;
 
 enum class PullPolicy { Missing, Always, Never };
 
+/// "USER:PASSWORD" in Base64, by registry, as in the "auths" of Docker's config.json.
+using RegistryAuths = QMap<QString, QString>;
+
 struct UnpackedImage {
     QString digest;        ///< of the image's configuration
     QString rootDirectory; ///< shared and read-only: use it as the lower layer of an overlay

@@ -54,7 +54,12 @@ NativeLibrary::NativeLibrary(
 
 Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy)
 {
-    const auto digest = co_await obtain(std::move(name), policy);
+    return prepareWith(std::move(name), policy, {});
+}
+
+Task<UnpackedImage> NativeLibrary::prepareWith(QString name, PullPolicy policy, RegistryAuths auths)
+{
+    const auto digest = co_await obtain(std::move(name), policy, std::move(auths));
     if (!digest)
         co_return fail(digest.error());
     const auto config = m_store.configOf(*digest);
@@ -70,7 +75,7 @@ Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy)
     co_return UnpackedImage{*digest, m_store.rootDirectory(*digest), *config};
 }
 
-Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy)
+Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy, RegistryAuths auths)
 {
     if (!m_unavailable.isEmpty())
         co_return fail(code::unsupported, m_unavailable);
@@ -91,7 +96,9 @@ Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy)
         co_return fail(
             code::notFound,
             QStringLiteral("The image %1 is not on this node; pull or import it first").arg(name));
-    auto shared = m_pulls.run(name, pull(*reference));
+    // Only callers with the same credentials share a pull.
+    const QString key = (QStringList{name} + auths.keys() + auths.values()).join(u' ');
+    auto shared = m_pulls.run(key, pull(*reference, std::move(auths)));
     co_return co_await shared;
 }
 
@@ -118,12 +125,12 @@ Task<QString> NativeLibrary::unpackImported(ImportedImage image)
     });
 }
 
-Task<QString> NativeLibrary::pull(Reference reference)
+Task<QString> NativeLibrary::pull(Reference reference, RegistryAuths auths)
 {
     const QString name = reference.shortName();
     Transfer transfer(m_transfers, kNativeRuntime, name, Image::State::Pulling);
     ImageStore::Pin pin;
-    auto image = co_await download(std::move(reference), &transfer, &pin);
+    auto image = co_await download(std::move(reference), std::move(auths), &transfer, &pin);
     if (image) {
         QList<PulledImage> &pulled = m_store.record().pulled;
         pulled.removeIf([&name](const PulledImage &each) { return each.name == name; });
@@ -138,8 +145,8 @@ Task<QString> NativeLibrary::pull(Reference reference)
     co_return transfer.finish(image, "Cannot pull " + name).map(&PulledImage::digest);
 }
 
-Task<PulledImage>
-NativeLibrary::download(Reference reference, Transfer *transfer, ImageStore::Pin *pin)
+Task<PulledImage> NativeLibrary::download(
+    Reference reference, RegistryAuths auths, Transfer *transfer, ImageStore::Pin *pin)
 {
     const QString name = reference.shortName();
     transfer->report("Contacting " + reference.registry);
@@ -147,7 +154,8 @@ NativeLibrary::download(Reference reference, Transfer *transfer, ImageStore::Pin
     if (!staging)
         co_return fail(staging.error());
     Skopeo skopeo(*staging);
-    if (const auto loggedIn = co_await skopeo.useCredentials(&m_clusterStore); !loggedIn)
+    if (const auto loggedIn = co_await skopeo.useCredentials(&m_clusterStore, std::move(auths));
+        !loggedIn)
         co_return fail(loggedIn.error());
     const auto inspected = co_await skopeo.inspect(reference);
     if (!inspected)

@@ -16,11 +16,12 @@ public:
         Replicator &replicator, Transfers &transfers);
 
     Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
+    Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
     void setUsage(std::function<QMap<QString, int>()> usage) override;
     void usageChanged() override;
 
     /// As prepare(), for a caller that starts no container. Gives the image's digest.
-    Task<QString> obtain(QString name, PullPolicy policy);
+    Task<QString> obtain(QString name, PullPolicy policy, RegistryAuths auths = RegistryAuths());
     /// `name` is normalized, or a digest. Gives a warning if files have to stay; code::conflict if
     /// the name does.
     Task<QString> remove(QString name, QString importedDigest);
@@ -38,8 +39,9 @@ private:
     };
 
     Task<QString> unpackImported(ImportedImage image);
-    Task<QString> pull(Reference reference);
-    Task<PulledImage> download(Reference reference, Transfer *transfer, ImageStore::Pin *pin);
+    Task<QString> pull(Reference reference, RegistryAuths auths);
+    Task<PulledImage>
+    download(Reference reference, RegistryAuths auths, Transfer *transfer, ImageStore::Pin *pin);
     std::optional<PulledImage> findPulled(const QString &name) const;
     QMap<QString, int> usage() const;
     QSet<QString> usedDigests() const;

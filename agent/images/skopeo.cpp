@@ -58,16 +58,17 @@ ToolCall Skopeo::call(const QStringList &arguments) const
     return {"skopeo", QStringList{"--tmpdir", *m_staging} + arguments, *m_staging, m_environment};
 }
 
-Task<> Skopeo::useCredentials(store::StoreClient *store)
+Task<> Skopeo::useCredentials(store::StoreClient *store, RegistryAuths own)
 {
     auto stored = co_await readKey(store, kCredentialsKey, true);
     if (!stored) // a node without quorum can still pull
         stored = co_await readKey(store, kCredentialsKey, false);
     if (!stored)
         co_return fail(stored.error());
-    const auto credentials = decodeCredentials(stored->value);
+    auto credentials = decodeCredentials(stored->value);
     if (!credentials)
         co_return fail(credentials.error());
+    credentials->auths.insert(own);
     if (credentials->auths.isEmpty())
         co_return {};
     auto file = readAuthFile(m_environment);

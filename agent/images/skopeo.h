@@ -3,6 +3,7 @@
 
 #include "agent/images/engine/reference.h"
 #include "agent/images/image_store.h"
+#include "agent/images/interfaces.h"
 #include "agent/images/tool.h"
 #include "agent/images/transfers.h"
 #include "agent/store/store_client.h"
@@ -15,8 +16,8 @@ class Skopeo {
 public:
     explicit Skopeo(ImageStore::Staging staging);
 
-    /// Adds the cluster's credentials to those of skopeo's auth.json.
-    Task<> useCredentials(store::StoreClient *store);
+    /// Adds the cluster's credentials, and then `own`, to those of skopeo's auth.json.
+    Task<> useCredentials(store::StoreClient *store, RegistryAuths own);
     /// The manifest for this machine. Empty if it is in a format that has to be converted.
     Task<std::optional<Manifest>> inspect(Reference reference);
     /// Both put an image into the staging directory, and verify it.

@@ -9,6 +9,7 @@
 #include <QJsonDocument>
 #include <QStandardPaths>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 namespace qd::nativeruntime {
 namespace {
@@ -101,6 +102,36 @@ Result<void> makeFifo(const QString &path)
     return {};
 }
 
+/// The node's devices, as entries of the OCI configuration.
+QJsonArray nodeDevices(const QString &directory)
+{
+    static const QStringList ownedByContainer =
+        QStringLiteral("/dev/console /dev/mqueue /dev/ptmx /dev/pts /dev/shm").split(u' ');
+    QJsonArray devices;
+    const auto filter = QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot;
+    for (const QString &name : QDir(directory).entryList(filter)) {
+        const QString path = directory + u'/' + name;
+        struct stat about {};
+        if (ownedByContainer.contains(path) ||
+            lstat(QFile::encodeName(path).constData(), &about) != 0)
+            continue;
+        if (S_ISDIR(about.st_mode)) {
+            for (const auto &device : nodeDevices(path))
+                devices.append(device);
+        } else if (S_ISCHR(about.st_mode) || S_ISBLK(about.st_mode)) {
+            devices.append(QJsonObject{
+                {"path", path},
+                {"type", S_ISCHR(about.st_mode) ? "c" : "b"},
+                {"major", qint64(major(about.st_rdev))},
+                {"minor", qint64(minor(about.st_rdev))},
+                {"fileMode", qint64(about.st_mode & ACCESSPERMS)},
+                {"uid", qint64(about.st_uid)},
+                {"gid", qint64(about.st_gid)}});
+        }
+    }
+    return devices;
+}
+
 } // namespace
 
 Result<void> createData(const Layout &layout, const Record &record)
@@ -161,12 +192,17 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
         return fail(mounts.error());
     Launch launch = record.launch;
     launch.mounts = *mounts;
-    const QJsonDocument config(
-        ociConfig(launch, *user, sandbox, QStringLiteral("container-") + record.id));
+    const QJsonDocument config(ociConfig(
+        launch, *user, sandbox, QLatin1String(monitor::kCgroupPrefix) + record.id,
+        launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()));
     const QString bundle = layout.bundle(record.id) + u'/';
     return makeDirectory(bundle + "rootfs")
         .and_then([&] { return makeFifo(bundle + QLatin1String(monitor::kEventsFifo)); })
         .and_then([&] { return makeFifo(bundle + QLatin1String(monitor::kControlFifo)); })
+        .and_then([&] {
+            return launch.input ? makeFifo(bundle + QLatin1String(monitor::kInputFifo))
+                                : Result<void>();
+        })
         .and_then([&] { return writeFile(bundle + "config.json", config.toJson()); });
 }
 

@@ -103,6 +103,21 @@ Task<> Instance::act(api::ContainerAction action)
     return exclusively(perform(std::move(action)));
 }
 
+void Instance::requestStop(int timeoutSeconds) const
+{
+    m_link.send("stop " + QByteArray::number(timeoutSeconds));
+}
+
+Task<> Instance::attach(bool withInput)
+{
+    return exclusively(openStreams(withInput));
+}
+
+void Instance::resizeTerminal(int columns, int rows) const
+{
+    m_link.send("resize " + QByteArray::number(columns) + ' ' + QByteArray::number(rows));
+}
+
 Task<> Instance::handleMonitorExit()
 {
     return exclusively(cleanUpAndRestart(false));
@@ -127,6 +142,8 @@ Task<> Instance::createAndStart(std::weak_ptr<void> caller)
     auto done = co_await inWorker(m_services.workers, createData, m_services.layout, m_record);
     if (done && !caller.expired())
         done = co_await start();
+    if (m_record.pod && m_status.state == MonitorState::Exited)
+        done = Result<void>();
     if (done && caller.expired())
         done = fail(code::cancelled, QStringLiteral("The request was cancelled"));
     if (done)
@@ -187,9 +204,11 @@ Task<> Instance::launch()
     const auto runc = findRunc();
     if (!runc)
         co_return fail(runc.error());
-    auto bundling =
-        inWorker(m_services.workers, createBundle, layout, m_record, m_sandbox.access());
-    const auto created = co_await m_sandbox.create();
+    const SandboxAccess access = m_record.pod ? m_record.pod->access : m_sandbox.access();
+    auto bundling = inWorker(m_services.workers, createBundle, layout, m_record, access);
+    Result<void> created;
+    if (!m_record.pod)
+        created = co_await m_sandbox.create();
     const auto bundled = co_await bundling;
     if (!created || !bundled)
         co_return created ? bundled : created;
@@ -200,13 +219,15 @@ Task<> Instance::launch()
         m_output = std::move(*output);
     }
     m_link.open();
-    const TransientService service{
+    TransientService service{
         unitName(m_record),
         QStringLiteral("Container %1").arg(m_record.name),
         m_record.launch.slice,
         {layout.monitorProgram, QStringLiteral("run"), *runc, layout.runcState(), m_record.id,
          layout.bundle(m_record.id), layout.data(m_record.id), m_record.launch.restartPolicy,
          QString::number(m_record.launch.stopSignal)}};
+    if (m_record.launch.terminal)
+        service.command.append(QStringLiteral("terminal"));
     // The network is connected while runc creates the container.
     const auto connected = std::make_shared<std::optional<Result<void>>>();
     m_sandbox.connect().spawn(this, [this, connected](const Result<void> &outcome) {
@@ -237,7 +258,7 @@ Task<> Instance::launch()
 
 Task<> Instance::stop(int timeoutSeconds)
 {
-    m_link.send("stop " + QByteArray::number(timeoutSeconds));
+    requestStop(timeoutSeconds);
     const auto hasExited = [this] { return !m_link.isOpen(); };
     const auto timeout = std::chrono::seconds(timeoutSeconds) + kMonitorTimeout;
     if (const auto waited = co_await waitForMonitor(hasExited, timeout); !waited)
@@ -264,6 +285,28 @@ Task<> Instance::setPaused(bool paused)
     if (m_status.error.empty())
         co_return wrongState("has exited");
     co_return fail(monitorError(m_status));
+}
+
+Task<> Instance::openStreams(bool withInput)
+{
+    if (!m_link.isOpen())
+        co_return wrongState("is not running");
+    auto output = m_link.createOutput();
+    if (!output)
+        co_return fail(output.error());
+    FileDescriptor input = withInput ? m_link.openInput() : FileDescriptor();
+    m_link.send(input.isValid() && m_record.launch.inputOnce ? "attach release-input" : "attach");
+    const int serial = m_status.serial;
+    const auto hasAnswered = [this, serial] {
+        return m_status.serial != serial || !m_link.isOpen();
+    };
+    if (const auto waited = co_await waitForMonitor(hasAnswered, kMonitorTimeout); !waited)
+        co_return waited;
+    if (m_status.serial == serial)
+        co_return wrongState("has exited");
+    m_output = std::move(*output);
+    m_input = std::move(input);
+    co_return {};
 }
 
 Task<> Instance::remove()
@@ -302,6 +345,10 @@ Task<> Instance::cleanUp(bool hasRebooted)
     }
     const auto released = co_await m_sandbox.release();
     m_needsCleanUp = !done || !released;
+    if (m_record.pod && m_report && m_report->state == MonitorState::Failed) {
+        m_report->error = monitorError(*m_report).message.toStdString();
+        m_report->state = MonitorState::Exited;
+    }
     if (const auto report = std::exchange(m_report, std::nullopt);
         report && report->state != MonitorState::Failed) {
         const monitor::Status last =

@@ -36,13 +36,20 @@ public:
     /// Whether it has been removed, or its creation has failed.
     bool isRemoved() const { return m_isRemoved; }
 
-    /// Creates and starts the container. Leaves nothing if that fails or `caller` has expired.
+    /// Creates and starts the container. Leaves nothing if that fails or `caller` has expired,
+    /// except that a pod's container that runc cannot start remains, exited and with the error.
     Task<> create(std::weak_ptr<void> caller, bool attaches);
     /// The output FIFO, after create() with `attaches`. Its reader sets the container's pace.
     FileDescriptor takeOutput() { return std::move(m_output); }
     /// Takes over a stored container. The status is current when this returns.
     Task<> recover(bool isCommitted, bool hasRebooted);
     Task<> act(api::ContainerAction action);
+    /// Sends the stop signal once, and SIGKILL at the earliest deadline. Does not wait.
+    void requestStop(int timeoutSeconds) const;
+    /// Redirects the copy of the output to takeOutput(), and opens takeInput() if asked to.
+    Task<> attach(bool withInput);
+    FileDescriptor takeInput() { return std::move(m_input); }
+    void resizeTerminal(int columns, int rows) const;
     /// Call this on monitorExited().
     Task<> handleMonitorExit();
 
@@ -62,6 +69,7 @@ private:
     Task<> launch();
     Task<> stop(int timeoutSeconds);
     Task<> setPaused(bool paused);
+    Task<> openStreams(bool withInput);
     Task<> remove();
     Task<> cleanUp(bool hasRebooted = false);
     Task<> cleanUpAndRestart(bool hasRebooted);
@@ -79,6 +87,7 @@ private:
     /// The last report of the current monitor.
     std::optional<monitor::Status> m_report;
     FileDescriptor m_output;
+    FileDescriptor m_input;
     QTimer m_retryTimer;
     bool m_attaches = false;         ///< the next start creates the output FIFO
     bool m_isRestartPending = false; ///< the restart policy applies, but the start has failed

@@ -24,7 +24,12 @@ struct Process {
     QString workingDirectory;
     QString user; ///< USER[:GROUP]; empty: root
     QStringList capabilities;
-    QD_FIELDS(arguments, environment, workingDirectory, user, capabilities)
+    QList<qint64> groups; ///< in addition to those of `user`
+    bool noNewPrivileges = false;
+    int oomScoreAdjust = 0;
+    QD_FIELDS(
+        arguments, environment, workingDirectory, user, capabilities, groups, noNewPrivileges,
+        oomScoreAdjust)
 };
 
 /// Zero means no limit.
@@ -43,15 +48,40 @@ struct Launch {
     QString restartPolicy; ///< "no", "on-failure" or "always"
     int stopSignal = SIGTERM;
     QString slice;
-    QD_FIELDS(process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice)
+    bool privileged = false; ///< the node's devices, and full access to /proc and /sys
+    bool unconfined = false; ///< no seccomp filter
+    bool input = false;      ///< standard input stays open for attachments
+    bool inputOnce = false;  ///< it ends with the first attachment's input
+    bool terminal = false;
+    QD_FIELDS(
+        process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice, privileged,
+        unconfined, input, inputOnce, terminal)
 };
 
 /// The network namespace and host name that containers join.
 struct SandboxSpec {
-    QString network; ///< "bridge", "host" or "none"
+    QString network; ///< "bridge", "host" or "none"; "pod" for a container that joins another
     QString hostname;
-    QStringList ports; ///< in the syntax of containers::parsePort()
-    QD_FIELDS(network, hostname, ports)
+    QStringList ports;                 ///< in the syntax of containers::parsePort()
+    QString fullName;                  ///< precedes `hostname` in /etc/hosts; may be empty
+    QString extraHosts;                ///< more lines for /etc/hosts
+    std::optional<QString> resolvConf; ///< instead of the node's
+    QD_FIELDS(network, hostname, ports, fullName, extraHosts, resolvConf)
+};
+
+/// What a container joins of its network sandbox.
+struct SandboxAccess {
+    QString hostname;
+    bool usesHostNetwork = false;
+    QString namespacePath;    ///< empty: a new namespace with only a loopback interface
+    QStringList readyHook;    ///< a command that returns once the network works; may be empty
+    QList<Mount> files;       ///< /etc/hosts and the like
+    QString ipcNamespacePath; ///< empty: a new namespace
+    bool usesHostIpc = false;
+    bool usesHostPids = false;
+    QD_FIELDS(
+        hostname, usesHostNetwork, namespacePath, readyHook, files, ipcNamespacePath, usesHostIpc,
+        usesHostPids)
 };
 
 inline constexpr qint64 kMinMemoryBytes = 6 << 20;

@@ -13,17 +13,16 @@ constexpr qint64 kJournalDelayMs = 10'000;
 } // namespace
 
 LogAttachment::LogAttachment(
-    const Instance &instance, const api::ContainerLogs &request, const QString &journalDirectory,
+    const Instance &instance, const LogSelection &selection, const QString &journalDirectory,
     const Clock &clock, QThread &thread)
-    : m_reader(new LogReader(
-          journalDirectory, unitName(instance.record()), request.tail, request.follow))
+    : m_reader(new LogReader(journalDirectory, unitName(instance.record()), selection))
 {
     m_reader->moveToThread(&thread);
     connect(m_reader, &LogReader::chunksRead, this, &LogAttachment::deliver);
     connect(m_reader, &LogReader::failed, this, [this](const Error &error) {
         Q_EMIT finished(fail(error.during(QStringLiteral("Cannot read the journal"))));
     });
-    if (request.follow) {
+    if (selection.follow) {
         connect(&instance, &Instance::changed, this, [this, &instance, &clock] {
             monitor::Status status = instance.status();
             if (instance.isRemoved())

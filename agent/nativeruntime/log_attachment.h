@@ -15,8 +15,8 @@ class LogAttachment : public containers::Attachment {
 public:
     /// The reader lives in `thread`.
     LogAttachment(
-        const Instance &instance, const api::ContainerLogs &request,
-        const QString &journalDirectory, const Clock &clock, QThread &thread);
+        const Instance &instance, const LogSelection &selection, const QString &journalDirectory,
+        const Clock &clock, QThread &thread);
     ~LogAttachment() override;
 
     void write(const QByteArray &) override {}

@@ -3,6 +3,9 @@
 
 #include "agent/nativeruntime/monitor/protocol.h"
 
+#include <QDateTime>
+#include <QTimeZone>
+
 namespace qd::nativeruntime {
 namespace {
 
@@ -19,6 +22,13 @@ JournalQuery monitorQuery(const QString &unit, std::initializer_list<int> priori
     return query;
 }
 
+QByteArray logTimestamp(qint64 us)
+{
+    const QDateTime time = QDateTime::fromSecsSinceEpoch(us / 1'000'000, QTimeZone::utc());
+    return time.toString(u"yyyy-MM-ddTHH:mm:ss.").toLatin1() +
+           QByteArray::number(us % 1'000'000).rightJustified(6, '0') + "000Z ";
+}
+
 } // namespace
 
 QByteArray unframeLine(QByteArray message, bool hasLineEnd)
@@ -31,11 +41,10 @@ QByteArray unframeLine(QByteArray message, bool hasLineEnd)
     return message;
 }
 
-LogReader::LogReader(QString journalDirectory, QString unit, int tail, bool follow)
+LogReader::LogReader(QString journalDirectory, QString unit, const LogSelection &selection)
     : m_journalDirectory(std::move(journalDirectory))
     , m_unit(std::move(unit))
-    , m_tail(tail)
-    , m_follow(follow)
+    , m_selection(selection)
 {
     m_patience.setSingleShot(true);
     connect(&m_patience, &QTimer::timeout, this, &LogReader::advance);
@@ -77,16 +86,17 @@ Result<JournalQuery> LogReader::outputQuery() const
 {
     JournalQuery query =
         monitorQuery(m_unit, {monitor::kStandardOutputPriority, monitor::kStandardErrorPriority});
+    query.sinceUs = m_selection.sinceUs;
     JournalQuery backwards = query;
-    query.follow = m_follow;
-    if (m_tail < 0)
+    query.follow = m_selection.follow;
+    if (m_selection.tail < 0)
         return query;
     // The output starts after the newest entry that is not part of the tail.
     backwards.newestFirst = true;
     const auto reader = JournalReader::open(m_journalDirectory, backwards);
     if (!reader)
         return fail(reader.error());
-    for (qint64 seen = 0; seen <= m_tail;) {
+    for (qint64 seen = 0; seen <= m_selection.tail;) {
         const JournalReader::Step step = (*reader)->next();
         if (step == JournalReader::Step::End)
             return query;
@@ -94,6 +104,7 @@ Result<JournalQuery> LogReader::outputQuery() const
     }
     query.cursor = (*reader)->line().cursor;
     query.afterCursor = true;
+    query.sinceUs = 0;
     return query;
 }
 
@@ -132,10 +143,13 @@ void LogReader::advance()
             chunks.append({{}, isError});
         const QByteArray line =
             unframeLine(reader.field("MESSAGE"), reader.field("_LINE_BREAK").isEmpty());
+        if (m_selection.timestamps && !std::exchange(m_isInLine, !line.endsWith('\n')))
+            chunks.last().bytes += logTimestamp(reader.seenUs());
         chunks.last().bytes += line;
         size += line.size();
     }
-    const bool isLast = step == JournalReader::Step::End && (m_hasExited ? isComplete : !m_follow);
+    const bool isLast =
+        step == JournalReader::Step::End && (m_hasExited ? isComplete : !m_selection.follow);
     if (isLast || !chunks.isEmpty()) {
         m_isRequested = false;
         Q_EMIT chunksRead(chunks, isLast);

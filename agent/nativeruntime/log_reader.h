@@ -14,6 +14,13 @@ struct LogChunk {
     bool isStandardError = false;
 };
 
+struct LogSelection {
+    int tail = -1; ///< the number of lines from the end; negative: all
+    bool follow = false;
+    qint64 sinceUs = 0;
+    bool timestamps = false; ///< each line starts with its time in RFC 3339
+};
+
 /// Reverses monitor::LogFramer for one journal entry. Pure.
 QByteArray unframeLine(QByteArray message, bool hasLineEnd);
 
@@ -21,8 +28,7 @@ QByteArray unframeLine(QByteArray message, bool hasLineEnd);
 class LogReader : public QObject {
     Q_OBJECT
 public:
-    /// `tail` is the number of lines from the end; negative: all.
-    LogReader(QString journalDirectory, QString unit, int tail, bool follow);
+    LogReader(QString journalDirectory, QString unit, const LogSelection &selection);
 
     /// The container has exited, so the log ends. The journal is written asynchronously: reading
     /// waits up to `patienceMs` for the entry `exitMessage`, which follows all output.
@@ -47,12 +53,12 @@ private:
 
     const QString m_journalDirectory;
     const QString m_unit;
-    const int m_tail;
-    const bool m_follow;
+    const LogSelection m_selection;
     Cursor m_output;
     Cursor m_exitEntry;
     QTimer m_patience{this};
     bool m_hasExited = false;
+    bool m_isInLine = false;
     bool m_isRequested = false;
 };
 

@@ -56,12 +56,18 @@ void MonitorLink::send(const QByteArray &command) const
 Result<FileDescriptor> MonitorLink::createOutput() const
 {
     const QString path = m_bundleDirectory + u'/' + QLatin1String(monitor::kOutputFifo);
+    unlink(path.toStdString().c_str());
     if (mkfifo(path.toStdString().c_str(), 0600) != 0)
         return systemError(u"Cannot create", path);
     FileDescriptor fifo = openFifo(m_bundleDirectory, monitor::kOutputFifo, O_RDONLY);
     if (!fifo.isValid())
         return systemError(u"Cannot open", path);
     return fifo;
+}
+
+FileDescriptor MonitorLink::openInput() const
+{
+    return openFifo(m_bundleDirectory, monitor::kInputFifo, O_WRONLY);
 }
 
 /// Returns whether the FIFO has a writer.

@@ -22,8 +22,10 @@ public:
     bool isOpen() const { return m_events.isValid(); }
     /// Does nothing if no monitor runs.
     void send(const QByteArray &command) const;
-    /// Creates and opens the output FIFO, for a monitor that has not started yet.
+    /// Creates and opens the output FIFO, before the monitor starts or is sent "attach".
     Result<FileDescriptor> createOutput() const;
+    /// Invalid if the container has no input, or has closed it.
+    FileDescriptor openInput() const;
 
 Q_SIGNALS:
     /// The status file has changed, or the monitor has exited.

@@ -137,12 +137,20 @@ NativeRuntime::InstancePointer NativeRuntime::add(const Record &record)
 {
     auto instance = std::make_shared<Instance>(*m_services, record);
     m_instances.emplace(record.id, instance);
+    if (record.pod)
+        m_podContainers.insert(record.pod->uid, instance.get());
     connect(instance.get(), &Instance::changed, this, [this, changing = instance.get()] {
+        const std::optional<PodMember> &pod = changing->record().pod;
         if (changing->isRemoved()) {
+            if (pod)
+                m_podContainers.remove(pod->uid, changing);
             m_instances.erase(changing->record().id); // its operation still holds it
             m_images.usageChanged();
         }
-        Q_EMIT changed();
+        if (pod)
+            Q_EMIT podChanged(pod->uid);
+        else
+            Q_EMIT changed();
     });
     connect(instance.get(), &Instance::monitorExited, this, [this, id = record.id] {
         if (const auto exited = find(id))
@@ -155,8 +163,10 @@ NativeRuntime::InstancePointer NativeRuntime::add(const Record &record)
 QList<Container> NativeRuntime::containers() const
 {
     QList<Container> rows;
-    for (const auto &[id, instance] : m_instances)
-        rows.append(instance->container());
+    for (const auto &[id, instance] : m_instances) {
+        if (!instance->record().pod) // their arguments may contain secrets
+            rows.append(instance->container());
+    }
     return rows;
 }
 
@@ -171,7 +181,7 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
     if (!record)
         co_return fail(record.error());
     for (const auto &[id, other] : m_instances) {
-        if (other->record().name == record->name)
+        if (!other->record().pod && other->record().name == record->name)
             co_return fail(
                 code::conflict,
                 QStringLiteral("The name %1 is already in use on this node.").arg(record->name));
@@ -186,6 +196,26 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
     if (request.attach)
         started.output = std::make_unique<RunAttachment>(*instance, instance->takeOutput());
     co_return std::move(started);
+}
+
+Task<> NativeRuntime::runInPod(Record record)
+{
+    const InstancePointer instance = add(record);
+    const auto created = co_await complete(instance, instance->create(instance, false));
+    m_images.usageChanged();
+    co_return created;
+}
+
+Task<std::unique_ptr<containers::Attachment>> NativeRuntime::attach(QString id, bool withInput)
+{
+    const auto found = findRunning(id);
+    if (!found)
+        co_return fail(found.error());
+    Instance &instance = **found;
+    if (const auto attached = co_await complete(*found, instance.attach(withInput)); !attached)
+        co_return fail(attached.error());
+    co_return std::make_unique<RunAttachment>(
+        instance, instance.takeOutput(), instance.takeInput());
 }
 
 Task<> NativeRuntime::act(QString id, api::ContainerAction action)
@@ -209,12 +239,18 @@ Task<QString> NativeRuntime::inspect(QString id)
 Task<std::unique_ptr<containers::Attachment>>
 NativeRuntime::logs(QString id, api::ContainerLogs request)
 {
+    co_return readLog(id, {request.tail, request.follow});
+}
+
+Result<std::unique_ptr<containers::Attachment>>
+NativeRuntime::readLog(const QString &id, const LogSelection &selection)
+{
     const auto instance = find(id);
     if (!instance)
-        co_return fail(instance.error());
+        return fail(instance.error());
     m_logThread.start();
-    co_return std::make_unique<LogAttachment>(
-        **instance, request, m_journalDirectory, m_services->clock, m_logThread);
+    return std::make_unique<LogAttachment>(
+        **instance, selection, m_journalDirectory, m_services->clock, m_logThread);
 }
 
 Task<std::unique_ptr<containers::Attachment>>

@@ -11,6 +11,7 @@
 namespace qd::nativeruntime {
 
 class Instance;
+struct LogSelection;
 struct Record;
 struct Services;
 
@@ -34,6 +35,25 @@ public:
     exec(QString id, api::ContainerExec request) override;
     Task<containers::Counters> counters(QString id) override;
 
+    // For the kubelet. The containers of pods are not among containers().
+
+    /// Null if this node cannot run containers.
+    Services *services() const { return m_services.get(); }
+    QStringList podUids() const { return m_podContainers.uniqueKeys(); }
+    QList<const Instance *> podContainers(const QString &uid) const
+    {
+        return m_podContainers.values(uid);
+    }
+    /// Ends once the process runs or has exited. `record.pod` must be set.
+    Task<> runInPod(Record record);
+    Result<std::unique_ptr<containers::Attachment>>
+    readLog(const QString &id, const LogSelection &selection);
+    /// The streams of the main process from now on. It ends an earlier attachment.
+    Task<std::unique_ptr<containers::Attachment>> attach(QString id, bool withInput);
+
+Q_SIGNALS:
+    void podChanged(const QString &uid);
+
 private:
     using InstancePointer = std::shared_ptr<Instance>;
 
@@ -47,7 +67,8 @@ private:
     const QString m_journalDirectory;
     const QString m_unavailable;
     std::unique_ptr<Services> m_services;
-    std::map<QString, InstancePointer> m_instances; ///< by ID
+    std::map<QString, InstancePointer> m_instances;        ///< by ID
+    QMultiHash<QString, const Instance *> m_podContainers; ///< by pod UID
     QThread m_logThread;
     QObject m_operations; ///< owns the tasks; last, so that they are cancelled first
 };

@@ -46,15 +46,11 @@ QByteArray nodeFile(const char *path)
 Result<void> writeSandboxFiles(const SandboxSetup &setup)
 {
     const QByteArray hostname = setup.spec.hostname.toUtf8();
-    QByteArray hosts = baseHostsFile();
-    QByteArray resolver = nodeFile("/etc/resolv.conf");
-    if (setup.spec.network == u"host") {
-        hosts = nodeFile("/etc/hosts");
-    } else {
-        resolver = containerResolvConf(resolver);
-        if (!resolver.contains("nameserver")) // the node uses the stub of systemd-resolved
-            resolver += containerResolvConf(nodeFile("/run/systemd/resolve/resolv.conf"));
-    }
+    const bool usesHostNetwork = setup.spec.network == u"host";
+    QByteArray hosts = usesHostNetwork ? nodeFile("/etc/hosts") : baseHostsFile();
+    const QByteArray resolver =
+        setup.spec.resolvConf ? setup.spec.resolvConf->toUtf8() : nodeResolvConf(usesHostNetwork);
+    hosts += setup.spec.extraHosts.toUtf8();
     if (setup.spec.network == u"none")
         hosts += "127.0.0.1\t" + hostname + '\n';
     return makeDirectory(setup.layout.sandboxData(setup.id))
@@ -174,8 +170,9 @@ Result<QString> connectSandbox(const SandboxSetup &setup, NodeNetwork *node)
     const QString address = assignedAddress(*bridged);
     // In place, because the file may already be mounted in the container.
     QFile hosts(sandboxDataFile(setup, "hosts"));
+    const QString names = (setup.spec.fullName + u'\t' + setup.spec.hostname).trimmed();
     if (!hosts.open(QIODevice::Append | QIODevice::Unbuffered) ||
-        hosts.write((address + u'\t' + setup.spec.hostname + u'\n').toUtf8()) < 0)
+        hosts.write((address + u'\t' + names + u'\n').toUtf8()) < 0)
         return systemError(u"Cannot write", hosts.fileName());
     return writeFile(sandboxRunFile(setup, monitor::kAddressFile), address.toLatin1()).map([&] {
         return address;
@@ -221,6 +218,16 @@ Result<FileDescriptor> reservePort(const containers::PortMapping &port)
 }
 
 } // namespace
+
+QByteArray nodeResolvConf(bool usesHostNetwork)
+{
+    if (usesHostNetwork)
+        return nodeFile("/etc/resolv.conf");
+    QByteArray resolver = containerResolvConf(nodeFile("/etc/resolv.conf"));
+    if (!resolver.contains("nameserver")) // the node uses the stub of systemd-resolved
+        resolver += containerResolvConf(nodeFile("/run/systemd/resolve/resolv.conf"));
+    return resolver;
+}
 
 NetworkSandbox::NetworkSandbox(
     Layout layout, QThreadPool &workers, NodeNetwork &node, QString id, SandboxSpec spec)

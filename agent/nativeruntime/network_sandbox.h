@@ -18,6 +18,9 @@ struct NodeNetwork {
     std::optional<AddressRange> firewallRange; ///< for which the rules are installed
 };
 
+/// The node's resolv.conf, as a container can use it.
+QByteArray nodeResolvConf(bool usesHostNetwork);
+
 /// A network namespace with its address, published ports, /etc/hosts and resolv.conf. It exists
 /// on the node from create() to release(), independently of this object and of any container.
 class NetworkSandbox {

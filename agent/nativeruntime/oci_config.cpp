@@ -32,8 +32,12 @@ QJsonArray ociMounts(const Launch &launch, const SandboxAccess &sandbox)
             "/dev/pts", "devpts", "nosuid noexec newinstance ptmxmode=0666 mode=0620 gid=5"),
         kernelMount("/dev/shm", "tmpfs", "nosuid noexec nodev mode=1777 size=65536k"),
         kernelMount("/dev/mqueue", "mqueue", "nosuid noexec nodev"),
-        kernelMount("/sys", "sysfs", "nosuid noexec nodev ro"),
-        kernelMount("/sys/fs/cgroup", "cgroup", "nosuid noexec nodev relatime ro")};
+        kernelMount(
+            "/sys", "sysfs", launch.privileged ? "nosuid noexec nodev" : "nosuid noexec nodev ro"),
+        kernelMount(
+            "/sys/fs/cgroup", "cgroup",
+            launch.privileged ? "nosuid noexec nodev relatime"
+                              : "nosuid noexec nodev relatime ro")};
     QList<Mount> binds = launch.mounts;
     for (const Mount &file : sandbox.files) {
         const auto hasSameTarget = [&file](const Mount &one) { return one.target == file.target; };
@@ -55,22 +59,29 @@ QJsonArray ociMounts(const Launch &launch, const SandboxAccess &sandbox)
 QJsonArray ociNamespaces(const SandboxAccess &sandbox)
 {
     QJsonArray namespaces;
-    for (const char *type : {"mount", "pid", "ipc", "uts", "cgroup"})
-        namespaces.append(QJsonObject{{"type", type}});
-    if (sandbox.usesHostNetwork)
-        return namespaces;
-    QJsonObject network{{"type", "network"}};
-    if (!sandbox.namespacePath.isEmpty())
-        network.insert(u"path", sandbox.namespacePath);
-    namespaces.append(network);
+    const auto add = [&namespaces](const char *type, const QString &path = {}) {
+        QJsonObject entry{{"type", type}};
+        if (!path.isEmpty())
+            entry.insert(u"path", path);
+        namespaces.append(entry);
+    };
+    add("mount");
+    if (!sandbox.usesHostPids)
+        add("pid");
+    if (!sandbox.usesHostIpc)
+        add("ipc", sandbox.ipcNamespacePath);
+    add("uts");
+    add("cgroup");
+    if (!sandbox.usesHostNetwork)
+        add("network", sandbox.namespacePath);
     return namespaces;
 }
 
-QJsonObject ociResources(const Limits &limits)
+QJsonObject ociResources(const Limits &limits, bool allowsAllDevices)
 {
     // runc adds the rules for /dev/null, /dev/tty and the other standard devices.
-    const QJsonObject denyAll{{"allow", false}, {"access", "rwm"}};
-    QJsonObject resources{{"devices", QJsonArray{denyAll}}};
+    const QJsonObject allDevices{{"allow", allowsAllDevices}, {"access", "rwm"}};
+    QJsonObject resources{{"devices", QJsonArray{allDevices}}};
     if (limits.memoryBytes > 0)
         resources.insert(u"memory", QJsonObject{{"limit", limits.memoryBytes}, {"swappiness", 0}});
     if (limits.cpuMillicores > 0) {
@@ -118,8 +129,10 @@ QJsonObject ociSeccomp()
 QJsonObject ociProcess(const Process &process, const Credentials &user)
 {
     QJsonArray groups;
-    for (const qint64 group : user.groups)
-        groups.append(group);
+    for (const qint64 group : user.groups + process.groups) {
+        if (!groups.contains(group))
+            groups.append(group);
+    }
     const QJsonArray capabilities = QJsonArray::fromStringList(process.capabilities);
     QJsonObject sets{{"bounding", capabilities}};
     if (user.uid == 0) {
@@ -134,33 +147,44 @@ QJsonObject ociProcess(const Process &process, const Credentials &user)
         {"cwd", process.workingDirectory},
         {"user", QJsonObject{{"uid", user.uid}, {"gid", user.gid}, {"additionalGids", groups}}},
         {"capabilities", sets},
-        {"oomScoreAdj", 0}};
+        {"noNewPrivileges", process.noNewPrivileges},
+        {"oomScoreAdj", process.oomScoreAdjust}};
 }
 
 QJsonObject ociConfig(
     const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
-    const QString &cgroup)
+    const QString &cgroup, const QJsonArray &devices)
 {
     QJsonObject platform{
         {"namespaces", ociNamespaces(sandbox)},
         {"cgroupsPath", cgroup}, // relative: below the unit's cgroup
-        {"resources", ociResources(launch.limits)},
+        {"resources", ociResources(launch.limits, launch.privileged)},
         {"seccomp", ociSeccomp()},
         {"maskedPaths",
          wordArray("/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
                    "/proc/sched_debug /proc/scsi /proc/timer_list /proc/timer_stats "
                    "/sys/devices/virtual/powercap /sys/firmware")},
         {"readonlyPaths", wordArray("/proc/bus /proc/fs /proc/irq /proc/sys /proc/sysrq-trigger")}};
+    if (launch.unconfined)
+        platform.remove(u"seccomp");
+    if (launch.privileged) {
+        platform.remove(u"maskedPaths");
+        platform.remove(u"readonlyPaths");
+        platform.insert(u"devices", devices);
+    }
     if (!sandbox.usesHostNetwork) // as in Docker, any user may bind low ports and send pings
         platform.insert(
             u"sysctl", QJsonObject{
                            {"net.ipv4.ip_unprivileged_port_start", "0"},
                            {"net.ipv4.ping_group_range", "0 2147483647"}});
+    QJsonObject process = ociProcess(launch.process, user);
+    if (launch.terminal)
+        process.insert(u"terminal", true);
     QJsonObject config{
         {"ociVersion", "1.0.2"},
         {"root", QJsonObject{{"path", "rootfs"}, {"readonly", launch.readOnlyRoot}}},
         {"hostname", sandbox.hostname},
-        {"process", ociProcess(launch.process, user)},
+        {"process", process},
         {"mounts", ociMounts(launch, sandbox)},
         {"linux", platform}};
     if (!sandbox.readyHook.isEmpty()) {

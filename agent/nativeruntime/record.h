@@ -10,6 +10,17 @@ namespace qd::nativeruntime {
 inline constexpr int kRecordVersion = 1;
 inline constexpr qsizetype kMaxRecordBytes = 16 << 20;
 
+/// Makes a container one run of a pod's container. The kubelet owns its sandbox and restarts it.
+struct PodMember {
+    QString uid;
+    QString container;
+    int attempt = 0;  ///< the restart count
+    int failures = 0; ///< the step of the restart back-off
+    QString sandbox;  ///< differs for each sandbox that the pod has had
+    SandboxAccess access;
+    QD_FIELDS(uid, container, attempt, failures, sandbox, access)
+};
+
 struct Record {
     int version = kRecordVersion;
     QString id;
@@ -20,7 +31,8 @@ struct Record {
     QDateTime created;
     Launch launch;
     SandboxSpec sandbox;
-    QD_FIELDS(version, id, name, image, imageDigest, imageRoot, created, launch, sandbox)
+    std::optional<PodMember> pod;
+    QD_FIELDS(version, id, name, image, imageDigest, imageRoot, created, launch, sandbox, pod)
 };
 
 QByteArray encodeRecord(const Record &record);

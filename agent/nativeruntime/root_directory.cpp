@@ -65,6 +65,26 @@ Result<FileDescriptor> RootDirectory::openDirectory(const QString &path) const
     return resolve(path, O_DIRECTORY);
 }
 
+Result<FileDescriptor> RootDirectory::openOrCreate(const QString &path) const
+{
+    struct stat root {};
+    fstat(m_root.get(), &root);
+    QString prefix = QStringLiteral(".");
+    auto current = resolve(prefix, 0);
+    for (const QString &name : path.split(u'/', Qt::SkipEmptyParts)) {
+        if (!current)
+            break;
+        prefix += u'/' + name;
+        const bool isNew = mkdirat(current->get(), QFile::encodeName(name).constData(), 0700) == 0;
+        current = resolve(prefix, isNew ? O_DIRECTORY : 0);
+        if (isNew && current)
+            chmod(
+                ("/proc/self/fd/" + std::to_string(current->get())).c_str(),
+                root.st_mode & ALLPERMS);
+    }
+    return current;
+}
+
 Result<Credentials> RootDirectory::lookUpUser(const QString &spec) const
 {
     const auto passwd = readFile(QStringLiteral("/etc/passwd"), kMaxAccountFileBytes);

@@ -17,6 +17,9 @@ public:
     Result<QByteArray> readFile(const QString &path, qsizetype maxBytes) const;
     /// An O_PATH descriptor. Error code::notFound also if the path is not a directory.
     Result<FileDescriptor> openDirectory(const QString &path) const;
+    /// An O_PATH descriptor of any type of file. What is missing of the path is created as
+    /// directories with the root's mode.
+    Result<FileDescriptor> openOrCreate(const QString &path) const;
     /// Resolves USER[:GROUP] with the account files in this root; they may be missing.
     Result<Credentials> lookUpUser(const QString &spec) const;
 

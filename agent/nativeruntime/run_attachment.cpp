@@ -6,13 +6,52 @@
 
 namespace qd::nativeruntime {
 
-RunAttachment::RunAttachment(const Instance &instance, FileDescriptor fifo)
-    : m_fifo(std::move(fifo))
+RunAttachment::RunAttachment(const Instance &instance, FileDescriptor fifo, FileDescriptor input)
+    : m_instance(&instance)
+    , m_input(std::move(input))
+    , m_fifo(std::move(fifo))
     , m_notifier(m_fifo.get(), QSocketNotifier::Read)
 {
     connect(&m_notifier, &QSocketNotifier::activated, this, &RunAttachment::readFrames);
     connect(&instance, &Instance::changed, this, [this, &instance] { noteStatus(instance); });
     noteStatus(instance);
+    if (m_input.isValid()) {
+        std::signal(SIGPIPE, SIG_IGN); // the container may close its input
+        m_inputNotifier.setSocket(m_input.get());
+        connect(&m_inputNotifier, &QSocketNotifier::activated, this, &RunAttachment::flushInput);
+    }
+}
+
+void RunAttachment::write(const QByteArray &bytes)
+{
+    m_pendingInput += bytes;
+    QMetaObject::invokeMethod(this, &RunAttachment::flushInput, Qt::QueuedConnection);
+}
+
+void RunAttachment::closeInput()
+{
+    m_isInputClosing = true;
+    write({});
+}
+
+void RunAttachment::resize(int columns, int rows)
+{
+    if (m_instance)
+        m_instance->resizeTerminal(columns, rows);
+}
+
+void RunAttachment::flushInput()
+{
+    qint64 written =
+        ::write(m_input.get(), m_pendingInput.constData(), size_t(m_pendingInput.size()));
+    if (written < 0) // input that the container does not read is dropped
+        written = errno == EAGAIN ? 0 : m_pendingInput.size();
+    m_pendingInput.remove(0, written);
+    m_inputNotifier.setEnabled(!m_pendingInput.isEmpty());
+    if (m_isInputClosing && m_pendingInput.isEmpty())
+        m_input.reset();
+    if (written > 0)
+        Q_EMIT inputWritten(written);
 }
 
 void RunAttachment::setPaused(bool paused)
@@ -46,8 +85,11 @@ void RunAttachment::readFrames()
         if (m_isComplete && m_exitCode)
             Q_EMIT finished(m_exitCode);
         else if (m_hasFinished)
-            Q_EMIT finished(
-                fail(code::io, QStringLiteral("The monitor exited before the end of the output.")));
+            Q_EMIT finished(fail(
+                code::io,
+                m_instance && m_instance->record().pod
+                    ? QStringLiteral("Another client has attached, or the monitor has exited.")
+                    : QStringLiteral("The monitor exited before the end of the output.")));
         return;
     }
     m_buffer.append(bytes, size);

@@ -18,6 +18,7 @@ struct SupervisorOptions {
     std::string dataDirectory;   ///< the overlay's `lower`, `upper` and `work`
     std::string restartPolicy;   ///< "no", "on-failure" or "always"
     int stopSignal = 0;
+    bool hasTerminal = false;
 };
 
 /// Runs a container until it is stopped or its restart policy ends it. Returns the exit status.

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <string>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 namespace qd::monitor {
 
@@ -52,6 +53,27 @@ inline SocketMessage receiveMessage(int socket)
     if (const cmsghdr *rights = CMSG_FIRSTHDR(&header); rights && rights->cmsg_type == SCM_RIGHTS)
         memcpy(&descriptor, CMSG_DATA(rights), sizeof descriptor);
     return {std::string(buffer, size_t(size)), FileDescriptor(descriptor)};
+}
+
+inline constexpr const char *kConsoleSocket = "console";
+
+/// runc sends the terminal's master to this socket. Its path is relative, so it is never too long.
+inline FileDescriptor listenForTerminal()
+{
+    FileDescriptor listener(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    memcpy(address.sun_path, kConsoleSocket, strlen(kConsoleSocket) + 1);
+    if (bind(listener.get(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0)
+        listen(listener.get(), 1);
+    return listener;
+}
+
+/// Call this after runc has exited.
+inline FileDescriptor acceptTerminal(const FileDescriptor &listener)
+{
+    const FileDescriptor connection(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    return receiveMessage(connection.get()).descriptor;
 }
 
 } // namespace qd::monitor

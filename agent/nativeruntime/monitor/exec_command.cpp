@@ -10,24 +10,9 @@
 #include <poll.h>
 #include <set>
 #include <sys/prctl.h>
-#include <sys/un.h>
 
 namespace qd::monitor {
 namespace {
-
-constexpr const char *kConsoleSocket = "console";
-
-/// runc sends the terminal's master to this socket. Its path is relative, so it is never too long.
-FileDescriptor listenForTerminal()
-{
-    FileDescriptor listener(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    memcpy(address.sun_path, kConsoleSocket, strlen(kConsoleSocket) + 1);
-    if (bind(listener.get(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0)
-        listen(listener.get(), 1);
-    return listener;
-}
 
 /// Repeats until a pass finds no new process, because a process may fork meanwhile.
 void killSession(pid_t leader)
@@ -82,10 +67,8 @@ pid_t startCommand(const RuncContainer &container, bool hasTerminal)
         return 0;
     const pid_t pid = atoi(readSmallFile("pid").c_str());
     SocketMessage started{kExecStarted, {}};
-    if (hasTerminal) {
-        const FileDescriptor connection(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
-        started.descriptor = receiveMessage(connection.get()).descriptor;
-    }
+    if (hasTerminal)
+        started.descriptor = acceptTerminal(listener);
     if (pid > 0)
         sendMessage(kExecChannel, std::move(started));
     return pid;

@@ -28,9 +28,14 @@ int awaitNetwork(const std::string &directory)
 int main(int argc, char **argv)
 {
     const std::vector<std::string> words(argv + 1, argv + argc);
-    if (words.size() == 8 && words[0] == "run")
+    if ((words.size() == 8 || words.size() == 9) && words[0] == "run")
         return qd::monitor::supervise(
-            {{words[1], words[2], words[3]}, words[4], words[5], words[6], atoi(words[7].c_str())});
+            {{words[1], words[2], words[3]},
+             words[4],
+             words[5],
+             words[6],
+             atoi(words[7].c_str()),
+             words.back() == "terminal"});
     if (words.size() == 6 && words[0] == "exec")
         return qd::monitor::execute(
             {words[1], words[2], words[3]}, words[4], words[5] == "terminal");

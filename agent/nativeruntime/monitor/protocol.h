@@ -15,10 +15,17 @@ namespace qd::monitor {
 inline constexpr const char *kStatusFile = "status";
 /// A FIFO. The monitor writes a byte after each status change, and holds it open until it exits.
 inline constexpr const char *kEventsFifo = "events";
-/// A FIFO of lines: "stop SECONDS", "kill", "pause" or "resume".
+/// A FIFO of lines: "stop SECONDS", "kill", "pause", "resume", "resize COLUMNS ROWS", "attach"
+/// (reopen kOutputFifo and report the status) or "release-input".
 inline constexpr const char *kControlFifo = "control";
-/// A FIFO of OutputFrames. It exists only if the agent has attached before the first start.
+/// A FIFO of OutputFrames. It exists only if the agent has attached.
 inline constexpr const char *kOutputFifo = "output";
+/// A FIFO for standard input, if the container has any. The monitor is a writer until
+/// "release-input"; after that, the input ends when the agent closes it.
+inline constexpr const char *kInputFifo = "input";
+
+/// With the container's ID, the name of its cgroup below the unit's.
+inline constexpr const char *kCgroupPrefix = "container-";
 
 /// Precedes `size` bytes of output. Without an End frame, the output is incomplete.
 struct OutputFrame {
@@ -60,8 +67,9 @@ struct Status {
     int restarts = 0;
     int64_t startedMs = 0;
     int64_t finishedMs = 0;
-    std::string error;    ///< of the last start or command
-    bool wasLost = false; ///< set by the agent: the monitor ended without reporting the exit
+    std::string error;         ///< of the last start or command
+    bool wasLost = false;      ///< set by the agent: the monitor ended without reporting the exit
+    bool wasOomKilled = false; ///< stored only if set
 
     bool operator==(const Status &) const = default;
 };
@@ -71,7 +79,7 @@ inline std::string formatStatus(const Status &status)
     std::ostringstream out;
     out << kStatusVersion << ' ' << int(status.state) << ' ' << status.serial << ' ' << status.pid
         << ' ' << status.exitCode << ' ' << status.restarts << ' ' << status.startedMs << ' '
-        << status.finishedMs << ' ' << status.wasLost << '\n'
+        << status.finishedMs << ' ' << status.wasLost << (status.wasOomKilled ? " 1\n" : "\n")
         << status.error;
     return out.str();
 }
@@ -84,6 +92,8 @@ inline std::optional<Status> parseStatus(const std::string &text)
     int state = 0;
     in >> version >> state >> status.serial >> status.pid >> status.exitCode >> status.restarts >>
         status.startedMs >> status.finishedMs >> status.wasLost;
+    if (in.peek() == ' ')
+        in >> status.wasOomKilled;
     if (!in || in.peek() != '\n' || version != kStatusVersion || state < 0 ||
         state > int(Status::State::Failed) || status.pid < 0)
         return std::nullopt;

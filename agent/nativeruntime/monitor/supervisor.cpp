@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/monitor/commands.h"
+#include "agent/nativeruntime/monitor/container_input.h"
+#include "agent/nativeruntime/monitor/descriptor_passing.h"
 #include "agent/nativeruntime/monitor/log_framer.h"
 #include "agent/nativeruntime/monitor/output_copy.h"
 #include "agent/nativeruntime/monitor/process.h"
@@ -51,6 +53,30 @@ void logNotice(const std::string &text)
     writeFully(STDOUT_FILENO, LogFramer(kMonitorPriority).add(text + '\n'));
 }
 
+/// The monitor's cgroup in the hierarchy whose line in /proc/self/cgroup has `marker` before it.
+std::optional<std::string> ownCgroup(const std::string &marker)
+{
+    const std::string groups = '\n' + readSmallFile("/proc/self/cgroup");
+    const size_t line = groups.find(marker);
+    if (line == std::string::npos)
+        return std::nullopt;
+    const size_t start = line + marker.size();
+    return groups.substr(start, groups.find('\n', start) - start);
+}
+
+/// Whether the kernel has killed a process of the container for lack of memory.
+bool hasOomKills(const std::string &id)
+{
+    const std::string name = kCgroupPrefix + id;
+    const auto legacy = ownCgroup(":memory:");
+    const std::string events = readSmallFile(
+        legacy ? "/sys/fs/cgroup/memory" + *legacy + '/' + name + "/memory.oom_control"
+               : "/sys/fs/cgroup" + ownCgroup("\n0::").value_or("") + "/../" + name +
+                     "/memory.events");
+    return events.find("\noom_kill ") != std::string::npos &&
+           events.find("\noom_kill 0\n") == std::string::npos;
+}
+
 /// Makes runc create the container's cgroup below the unit's.
 void prepareCgroups()
 {
@@ -60,13 +86,10 @@ void prepareCgroups()
     if (access("/sys/fs/cgroup/cgroup.controllers", F_OK) != 0)
         return;
     // On cgroup v2, runc creates a sibling of its own cgroup, and only leaves may have processes.
-    const std::string groups = '\n' + readSmallFile("/proc/self/cgroup");
-    const size_t line = groups.find("\n0::");
-    if (line == std::string::npos)
+    const auto own = ownCgroup("\n0::");
+    if (!own)
         return;
-    const size_t start = line + 4;
-    const std::string leaf =
-        "/sys/fs/cgroup" + groups.substr(start, groups.find('\n', start) - start) + "/monitor";
+    const std::string leaf = "/sys/fs/cgroup" + *own + "/monitor";
     mkdir(leaf.c_str(), 0755);
     const FileDescriptor members(open((leaf + "/cgroup.procs").c_str(), O_WRONLY | O_CLOEXEC));
     writeFully(members.get(), "0");
@@ -123,6 +146,7 @@ private:
         {{{}, LogFramer(kStandardOutputPriority), OutputFrame::Kind::StandardOutput},
          {{}, LogFramer(kStandardErrorPriority), OutputFrame::Kind::StandardError}}};
     OutputCopy m_copy;
+    ContainerInput m_input;
     Status m_status;
     pid_t m_child = 0; ///< runc during a start, then the container's first process
     FileDescriptor m_childExit;
@@ -135,6 +159,7 @@ private:
 Supervisor::Supervisor(SupervisorOptions options)
     : m_options(std::move(options))
     , m_copy(m_options.bundleDirectory + '/' + kOutputFifo)
+    , m_input(m_options.bundleDirectory + '/' + kInputFifo)
 {
     const auto openFifo = [this](const char *name) {
         const std::string path = m_options.bundleDirectory + '/' + name;
@@ -203,7 +228,12 @@ bool Supervisor::start()
     const std::string pidFile = m_options.bundleDirectory + "/pid";
     Spawn spawn =
         runc({"run", "--detach", "--bundle", m_options.bundleDirectory, "--pid-file", pidFile});
-    spawn.descriptors = {-1, out.writer.get(), err.writer.get()};
+    spawn.descriptors = {m_input.reader(), out.writer.get(), err.writer.get()};
+    FileDescriptor listener;
+    if (m_options.hasTerminal && chdir(m_options.bundleDirectory.c_str()) == 0) {
+        listener = listenForTerminal();
+        spawn.arguments.insert(spawn.arguments.end() - 1, {"--console-socket", kConsoleSocket});
+    }
     m_child = spawnProcess(std::move(spawn));
     if (m_child < 0) {
         m_status.error = withErrno("Cannot run " + m_options.container.program);
@@ -219,6 +249,11 @@ bool Supervisor::start()
         if (m_status.error.empty())
             m_status.error = m_isStopping ? "Stopped while starting" : "runc failed";
         return false;
+    }
+    if (m_options.hasTerminal) {
+        out.reader = acceptTerminal(listener);
+        setNonBlocking(out.reader);
+        m_input.setTerminal(out.reader);
     }
     m_outputs[0].pipe = std::move(out.reader);
     m_outputs[1].pipe = std::move(err.reader);
@@ -240,6 +275,7 @@ void Supervisor::finishRun(int exitCode)
     m_status.pid = 0;
     m_status.exitCode = exitCode;
     m_status.finishedMs = wallMs();
+    m_status.wasOomKilled = exitCode != 0 && hasOomKills(m_options.container.id);
     for (Output &output : m_outputs) {
         relay(output, kMaxPipeBytes);
         writeFully(STDOUT_FILENO, output.framer.flush());
@@ -280,7 +316,8 @@ void Supervisor::waitForEvents()
         {m_control.get(), POLLIN, 0},
         {m_signals.get(), POLLIN, 0},
         {m_childExit.get(), POLLIN, 0},
-        {isBehind ? m_copy.descriptor() : -1, POLLOUT, 0}};
+        {isBehind ? m_copy.descriptor() : -1, POLLOUT, 0},
+        m_input.watched()};
     poll(watched, std::size(watched), timeoutMs);
     for (size_t i = 0; i < m_outputs.size(); ++i) {
         if (watched[i].revents & POLLIN)
@@ -290,6 +327,8 @@ void Supervisor::waitForEvents()
     }
     if (watched[5].revents != 0)
         m_copy.flush();
+    if (watched[6].revents != 0)
+        m_input.advance(watched[6].revents);
     if (watched[2].revents != 0)
         readCommands();
     if (watched[3].revents != 0 && !readAvailable(m_signals.get(), kReadBytes).empty())
@@ -316,10 +355,20 @@ void Supervisor::readCommands()
     std::istringstream commands(readAvailable(m_control.get(), kReadBytes));
     for (std::string verb; commands >> verb;) {
         int seconds = 0;
-        if (verb == "kill" || (verb == "stop" && commands >> seconds))
+        unsigned short columns = 0;
+        unsigned short rows = 0;
+        if (verb == "kill" || (verb == "stop" && commands >> seconds)) {
             stop(std::chrono::seconds(seconds));
-        else if (verb == "pause" || verb == "resume")
+        } else if (verb == "pause" || verb == "resume") {
             setPaused(verb == "pause");
+        } else if (verb == "attach" && m_status.pid > 0) {
+            m_copy = OutputCopy(m_options.bundleDirectory + '/' + kOutputFifo);
+            publish(m_status.state);
+        } else if (verb == "release-input") {
+            m_input.release();
+        } else if (verb == "resize" && commands >> columns >> rows) {
+            m_input.resize(columns, rows);
+        }
     }
 }
 

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "agent/nativeruntime/launch.h"
+
+/// Translates a pod's spec for the native runtime.
+namespace qd::kube::kubelet {
+
+struct NodeFacts {
+    QString hostname;
+    QByteArray resolvConf;    ///< as the pod's network can use it
+    quint64 capabilities = 0; ///< the agent's bounding set
+    qint64 memoryBytes = 0;
+};
+
+struct VolumeMount {
+    QJsonObject volume;
+    QString subPath; ///< empty: the whole volume
+    QString target;
+    bool readOnly = false;
+};
+
+struct ContainerPlan {
+    nativeruntime::Launch launch; ///< its mounts are only the volumes that the image declares
+    QList<VolumeMount> mounts;
+};
+
+nativeruntime::SandboxSpec planPodSandbox(const QJsonObject &pod, const NodeFacts &node);
+
+/// `image` is the "config" object of the image. An error is a CreateContainerConfigError.
+Result<ContainerPlan> planContainer(
+    const PodInputs &inputs, const QJsonObject &container, const QJsonObject &image,
+    const NodeFacts &node);
+
+QString podSlice(const QString &uid);
+
+} // namespace qd::kube::kubelet

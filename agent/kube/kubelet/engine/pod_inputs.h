@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/state.h"
+
+#include <QHash>
+
+/// What a pod reads from other objects and from itself: variables, files and credentials. Error
+/// messages have the kubelet's wording and contain no values.
+namespace qd::kube::kubelet {
+
+inline constexpr qsizetype kMaxEnvironmentBytes = 2 << 20;
+
+struct PodInputs {
+    const State &state;
+    QJsonObject pod;
+    QString hostIp;
+    QString podIp;
+};
+
+using Variables = QHash<QString, QString>;
+
+/// Replaces $(NAME) and "$$". Unknown references stay. It stops a little above the limit of the
+/// environment, because each reference can multiply the size.
+QString expandVariables(const QString &text, const Variables &variables);
+
+/// Service variables, envFrom and env.
+Result<Variables> containerVariables(const PodInputs &inputs, const QJsonObject &container);
+
+struct ProjectedFile {
+    QByteArray content;
+    int mode = 0;
+};
+/// By relative path.
+using ProjectedFiles = QMap<QString, ProjectedFile>;
+
+/// Whether the volume is of the type configMap, secret, downwardAPI or projected.
+bool isProjected(const QJsonObject &volume);
+Result<ProjectedFiles> projectVolume(const PodInputs &inputs, const QJsonObject &volume);
+/// Not empty, not absolute, and without NUL or a component "..".
+bool isContainedPath(const QString &path);
+
+/// "USER:PASSWORD" in Base64 by registry, from the pod's imagePullSecrets that exist.
+StringMap pullCredentials(const PodInputs &inputs);
+
+/// The ConfigMaps and Secrets that the functions above may read.
+QList<Key> referencedObjects(const QJsonObject &pod);
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/handlers.h"
+
+#include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "shared/http/exchange.h"
+
+#include <QNetworkProxy>
+#include <QUrl>
+
+namespace qd::kube::kubelet {
+namespace {
+
+std::chrono::milliseconds timerDuration(qint64 seconds)
+{
+    constexpr qint64 kMaxTimerSeconds = 2'000'000;
+    return std::chrono::seconds(std::clamp<qint64>(seconds, 0, kMaxTimerSeconds));
+}
+
+/// The first result of an operation. The waiting task resumes from the event loop, so it may
+/// destroy the operation.
+template <class T>
+class FirstResult {
+public:
+    void set(const Result<T> &result)
+    {
+        if (m_result)
+            return;
+        m_result = result;
+        m_timer.start(0);
+    }
+
+    Task<T> wait(qint64 timeoutSeconds)
+    {
+        if (!m_result && timeoutSeconds > 0)
+            m_timer.start(timerDuration(timeoutSeconds));
+        auto woken = fromCallback<void>(
+            [this](const auto &done) { m_timer.callOnTimeout([done] { done(Result<void>()); }); });
+        co_await woken;
+        if (m_result)
+            co_return *m_result;
+        co_return fail(code::deadline, QStringLiteral("timed out after %1s").arg(timeoutSeconds));
+    }
+
+private:
+    QTimer m_timer;
+    std::optional<Result<T>> m_result;
+};
+
+Result<http::Exchange::Place>
+handlerAddress(const QJsonObject &handler, const QJsonObject &container, const QString &podIp)
+{
+    const QJsonValue port = handler.value(u"port");
+    qint64 number = port.isString() ? port.toString().toInt() : port.toInteger();
+    for (const QJsonObject &named : objectsAt(container, "ports")) {
+        if (named.value(u"name") == port)
+            number = integerAt(named, "containerPort");
+    }
+    if (number < 1 || number > std::numeric_limits<quint16>::max())
+        return fail(
+            code::badInput,
+            QStringLiteral("port \"%1\" not found").arg(port.toVariant().toString()));
+    const QString host = stringAt(handler, "host");
+    if (host.isEmpty() && podIp.isEmpty())
+        return fail(code::unknownOutcome, "the pod has no address");
+    return http::Exchange::Place{host.isEmpty() ? podIp : host, quint16(number)};
+}
+
+QByteArray probeRequest(const QJsonObject &get, const QString &authority, const QByteArray &target)
+{
+    QMap<QByteArray, QByteArray> defaults{
+        {"host", "Host: " + authority.toUtf8().simplified() + "\r\n"},
+        {"user-agent", "User-Agent: kube-probe/1.34\r\n"},
+        {"accept", "Accept: */*\r\n"},
+        {"connection", "Connection: close\r\n"}};
+    QByteArray fields;
+    for (const QJsonObject &header : objectsAt(get, "httpHeaders")) {
+        const QByteArray name = stringAt(header, "name").toUtf8().simplified();
+        defaults.remove(name.toLower());
+        fields += name + ": " +
+                  stringAt(header, "value").toUtf8().replace('\r', ' ').replace('\n', ' ') + "\r\n";
+    }
+    return "GET " + target + " HTTP/1.1\r\n" + defaults.values().join() + fields + "\r\n";
+}
+
+Task<> requestHttp(QJsonObject get, http::Exchange::Place place, qint64 seconds)
+{
+    if (stringAt(get, "scheme") == u"HTTPS") {
+        place.tls = QSslConfiguration::defaultConfiguration();
+        place.tls->setPeerVerifyMode(QSslSocket::VerifyNone); // as in Kubernetes
+    }
+    QByteArray target = QUrl::toPercentEncoding(stringAt(get, "path"), "!$%&'()*+,/:;=?@");
+    if (!target.startsWith('/'))
+        target.prepend('/');
+    const QString authority = QStringLiteral("%1:%2").arg(place.host, QString::number(place.port));
+    FirstResult<int> status;
+    http::Exchange::Ears callbacks;
+    callbacks.head = [&status](const http::AnswerReader::Head &head) { status.set(head.status); };
+    callbacks.part = [](const QByteArray &) {};
+    callbacks.end = [&status](const Result<void> &end) { status.set(end.map([] { return 0; })); };
+    const http::Exchange exchange(
+        place, probeRequest(get, authority, target), {0, 0, 0}, callbacks);
+    const auto code = co_await status.wait(seconds);
+    if (!code)
+        co_return fail(code.error()
+                           .during(QStringLiteral("Get \"%1://%2%3\"")
+                                       .arg(
+                                           QLatin1String(place.tls ? "https" : "http"), authority,
+                                           QLatin1String(target)))
+                           .as(qd::code::unreachable));
+    if (*code < 200 || *code >= 400)
+        co_return fail(
+            qd::code::io, QStringLiteral("HTTP probe failed with statuscode: %1").arg(*code));
+    co_return {};
+}
+
+Task<> connectTcp(http::Exchange::Place place, qint64 seconds)
+{
+    FirstResult<void> connected;
+    QTcpSocket socket;
+    socket.setProxy(QNetworkProxy::NoProxy);
+    QObject::connect(&socket, &QTcpSocket::connected, [&connected] { connected.set({}); });
+    QObject::connect(&socket, &QTcpSocket::errorOccurred, [&connected, &socket] {
+        connected.set(fail(code::unreachable, socket.errorString().toLower()));
+    });
+    socket.connectToHost(place.host, place.port);
+    const auto outcome = co_await connected.wait(seconds);
+    if (!outcome)
+        co_return fail(outcome.error().during(
+            QStringLiteral("dial tcp %1:%2").arg(place.host, QString::number(place.port))));
+    co_return {};
+}
+
+Task<> runCommand(containers::Runtime *runtime, Action action)
+{
+    api::ContainerExec request;
+    request.command = stringsAt(action.handler, "exec.command");
+    if (action.seconds > 0) { // in a probe, literal variables are expanded
+        Variables variables;
+        for (const QJsonObject &variable : objectsAt(action.container, "env"))
+            variables.insert(stringAt(variable, "name"), stringAt(variable, "value"));
+        for (QString &word : request.command)
+            word = expandVariables(word, variables);
+    }
+    auto attachment = co_await runtime->exec(action.runId, request);
+    if (!attachment)
+        co_return fail(
+            attachment.error().code == code::badInput ? code::io : code::unknownOutcome,
+            attachment.error().text());
+    const auto output =
+        co_await collectOutput(std::move(*attachment), kMaxProbeOutputBytes, action.seconds);
+    if (!output)
+        co_return fail(output.error().during("command"));
+    if (output->exitCode != 0)
+        co_return fail(code::io, QString::fromUtf8(output->tail));
+    co_return {};
+}
+
+} // namespace
+
+Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp)
+{
+    const QJsonObject &handler = action.handler;
+    if (handler.contains(u"exec"))
+        co_return co_await runCommand(runtime, action);
+    if (handler.contains(u"sleep"))
+        co_return co_await sleepFor(timerDuration(integerAt(handler, "sleep.seconds")));
+    const bool isHttp = handler.contains(u"httpGet");
+    const QJsonObject details = objectAt(
+        handler, isHttp                      ? "httpGet"
+                 : handler.contains(u"grpc") ? "grpc"
+                                             : "tcpSocket");
+    const auto place = handlerAddress(details, action.container, podIp);
+    if (!place)
+        co_return fail(place.error());
+    auto request =
+        isHttp ? requestHttp(details, *place, action.seconds) : connectTcp(*place, action.seconds);
+    co_return co_await request;
+}
+
+Task<CollectedOutput> collectOutput(
+    std::unique_ptr<containers::Attachment> attachment, qsizetype maxBytes, qint64 seconds)
+{
+    QByteArray tail;
+    FirstResult<std::optional<int>> end;
+    const QObject receiver;
+    QObject::connect(
+        attachment.get(), &containers::Attachment::output, &receiver,
+        [&tail, maxBytes](const QByteArray &bytes) { tail = (tail + bytes).right(maxBytes); });
+    QObject::connect(
+        attachment.get(), &containers::Attachment::finished, &receiver,
+        [&end](const Result<std::optional<int>> &exitCode) { end.set(exitCode); });
+    const auto exitCode = co_await end.wait(seconds);
+    if (!exitCode)
+        co_return fail(exitCode.error());
+    co_return CollectedOutput{tail, exitCode->value_or(0)};
+}
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/containers/runtime.h"
+#include "agent/kube/kubelet/engine/pod_machine.h"
+
+namespace qd::kube::kubelet {
+
+inline constexpr qsizetype kMaxProbeOutputBytes = 1024;
+
+/// Runs a probe or a lifecycle hook. Error code::unknownOutcome: it could not be run.
+Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp);
+
+struct CollectedOutput {
+    QByteArray tail;
+    int exitCode = 0;
+};
+
+/// Waits for the end of the output. Error: code::deadline after `seconds`, unless that is 0.
+Task<CollectedOutput> collectOutput(
+    std::unique_ptr<containers::Attachment> attachment, qsizetype maxBytes, qint64 seconds);
+
+} // namespace qd::kube::kubelet

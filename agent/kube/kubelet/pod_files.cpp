@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/pod_files.h"
+
+#include "agent/containers/syntax.h"
+#include "agent/kube/core/settings.h"
+#include "agent/nativeruntime/blocking.h"
+#include "agent/nativeruntime/network_sandbox.h"
+#include "agent/nativeruntime/root_directory.h"
+#include "shared/base/text_file.h"
+#include "shared/kube/labels.h"
+#include "shared/kube/quantity.h"
+
+#include <QCryptographicHash>
+#include <QDir>
+#include <QSysInfo>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <thread>
+
+namespace qd::kube::kubelet {
+namespace {
+
+using nativeruntime::makeDirectory;
+using nativeruntime::systemError;
+
+constexpr qsizetype kMaxUidLength = 64;
+constexpr qint64 kSharedMemoryBytes = 64 << 20;
+
+QByteArray nativePath(const QString &path)
+{
+    return QFile::encodeName(path);
+}
+
+bool isInMemory(const QJsonObject &volume)
+{
+    return stringAt(volume, "emptyDir.medium") == u"Memory";
+}
+
+QString volumePath(const PodPaths &paths, const QJsonObject &volume)
+{
+    if (volume.contains(u"hostPath"))
+        return stringAt(volume, "hostPath.path");
+    return (isProjected(volume) || isInMemory(volume) ? paths.run : paths.state) + "/volumes/" +
+           stringAt(volume, "name");
+}
+
+/// `bytes` is 0 for the kernel's default size.
+Result<void> mountMemory(const QString &path, const char *mode, qint64 bytes = 0)
+{
+    const QByteArray options =
+        QByteArray("mode=") + mode + (bytes > 0 ? ",size=" + QByteArray::number(bytes) : "");
+    auto done = makeDirectory(path);
+    if (done && mount(
+                    "tmpfs", nativePath(path).constData(), "tmpfs", MS_NOSUID | MS_NODEV,
+                    options.constData()) != 0)
+        return systemError(u"Cannot mount a tmpfs on", path);
+    return done;
+}
+
+/// Private, so that unmounting it can never unmount anything of the source.
+Result<void> bindMount(const QByteArray &source, const QString &target)
+{
+    const QByteArray path = nativePath(target);
+    if (mount(source.constData(), path.constData(), nullptr, MS_BIND, nullptr) != 0 ||
+        mount(nullptr, path.constData(), nullptr, MS_PRIVATE, nullptr) != 0)
+        return systemError(u"Cannot mount", target);
+    return {};
+}
+
+void unmountAll(const QString &path)
+{
+    while (umount2(nativePath(path).constData(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+    }
+}
+
+Result<void> createIpcNamespace(const QString &path)
+{
+    auto done = nativeruntime::writeFile(path, {});
+    const auto enter = [&] {
+        done = unshare(CLONE_NEWIPC) == 0 ? bindMount("/proc/thread-self/ns/ipc", path)
+                                          : systemError(u"Cannot create the IPC namespace", path);
+    };
+    if (done)
+        std::thread(enter).join();
+    return done;
+}
+
+/// With an fsGroup, that group owns the file and also gets `groupMode`.
+Result<void> setAccess(const QString &path, mode_t mode, mode_t groupMode, const QJsonObject &pod)
+{
+    const qint64 group = integerAt(pod, "spec.securityContext.fsGroup", -1);
+    const QByteArray name = nativePath(path);
+    if (chown(name.constData(), uid_t(-1), gid_t(group)) != 0 ||
+        chmod(name.constData(), group < 0 ? mode : mode | groupMode) != 0)
+        return systemError(u"Cannot set the permissions of", path);
+    return {};
+}
+
+Result<void> prepareHostPath(const QString &path, const QString &type)
+{
+    static const QMap<QString, std::pair<mode_t, const char *>> kinds{
+        {"Directory", {S_IFDIR, "directory"}},
+        {"File", {S_IFREG, "file"}},
+        {"Socket", {S_IFSOCK, "socket file"}},
+        {"CharDevice", {S_IFCHR, "character device"}},
+        {"BlockDevice", {S_IFBLK, "block device"}}};
+    if (const auto parsed = containers::parsePath(path, "hostPath"); !parsed)
+        return fail(parsed.error());
+    const QByteArray name = nativePath(path);
+    if (type == u"FileOrCreate" && !QFileInfo::exists(path))
+        FileDescriptor(open(name.constData(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644))
+            .reset();
+    else if (
+        (type.isEmpty() || type == u"DirectoryOrCreate") && !QFileInfo::exists(path) &&
+        !QDir().mkpath(path))
+        return systemError(u"Cannot create", path);
+    const auto kind = kinds.constFind(QString(type).remove(QStringLiteral("OrCreate")));
+    struct stat about {};
+    if (kind != kinds.constEnd() &&
+        (stat(name.constData(), &about) != 0 || (about.st_mode & S_IFMT) != kind->first))
+        return fail(
+            code::badInput, QStringLiteral("hostPath type check failed: %1 is not a %2")
+                                .arg(path, QLatin1String(kind->second)));
+    return {};
+}
+
+Result<void>
+createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject &volume)
+{
+    const QString path = volumePath(paths, volume);
+    if (!isDnsLabel(stringAt(volume, "name")))
+        return fail(code::badInput, "invalid name");
+    if (volume.contains(u"hostPath"))
+        return prepareHostPath(path, stringAt(volume, "hostPath.type"));
+    if (!isProjected(volume) && !volume.contains(u"emptyDir") && volume.size() > 1)
+        return fail(code::unsupported, "this type of volume is not supported");
+    if (QFileInfo::exists(path))
+        return {};
+    const auto created =
+        isInMemory(volume)
+            ? mountMemory(path, "0777", unitsOf(valueAt(volume, "emptyDir.sizeLimit")))
+            : makeDirectory(path);
+    return created.and_then([&] { return setAccess(path, 0777, S_ISGID, pod); });
+}
+
+/// Identifies the contents, so that an unchanged volume is left alone.
+QString versionName(const ProjectedFiles &files)
+{
+    QCryptographicHash hash(QCryptographicHash::Sha256);
+    for (auto file = files.begin(); file != files.end(); ++file) {
+        hash.addData(
+            file.key().toUtf8() + '\0' + QByteArray::number(file->mode) + ' ' +
+            QByteArray::number(file->content.size()) + ' ');
+        hash.addData(file->content);
+    }
+    return ".." + QString::fromLatin1(hash.result().left(16).toHex());
+}
+
+Result<void>
+writeVersion(const QString &directory, const ProjectedFiles &files, const QJsonObject &pod)
+{
+    auto done = makeDirectory(directory, 0755);
+    for (auto file = files.begin(); done && file != files.end(); ++file) {
+        QString path = directory;
+        for (const QString &name : file.key().split(u'/')) {
+            done = done.and_then([&] { return makeDirectory(path, 0755); });
+            path += u'/' + name;
+        }
+        const FileDescriptor out(open(
+            nativePath(path).constData(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
+            0600));
+        if (done && (!out.isValid() ||
+                     !monitor::writeFully(
+                         out.get(), {file->content.constData(), size_t(file->content.size())})))
+            return systemError(u"Cannot write", path);
+        done = done.and_then([&] {
+            return setAccess(path, mode_t(file->mode) & ACCESSPERMS, S_IRUSR | S_IRGRP, pod);
+        });
+    }
+    return done;
+}
+
+/// The layout of Kubernetes, on which programs that watch their configuration rely: each name is a
+/// link into "..data", which is a link to the current version.
+Result<void>
+writeProjection(const QString &root, const ProjectedFiles &files, const QJsonObject &pod)
+{
+    const auto at = [&root](const QString &name) { return nativePath(root + u'/' + name); };
+    const QString version = versionName(files);
+    if (QFileInfo(QFileInfo(root + "/..data").symLinkTarget()).fileName() != version) {
+        if (auto written = writeVersion(root + u'/' + version, files, pod); !written)
+            return written;
+        unlink(at("..data_tmp").constData());
+        if (symlink(nativePath(version).constData(), at("..data_tmp").constData()) != 0 ||
+            rename(at("..data_tmp").constData(), at("..data").constData()) != 0)
+            return systemError(u"Cannot update", root);
+    }
+    QSet<QString> wanted{version, "..data"};
+    for (auto file = files.begin(); file != files.end(); ++file) {
+        const QString name = file.key().section(u'/', 0, 0);
+        wanted.insert(name);
+        if (symlink(nativePath("..data/" + name).constData(), at(name).constData()) != 0 &&
+            errno != EEXIST)
+            return systemError(u"Cannot update", root);
+    }
+    // Other directories are the mount points of nested volumes.
+    for (const QFileInfo &entry : QDir(root).entryInfoList(
+             QDir::AllEntries | QDir::System | QDir::Hidden | QDir::NoDotAndDotDot)) {
+        if (wanted.contains(entry.fileName()))
+            continue;
+        if (entry.isSymLink())
+            unlink(at(entry.fileName()).constData());
+        else if (entry.fileName().startsWith(u".."))
+            QDir(entry.filePath()).removeRecursively();
+    }
+    return {};
+}
+
+/// Binds the file that was resolved inside the volume, so a container cannot redirect the path.
+Result<void> bindSubPath(const QString &volume, const QString &subPath, const QString &target)
+{
+    const auto file = nativeruntime::RootDirectory::open(volume).and_then(
+        [&](const auto &root) { return root.openOrCreate(subPath); });
+    if (!file)
+        return fail(file.error());
+    struct stat about {};
+    fstat(file->get(), &about);
+    unmountAll(target);
+    ::remove(nativePath(target).constData());
+    return makeDirectory(QFileInfo(target).path())
+        .and_then([&] {
+            return S_ISDIR(about.st_mode) ? makeDirectory(target)
+                                          : nativeruntime::writeFile(target, {});
+        })
+        .and_then(
+            [&] { return bindMount("/proc/self/fd/" + QByteArray::number(file->get()), target); });
+}
+
+} // namespace
+
+bool isPodUid(const QString &text)
+{
+    return !text.isEmpty() && text.size() <= kMaxUidLength &&
+           std::ranges::all_of(text, [](QChar c) {
+               return c == u'-' || (c.unicode() < 128 && c.isLetterOrNumber());
+           });
+}
+
+Error volumeError(const Error &cause, const QString &volume)
+{
+    return cause.during(QStringLiteral("MountVolume.SetUp failed for volume \"%1\" ").arg(volume));
+}
+
+Result<void> savePod(const PodPaths &paths, const QJsonObject &pod)
+{
+    return makeDirectory(paths.state).and_then([&] {
+        return nativeruntime::writeFile(
+            paths.state + "/pod.json",
+            toCompactJson({{"version", kStoredPodVersion}, {"pod", pod}}));
+    });
+}
+
+Result<QJsonObject> loadPod(const PodPaths &paths)
+{
+    const auto stored =
+        readFileBytes(paths.state + "/pod.json", 2 * kMaxObjectBytes).and_then(parseJsonObject);
+    if (!stored)
+        return stored;
+    if (integerAt(*stored, "version") != kStoredPodVersion)
+        return fail(
+            code::unsupported, QStringLiteral("It has format %1, and this agent reads %2")
+                                   .arg(integerAt(*stored, "version"))
+                                   .arg(kStoredPodVersion));
+    if (stringAt(*stored, "pod.metadata.uid") != QFileInfo(paths.state).fileName())
+        return fail(code::corrupt, "It describes another pod");
+    return objectAt(*stored, "pod");
+}
+
+Result<void>
+createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &projections)
+{
+    auto done = makeDirectory(paths.state).and_then([&] { return mountMemory(paths.run, "0700"); });
+    if (done && !boolAt(pod, "spec.hostIPC"))
+        done = createIpcNamespace(paths.ipcNamespace()).and_then([&] {
+            return mountMemory(paths.run + "/shm", "1777", kSharedMemoryBytes);
+        });
+    for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
+        if (const auto created = done ? createPodVolume(paths, pod, volume) : Result<void>();
+            !created)
+            return fail(volumeError(created.error(), stringAt(volume, "name")));
+    }
+    return done.and_then([&] { return writeProjections(paths, pod, projections); });
+}
+
+Result<void>
+writeProjections(const PodPaths &paths, const QJsonObject &pod, const Projections &projections)
+{
+    for (auto volume = projections.begin(); volume != projections.end(); ++volume) {
+        if (const auto written =
+                writeProjection(paths.run + "/volumes/" + volume.key(), *volume, pod);
+            !written)
+            return fail(volumeError(written.error(), volume.key()));
+    }
+    return {};
+}
+
+Result<void> removeVolumes(const PodPaths &paths, bool keepsData)
+{
+    unmountAll(paths.run);
+    // Not recursive: after a failed unmount, it would enter the node's directories.
+    if (rmdir(nativePath(paths.run).constData()) != 0 && errno != ENOENT)
+        return systemError(u"Cannot remove", paths.run);
+    return keepsData ? Result<void>() : nativeruntime::removeTree(paths.state + "/volumes");
+}
+
+Result<QList<nativeruntime::Mount>> prepareRunMounts(
+    const PodPaths &paths, const QJsonObject &pod, const QJsonObject &container,
+    const QString &runId, const ContainerPlan &plan)
+{
+    QMap<QString, nativeruntime::Mount> byTarget; // a directory sorts before its subdirectories
+    const auto add = [&byTarget](const QString &source, const QString &target, bool readOnly) {
+        byTarget.insert(target, {source, target, readOnly});
+    };
+    for (const nativeruntime::Mount &declared : plan.launch.mounts)
+        add(declared.source, declared.target, false);
+    add(boolAt(pod, "spec.hostIPC") ? "/dev/shm" : paths.run + "/shm", "/dev/shm", false);
+    for (qsizetype i = 0; i < plan.mounts.size(); ++i) {
+        const VolumeMount &mount = plan.mounts[i];
+        QString source = volumePath(paths, mount.volume);
+        if (!mount.subPath.isEmpty()) {
+            const QString bound =
+                QStringLiteral("%1/subpaths/%2/%3")
+                    .arg(paths.run, stringAt(container, "name"), QString::number(i));
+            if (const auto done = bindSubPath(std::exchange(source, bound), mount.subPath, bound);
+                !done)
+                return fail(done.error().during(
+                    QStringLiteral(
+                        "failed to prepare subPath for volumeMount \"%1\" of container \"%2\"")
+                        .arg(stringAt(mount.volume, "name"), stringAt(container, "name"))));
+        }
+        add(source, mount.target, mount.readOnly);
+    }
+    const auto target = containers::parsePath(
+        u'/' + container.value(u"terminationMessagePath").toString("/dev/termination-log"),
+        "terminationMessagePath");
+    const auto created =
+        target.and_then([&](const QString &) { return makeDirectory(paths.state + "/messages"); })
+            .and_then([&] { return nativeruntime::writeFile(paths.message(runId), {}, 0666); });
+    if (!created)
+        return fail(created.error());
+    add(paths.message(runId), *target, false);
+    return byTarget.values();
+}
+
+QString readTerminationMessage(const PodPaths &paths, const QString &runId)
+{
+    QFile file(paths.message(runId));
+    if (!file.open(QIODevice::ReadOnly))
+        return {};
+    file.seek(std::max<qint64>(file.size() - kMaxTerminationMessageBytes, 0));
+    return QString::fromUtf8(file.read(kMaxTerminationMessageBytes));
+}
+
+NodeFacts readNodeFacts(bool usesHostNetwork)
+{
+    NodeFacts node{QSysInfo::machineHostName(), nativeruntime::nodeResolvConf(usesHostNetwork)};
+    for (int i = 0; i < std::numeric_limits<quint64>::digits; ++i)
+        node.capabilities |= quint64(prctl(PR_CAPBSET_READ, i) == 1) << i;
+    node.memoryBytes = qint64(sysconf(_SC_PHYS_PAGES)) * sysconf(_SC_PAGESIZE);
+    return node;
+}
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/kubelet/engine/launch_plan.h"
+#include "agent/nativeruntime/layout.h"
+
+/// A pod's directories and mounts. These functions block.
+namespace qd::kube::kubelet {
+
+inline constexpr int kStoredPodVersion = 1;
+inline constexpr qsizetype kMaxTerminationMessageBytes = 4096;
+
+struct PodPaths {
+    PodPaths(const nativeruntime::Layout &layout, const QString &uid)
+        : state(parent(layout) + u'/' + uid)
+        , run(layout.runDirectory + "/kube/pods/" + uid)
+    {
+    }
+    static QString parent(const nativeruntime::Layout &layout)
+    {
+        return layout.stateDirectory + "/kube/pods";
+    }
+
+    QString message(const QString &runId) const { return state + "/messages/" + runId; }
+    QString ipcNamespace() const { return run + "/ipc"; }
+    /// Written last, so it shows that the sandbox is complete. It holds Observation::sandbox.
+    QString marker() const { return run + "/sandbox"; }
+
+    QString state;
+    QString run; ///< a tmpfs
+};
+
+/// The files of each projected volume, by the volume's name.
+using Projections = QMap<QString, ProjectedFiles>;
+
+/// Whether it is safe in a file name and a unit name.
+bool isPodUid(const QString &text);
+
+Error volumeError(const Error &cause, const QString &volume);
+
+Result<void> savePod(const PodPaths &paths, const QJsonObject &pod);
+Result<QJsonObject> loadPod(const PodPaths &paths);
+
+/// Creates the volumes, the IPC namespace and /dev/shm. An emptyDir on disk keeps its files.
+Result<void>
+createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &projections);
+/// Replaces the files of each volume atomically, if they have changed.
+Result<void>
+writeProjections(const PodPaths &paths, const QJsonObject &pod, const Projections &projections);
+/// Removes the run directory with its mounts and, unless `keepsData`, the emptyDir volumes.
+Result<void> removeVolumes(const PodPaths &paths, bool keepsData);
+
+/// All mounts of one run of a container, with its file for the termination message.
+Result<QList<nativeruntime::Mount>> prepareRunMounts(
+    const PodPaths &paths, const QJsonObject &pod, const QJsonObject &container,
+    const QString &runId, const ContainerPlan &plan);
+QString readTerminationMessage(const PodPaths &paths, const QString &runId);
+
+NodeFacts readNodeFacts(bool usesHostNetwork);
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,526 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/pod_worker.h"
+
+#include "agent/images/engine/reference.h"
+#include "agent/kube/kubelet/handlers.h"
+#include "agent/nativeruntime/async.h"
+#include "agent/nativeruntime/blocking.h"
+#include "agent/nativeruntime/log_reader.h"
+#include "shared/base/log.h"
+#include "shared/base/random.h"
+#include "shared/kube/labels.h"
+#include "shared/kube/status.h"
+
+#include <QFileInfo>
+#include <QTimeZone>
+
+namespace qd::kube::kubelet {
+namespace {
+
+using nativeruntime::inWorker;
+
+constexpr std::chrono::seconds kWriteRetryDelay{1};
+constexpr std::chrono::seconds kRemovalRetryDelay{10};
+/// A pod that starts within this time needs one status write.
+constexpr qint64 kPendingReportDelayMs = 300;
+constexpr qint64 kMaxSleepMs = 3'600'000;
+constexpr int kMessageLogLines = 80;
+constexpr qsizetype kMessageLogBytes = 2048;
+constexpr qint64 kMessageLogSeconds = 15;
+/// Of the pod's name, in the name of a container's unit.
+constexpr qsizetype kUnitPodNameLength = 63;
+
+QString randomId()
+{
+    return QString::fromLatin1(SystemRandom::bytes(16).toHex());
+}
+
+Run toRun(const nativeruntime::Instance &instance)
+{
+    using MonitorState = monitor::Status::State;
+    const nativeruntime::Record &record = instance.record();
+    const nativeruntime::PodMember member = record.pod.value_or(nativeruntime::PodMember());
+    const monitor::Status &status = instance.status();
+    Run run{record.id,      member.container, record.image,   record.imageDigest,
+            member.sandbox, member.attempt,   member.failures};
+    run.startedMs = status.startedMs;
+    if (status.state != MonitorState::Exited) {
+        run.state =
+            status.state == MonitorState::Created ? Run::State::Starting : Run::State::Running;
+        return run;
+    }
+    run.state = Run::State::Exited;
+    run.finishedMs = status.finishedMs;
+    run.exitCode = status.exitCode;
+    run.reason = QLatin1String(
+        status.startedMs == 0  ? "StartError"
+        : status.wasLost       ? "Unknown"
+        : status.wasOomKilled  ? "OOMKilled"
+        : status.exitCode == 0 ? "Completed"
+                               : "Error");
+    if (status.startedMs == 0)
+        run.message = QString::fromStdString(status.error);
+    return run;
+}
+
+QJsonObject containerNamed(const QJsonObject &pod, const QString &name)
+{
+    for (const QJsonObject &container : allContainers(pod)) {
+        if (stringAt(container, "name") == name)
+            return container;
+    }
+    return {};
+}
+
+tl::unexpected<Error> failWithReason(const char *reason, const Error &error)
+{
+    return fail(QLatin1String(reason), error.text());
+}
+
+} // namespace
+
+PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
+    : m_node(node)
+    , m_services(*node.runtime.services())
+    , m_uid(stringAt(pod, "metadata.uid"))
+    , m_key(keyOf(Kind::Pod, pod))
+    , m_paths(m_services.layout, m_uid)
+    , m_usesHostNetwork(boolAt(pod, "spec.hostNetwork"))
+    , m_machine(pod)
+    , m_sandbox(makeSandbox())
+    , m_sandboxId(QString::fromStdString(monitor::readSmallFile(m_paths.marker().toStdString())))
+    , m_firstReportMs(node.context.clock.monotonicMs() + kPendingReportDelayMs)
+{
+    if (!m_sandboxId.isEmpty())
+        m_sandbox->adopt();
+    m_timer.setSingleShot(true);
+    m_timer.setTimerType(Qt::PreciseTimer);
+    m_timer.callOnTimeout(this, &PodWorker::advance);
+    schedule();
+}
+
+void PodWorker::update(const QJsonObject &pod)
+{
+    for (const char *field : {"metadata.labels", "metadata.annotations"})
+        m_areVolumesStale |= valueAt(pod, field) != valueAt(m_machine.pod(), field);
+    m_machine.update(pod);
+    schedule();
+}
+
+void PodWorker::orphan()
+{
+    m_machine.orphan();
+    schedule();
+}
+
+void PodWorker::noteInputChange()
+{
+    m_areVolumesStale = true;
+    m_machine.retryNow();
+    schedule();
+}
+
+void PodWorker::schedule()
+{
+    m_timer.start(0);
+}
+
+void PodWorker::advance()
+{
+    const auto observation = observe();
+    if (!observation || m_removing.isRunning())
+        return;
+    const Step step = m_machine.step(*observation);
+    qint64 sleepMs = std::min(
+        step.wakeAtMs.value_or(observation->nowMs + kMaxSleepMs) - observation->nowMs, kMaxSleepMs);
+    const qint64 reportDelayMs = stringAt(m_machine.status(), "phase") == u"Pending"
+                                     ? m_firstReportMs - m_node.context.clock.monotonicMs()
+                                     : 0;
+    if (reportDelayMs > 0)
+        sleepMs = std::min(sleepMs, reportDelayMs);
+    if (step.wakeAtMs || reportDelayMs > 0)
+        m_timer.start(int(sleepMs));
+    for (const PodEvent &event : step.events)
+        record(event);
+    for (const Action &action : step.actions) {
+        perform(action).spawn(&m_tasks, [this, action](const Result<void> &outcome) {
+            m_machine.complete(action, outcome, m_node.context.nowMs());
+            schedule();
+        });
+    }
+    if (m_areVolumesStale && m_node.isSynced && !m_sandboxId.isEmpty())
+        startOnce(m_refreshing, refreshVolumes());
+    // The status is stored first, so that the next agent never reports an older one.
+    if (m_saving.isRunning())
+        return;
+    if (m_machine.isOrphan() && m_machine.isFinished())
+        startOnce(m_removing, removeAll());
+    else if (storedForm() != m_saved)
+        startOnce(m_saving, save());
+    else if (reportDelayMs <= 0 && (needsReport() || needsDeletion()))
+        startOnce(m_reporting, report());
+}
+
+/// Empty while a termination message is being read.
+std::optional<Observation> PodWorker::observe()
+{
+    Observation observation{
+        m_node.context.nowMs(), {}, m_sandboxId, inputs().podIp, m_node.context.nodeIp,
+        m_node.isSynced};
+    bool isComplete = true;
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
+        Run run = toRun(*instance);
+        if (run.state == Run::State::Exited && run.message.isEmpty()) {
+            if (!m_messages.contains(run.id)) {
+                m_messages.insert(run.id, std::nullopt);
+                const QString policy = stringAt(
+                    containerNamed(m_machine.pod(), run.container), "terminationMessagePolicy");
+                readMessage(run.id, run.exitCode != 0 && policy == u"FallbackToLogsOnError")
+                    .spawn(&m_tasks, [this](const Result<void> &) { schedule(); });
+            }
+            isComplete = isComplete && m_messages.value(run.id);
+            run.message = m_messages.value(run.id).value_or(QString());
+        }
+        observation.runs.append(run);
+    }
+    return isComplete ? std::optional(observation) : std::nullopt;
+}
+
+void PodWorker::startOnce(TaskHandle &handle, Task<> task)
+{
+    if (!handle.isRunning())
+        handle = std::move(task).spawn(&m_tasks, [this](const Result<void> &) { schedule(); });
+}
+
+Task<> PodWorker::perform(Action action)
+{
+    switch (action.type) {
+    case Action::Type::CreateSandbox:
+        co_return co_await createSandbox();
+    case Action::Type::ReleaseSandbox:
+        co_return co_await releaseSandbox(false);
+    case Action::Type::Pull:
+        co_return co_await pull(action.container);
+    case Action::Type::Start:
+        co_return co_await start(action);
+    case Action::Type::Remove:
+        co_return co_await removeRun(action.runId);
+    case Action::Type::Stop:
+        for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
+            if (instance->record().id == action.runId)
+                instance->requestStop(int(action.seconds));
+        }
+        co_return {};
+    default:
+        break;
+    }
+    const QString podIp = inputs().podIp;
+    co_return co_await runHandler(&m_node.runtime, action, podIp);
+}
+
+Task<> PodWorker::createSandbox()
+{
+    Projections projections;
+    if (const auto projected = project(projections); !projected)
+        co_return failWithReason("FailedMount", projected.error());
+    const QJsonObject pod = m_machine.pod();
+    // A reboot or a failed attempt may have left parts.
+    auto done = co_await releaseSandbox(true);
+    if (done)
+        done = co_await inWorker(m_services.workers, createVolumes, m_paths, pod, projections);
+    if (!done)
+        co_return failWithReason("FailedMount", done.error());
+    m_sandbox = makeSandbox();
+    done = co_await m_sandbox->create();
+    if (done)
+        done = co_await m_sandbox->connect();
+    const QString id = randomId();
+    done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
+    if (!done) {
+        co_await releaseSandbox(true);
+        co_return failWithReason(
+            "FailedCreatePodSandBox", done.error().during("Failed to create pod sandbox"));
+    }
+    m_sandboxId = id;
+    co_return {};
+}
+
+Task<> PodWorker::releaseSandbox(bool keepsData)
+{
+    m_sandboxId.clear();
+    const bool hasRunDirectory = QFileInfo::exists(m_paths.run);
+    if (keepsData && !hasRunDirectory && !m_sandbox->exists())
+        co_return {};
+    while (m_refreshing.isRunning())
+        co_await sleepFor(std::chrono::milliseconds(10));
+    // The marker goes first, so that the next agent does not adopt half a sandbox.
+    const auto removed = co_await inWorker(m_services.workers, removeVolumes, m_paths, keepsData);
+    const auto released = co_await m_sandbox->release();
+    if (hasRunDirectory && !keepsData)
+        co_await m_services.units.stop(podSlice(m_uid)); // an empty slice that remains is harmless
+    co_return removed ? released : removed;
+}
+
+Task<> PodWorker::pull(QJsonObject container)
+{
+    const QString name = stringAt(container, "name");
+    const QString image = stringAt(container, "image");
+    const QString policy = stringAt(container, "imagePullPolicy");
+    if (const auto reference = images::parseReference(image); !reference)
+        co_return failWithReason("InvalidImageName", reference.error());
+    Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
+    if (policy != u"Always")
+        unpacked = co_await m_node.images.prepare(image, images::PullPolicy::Never);
+    if (unpacked) {
+        record(
+            {false, "Pulled",
+             QStringLiteral("Container image \"%1\" already present on machine").arg(image), name});
+    } else if (policy == u"Never" && unpacked.error().code == code::notFound) {
+        co_return fail(
+            "ErrImageNeverPull",
+            QStringLiteral("Container image \"%1\" is not present with pull policy of Never")
+                .arg(image));
+    } else if (unpacked.error().code == code::notFound) {
+        record({false, "Pulling", QStringLiteral("Pulling image \"%1\"").arg(image), name});
+        const qint64 beganMs = m_node.context.clock.monotonicMs();
+        const StringMap credentials = pullCredentials(inputs());
+        unpacked =
+            co_await m_node.images.prepareWith(image, images::PullPolicy::Always, credentials);
+        const QString seconds =
+            QString::number(double(m_node.context.clock.monotonicMs() - beganMs) / 1000);
+        if (unpacked)
+            record(
+                {false, "Pulled",
+                 QStringLiteral("Successfully pulled image \"%1\" in %2s").arg(image, seconds),
+                 name});
+    }
+    if (!unpacked)
+        co_return failWithReason("ErrImagePull", unpacked.error());
+    m_pulled.insert(name, *unpacked);
+    co_return {};
+}
+
+Task<> PodWorker::start(Action action)
+{
+    const char *configError = "CreateContainerConfigError";
+    const QJsonObject pod = m_machine.pod();
+    const QString name = stringAt(action.container, "name");
+    const images::UnpackedImage image = m_pulled.take(name);
+    if (!isDnsLabel(name) || !isDnsSubdomain(m_key.name))
+        co_return fail(configError, "invalid name");
+    if (!m_node.context.cache.isReady() && !referencedObjects(pod).isEmpty())
+        co_return fail(configError, "the ConfigMaps and Secrets have not been loaded yet");
+    const auto plan =
+        planContainer(inputs(), action.container, image.config, readNodeFacts(m_usesHostNetwork));
+    if (!plan)
+        co_return failWithReason(configError, plan.error());
+    nativeruntime::Record run;
+    run.id = randomId();
+    const auto mounts = co_await inWorker(
+        m_services.workers, prepareRunMounts, m_paths, pod, action.container, run.id, *plan);
+    if (!mounts)
+        co_return failWithReason(configError, mounts.error());
+    run.name = m_key.name.left(kUnitPodNameLength) + u'_' + name;
+    run.image = stringAt(action.container, "image");
+    run.imageDigest = image.digest;
+    run.imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
+    run.created = QDateTime::fromMSecsSinceEpoch(m_node.context.nowMs(), QTimeZone::utc());
+    run.launch = plan->launch;
+    run.launch.mounts = *mounts;
+    run.sandbox.network = QLatin1String(m_usesHostNetwork ? "host" : "pod");
+    nativeruntime::SandboxAccess access = m_sandbox->access();
+    access.readyHook.clear();
+    access.ipcNamespacePath = m_paths.ipcNamespace();
+    access.usesHostIpc = boolAt(pod, "spec.hostIPC");
+    access.usesHostPids = boolAt(pod, "spec.hostPID");
+    run.pod =
+        nativeruntime::PodMember{m_uid, name, action.attempt, action.failures, m_sandboxId, access};
+    if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
+        QFile::remove(m_paths.message(run.id));
+        co_return failWithReason("CreateContainerError", started.error());
+    }
+    record({false, "Created", "Created container: " + name, name});
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
+        if (const Run seen = toRun(*instance); seen.id == run.id && seen.reason == u"StartError")
+            record({true, "Failed", "Error: " + seen.message, name});
+        else if (seen.id == run.id)
+            record({false, "Started", "Started container " + name, name});
+    }
+    co_return {};
+}
+
+Task<> PodWorker::removeRun(QString id)
+{
+    api::ContainerAction removal;
+    removal.verb = QStringLiteral("remove");
+    removal.force = true;
+    const auto removed = co_await m_node.runtime.act(id, removal);
+    m_messages.remove(id);
+    QFile::remove(m_paths.message(id));
+    co_return removed;
+}
+
+Task<> PodWorker::readMessage(QString runId, bool fallsBackToLog)
+{
+    QString message = readTerminationMessage(m_paths, runId);
+    if (message.isEmpty() && fallsBackToLog) {
+        if (auto log = m_node.runtime.readLog(runId, {kMessageLogLines})) {
+            const auto output =
+                co_await collectOutput(std::move(*log), kMessageLogBytes, kMessageLogSeconds);
+            message = output ? QString::fromUtf8(output->tail) : QString();
+        }
+    }
+    m_messages.insert(runId, message);
+    co_return {};
+}
+
+/// A volume whose source is gone keeps its files.
+Task<> PodWorker::refreshVolumes()
+{
+    m_areVolumesStale = false;
+    const QJsonObject pod = m_machine.pod();
+    Projections projections;
+    Result<void> done = project(projections);
+    if (!projections.isEmpty()) {
+        const auto written =
+            co_await inWorker(m_services.workers, writeProjections, m_paths, pod, projections);
+        done = done ? written : done;
+    }
+    if (!done)
+        record({true, "FailedMount", done.error().text()});
+    co_return {};
+}
+
+/// A failure is not retried until the next change: a full disk must not block the status.
+Task<> PodWorker::save()
+{
+    m_saved = storedForm();
+    const auto saved = co_await inWorker(m_services.workers, savePod, m_paths, m_saved);
+    if (!saved)
+        qCWarning(lcNode).noquote() << "Pod" << m_key.name << saved.error().text();
+    co_return {};
+}
+
+Task<> PodWorker::report()
+{
+    Api &server = m_node.context.api;
+    Result<void> done;
+    if (needsReport()) {
+        const Mutation mutation = [status = m_machine.status(), isLost = isNodeLost(),
+                                   nowMs = m_node.context.nowMs()](QJsonObject &pod) {
+            applyStatus(pod, status, isLost, nowMs);
+            return Result<void>();
+        };
+        const auto written = co_await server.mutate(m_key, m_uid, mutation);
+        done = written.map([](const ObjectPtr &) {});
+    } else {
+        DeleteOptions options;
+        options.gracePeriodSeconds = 0;
+        options.uid = m_uid;
+        const auto deleted = co_await server.remove(m_key, options);
+        m_isDeletionSent = deleted.has_value();
+        done = deleted.map([](const Removed &) {});
+    }
+    if (!done)
+        co_await sleepFor(kWriteRetryDelay);
+    co_return {};
+}
+
+Task<> PodWorker::removeAll()
+{
+    QStringList ids;
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid))
+        ids += instance->record().id;
+    for (const QString &id : std::as_const(ids))
+        co_await removeRun(id);
+    const auto done =
+        co_await inWorker(m_services.workers, nativeruntime::removeTree, m_paths.state);
+    if (done && m_node.runtime.podContainers(m_uid).isEmpty()) {
+        Q_EMIT removed();
+        co_return {};
+    }
+    qCWarning(lcNode).noquote() << "Cannot remove the files of pod" << m_key.name
+                                << (done ? QString() : done.error().text());
+    co_await sleepFor(kRemovalRetryDelay);
+    co_return {};
+}
+
+bool PodWorker::needsReport() const
+{
+    const ObjectPtr current = m_node.context.state().find(m_key);
+    if (!m_node.isSynced || !current || current->uid != m_uid)
+        return false;
+    QJsonObject wanted = current->json;
+    applyStatus(wanted, m_machine.status(), isNodeLost(), m_node.context.nowMs());
+    return wanted.value(u"status") != current->json.value(u"status");
+}
+
+bool PodWorker::needsDeletion() const
+{
+    const ObjectPtr current = m_node.context.state().find(m_key);
+    return m_node.isSynced && m_machine.isFinished() && !m_isDeletionSent && current &&
+           current->uid == m_uid && current->deleting;
+}
+
+bool PodWorker::isNodeLost() const
+{
+    const ObjectPtr node = m_node.context.state().find({Kind::Node, {}, m_node.context.nodeName});
+    return node && stringAt(findCondition(node->json, "Ready"), "status") == u"Unknown";
+}
+
+/// The pod with the kubelet's own status, whatever others have written. The conditions of the
+/// readiness gates are left out: no status is reported before they have been read again.
+QJsonObject PodWorker::storedForm() const
+{
+    QJsonObject pod = m_machine.pod();
+    removeAt(pod, "metadata.resourceVersion");
+    removeAt(pod, "metadata.managedFields");
+    pod.insert(u"status", m_machine.status());
+    return pod;
+}
+
+PodInputs PodWorker::inputs() const
+{
+    const QString &nodeIp = m_node.context.nodeIp;
+    const QString podIp = m_usesHostNetwork ? nodeIp : sandbox() ? m_sandbox->address() : QString();
+    return {m_node.context.state(), m_machine.pod(), nodeIp, podIp};
+}
+
+/// Adds the volumes that can be projected, and gives the error of one that cannot.
+Result<void> PodWorker::project(Projections &projections) const
+{
+    Result<void> done;
+    for (const QJsonObject &volume : objectsAt(m_machine.pod(), "spec.volumes")) {
+        if (!isProjected(volume))
+            continue;
+        if (const auto files = projectVolume(inputs(), volume))
+            projections.insert(stringAt(volume, "name"), *files);
+        else
+            done = fail(volumeError(files.error(), stringAt(volume, "name")));
+    }
+    return done;
+}
+
+std::unique_ptr<nativeruntime::NetworkSandbox> PodWorker::makeSandbox() const
+{
+    return std::make_unique<nativeruntime::NetworkSandbox>(
+        m_services.layout, m_services.workers, m_services.network, "pod-" + m_uid,
+        planPodSandbox(m_machine.pod(), readNodeFacts(m_usesHostNetwork)));
+}
+
+void PodWorker::record(const PodEvent &event) const
+{
+    const ObjectPtr pod = m_node.context.state().find(m_key);
+    if (!pod || pod->uid != m_uid)
+        return;
+    const bool isInit = objectsAt(pod->json, "spec.initContainers")
+                            .contains(containerNamed(pod->json, event.container));
+    const QString path =
+        QStringLiteral("spec.%1{%2}")
+            .arg(QLatin1String(isInit ? "initContainers" : "containers"), event.container);
+    m_node.context.events.record(
+        *pod, "kubelet", event.isWarning ? EventType::Warning : EventType::Normal, event.reason,
+        event.message, event.container.isEmpty() ? QString() : path);
+}
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/images/image_service.h"
+#include "agent/kube/core/context.h"
+#include "agent/kube/kubelet/engine/pod_machine.h"
+#include "agent/kube/kubelet/pod_files.h"
+#include "agent/nativeruntime/instance.h"
+#include "agent/nativeruntime/native_runtime.h"
+
+namespace qd::kube::kubelet {
+
+/// What the workers of a node share. It outlives them.
+struct NodeServices {
+    Context context;
+    nativeruntime::NativeRuntime &runtime;
+    images::ImageService &images;
+    /// The cache has been current once since the agent started.
+    bool isSynced = false;
+};
+
+/// Drives the PodMachine of one pod: performs its actions, and stores and reports its status.
+class PodWorker : public QObject {
+    Q_OBJECT
+public:
+    /// Takes over whatever exists of the pod on this node.
+    PodWorker(NodeServices &node, const QJsonObject &pod);
+
+    const Key &key() const { return m_key; }
+    const PodMachine &machine() const { return m_machine; }
+    /// Null if the pod has none.
+    const nativeruntime::NetworkSandbox *sandbox() const
+    {
+        return m_sandboxId.isEmpty() ? nullptr : m_sandbox.get();
+    }
+
+    void update(const QJsonObject &pod);
+    /// The pod's object is gone: stops it and removes everything.
+    void orphan();
+    /// A ConfigMap or Secret that the pod refers to has changed.
+    void noteInputChange();
+    /// Takes a step soon.
+    void schedule();
+
+Q_SIGNALS:
+    /// Nothing is left of an orphan.
+    void removed();
+
+private:
+    void advance();
+    std::optional<Observation> observe();
+    void startOnce(TaskHandle &handle, Task<> task);
+    Task<> perform(Action action);
+    Task<> createSandbox();
+    Task<> releaseSandbox(bool keepsData);
+    Task<> pull(QJsonObject container);
+    Task<> start(Action action);
+    Task<> removeRun(QString id);
+    Task<> readMessage(QString runId, bool fallsBackToLog);
+    Task<> refreshVolumes();
+    Task<> save();
+    Task<> report();
+    Task<> removeAll();
+
+    bool needsReport() const;
+    bool needsDeletion() const;
+    bool isNodeLost() const;
+    QJsonObject storedForm() const;
+    PodInputs inputs() const;
+    Result<void> project(Projections &projections) const;
+    std::unique_ptr<nativeruntime::NetworkSandbox> makeSandbox() const;
+    void record(const PodEvent &event) const;
+
+    NodeServices &m_node;
+    nativeruntime::Services &m_services;
+    const QString m_uid;
+    const Key m_key;
+    const PodPaths m_paths;
+    const bool m_usesHostNetwork;
+    PodMachine m_machine;
+    std::unique_ptr<nativeruntime::NetworkSandbox> m_sandbox;
+    QString m_sandboxId;
+    const qint64 m_firstReportMs;                  ///< for the phase Pending; monotonic
+    QMap<QString, images::UnpackedImage> m_pulled; ///< by container, from Pull to Start
+    /// The termination messages by run; without a value while one is being read.
+    QMap<QString, std::optional<QString>> m_messages;
+    QJsonObject m_saved;
+    bool m_areVolumesStale = true;
+    bool m_isDeletionSent = false;
+    QTimer m_timer;
+    TaskHandle m_refreshing;
+    TaskHandle m_saving;
+    TaskHandle m_reporting;
+    TaskHandle m_removing;
+    QObject m_tasks; ///< last, so that the tasks are cancelled first
+};
+
+} // namespace qd::kube::kubelet
