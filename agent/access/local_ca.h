@@ -37,6 +37,7 @@ public:
 
     /// Valid after load().
     const security::Credentials &credentials() const { return m_credentials; }
+    const Result<security::Authority> &installed() const { return m_authority; }
     /// code::conflict during a rotation, until this node has installed the new CA.
     Result<security::Authority> issuer() const;
     /// The current or the next CA; code::notFound if this node does not have its key.

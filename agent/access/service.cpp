@@ -89,6 +89,7 @@ void Service::enforce()
     m_network.recheck();
     if (m_control)
         m_control->server().recheck();
+    Q_EMIT rulesChanged();
 }
 
 void Service::noteConnections()

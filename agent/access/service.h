@@ -40,6 +40,14 @@ public:
     Result<void> reloadCertificate() { return m_ca.load(); }
     const security::Credentials &credentials() const { return m_ca.credentials(); }
 
+    /// For other listeners that accept the consoles' certificates.
+    rpc::Gate &gate() { return m_gate; }
+    const Result<security::Authority> &installedCa() const { return m_ca.installed(); }
+
+Q_SIGNALS:
+    /// The gate may now refuse a certificate that it has admitted.
+    void rulesChanged();
+
 private:
     void addMethods(rpc::Methods &methods);
     void useCredentials();

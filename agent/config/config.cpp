@@ -343,7 +343,14 @@ QList<Setting> workloadSettings()
                         "flanneld.service has been started (default: auto)"),
          [](Config &c, const QString &v) {
              return oneOf(c.overlay, v, {"auto", "on", "off"});
-         }}};
+         }},
+        {QStringLiteral("kube-port"), own("QD_KUBE_PORT"),
+         QStringLiteral("port of the Kubernetes API, with TLS (default: 6443; 0 disables)"),
+         [](Config &c, const QString &v) { return wholeNumber(c.kubePort, v, 0, 65535); }},
+        {QStringLiteral("kube-insecure-port"), own("QD_KUBE_INSECURE_PORT"),
+         QStringLiteral("port of the Kubernetes API without TLS, on loopback, usually 8080\n"
+                        "(default: 0, disabled)"),
+         [](Config &c, const QString &v) { return wholeNumber(c.kubeInsecurePort, v, 0, 65535); }}};
 }
 
 /// etcd's names beside ours, and settings that only etcd has.

@@ -31,7 +31,9 @@ struct Config {
     quint16 peerPort = 2380;
     quint16 peerOldPort = 7001; ///< members are heard there, too; 0 = not
     quint16 controlPort = 7443;
-    quint16 fleetPort = 49153; ///< fleet's HTTP API; 0 = not there, its local socket neither
+    quint16 fleetPort = 49153;    ///< fleet's HTTP API; 0 = not there, its local socket neither
+    quint16 kubePort = 6443;      ///< the Kubernetes API; 0: off
+    quint16 kubeInsecurePort = 0; ///< the same without TLS, on loopback; 0: off
     int heartbeatMs = 100;
     int electionMs = 1000;
     int snapshotCount = 10'000; ///< entries between snapshots

@@ -17,8 +17,9 @@ inline constexpr quint16 kControlPort = 7443;
 inline constexpr quint16 kOldEtcdPort = 4001;
 inline constexpr quint16 kOldPeerPort = 7001;
 inline constexpr quint16 kFleetPort = 49153;
-inline constexpr std::array kAgentPorts{kEtcdPort,    kPeerPort,    kControlPort,
-                                        kOldEtcdPort, kOldPeerPort, kFleetPort};
+inline constexpr quint16 kKubePort = 6443;
+inline constexpr std::array kAgentPorts{kEtcdPort,    kPeerPort,  kControlPort, kOldEtcdPort,
+                                        kOldPeerPort, kFleetPort, kKubePort};
 /// The ports on which the agent authorizes callers by their uid.
 inline constexpr std::array kHttpPorts{kEtcdPort, kOldEtcdPort, kFleetPort};
 

@@ -68,7 +68,7 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
         enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
     features.push_back(enginelink::startStoreReadyFile(context));
     features.push_back(startNodeUnits(context));
-    features.push_back(startWorkloads(context));
+    features.push_back(startWorkloads(context, core));
     return features;
 }
 

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/config/config.h"
 #include "agent/control/feature.h"
 #include "agent/fleet/http/api.h"
 #include "agent/fleet/service.h"
 #include "agent/update/rebooter.h"
+#include "shared/http/change.h"
+
+namespace qd::access {
+class Service;
+}
 
 namespace qd::node {
 
@@ -13,6 +19,10 @@ struct CoreServices {
     fleet::Service &fleet;
     fleet::v1::Api &fleetApi;
     update::Rebooter &rebooter;
+    access::Service &access;
+    const Config &config;
+    QString address; ///< the node's cluster address
+    std::function<void(const http::Change &)> audit;
 };
 
 /// Starts every feature and registers its control methods.

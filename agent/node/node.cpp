@@ -474,7 +474,7 @@ Result<void> Node::startServices()
     connect(m_services.get(), &Services::restartAsked, this, &Node::restartAsked);
     if (const auto started = startAccess(); !started)
         return started;
-    if (const auto started = m_services->start(); !started)
+    if (const auto started = m_services->start(*m_access); !started)
         return started;
     m_membership->start();
     return {};

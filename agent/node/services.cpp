@@ -240,14 +240,15 @@ Services::~Services()
     m_core.membership.setCallNode({});
 }
 
-Result<void> Services::start()
+Result<void> Services::start(access::Service &access)
 {
     m_core.membership.addMethods(m_control.methods());
     m_features = startFeatures(
         {m_control.methods(), m_core.store, m_control.links(), m_core.clock, m_machineId,
          m_journalFolder, engineSocket(m_config), m_events, m_self.name, m_core.membership,
          workloadSettings(m_config, m_self.address)},
-        {m_fleet, m_fleetApi, m_rebooter});
+        {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
+         [this](const http::Change &change) { m_events.audit(change); }});
     m_events.start();
     addAgentMethods();
     watchBoot();

@@ -16,6 +16,10 @@
 #include "agent/store/public_store.h"
 #include "agent/update/rebooter.h"
 
+namespace qd::access {
+class Service;
+}
+
 namespace qd::node {
 
 /// What a member offers the world once it takes part in consensus: the control protocol, etcd's
@@ -39,7 +43,7 @@ public:
     ~Services() override;
 
     /// code::io: an address that is taken.
-    Result<void> start();
+    Result<void> start(access::Service &access);
     /// code::conflict: something would be forgotten if the agent started anew now.
     Result<void> mayRestart() const;
     control::ControlService &control() { return m_control; }

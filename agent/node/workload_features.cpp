@@ -7,6 +7,7 @@
 #include "agent/membership/identity.h"
 #include "agent/nativeruntime/native_runtime.h"
 #include "agent/network/service.h"
+#include "agent/node/kube_features.h"
 
 #include <unistd.h>
 
@@ -36,6 +37,8 @@ struct Workloads : QObject {
     std::unique_ptr<nativeruntime::NativeRuntime> native;
 
     control::Feature containers;
+
+    control::Feature kubernetes;
 };
 
 } // namespace
@@ -47,7 +50,7 @@ control::WorkloadSettings workloadSettings(const Config &config, const QString &
         whyNoContainers(config), config.overlay};
 }
 
-control::Feature startWorkloads(const control::FeatureContext &context)
+control::Feature startWorkloads(const control::FeatureContext &context, const CoreServices &core)
 {
     auto all = std::make_unique<Workloads>();
     std::vector<containers::Runtime *> runtimes;
@@ -68,6 +71,8 @@ control::Feature startWorkloads(const control::FeatureContext &context)
     runtimes.push_back(all->native.get());
 
     all->containers = std::make_unique<containers::Service>(context, runtimes);
+
+    all->kubernetes = startKubernetes(context, core, *all->native, *all->images);
 
     return all;
 }

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "agent/control/feature.h"
+#include "agent/node/features.h"
 
 namespace qd::node {
 
 /// `address` is the node's cluster address.
 control::WorkloadSettings workloadSettings(const Config &config, const QString &address);
 
-/// Starts the overlay network, the image store and both container runtimes.
-control::Feature startWorkloads(const control::FeatureContext &context);
+/// Starts the overlay network, the image store, both container runtimes and Kubernetes.
+control::Feature startWorkloads(const control::FeatureContext &context, const CoreServices &core);
 
 } // namespace qd::node

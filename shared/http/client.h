@@ -18,6 +18,9 @@ public:
     /// The common name of the certificate by which it has said who it is; empty: it has not, or the
     /// server does not go by certificates.
     virtual QByteArray certificateName() const = 0;
+    /// The certificate whose key the client holds, in DER; empty if it sent none. With
+    /// TlsIdentity::requestsCertificate, its issuer and dates have not been verified.
+    virtual QByteArray certificate() const { return {}; }
     /// The local user or remote host behind it. The first call on a connection does the lookup.
     virtual Peer peer() const { return {}; }
 };

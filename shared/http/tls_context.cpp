@@ -114,6 +114,12 @@ Result<void> present(SSL_CTX *context, const TlsIdentity &identity)
 
 Result<void> demand(SSL_CTX *context, const TlsIdentity &identity)
 {
+    if (identity.requestsCertificate) {
+        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+        SSL_CTX_set_cert_verify_callback(
+            context, [](X509_STORE_CTX *, void *) { return 1; }, nullptr);
+        return {};
+    }
     if (identity.trusted.isEmpty() && identity.trustedPath.isEmpty())
         return {};
     const std::vector<Certificate> authorities = certificatesIn(identity.trusted);
@@ -162,6 +168,11 @@ TlsContext::Stamp TlsContext::stampOfNow() const
 
 void TlsContext::refresh()
 {
+    if (m_source) {
+        if (const auto current = m_source())
+            m_context = current->m_context;
+        return;
+    }
     if (m_paths[0].isEmpty())
         return; // it did not come from files
     const Stamp now = stampOfNow();

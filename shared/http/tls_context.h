@@ -6,6 +6,7 @@
 #include <QByteArray>
 #include <QString>
 #include <array>
+#include <functional>
 #include <memory>
 
 struct ssl_ctx_st;
@@ -20,6 +21,8 @@ struct TlsIdentity {
     QByteArray trusted;
     /// A client's certificate says who it is (Client::certificateName).
     bool namesClients = false;
+    /// Instead of `trusted`: a client may send any certificate, and the handler verifies it.
+    bool requestsCertificate = false;
     /// Where they come from, for the error that names it.
     QString certificatePath;
     QString keyPath;
@@ -41,6 +44,8 @@ public:
     /// Reads the files again if they have changed since. What does not load then leaves things as
     /// they are, and is logged: certificate and key are seldom written in the same moment.
     void refresh();
+    /// For a certificate that is not in a file: refresh() takes the context that `source` returns.
+    void setSource(std::function<Result<TlsContext>()> source) { m_source = std::move(source); }
 
     ssl_ctx_st *get() const { return m_context.get(); }
     bool namesClients() const { return m_namesClients; }
@@ -53,6 +58,7 @@ private:
     std::shared_ptr<ssl_ctx_st> m_context;
     std::array<QString, 3> m_paths; ///< certificate, key, authorities
     Stamp m_stamp{};
+    std::function<Result<TlsContext>()> m_source;
     bool m_namesClients = false;
 };
 

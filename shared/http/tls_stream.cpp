@@ -117,6 +117,17 @@ public:
     {
         return m_context.namesClients() ? commonName(m_session.get()) : QByteArray();
     }
+    QByteArray certificate() const override
+    {
+        X509 *const sent = SSL_get0_peer_certificate(m_session.get());
+        if (sent != nullptr && m_certificate.isEmpty()) {
+            unsigned char *der = nullptr;
+            const int size = i2d_X509(sent, &der);
+            m_certificate = QByteArray(reinterpret_cast<const char *>(der), std::max(size, 0));
+            OPENSSL_free(der);
+        }
+        return m_certificate;
+    }
 
 private:
     static constexpr qsizetype kMost = 1 << 20;
@@ -206,6 +217,7 @@ private:
     Poller &m_poller;
     int m_socket;
     mutable std::optional<Peer> m_peer;
+    mutable QByteArray m_certificate;
     Listener &m_listener;
     TlsContext m_context;
     Session m_session;

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/context.h"
+#include "agent/kube/server/engine/authorization.h"
+#include "shared/http/answer.h"
+#include "shared/http/url.h"
+
+namespace qd::kube::server {
+
+/// A copy of an HTTP request, which outlives the handler's call.
+struct Call {
+    Call(const http::Request &request, http::Answer response);
+
+    /// Refers to this object's members.
+    http::Request request() const;
+    QByteArray header(QByteArrayView name) const;
+
+    http::Answer answer;
+    http::Method method;
+    QByteArray methodName;
+    QByteArray path;
+    QByteArray rawQuery;
+    QByteArray body;
+    std::vector<std::pair<QByteArray, QByteArray>> headers;
+
+    // Set before a handler runs.
+    User user;
+    http::Form query;
+    Route route; ///< `name` is also set by a create
+
+    bool isDryRun = false; ///< set by the handler
+};
+using CallPtr = std::shared_ptr<Call>;
+
+http::Response jsonResponse(int status, const QByteArray &body, const QStringList &warnings = {});
+http::Response jsonResponse(int status, const QJsonObject &body, const QStringList &warnings = {});
+
+/// Cache::sync(). Without a quorum it fails with 503.
+Task<> syncCache(Cache &cache);
+/// The current version of an object, or 404.
+Task<ObjectPtr> findCurrent(Cache &cache, Key key);
+Error expiredError(quint64 revision, const Cache &cache);
+
+/// The body as JSON, YAML or protobuf; empty if there is none.
+Result<QJsonObject> decodeBody(const Call &call);
+/// The same for a body that must be of the route's kind and agree with its namespace and name,
+/// which are filled in if they are missing.
+Result<QJsonObject> decodeObject(const Call &call);
+struct Patch {
+    PatchType type;
+    QJsonValue content;
+};
+Result<Patch> decodePatch(const Call &call);
+
+} // namespace qd::kube::server

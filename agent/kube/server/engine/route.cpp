@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/server/engine/route.h"
+
+#include "shared/http/url.h"
+#include "shared/kube/status.h"
+
+#include <algorithm>
+#include <array>
+
+namespace qd::kube::server {
+namespace {
+
+ApiResource subresourceOf(
+    Kind kind, const QString &name, Endpoint endpoint, const QList<Verb> &verbs,
+    const QString &kindName = {}, const QString &kindGroup = {})
+{
+    const Resource &parent = resourceOf(kind);
+    return {parent.group, parent.plural, name, kindName.isEmpty() ? parent.kindName : kindName,
+            endpoint,     verbs,         kind, parent.has(Resource::Namespaced),
+            kindGroup};
+}
+
+QList<ApiResource> buildApiResources()
+{
+    using enum Verb;
+    const QList<Verb> edit{Get, Patch, Update};
+    const QList<Verb> connect{Create, Get};
+    const QString authentication = "authentication.k8s.io";
+    QList<ApiResource> all;
+    for (const Resource &each : resources()) {
+        QList<Verb> verbs{Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch};
+        if (each.kind == Kind::Namespace)
+            verbs.removeOne(DeleteCollection);
+        all << subresourceOf(each.kind, {}, Endpoint::Object, verbs);
+        if (each.has(Resource::Scale))
+            all << subresourceOf(each.kind, "scale", Endpoint::Scale, edit, "Scale", "autoscaling");
+        if (each.has(Resource::Status))
+            all << subresourceOf(each.kind, "status", Endpoint::Status, edit);
+    }
+    all << subresourceOf(Kind::Namespace, "finalize", Endpoint::Finalize, {Update})
+        << subresourceOf(Kind::Pod, "attach", Endpoint::Connect, connect, "PodAttachOptions")
+        << subresourceOf(Kind::Pod, "binding", Endpoint::Binding, {Create}, "Binding")
+        << subresourceOf(Kind::Pod, "eviction", Endpoint::Eviction, {Create}, "Eviction", "policy")
+        << subresourceOf(Kind::Pod, "exec", Endpoint::Connect, connect, "PodExecOptions")
+        << subresourceOf(Kind::Pod, "log", Endpoint::Log, {Get})
+        << subresourceOf(
+               Kind::Pod, "portforward", Endpoint::Connect, connect, "PodPortForwardOptions")
+        << subresourceOf(
+               Kind::ServiceAccount, "token", Endpoint::Token, {Create}, "TokenRequest",
+               authentication);
+    const QList<Verb> read{Get, List};
+    const QList<Verb> watch{Get, List, Watch};
+    const QList<Verb> create{Create};
+    return all +
+           QList<ApiResource>{
+               {"events.k8s.io",
+                "events",
+                {},
+                "Event",
+                Endpoint::EventsApi,
+                watch,
+                Kind::Event,
+                true},
+               {"metrics.k8s.io", "nodes", {}, "NodeMetrics", Endpoint::Metrics, read, Kind::Node},
+               {"metrics.k8s.io",
+                "pods",
+                {},
+                "PodMetrics",
+                Endpoint::Metrics,
+                read,
+                Kind::Pod,
+                true},
+               {authentication,
+                "selfsubjectreviews",
+                {},
+                "SelfSubjectReview",
+                Endpoint::SelfReview,
+                create},
+               {"authorization.k8s.io",
+                "selfsubjectaccessreviews",
+                {},
+                "SelfSubjectAccessReview",
+                Endpoint::AccessReview,
+                create}};
+}
+
+std::optional<Verb> verbOf(http::Method method, bool isNamed, bool watch)
+{
+    switch (method) {
+    case http::Method::Get:
+    case http::Method::Head:
+        return watch ? Verb::Watch : isNamed ? Verb::Get : Verb::List;
+    case http::Method::Post:
+        return Verb::Create;
+    case http::Method::Put:
+        return isNamed ? std::optional(Verb::Update) : std::nullopt;
+    case http::Method::Patch:
+        return isNamed ? std::optional(Verb::Patch) : std::nullopt;
+    case http::Method::Delete:
+        return isNamed ? Verb::Delete : Verb::DeleteCollection;
+    default:
+        return std::nullopt;
+    }
+}
+
+} // namespace
+
+QString verbName(Verb verb)
+{
+    static constexpr std::array<const char *, kVerbCount> kNames{
+        "create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"};
+    return QLatin1String(kNames.at(size_t(verb)));
+}
+
+QString ApiResource::version() const
+{
+    return endpoint == Endpoint::Metrics ? QStringLiteral("v1beta1") : QStringLiteral("v1");
+}
+
+QString ApiResource::apiVersion() const
+{
+    return group.isEmpty() ? version() : group + u'/' + version();
+}
+
+QString ApiResource::name() const
+{
+    return subresource.isEmpty() ? plural : plural + u'/' + subresource;
+}
+
+const QList<ApiResource> &apiResources()
+{
+    static const QList<ApiResource> all = buildApiResources();
+    return all;
+}
+
+bool Route::isChange() const
+{
+    const Endpoint endpoint = resource->endpoint;
+    if (endpoint == Endpoint::AccessReview || endpoint == Endpoint::SelfReview)
+        return false;
+    return endpoint == Endpoint::Connect ||
+           (verb != Verb::Get && verb != Verb::List && verb != Verb::Watch);
+}
+
+Result<QStringList> splitPath(QByteArrayView path)
+{
+    if (path.size() > kMaxPathLength)
+        return fail(badRequestError("the URL path is too long"));
+    QStringList segments;
+    for (const QByteArray &raw : path.toByteArray().split('/')) {
+        const auto segment = http::percentDecoded(raw);
+        if (!segment || *segment == "." || *segment == ".." || segment->contains('/') ||
+            segment->contains('%') || segment->contains('\0'))
+            return fail(badRequestError(
+                "a path segment may not be '.' or '..', and may not contain '/' or '%'"));
+        if (!segment->isEmpty())
+            segments.append(QString::fromUtf8(*segment));
+    }
+    return segments;
+}
+
+bool isResourcePath(const QStringList &path)
+{
+    return (path.size() > 2 && path[0] == u"api") || (path.size() > 3 && path[0] == u"apis");
+}
+
+Result<Route> parseRoute(http::Method method, const QStringList &path, bool watch)
+{
+    if (!isResourcePath(path))
+        return fail(unknownPathError());
+    const bool isCore = path[0] == u"api";
+    const QString group = isCore ? QString() : path[1];
+    const QString &version = path[isCore ? 1 : 2];
+    QStringList rest = path.mid(isCore ? 2 : 3);
+    const bool isWatchPath = rest[0] == u"watch";
+    if (isWatchPath)
+        rest.removeFirst();
+    Route route;
+    if (rest.size() > 2 && rest[0] == u"namespaces" && rest[2] != u"status" &&
+        rest[2] != u"finalize") {
+        route.ns = rest[1];
+        rest.remove(0, 2);
+    }
+    route.name = rest.value(1);
+    const QString plural = rest.value(0);
+    const QString subresource = rest.value(2);
+    const auto found = std::ranges::find_if(apiResources(), [&](const ApiResource &each) {
+        return each.plural == plural && each.subresource == subresource && each.group == group &&
+               each.version() == version;
+    });
+    if (found == apiResources().end() || rest.size() > 3)
+        return fail(unknownPathError());
+    route.resource = &*found;
+    const bool isNamed = !route.name.isEmpty();
+    const bool lacksNamespace = found->namespaced && route.ns.isEmpty();
+    if ((!found->namespaced && !route.ns.isEmpty()) || (lacksNamespace && isNamed))
+        return fail(unknownPathError());
+    const auto verb = verbOf(method, isNamed, isWatchPath || (watch && !isNamed));
+    if (!verb || !found->verbs.contains(*verb) || (isWatchPath && verb != Verb::Watch) ||
+        (verb == Verb::Create && isNamed && subresource.isEmpty()))
+        return fail(methodNotAllowedError());
+    route.verb = *verb;
+    if (lacksNamespace && route.isChange())
+        return fail(methodNotAllowedError());
+    return route;
+}
+
+Error unknownPathError()
+{
+    return statusError(404, "NotFound", "the server could not find the requested resource");
+}
+
+Error methodNotAllowedError()
+{
+    return statusError(
+        405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
+}
+
+} // namespace qd::kube::server

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+#include "shared/http/message.h"
+#include "shared/kube/resources.h"
+
+/// The table of served resources, from which routing and discovery follow.
+namespace qd::kube::server {
+
+/// In alphabetical order, as discovery lists them.
+enum class Verb { Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch };
+inline constexpr int kVerbCount = int(Verb::Watch) + 1;
+QString verbName(Verb verb);
+
+enum class Endpoint {
+    Object,
+    Status,
+    Scale,
+    Eviction,
+    Binding,
+    Finalize,
+    Token,
+    Log,
+    Connect,   ///< exec, attach and portforward
+    EventsApi, ///< the stored Events in the format of events.k8s.io
+    Metrics,
+    AccessReview,
+    SelfReview,
+};
+
+/// A resource or a subresource.
+struct ApiResource {
+    QString group;
+    QString plural;
+    QString subresource;
+    QString kindName; ///< of requests and responses
+    Endpoint endpoint = Endpoint::Object;
+    QList<Verb> verbs;
+    Kind kind = Kind::Namespace; ///< the stored kind that it acts on; unused for the reviews
+    bool namespaced = false;
+    QString kindGroup = {}; ///< set if `kindName` belongs to another group
+
+    QString version() const;
+    QString apiVersion() const;
+    /// "pods" or "pods/log".
+    QString name() const;
+};
+const QList<ApiResource> &apiResources();
+
+struct Route {
+    const ApiResource *resource = nullptr;
+    Verb verb = Verb::Get;
+    QString ns; ///< empty: all namespaces, or a cluster-scoped resource
+    QString name;
+
+    Key key() const { return {resource->kind, ns, name}; }
+    /// Whether the audit log records it.
+    bool isChange() const;
+};
+
+inline constexpr qsizetype kMaxPathLength = 2048;
+
+/// The decoded segments of a URL path. None is ".", "..", or contains "/" or "%".
+Result<QStringList> splitPath(QByteArrayView path);
+/// Whether the path lies below a group version, as in /api/v1/pods.
+bool isResourcePath(const QStringList &path);
+/// `watch` is the query parameter. Fails with 404 or 405.
+Result<Route> parseRoute(http::Method method, const QStringList &path, bool watch);
+
+Error unknownPathError();
+Error methodNotAllowedError();
+
+} // namespace qd::kube::server

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/server/engine/view.h"
+
+#include "agent/kube/server/engine/table.h"
+#include "shared/kube/status.h"
+
+#include <QJsonDocument>
+
+namespace qd::kube::server {
+namespace {
+
+QJsonObject toEventsApi(QJsonObject event)
+{
+    static const std::initializer_list<std::pair<const char *, const char *>> kRenamed{
+        {"involvedObject", "regarding"},
+        {"message", "note"},
+        {"reportingComponent", "reportingController"},
+        {"source", "deprecatedSource"},
+        {"firstTimestamp", "deprecatedFirstTimestamp"},
+        {"lastTimestamp", "deprecatedLastTimestamp"},
+        {"count", "deprecatedCount"}};
+    for (const auto &[from, to] : kRenamed)
+        event.insert(QLatin1String(to), event.take(QLatin1String(from)));
+    event.insert("apiVersion", "events.k8s.io/v1");
+    return event;
+}
+
+QByteArray encodeArray(const QJsonArray &array)
+{
+    return QJsonDocument(array).toJson(QJsonDocument::Compact);
+}
+
+} // namespace
+
+Result<View>
+View::negotiate(const ApiResource &resource, const QByteArray &accept, const QString &includeObject)
+{
+    View view(resource);
+    if (includeObject == u"None")
+        view.m_rowObject.reset();
+    else if (includeObject == u"Object")
+        view.m_rowObject = Form::Object;
+    else if (!includeObject.isEmpty() && includeObject != u"Metadata")
+        return fail(
+            badRequestError("includeObject: must be 'Metadata', 'Object', 'None', or empty"));
+    if (accept.isEmpty())
+        return view;
+    for (const QByteArray &range : QByteArray(accept).replace(" ", "").split(',')) {
+        const QByteArrayList parts = range.split(';');
+        if (parts[0] != "application/json" && parts[0] != "application/*" && parts[0] != "*/*")
+            continue;
+        if (!range.contains(";as="))
+            return view;
+        const bool isBeta = parts.contains("v=v1beta1");
+        const bool isTable = parts.contains("as=Table");
+        if (parts.contains("g=meta.k8s.io") && (isBeta || parts.contains("v=v1")) &&
+            (isTable || range.contains(";as=PartialObjectMetadata"))) {
+            view.m_form = isTable ? Form::Table : Form::Metadata;
+            view.m_metaVersion += isBeta ? "beta1" : "";
+            return view;
+        }
+    }
+    return fail(statusError(
+        406, "NotAcceptable", "only the following media types are accepted: application/json"));
+}
+
+QByteArray View::item(const Object &object, Form form) const
+{
+    if (form == Form::Metadata)
+        return R"({"kind":"PartialObjectMetadata","apiVersion":")" + m_metaVersion +
+               R"(","metadata":)" + toCompactJson(objectAt(object.json, "metadata")) + '}';
+    return m_resource->endpoint == Endpoint::EventsApi ? toCompactJson(toEventsApi(object.json))
+                                                       : object.encoded();
+}
+
+QByteArray View::row(const Object &object, qint64 nowMs) const
+{
+    return R"({"cells":)" + encodeArray(tableCells(object, nowMs)) + R"(,"object":)" +
+           (m_rowObject ? item(object, *m_rowObject) : QByteArray("null")) + '}';
+}
+
+QByteArray View::head(const QJsonObject &metadata, bool isList, bool withColumns) const
+{
+    QByteArray kind = m_form == Form::Object ? m_resource->kindName.toLatin1()
+                                             : QByteArray("PartialObjectMetadata");
+    kind = m_form == Form::Table ? QByteArray("Table") : kind + (isList ? "List" : "");
+    QByteArray text =
+        R"({"kind":")" + kind + R"(","apiVersion":")" +
+        (m_form == Form::Object ? m_resource->apiVersion().toLatin1() : m_metaVersion) +
+        R"(","metadata":)" + toCompactJson(metadata);
+    if (m_form == Form::Table && withColumns)
+        text += R"(,"columnDefinitions":)" + encodeArray(tableColumns(m_resource->kind));
+    return text;
+}
+
+QByteArray View::object(const Object &object, qint64 nowMs, bool withColumns) const
+{
+    if (m_form != Form::Table)
+        return item(object, m_form);
+    const QJsonObject metadata{{"resourceVersion", QString::number(object.resourceVersion)}};
+    return head(metadata, false, withColumns) + R"(,"rows":[)" + row(object, nowMs) + "]}";
+}
+
+QByteArray View::list(const Page &page, quint64 revision, qint64 nowMs) const
+{
+    QJsonObject metadata{{"resourceVersion", QString::number(revision)}};
+    if (page.next)
+        metadata.insert("continue", page.next->encode());
+    const bool isTable = m_form == Form::Table;
+    QByteArrayList parts{head(metadata, true, true), isTable ? R"(,"rows":[)" : R"(,"items":[)"};
+    const QByteArray comma = ",";
+    for (const ObjectPtr &each : page.objects)
+        parts << (isTable ? row(*each, nowMs) : item(*each, m_form)) << comma;
+    if (!page.objects.empty())
+        parts.removeLast();
+    return (parts << "]}\n").join();
+}
+
+QByteArray View::bookmark(quint64 revision, bool endsInitialEvents) const
+{
+    QJsonObject metadata{{"resourceVersion", QString::number(revision)}};
+    if (endsInitialEvents)
+        metadata.insert("annotations", QJsonObject{{"k8s.io/initial-events-end", "true"}});
+    return head(metadata, false, false) + '}';
+}
+
+QJsonObject scaleOf(const Object &workload)
+{
+    const QJsonObject all = objectAt(workload.json, "metadata");
+    QJsonObject metadata;
+    for (const char *const field :
+         {"name", "namespace", "uid", "resourceVersion", "creationTimestamp"})
+        metadata.insert(QLatin1String(field), all.value(QLatin1String(field)));
+    const QJsonObject status{
+        {"replicas", integerAt(workload.json, "status.replicas")},
+        {"selector", podSelectorOf(workload.json).value_or(Selector()).toString()}};
+    return {
+        {"kind", "Scale"},
+        {"apiVersion", "autoscaling/v1"},
+        {"metadata", metadata},
+        {"spec", QJsonObject{{"replicas", integerAt(workload.json, "spec.replicas")}}},
+        {"status", status}};
+}
+
+QByteArray warningFields(const QStringList &warnings)
+{
+    QStringList shown = warnings.mid(0, kMaxWarnings);
+    if (warnings.size() > kMaxWarnings)
+        shown.append(QStringLiteral("%1 more warnings").arg(warnings.size() - kMaxWarnings));
+    QByteArray fields;
+    for (const QString &warning : std::as_const(shown)) {
+        QString text;
+        for (const QChar c : warning.left(kMaxWarningLength)) {
+            if (c == u'"' || c == u'\\')
+                text += u'\\';
+            text += c.category() == QChar::Other_Control ? QChar(u' ') : c;
+        }
+        fields += "Warning: 299 - \"" + text.toUtf8() + "\"\r\n";
+    }
+    return fields;
+}
+
+} // namespace qd::kube::server

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/pod_access.h"
+#include "agent/kube/server/call.h"
+
+/// The handlers of authorized requests. The references must outlive the tasks.
+namespace qd::kube::server {
+
+// reads.cpp
+/// Get and list.
+Task<http::Response> serveRead(const Context &context, CallPtr call);
+Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallPtr call);
+/// The access review and the self review.
+Result<http::Response> serveReview(const Call &call);
+
+// watch.cpp
+/// Responds itself, unless it fails.
+Task<> serveWatch(const Context &context, CallPtr call);
+
+// writes.cpp
+/// Create, update and patch, also of the status.
+Task<http::Response> serveWrite(const Context &context, CallPtr call);
+Task<http::Response> serveDelete(const Context &context, CallPtr call);
+Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call);
+Task<http::Response> serveEviction(const Context &context, CallPtr call);
+Task<http::Response> serveScale(const Context &context, CallPtr call);
+Task<http::Response> serveBinding(const Context &context, CallPtr call);
+Task<http::Response> serveFinalize(const Context &context, CallPtr call);
+
+} // namespace qd::kube::server

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/server/engine/options.h"
+#include "agent/kube/server/engine/view.h"
+#include "agent/kube/server/handlers.h"
+#include "shared/kube/status.h"
+
+namespace qd::kube::server {
+namespace {
+
+bool reviewAllows(Privilege privilege, const QJsonObject &spec)
+{
+    if (spec.contains("nonResourceAttributes"))
+        return privilege == Privilege::Operator ||
+               (stringAt(spec, "nonResourceAttributes.verb") == u"get" &&
+                isAllowedPath(privilege, stringAt(spec, "nonResourceAttributes.path")));
+    const QJsonObject target = objectAt(spec, "resourceAttributes");
+    return isAllowed(
+        privilege, {stringAt(target, "verb"), stringAt(target, "group"),
+                    stringAt(target, "resource"), stringAt(target, "subresource")});
+}
+
+} // namespace
+
+Task<http::Response> serveRead(const Context &context, CallPtr call)
+{
+    const Route &route = call->route;
+    const auto options = parseReadOptions(route, call->query);
+    const auto view = View::negotiate(
+        *route.resource, call->header("Accept"), queryText(call->query, "includeObject"));
+    if (!options || !view)
+        co_return fail(options ? view.error() : options.error());
+    Cache &cache = context.cache;
+    const auto minimum =
+        options->continuation ? options->continuation->revision : options->resourceVersion;
+    if (!minimum || !cache.isReady() || cache.revision() < *minimum) {
+        if (const auto synced = co_await syncCache(cache); !synced)
+            co_return fail(synced.error());
+    }
+    if (route.verb == Verb::Get) {
+        const ObjectPtr object = cache.state().find(route.key());
+        if (!object)
+            co_return fail(notFoundError(route.key()));
+        co_return jsonResponse(200, view->object(*object, context.nowMs()) + '\n');
+    }
+    Continuation from{options->isExact ? *minimum : cache.revision()};
+    from = options->continuation.value_or(from);
+    if (from.revision < cache.historyStart())
+        co_return fail(expiredError(from.revision, cache));
+    const Page page =
+        selectPage(cache.state(), cache.history(), options->filter, from, options->limit);
+    co_return jsonResponse(200, view->list(page, from.revision, context.nowMs()));
+}
+
+Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallPtr call)
+{
+    const Route &route = call->route;
+    const auto options = parseReadOptions(route, call->query);
+    if (!options)
+        co_return fail(options.error());
+    if (const auto synced = co_await syncCache(context.cache); !synced)
+        co_return fail(synced.error());
+    Page page = selectPage(context.state(), {}, options->filter, {}, 0);
+    const auto items = co_await pods.metrics(std::move(page.objects));
+    if (!items)
+        co_return fail(items.error());
+    if (route.verb == Verb::Get && items->isEmpty())
+        co_return fail(notFoundError(route.key()));
+    QJsonObject body = route.verb == Verb::Get
+                           ? items->first().toObject()
+                           : QJsonObject{{"metadata", QJsonObject()}, {"items", *items}};
+    body.insert("kind", route.resource->kindName + (route.verb == Verb::Get ? "" : "List"));
+    body.insert("apiVersion", route.resource->apiVersion());
+    co_return jsonResponse(200, body);
+}
+
+Result<http::Response> serveReview(const Call &call)
+{
+    auto review = decodeObject(call);
+    if (!review)
+        return fail(review.error());
+    const User &user = call.user;
+    if (call.route.resource->endpoint == Endpoint::SelfReview) {
+        QJsonObject info{
+            {"username", user.name}, {"groups", QJsonArray::fromStringList(user.groups)}};
+        if (!user.uid.isEmpty())
+            info.insert("uid", user.uid);
+        review->insert("status", QJsonObject{{"userInfo", info}});
+        return jsonResponse(201, *review);
+    }
+    const QJsonObject spec = objectAt(*review, "spec");
+    if (spec.contains("resourceAttributes") == spec.contains("nonResourceAttributes"))
+        return fail(badRequestError(
+            "exactly one of nonResourceAttributes or resourceAttributes must be specified"));
+    review->insert("status", QJsonObject{{"allowed", reviewAllows(user.privilege, spec)}});
+    return jsonResponse(201, *review);
+}
+
+} // namespace qd::kube::server

@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/server/server.h"
+
+#include "agent/control/event_sink.h"
+#include "agent/control/interfaces.h"
+#include "agent/kube/schema/schema.h"
+#include "agent/kube/server/engine/discovery.h"
+#include "agent/kube/server/engine/options.h"
+#include "agent/kube/server/handlers.h"
+#include "shared/api/methods/kube.h"
+#include "shared/base/log.h"
+#include "shared/http/client.h"
+#include "shared/http/site_guard.h"
+#include "shared/kube/status.h"
+#include "shared/rpc/serve.h"
+
+#include <QPointer>
+
+namespace qd::kube::server {
+namespace {
+
+constexpr qsizetype kMaxRequestBytes = 3 << 20;
+constexpr qsizetype kMaxConnections = 2'048;
+/// How long the request that activates a cluster waits for the members' Node objects.
+constexpr qint64 kAwaitNodesMs = 3'000;
+constexpr std::chrono::milliseconds kAwaitNodesStep(10);
+
+http::Limits httpLimits()
+{
+    http::Limits limits;
+    limits.bodyBytes = kMaxRequestBytes;
+    limits.connections = kMaxConnections;
+    return limits;
+}
+
+User localUserOf(const http::AccessPolicy &policy, const http::Request &request)
+{
+    const QString name = http::callerName(request);
+    const bool isPrivileged = http::isPrivileged(policy, request);
+    return {
+        isPrivileged ? Privilege::Operator : Privilege::LocalUser,
+        name,
+        {"system:authenticated"},
+        {},
+        name};
+}
+
+Error noPodAccessError()
+{
+    return statusError(503, "ServiceUnavailable", "this node cannot reach the pods' containers");
+}
+
+} // namespace
+
+Server::Server(
+    const Context &context, const control::FeatureContext &agent, Setup setup, PodAccess *pods)
+    : m_context(context)
+    , m_membership(agent.membership)
+    , m_setup(std::move(setup))
+    , m_pods(pods)
+    , m_authenticator(
+          m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
+    , m_http(std::bind_front(&Server::accept, this), httpLimits())
+{
+    listen(agent);
+    rpc::serve(agent.methods, api::kKubeEndpoint, [this](const auto &call) {
+        call.reply(m_listening.and_then([this] { return m_authenticator.authority(); })
+                       .map([this](const security::Authority &authority) {
+                           return api::KubeEndpoint{
+                               m_setup.port, kServerName,
+                               QString::fromLatin1(authority.certificatePem())};
+                       }));
+    });
+}
+
+void Server::listen(const control::FeatureContext &agent)
+{
+    const auto report = [&agent](const Result<void> &listening) -> Result<void> {
+        if (listening)
+            return {};
+        ClusterEvent event;
+        event.severity = ClusterEvent::Severity::Warning;
+        event.kind = "kube.unavailable";
+        event.subject = agent.nodeName;
+        event.message = "Cannot serve the Kubernetes API: " + listening.error().text();
+        qCWarning(lcNode).noquote() << event.message;
+        agent.events.record(event);
+        return fail(code::notFound, event.message);
+    };
+    const QHostAddress address(m_setup.address);
+    if (m_setup.insecurePort != 0) {
+        const QHostAddress loopback = address.isLoopback() ? address : QHostAddress::LocalHost;
+        std::ignore = report(m_http.listen(loopback, m_setup.insecurePort));
+    }
+    if (m_setup.port == 0) {
+        m_listening =
+            fail(code::notFound, "The Kubernetes API is off on this node (--kube-port 0).");
+        return;
+    }
+    const auto tls = m_authenticator.serverTls();
+    const auto listenOn = [&](const QHostAddress &each) {
+        return report(tls.and_then([&](const http::TlsContext &context) {
+            return m_http.listenTls(each, m_setup.port, context);
+        }));
+    };
+    m_listening = listenOn(address);
+    // Pods reach the `kubernetes` Service at this address.
+    if (const QHostAddress nodeIp(m_context.nodeIp); m_listening && nodeIp != address)
+        std::ignore = listenOn(nodeIp);
+}
+
+void Server::recheck()
+{
+    std::erase_if(m_streams, [](const OpenStream &stream) { return !stream.answer.isOpen(); });
+    const std::vector<OpenStream> streams = m_streams;
+    for (const OpenStream &stream : streams) {
+        if (!m_authenticator.isStillAccepted(stream.peer))
+            stream.answer.abort();
+    }
+}
+
+void Server::accept(const http::Request &request, const http::Answer &answer)
+{
+    if (!http::SiteGuard({}, {}).admits(request, answer))
+        return;
+    Credentials credentials{request.client->certificate(), std::nullopt};
+    if (!request.client->isEncrypted())
+        credentials.localUser = localUserOf(m_setup.localAccess, request);
+    const auto call = std::make_shared<Call>(request, answer);
+    serve(call, std::move(credentials)).spawn(&m_calls, [call](const Result<void> &served) {
+        if (!served)
+            call->answer.send(jsonResponse(httpCodeOf(served.error()), toStatus(served.error())));
+    });
+}
+
+Task<> Server::serve(CallPtr call, Credentials credentials)
+{
+    const auto peer = co_await authenticate(call, std::move(credentials));
+    if (!peer)
+        co_return fail(peer.error());
+    const auto path = splitPath(call->path);
+    if (!path)
+        co_return fail(path.error());
+    if (!isAllowedPath(call->user.privilege, u'/' + path->join(u'/')))
+        co_return fail(unauthorizedError());
+    // Ignoring either would carry out a different request than the client meant.
+    if (!call->header("Impersonate-User").isNull() || !call->header("Impersonate-Group").isNull())
+        co_return fail(statusError(403, "Forbidden", "impersonation is not supported"));
+    if (const auto parsed = call->query.add(call->rawQuery); !parsed)
+        co_return fail(badRequestError(parsed.error().text()));
+    const auto send = [&call](const http::Response &response) { call->answer.send(response); };
+    if (!isResourcePath(*path)) {
+        const auto response = co_await serveNonResource(call, *path);
+        co_return response.map(send);
+    }
+    const auto route =
+        parseRoute(call->method, *path, queryFlag(call->query, "watch").value_or(false));
+    if (!route)
+        co_return fail(route.error());
+    call->route = *route;
+    auditResponse(call);
+    if (const auto authorized = authorize(call->user, *route); !authorized)
+        co_return authorized;
+    const Endpoint endpoint = route->resource->endpoint;
+    if (endpoint == Endpoint::AccessReview || endpoint == Endpoint::SelfReview)
+        co_return serveReview(*call).map(send);
+    // An active cluster can serve stale reads without a quorum; any other request then fails
+    // itself.
+    if (const auto active = co_await awaitActivation(); !active && !m_context.cache.isActive())
+        co_return active;
+    if (route->verb == Verb::Watch || endpoint == Endpoint::Log || endpoint == Endpoint::Connect)
+        co_return co_await serveStream(call, *peer);
+    const auto response = co_await dispatch(call);
+    co_return response.map(send);
+}
+
+/// Sets the call's user. Produces the holder of the certificate, if that is what identified it.
+Task<std::optional<security::Peer>> Server::authenticate(CallPtr call, Credentials credentials)
+{
+    const QByteArray authorization = call->header("Authorization");
+    if (!credentials.certificate.isEmpty()) {
+        const auto peer = co_await m_authenticator.identify(credentials.certificate);
+        if (!peer)
+            co_return fail(peer.error());
+        call->user = Authenticator::userOf(*peer);
+        co_return std::optional(*peer);
+    }
+    if (credentials.localUser) {
+        call->user = *credentials.localUser;
+    } else if (!authorization.isEmpty()) {
+        const qsizetype space = authorization.indexOf(' ');
+        if (authorization.left(space).toLower() != "bearer")
+            co_return fail(unauthorizedError());
+        const QByteArray token = authorization.mid(space + 1).trimmed();
+        const auto user = co_await m_authenticator.identifyToken(token);
+        if (!user)
+            co_return fail(user.error());
+        call->user = *user;
+    }
+    co_return std::nullopt;
+}
+
+Task<http::Response> Server::serveNonResource(CallPtr call, QStringList path)
+{
+    if (call->method != http::Method::Get && call->method != http::Method::Head)
+        co_return fail(methodNotAllowedError());
+    const QString joined = path.join(u'/');
+    if (joined == u"readyz") {
+        const auto synced = co_await syncCache(m_context.cache);
+        co_return synced.map([] { return http::text(200, "ok"); });
+    }
+    if (joined == u"healthz" || joined == u"livez")
+        co_return http::text(200, "ok");
+    // Clients parse this as protobuf, in which no bytes are an empty document.
+    if (joined == u"openapi/v2")
+        co_return http::Response{200, "Content-Type: application/octet-stream\r\n", {}};
+    if (joined == u"openapi/v3")
+        co_return jsonResponse(200, schema::openApiIndex());
+    if (joined.startsWith(u"openapi/v3/")) {
+        if (const QByteArray document = schema::openApiDocument(path.mid(2).join(u'/'));
+            !document.isEmpty())
+            co_return jsonResponse(200, document);
+    }
+    if (const QJsonObject document = discoveryDocument(path); !document.isEmpty())
+        co_return jsonResponse(200, document);
+    co_return fail(unknownPathError());
+}
+
+Task<> Server::serveStream(CallPtr call, std::optional<security::Peer> peer)
+{
+    if (peer) {
+        // It may have been revoked while the request waited for the activation.
+        if (!m_authenticator.isStillAccepted(*peer))
+            co_return fail(unauthorizedError());
+        std::erase_if(m_streams, [](const OpenStream &stream) { return !stream.answer.isOpen(); });
+        m_streams.push_back({*peer, call->answer});
+    }
+    if (call->route.verb == Verb::Watch)
+        co_return co_await serveWatch(m_context, call);
+    const Key key = call->route.key();
+    const auto pod = co_await findCurrent(m_context.cache, key);
+    if (!pod || !m_pods)
+        co_return fail(pod ? noPodAccessError() : pod.error());
+    if (call->answer.isOpen())
+        m_pods->serve(*pod, call->route.resource->subresource, call->request(), call->answer);
+    co_return {};
+}
+
+Task<http::Response> Server::dispatch(CallPtr call)
+{
+    switch (call->route.resource->endpoint) {
+    case Endpoint::Scale:
+        return serveScale(m_context, call);
+    case Endpoint::Eviction:
+        return serveEviction(m_context, call);
+    case Endpoint::Binding:
+        return serveBinding(m_context, call);
+    case Endpoint::Finalize:
+        return serveFinalize(m_context, call);
+    case Endpoint::Token:
+        return m_authenticator.issueToken(call);
+    case Endpoint::Metrics:
+        if (!m_pods)
+            return fromCallback<http::Response>(
+                [](const auto &done) { done(fail(noPodAccessError())); });
+        return serveMetrics(m_context, *m_pods, call);
+    default:
+        break;
+    }
+    switch (call->route.verb) {
+    case Verb::Get:
+    case Verb::List:
+        return serveRead(m_context, call);
+    case Verb::Delete:
+        return serveDelete(m_context, call);
+    case Verb::DeleteCollection:
+        return serveDeleteCollection(m_context, call);
+    default:
+        return serveWrite(m_context, call);
+    }
+}
+
+/// Records a change when its status is sent. Neither the body nor the query is recorded.
+void Server::auditResponse(const CallPtr &call)
+{
+    const Route &route = call->route;
+    if (!route.isChange())
+        return;
+    QString action = route.resource->plural + u'.' + route.resource->subresource;
+    if (route.resource->subresource.isEmpty())
+        action += verbName(route.verb);
+    // A create learns its name later, but a stream's status may come when the call is gone.
+    const auto record = [this, alive = QPointer<QObject>(this), weak = std::weak_ptr(call), route,
+                         caller = call->user.auditName, action](int status) {
+        const CallPtr current = weak.lock();
+        QStringList target{route.ns, current ? current->route.name : route.name};
+        target.removeAll(QString());
+        if (alive && !(current && current->isDryRun))
+            m_setup.audit(
+                {caller, "kubernetes", action, target.join(u'/').left(http::kMaxChangeTarget),
+                 status});
+    };
+    call->answer = call->answer.observed(record);
+}
+
+/// Each agent runs activate() once, which also completes an activation that was interrupted.
+Task<> Server::awaitActivation()
+{
+    return fromCallback<void>([this](const auto &done) {
+        if (m_isActivated)
+            return done({});
+        m_activationWaiters.push_back(done);
+        if (m_activationWaiters.size() > 1)
+            return;
+        activate().spawn(&m_calls, [this](const Result<void> &result) {
+            m_isActivated = result.has_value();
+            for (const auto &waiter : std::exchange(m_activationWaiters, {}))
+                waiter(result);
+        });
+    });
+}
+
+Task<> Server::activate()
+{
+    if (const auto synced = co_await syncCache(m_context.cache); !synced)
+        co_return synced;
+    const qint64 deadlineMs =
+        m_context.clock.monotonicMs() + (m_context.cache.isActive() ? 0 : kAwaitNodesMs);
+    if (const auto activated = co_await m_context.api.activate(); !activated)
+        co_return activated;
+    while (m_context.clock.monotonicMs() < deadlineMs &&
+           std::ssize(m_context.state().all(Kind::Node)) < m_membership.members().size())
+        co_await sleepFor(kAwaitNodesStep);
+    co_return {};
+}
+
+} // namespace qd::kube::server

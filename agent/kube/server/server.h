@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/control/feature.h"
+#include "agent/kube/core/pod_access.h"
+#include "agent/kube/server/authenticator.h"
+#include "shared/http/access.h"
+#include "shared/http/change.h"
+#include "shared/http/server.h"
+
+namespace qd::kube::server {
+
+/// The Kubernetes API over HTTP. A port that is taken is reported, and does not stop the agent.
+class Server : public QObject {
+public:
+    struct Setup {
+        QString address;          ///< the node's cluster address
+        quint16 port = 0;         ///< with TLS; 0: off
+        quint16 insecurePort = 0; ///< plain HTTP on loopback; 0: off
+        http::AccessPolicy localAccess;
+        AccessControl access;
+        std::function<void(const http::Change &)> audit;
+    };
+    /// `pods` may be null, which makes logs, streams and metrics unavailable.
+    Server(
+        const Context &context, const control::FeatureContext &agent, Setup setup, PodAccess *pods);
+
+    /// Closes the watches and streams of the certificates that are no longer accepted.
+    void recheck();
+
+private:
+    struct Credentials {
+        QByteArray certificate;
+        std::optional<User> localUser;
+    };
+    struct OpenStream {
+        security::Peer peer;
+        http::Answer answer;
+    };
+
+    void listen(const control::FeatureContext &agent);
+    void accept(const http::Request &request, const http::Answer &answer);
+    Task<> serve(CallPtr call, Credentials credentials);
+    Task<std::optional<security::Peer>> authenticate(CallPtr call, Credentials credentials);
+    Task<http::Response> serveNonResource(CallPtr call, QStringList path);
+    Task<> serveStream(CallPtr call, std::optional<security::Peer> peer);
+    Task<http::Response> dispatch(CallPtr call);
+    void auditResponse(const CallPtr &call);
+    Task<> awaitActivation();
+    Task<> activate();
+
+    const Context m_context;
+    const control::Membership &m_membership;
+    Setup m_setup;
+    PodAccess *m_pods;
+    Authenticator m_authenticator;
+    Result<void> m_listening;
+    bool m_isActivated = false;
+    std::vector<std::function<void(Result<void>)>> m_activationWaiters;
+    std::vector<OpenStream> m_streams;
+    http::Server m_http;
+    QObject m_calls; ///< owns the running requests; declared last, so they are cancelled first
+};
+
+} // namespace qd::kube::server

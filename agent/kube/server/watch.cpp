@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/server/engine/options.h"
+#include "agent/kube/server/engine/view.h"
+#include "agent/kube/server/handlers.h"
+#include "shared/kube/status.h"
+
+namespace qd::kube::server {
+namespace {
+
+/// How often a watch confirms that this node has a quorum, and sends a bookmark if one is due.
+constexpr int kWatchCheckMs = 3'000;
+/// A leader election can fail one check.
+constexpr int kMaxFailedChecks = 2;
+constexpr qint64 kMaxWatchSeconds = 3'600;
+
+/// One watch, owned by its response. A client that reads slowly is not sent more; it catches up
+/// from the cache's history later, and gets 410 if that no longer reaches back far enough.
+class ApiWatch final : public QObject, public std::enable_shared_from_this<ApiWatch> {
+public:
+    ApiWatch(const Context &context, http::Answer answer, ReadOptions options, View view)
+        : m_context(context)
+        , m_cache(context.cache)
+        , m_answer(std::move(answer))
+        , m_options(std::move(options))
+        , m_view(std::move(view))
+    {
+    }
+
+    /// The cache must be current.
+    void start()
+    {
+        const quint64 version = m_options.resourceVersion.value_or(0);
+        m_revision = m_cache.revision();
+        m_owesInitialBookmark = m_options.sendInitialEvents.value_or(false);
+        if (m_options.sendInitialEvents.value_or(version == 0)) {
+            const Page page = selectPage(m_cache.state(), {}, m_options.filter, {}, 0);
+            m_initial.assign(page.objects.begin(), page.objects.end());
+        } else if (version != 0) {
+            m_revision = std::min(m_revision, version);
+        }
+        m_reportedRevision = m_revision;
+        connect(&m_cache, &Cache::changed, this, &ApiWatch::onChange);
+        connect(&m_cache, &Cache::historyLost, this, [this] {
+            end(expiredError(m_revision, m_cache));
+        });
+        const qint64 seconds = m_options.timeoutSeconds > 0
+                                   ? std::min(m_options.timeoutSeconds, kMaxWatchSeconds)
+                                   : kMaxWatchSeconds;
+        QTimer::singleShot(std::chrono::seconds(seconds), this, [this] { end(std::nullopt); });
+        QTimer::singleShot(kWatchCheckMs, this, &ApiWatch::checkQuorum);
+        m_answer.begin(200, jsonResponse(200, QByteArray()).fields);
+        m_answer.hold(shared_from_this());
+        catchUp();
+    }
+
+private:
+    void catchUp()
+    {
+        const auto keepAlive = shared_from_this();
+        m_isBehind = false;
+        for (; !m_initial.empty() && !m_isBehind; m_initial.pop_front())
+            sendObject("ADDED", *m_initial.front());
+        if (m_isBehind)
+            return;
+        if (std::exchange(m_owesInitialBookmark, false))
+            send("BOOKMARK", m_view.bookmark(m_revision, true));
+        if (m_revision < m_cache.historyStart())
+            return end(expiredError(m_revision, m_cache));
+        const std::deque<Change> &history = m_cache.history();
+        for (auto change = changesAfter(history, m_revision); change != history.end(); ++change)
+            onChange(*change);
+    }
+
+    void onChange(const Change &change)
+    {
+        // Changes that share a revision stay together, because a watch resumes by revision.
+        if (m_isBehind && change.revision != m_revision)
+            return;
+        m_revision = change.revision;
+        if (const auto event = watchEventOf(m_options.filter, change)) {
+            m_reportedRevision = m_revision;
+            sendObject(event->type, *event->object);
+        }
+    }
+
+    void sendObject(const char *type, const Object &object)
+    {
+        send(type, m_view.object(object, m_context.nowMs(), !std::exchange(m_sentColumns, true)));
+    }
+
+    void send(const char *type, const QByteArray &object)
+    {
+        const auto keepAlive = shared_from_this();
+        if (m_answer.part(R"({"type":")" + QByteArray(type) + R"(","object":)" + object + "}\n"))
+            return;
+        m_isBehind = true;
+        m_answer.whenRoom([weak = weak_from_this()] {
+            if (const auto self = weak.lock())
+                self->catchUp();
+        });
+    }
+
+    void sendBookmark()
+    {
+        if (m_options.bookmarks && !m_isBehind &&
+            std::exchange(m_reportedRevision, m_revision) != m_revision)
+            send("BOOKMARK", m_view.bookmark(m_revision, false));
+    }
+
+    void checkQuorum()
+    {
+        syncCache(m_cache).spawn(this, [this](const Result<void> &synced) {
+            m_failedChecks = synced ? 0 : m_failedChecks + 1;
+            if (m_failedChecks == kMaxFailedChecks)
+                return end(synced.error());
+            QTimer::singleShot(kWatchCheckMs, this, &ApiWatch::checkQuorum);
+            if (synced)
+                sendBookmark();
+        });
+    }
+
+    void end(const std::optional<Error> &error)
+    {
+        const auto keepAlive = shared_from_this();
+        if (error)
+            send("ERROR", toCompactJson(toStatus(*error)));
+        else
+            sendBookmark();
+        m_answer.end();
+    }
+
+    const Context &m_context;
+    Cache &m_cache;
+    http::Answer m_answer;
+    ReadOptions m_options;
+    View m_view;
+    std::deque<ObjectPtr> m_initial; ///< the existing objects that are yet to be sent
+    quint64 m_revision = 0;          ///< every change up to it has been handled
+    quint64 m_reportedRevision = 0;  ///< from which the client would resume
+    int m_failedChecks = 0;
+    bool m_isBehind = false;
+    bool m_owesInitialBookmark = false;
+    bool m_sentColumns = false;
+};
+
+} // namespace
+
+Task<> serveWatch(const Context &context, CallPtr call)
+{
+    const auto options = parseReadOptions(call->route, call->query);
+    const auto view = View::negotiate(
+        *call->route.resource, call->header("Accept"), queryText(call->query, "includeObject"));
+    if (!options || !view)
+        co_return fail(options ? view.error() : options.error());
+    if (const auto synced = co_await syncCache(context.cache); !synced)
+        co_return synced;
+    const auto watch = std::make_shared<ApiWatch>(context, call->answer, *options, *view);
+    watch->start();
+    co_return {};
+}
+
+} // namespace qd::kube::server

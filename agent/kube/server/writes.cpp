@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/schema/schema.h"
+#include "agent/kube/server/engine/options.h"
+#include "agent/kube/server/engine/view.h"
+#include "agent/kube/server/handlers.h"
+#include "shared/kube/status.h"
+
+namespace qd::kube::server {
+namespace {
+
+/// Of one deletecollection. Concurrent writes share a disk sync.
+constexpr int kConcurrentDeletes = 32;
+
+Result<WriteOptions> writeOptionsOf(Call &call)
+{
+    auto options = parseWriteOptions(call.query, call.header("User-Agent"));
+    if (options) {
+        options->status = call.route.resource->endpoint == Endpoint::Status;
+        call.isDryRun = options->dryRun;
+    }
+    return options;
+}
+
+Task<Written> patchObject(Api &api, CallPtr call, WriteOptions options)
+{
+    const auto patch = decodePatch(*call);
+    if (!patch)
+        co_return fail(patch.error());
+    const bool isApply = patch->type == PatchType::Apply;
+    if (isApply && queryText(call->query, "fieldManager").isEmpty())
+        co_return fail(invalidOptionError(
+            "PatchOptions", "fieldManager", "Required value: is required for apply patch"));
+    if (!isApply && options.force)
+        co_return fail(invalidOptionError(
+            "PatchOptions", "force", "Forbidden: may not be specified for non-apply patch"));
+    const Key key = call->route.key();
+    co_return co_await api.patch(key, patch->type, patch->content, options);
+}
+
+Task<Written> putObject(Api &api, CallPtr call, WriteOptions options)
+{
+    auto object = decodeObject(*call);
+    if (!object)
+        co_return fail(object.error());
+    const Kind kind = call->route.resource->kind;
+    call->route.name = stringAt(*object, "metadata.name");
+    if (call->route.verb == Verb::Create)
+        co_return co_await api.create(kind, std::move(*object), options);
+    co_return co_await api.update(kind, std::move(*object), options);
+}
+
+http::Response successResponse(int status, const QJsonObject &details = {})
+{
+    QJsonObject body{
+        {"kind", "Status"},
+        {"apiVersion", "v1"},
+        {"metadata", QJsonObject()},
+        {"status", "Success"}};
+    if (details.isEmpty())
+        body.insert("code", status);
+    else
+        body.insert("details", details);
+    return jsonResponse(status, body);
+}
+
+Result<DeleteOptions> deleteOptionsOf(Call &call)
+{
+    const auto ofEviction = [](const QJsonObject &body) { return objectAt(body, "deleteOptions"); };
+    const auto body = call.route.resource->endpoint == Endpoint::Eviction
+                          ? decodeObject(call).map(ofEviction)
+                          : decodeBody(call);
+    auto options = body ? parseDeleteOptions(call.query, *body) : fail(body.error());
+    call.isDryRun = options && options->dryRun;
+    return options;
+}
+
+/// The state that the workers of a deletecollection share.
+struct Deletions : QObject {
+    std::deque<ObjectPtr> pending;
+    DeleteOptions options;
+    Page removed;
+    Result<void> result;
+    int workers = kConcurrentDeletes;
+};
+
+Task<> deletePending(Api &api, Deletions &deletions)
+{
+    while (!deletions.pending.empty() && deletions.result) {
+        const ObjectPtr object = deletions.pending.front();
+        deletions.pending.pop_front();
+        const auto removed = co_await api.remove(object->key, deletions.options);
+        if (removed)
+            deletions.removed.objects.push_back(removed->object);
+        else if (!hasReason(removed.error(), "NotFound"))
+            deletions.result = fail(removed.error());
+    }
+    co_return {};
+}
+
+/// The Scale that a PUT or PATCH asks for. Its resourceVersion, if any, is a precondition.
+Result<QJsonObject> requestedScale(const Call &call, const Object &workload)
+{
+    if (call.route.verb == Verb::Update)
+        return decodeObject(call);
+    const auto patch = decodePatch(call);
+    if (!patch)
+        return fail(patch.error());
+    // Only a JSON patch can depend on the current values.
+    const bool isJson = patch->type == PatchType::Json;
+    QJsonObject scale = scaleOf(workload);
+    if (!isJson)
+        removeAt(scale, "metadata.resourceVersion");
+    return schema::applyPatch(
+        workload.key.kind, isJson ? PatchType::Json : PatchType::Merge, scale, patch->content);
+}
+
+Result<void>
+checkPreconditions(const Key &key, const QJsonObject &given, const QJsonObject &current)
+{
+    for (const char *const path : {"metadata.uid", "metadata.resourceVersion"}) {
+        const QString expected = stringAt(given, path);
+        if (!expected.isEmpty() && expected != stringAt(current, path))
+            return fail(conflictError(
+                key, "the object has been modified; please apply your changes to the latest "
+                     "version and try again"));
+    }
+    return {};
+}
+
+/// Applies a subresource's body to the route's object with `edit`, which may run several times.
+using Edit = std::function<Result<void>(const QJsonObject &body, QJsonObject &object)>;
+Task<ObjectPtr> editObject(const Context &context, CallPtr call, Edit edit)
+{
+    const auto options = writeOptionsOf(*call);
+    const auto body = decodeObject(*call);
+    if (!options || !body)
+        co_return fail(options ? body.error() : options.error());
+    const Key key = call->route.key();
+    const auto current = co_await findCurrent(context.cache, key);
+    if (!current)
+        co_return current;
+    const Mutation mutation = [&](QJsonObject &object) {
+        return checkPreconditions(key, *body, object).and_then([&] { return edit(*body, object); });
+    };
+    if (!options->dryRun)
+        co_return co_await context.api.mutate(key, (*current)->uid, mutation);
+    QJsonObject copy = (*current)->json;
+    co_return mutation(copy).map(
+        [&] { return makeObject(key.kind, copy, (*current)->resourceVersion); });
+}
+
+} // namespace
+
+Task<http::Response> serveWrite(const Context &context, CallPtr call)
+{
+    const auto options = writeOptionsOf(*call);
+    if (!options)
+        co_return fail(options.error());
+    const auto write = call->route.verb == Verb::Patch ? patchObject : putObject;
+    const auto written = co_await write(context.api, call, *options);
+    if (!written)
+        co_return fail(written.error());
+    call->route.name = written->object->key.name;
+    const bool isNew = written->created || call->route.verb == Verb::Create;
+    co_return jsonResponse(isNew ? 201 : 200, written->object->encoded() + '\n', written->warnings);
+}
+
+Task<http::Response> serveDelete(const Context &context, CallPtr call)
+{
+    const auto options = deleteOptionsOf(*call);
+    if (!options)
+        co_return fail(options.error());
+    const Key key = call->route.key();
+    const auto removed = co_await context.api.remove(key, *options);
+    if (!removed)
+        co_return fail(removed.error());
+    if (!removed->gone || key.kind == Kind::Pod || key.kind == Kind::Service ||
+        key.kind == Kind::ServiceAccount)
+        co_return jsonResponse(200, removed->object->encoded() + '\n');
+    const ApiResource &resource = *call->route.resource;
+    QJsonObject details{
+        {"name", key.name}, {"kind", resource.plural}, {"uid", removed->object->uid}};
+    if (!resource.group.isEmpty())
+        details.insert("group", resource.group);
+    co_return successResponse(200, details);
+}
+
+Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
+{
+    const auto options = deleteOptionsOf(*call);
+    const auto read = parseReadOptions(call->route, call->query);
+    if (!options || !read)
+        co_return fail(options ? read.error() : options.error());
+    if (const auto synced = co_await syncCache(context.cache); !synced)
+        co_return fail(synced.error());
+    const Continuation from = read->continuation.value_or(Continuation{context.cache.revision()});
+    const Page page = selectPage(context.state(), {}, read->filter, from, read->limit);
+    Deletions deletions;
+    deletions.pending.assign(page.objects.begin(), page.objects.end());
+    deletions.options = *options;
+    deletions.removed.next = page.next;
+    auto finished = fromCallback<void>([&](const auto &done) {
+        for (int worker = 0; worker < kConcurrentDeletes; ++worker) {
+            deletePending(context.api, deletions)
+                .spawn(&deletions, [&deletions, done](const Result<void> &) {
+                    if (--deletions.workers == 0)
+                        done(deletions.result);
+                });
+        }
+    });
+    if (const auto deleted = co_await finished; !deleted)
+        co_return fail(deleted.error());
+    const View view(*call->route.resource);
+    co_return jsonResponse(200, view.list(deletions.removed, from.revision, context.nowMs()));
+}
+
+Task<http::Response> serveEviction(const Context &context, CallPtr call)
+{
+    const auto options = deleteOptionsOf(*call);
+    if (!options)
+        co_return fail(options.error());
+    const Key key = call->route.key();
+    const auto removed = co_await context.api.remove(key, *options);
+    co_return removed.map([](const Removed &) { return successResponse(201); });
+}
+
+Task<http::Response> serveScale(const Context &context, CallPtr call)
+{
+    const Key key = call->route.key();
+    const auto workload = co_await findCurrent(context.cache, key);
+    if (!workload)
+        co_return fail(workload.error());
+    if (call->route.verb == Verb::Get)
+        co_return jsonResponse(200, scaleOf(**workload));
+    const auto options = writeOptionsOf(*call);
+    const auto scale = requestedScale(*call, **workload);
+    if (!options || !scale)
+        co_return fail(options ? scale.error() : options.error());
+    if (const auto met = checkPreconditions(key, *scale, (*workload)->json); !met)
+        co_return fail(met.error());
+    const QJsonValue replicas = valueAt(*scale, "spec.replicas");
+    QJsonObject patch;
+    setAt(patch, "spec.replicas", replicas.isUndefined() || replicas.isNull() ? 0 : replicas);
+    if (const QString version = stringAt(*scale, "metadata.resourceVersion"); !version.isEmpty())
+        setAt(patch, "metadata.resourceVersion", version);
+    const QJsonValue content = patch;
+    const auto written = co_await context.api.patch(key, PatchType::Merge, content, *options);
+    co_return written.map(
+        [](const Written &result) { return jsonResponse(200, scaleOf(*result.object)); });
+}
+
+Task<http::Response> serveBinding(const Context &context, CallPtr call)
+{
+    const Key key = call->route.key();
+    const Edit bind = [&](const QJsonObject &binding, QJsonObject &pod) -> Result<void> {
+        const QString node = stringAt(binding, "target.name");
+        const QString kind = stringAt(binding, "target.kind");
+        if (!isDnsSubdomain(node) || (!kind.isEmpty() && kind != u"Node"))
+            return fail(invalidError(
+                key, {{"FieldValueInvalid", "target", "Invalid value: must name a Node"}}));
+        if (const QString assigned = stringAt(pod, "spec.nodeName"); !assigned.isEmpty())
+            return fail(conflictError(
+                key, QStringLiteral("pod %1 is already assigned to node \"%2\"")
+                         .arg(key.name, assigned)));
+        if (!stringAt(pod, "metadata.deletionTimestamp").isEmpty())
+            return fail(conflictError(
+                key, "pod " + key.name + " is being deleted, cannot be assigned to a host"));
+        setAt(pod, "spec.nodeName", node);
+        setCondition(pod, {{"type", "PodScheduled"}, {"status", "True"}}, context.nowMs());
+        return {};
+    };
+    const auto bound = co_await editObject(context, call, bind);
+    co_return bound.map([](const ObjectPtr &) { return successResponse(201); });
+}
+
+Task<http::Response> serveFinalize(const Context &context, CallPtr call)
+{
+    const Key key = call->route.key();
+    const Edit finalize = [&key](const QJsonObject &body, QJsonObject &object) -> Result<void> {
+        const auto conformed = schema::conform(Kind::Namespace, body);
+        if (!conformed)
+            return fail(conformed.error());
+        if (!std::ranges::all_of(stringsAt(conformed->object, "spec.finalizers"), isQualifiedName))
+            return fail(invalidError(
+                key, {{"FieldValueInvalid", "spec.finalizers",
+                       "Invalid value: each must be a qualified name"}}));
+        setAt(object, "spec.finalizers", valueAt(conformed->object, "spec.finalizers"));
+        return {};
+    };
+    const auto edited = co_await editObject(context, call, finalize);
+    co_return edited.map([](const ObjectPtr &object) { return jsonResponse(200, object->json); });
+}
+
+} // namespace qd::kube::server

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/kube_features.h"
+
+#include "agent/access/service.h"
+#include "agent/control/interfaces.h"
+#include "agent/kube/controllers/start.h"
+#include "agent/kube/dns/start.h"
+#include "agent/kube/kubelet/start.h"
+#include "agent/kube/nodes/start.h"
+#include "agent/kube/proxy/start.h"
+#include "agent/kube/registry/start.h"
+#include "agent/kube/scheduling/start.h"
+#include "agent/kube/server/engine/node_name.h"
+#include "agent/kube/server/server.h"
+#include "agent/kube/streams/start.h"
+#include "agent/node/http_access.h"
+#include "shared/base/log.h"
+#include "shared/base/text_file.h"
+#include "shared/kube/labels.h"
+
+#include <QSaveFile>
+
+namespace qd::node {
+namespace {
+
+/// Each member may use those above it.
+struct Kubernetes : QObject {
+    Kubernetes(const control::FeatureContext &agent, const QString &nodeName)
+        : cache(agent.store)
+        , api(kube::registry::start(agent.store, cache, agent.clock))
+        , events(cache, *api, agent.clock, nodeName)
+        , context{
+              cache, *api, events, agent.clock, nodeName, agent.machineId, agent.workloads.nodeIp}
+    {
+    }
+
+    kube::Cache cache;
+    std::unique_ptr<kube::Api> api;
+    kube::EventRecorder events;
+    kube::Context context;
+    std::unique_ptr<kube::Leadership> leadership;
+    control::Feature nodes;
+    control::Feature scheduler;
+    control::Feature controllers;
+    std::unique_ptr<kube::LocalPods> kubelet;
+    std::unique_ptr<kube::PodAccess> streams;
+    control::Feature proxy;
+    control::Feature dns;
+    std::unique_ptr<kube::server::Server> server;
+};
+
+QString deriveNodeName(const control::FeatureContext &agent)
+{
+    QStringList others;
+    for (const control::Member &member : agent.membership.members()) {
+        if (member.nodeId != agent.machineId)
+            others.append(member.name);
+    }
+    return kube::server::nodeNameOf(agent.nodeName, agent.machineId, others);
+}
+
+/// Once pods are in use, the name must not change when a member of the same name comes or goes.
+void saveNodeNameWhenActive(kube::Cache &cache, const QString &path, const QString &name)
+{
+    auto *const pending = new QObject(&cache);
+    QObject::connect(&cache, &kube::Cache::changed, pending, [&cache, pending, path, name] {
+        if (!cache.isActive())
+            return;
+        cache.disconnect(pending);
+        QSaveFile file(path);
+        if (!file.open(QIODevice::WriteOnly) || file.write(name.toLatin1() + '\n') < 0 ||
+            !file.commit())
+            qCWarning(lcNode).noquote() << "Cannot write" << path + u':' << file.errorString();
+    });
+}
+
+} // namespace
+
+control::Feature startKubernetes(
+    const control::FeatureContext &agent, const CoreServices &core,
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images)
+{
+    const Config &config = core.config;
+    const QString namePath = config.paths.state + "/kube_node_name";
+    const QString saved =
+        QString::fromLatin1(readFileBytes(namePath, kMaxConfigFileBytes).value_or("")).trimmed();
+    const bool isSaved = kube::isDnsSubdomain(saved);
+    auto all = std::make_unique<Kubernetes>(agent, isSaved ? saved : deriveNodeName(agent));
+    const kube::Context &context = all->context;
+    if (!isSaved)
+        saveNodeNameWhenActive(all->cache, namePath, context.nodeName);
+
+    all->leadership = kube::nodes::startLeadership(context, core.fleet);
+    all->nodes = kube::nodes::start(context, agent, *all->leadership, core.fleet, config.kubePort);
+    all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
+    all->controllers = kube::controllers::start(context, *all->leadership);
+    all->kubelet = kube::kubelet::start(context, agent, runtime, images);
+    if (all->kubelet)
+        all->streams = kube::streams::start(context, agent, *all->kubelet);
+    all->proxy = kube::proxy::start(context, agent);
+    all->dns = kube::dns::start(context, agent);
+
+    const kube::server::Server::Setup setup{
+        core.address,
+        config.kubePort,
+        config.kubeInsecurePort,
+        accessPolicy(config),
+        {core.access.gate(), [&access = core.access] { return access.installedCa(); }},
+        core.audit};
+    all->server = std::make_unique<kube::server::Server>(context, agent, setup, all->streams.get());
+    QObject::connect(
+        &core.access, &access::Service::rulesChanged, all->server.get(),
+        &kube::server::Server::recheck);
+    return all;
+}
+
+} // namespace qd::node

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/node/features.h"
+
+namespace qd::images {
+class ImageService;
+}
+namespace qd::nativeruntime {
+class NativeRuntime;
+}
+
+namespace qd::node {
+
+/// Starts the Kubernetes components. The runtime and the image store must outlive the result.
+control::Feature startKubernetes(
+    const control::FeatureContext &agent, const CoreServices &core,
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images);
+
+} // namespace qd::node
