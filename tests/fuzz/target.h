@@ -47,6 +47,7 @@ Target nativeContainerTarget();
 Target overlayValuesTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();
+Target kubeValuesTarget();
 Target rpcFrameTarget();
 Target unitFileTarget();
 Target cloudConfigTarget();

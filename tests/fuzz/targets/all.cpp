@@ -13,8 +13,8 @@ std::vector<Target> targets()
             commandLineTarget(),  userTextTarget(),         logSegmentTarget(),
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
-            dockerApiTarget(),    podStreamTarget(),        kubeProtobufTarget(),
-            kubePatchTarget(),    kubeYamlTarget()};
+            dockerApiTarget(),    kubeValuesTarget(),       podStreamTarget(),
+            kubeProtobufTarget(), kubePatchTarget(),        kubeYamlTarget()};
 }
 
 } // namespace qd::fuzz
