@@ -1,2 +1,2 @@
-qd_test(tst_stream_protocols SOURCES spdy_client.h tst_stream_protocols.cpp AREA pods LINKS qd_kube_streams_engine)
-qd_test(tst_stream_sessions SOURCES spdy_client.h tst_stream_sessions.cpp AREA pods LINKS qd_kube_streams)
+qd_test(tst_stream_protocols AREA pods SOURCES spdy_client.h tst_stream_protocols.cpp LINKS qd_kube_streams_engine)
+qd_test(tst_stream_sessions AREA pods SOURCES spdy_client.h tst_stream_sessions.cpp LINKS qd_kube_streams)
