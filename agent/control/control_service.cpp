@@ -205,6 +205,10 @@ void ControlService::addMethods()
         if (key == QLatin1String("/_qd") || key.startsWith(QLatin1String("/_qd/")))
             return done(
                 fail(code::denied, QStringLiteral("Keys under /_qd cannot be subscribed to.")));
+        if (isKubeSecret(key))
+            return done(fail(
+                code::denied,
+                QStringLiteral("Keys under /registry/secrets cannot be subscribed to.")));
         done(std::make_shared<StoreCollection>(m_store, key));
     });
     m_methods.setRouter(

@@ -36,6 +36,7 @@ void StoreCollection::reset(const store::Node *root)
         QList<StoreEntry> all = descendants(*root);
         if (!root->dir)
             all.append(entryOf(*root));
+        all.removeIf([](const StoreEntry &entry) { return isKubeSecret(entry.key); });
         for (StoreEntry &entry : all)
             entry.value.truncate(kShownBytes);
         assign(all);
@@ -55,7 +56,7 @@ void StoreCollection::apply(const store::Event &event)
 
 void StoreCollection::put(StoreEntry entry)
 {
-    if (isHidden(entry.key, m_key))
+    if (isHidden(entry.key, m_key) || isKubeSecret(entry.key))
         return;
     entry.value.truncate(kShownBytes);
     // A write makes the directories above it; they raise no event of their own.

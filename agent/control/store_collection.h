@@ -9,7 +9,7 @@ namespace qd::control {
 
 /// The keys below one directory as a live collection: a read, then a watch from there. When the
 /// watch has fallen out of the store's window it is read anew. Values above 64 KiB are cut for the
-/// view; store.get has them whole.
+/// view; store.get has them whole. Kubernetes Secrets are left out for every role.
 class StoreCollection : public rpc::Collection<StoreEntry> {
     Q_OBJECT
 public:

@@ -23,6 +23,11 @@ void flatten(const store::Node &node, QList<StoreEntry> *out)
     }
 }
 
+bool seesSecrets(const rpc::Caller &caller)
+{
+    return caller.role >= Role::Operator;
+}
+
 /// The key of the call, or nothing after a refusal: /_qd holds what admits newcomers.
 template <class Call>
 std::optional<QString> keyOf(const Call &call)
@@ -39,7 +44,29 @@ std::optional<QString> keyOf(const Call &call)
         call.reply(fail(code::denied, QStringLiteral("Only agents can access /_qd/_secrets.")));
         return std::nullopt;
     }
+    if (isKubeSecret(key) && !seesSecrets(call.caller())) {
+        call.reply(fail(
+            code::denied, QStringLiteral("Keys under /registry/secrets need the role operator.")));
+        return std::nullopt;
+    }
     return key;
+}
+
+void removeSecrets(store::Node &node)
+{
+    std::erase_if(node.children, [](const store::Node &child) { return isKubeSecret(child.key); });
+    for (store::Node &child : node.children) {
+        if (child.key == QLatin1String("/registry"))
+            removeSecrets(child);
+    }
+}
+
+/// The result of a read, which may have started above the Secrets.
+Result<store::Event> visibleTo(const rpc::Caller &caller, Result<store::Event> event)
+{
+    if (event && !seesSecrets(caller))
+        removeSecrets(event->node);
+    return event;
 }
 
 /// A value may be larger than a frame: the answer of a call shows its beginning.
@@ -92,7 +119,8 @@ void read(store::StoreClient &store, const CallOf<api::kStoreRead> &call)
     request.recursive = call->recursive;
     request.quorum = call->quorum;
     request.sorted = true;
-    store.get(request, [call](const Result<store::Event> &event) {
+    store.get(request, [call](Result<store::Event> found) {
+        const auto event = visibleTo(call.caller(), std::move(found));
         if (event)
             streamEntries(call.raw(), *event);
         else
@@ -105,7 +133,10 @@ void history(store::StoreClient &store, const CallOf<api::kStoreHistory> &call)
     const auto key = keyOf(call);
     if (!key)
         return;
-    const auto found = store.history(*key, call->recursive);
+    auto found = store.history(*key, call->recursive);
+    if (found && !seesSecrets(call.caller()))
+        std::erase_if(
+            found->events, [](const store::Event &event) { return isKubeSecret(event.node.key); });
     if (found)
         streamHistory(call.raw(), *found);
     else
@@ -122,7 +153,8 @@ void get(store::StoreClient &store, const CallOf<api::kStoreGet> &call)
     request.recursive = call->recursive && !call->after;
     request.sorted = call->sorted || call->after;
     request.quorum = call->quorum;
-    store.get(request, [call](const Result<store::Event> &event) {
+    store.get(request, [call](Result<store::Event> found) {
+        const auto event = visibleTo(call.caller(), std::move(found));
         if (!event)
             return call.reply(fail(event.error()));
         if (call->after)
@@ -227,8 +259,9 @@ void watch(store::StoreClient &store, const CallOf<api::kStoreWatch> &call)
         if (of && of->watch && left <= kMostQueued / 2)
             of->watch->resume();
     });
-    both->watch = store.watch(request, [to, held](const Result<store::Event> &event) {
-        if (!to)
+    const bool hidesSecrets = !seesSecrets(call.caller());
+    both->watch = store.watch(request, [to, held, hidesSecrets](const Result<store::Event> &event) {
+        if (!to || (event && hidesSecrets && isKubeSecret(event->node.key)))
             return;
         const auto of = held.lock();
         if (!event) {
@@ -277,6 +310,12 @@ QString canonicalKey(const QString &key)
             kept.append(part);
     }
     return QLatin1Char('/') + kept.join(QLatin1Char('/'));
+}
+
+bool isKubeSecret(const QString &key)
+{
+    return key == QLatin1String("/registry/secrets") ||
+           key.startsWith(QLatin1String("/registry/secrets/"));
 }
 
 void addStoreMethods(rpc::Methods &methods, store::StoreClient &store)

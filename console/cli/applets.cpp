@@ -22,7 +22,7 @@ const QList<Applet> &applets()
         QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
         systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets() +
-        containerApplets() + imageApplets() + networkApplets() + podApplets();
+        containerApplets() + imageApplets() + networkApplets() + kubeconfigApplets() + podApplets();
     return all;
 }
 

@@ -61,6 +61,7 @@ QList<Applet> containerApplets();
 Applet containerRunApplet();
 QList<Applet> imageApplets();
 QList<Applet> networkApplets();
+QList<Applet> kubeconfigApplets();
 QList<Applet> podApplets();
 /// fleetctl, as an applet of its own.
 Applet fleetApplet();

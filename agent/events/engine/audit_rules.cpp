@@ -155,7 +155,7 @@ void describeResult(AuditRecord &record, const Result<QCborMap> &reply)
 
 void describeStatus(AuditRecord &record, int status)
 {
-    if (status >= 200 && status < 300)
+    if (status == 101 || (status >= 200 && status < 300)) // 101 opens a stream
         record.result = Outcome::Ok;
     else if (status == 401 || status == 403)
         record.result = Outcome::Refused;
