@@ -45,6 +45,7 @@ Target containerRequestTarget();
 Target logSegmentTarget();
 Target nativeContainerTarget();
 Target overlayValuesTarget();
+Target clusterDnsTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();
 Target kubeValuesTarget();

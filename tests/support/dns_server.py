@@ -15,11 +15,12 @@ def encoded(name):
 class DnsServer:
     """Answers at port 53 of `address`; `hosts` is name -> address, `services` is name -> [(host, port)]."""
 
-    def __init__(self, address):
+    def __init__(self, address, udp_socket=None):
         self.hosts = {}
         self.services = {}
         self.asked = []
-        self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket = udp_socket or socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket.settimeout(None)
         self.socket.bind((address, 53))
         threading.Thread(target=self.serve, daemon=True).start()
 

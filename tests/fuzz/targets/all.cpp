@@ -14,7 +14,8 @@ std::vector<Target> targets()
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
             dockerApiTarget(),    kubeValuesTarget(),       podStreamTarget(),
-            kubeProtobufTarget(), kubePatchTarget(),        kubeYamlTarget()};
+            kubeProtobufTarget(), kubePatchTarget(),        kubeYamlTarget(),
+            clusterDnsTarget()};
 }
 
 } // namespace qd::fuzz

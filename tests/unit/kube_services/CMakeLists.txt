@@ -1,0 +1,2 @@
+qd_test(tst_kube_proxy AREA pods SOURCES tst_kube_proxy.cpp LINKS qd_kube_proxy)
+qd_test(tst_kube_dns AREA pods SOURCES tst_kube_dns.cpp LINKS qd_kube_dns)
