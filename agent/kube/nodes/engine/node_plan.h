@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/api.h"
+#include "agent/kube/core/state.h"
 #include "shared/model/fleet_task.h"
 
 /// What the leader does about one node and its pods.
