@@ -85,7 +85,8 @@ EndpointMap mirrorOf(const Object &endpoints)
         for (const QJsonObject &port : objectsAt(subset, "ports"))
             ports.append(slicePort(port, port["port"].toInteger()));
         for (const bool ready : {true, false}) {
-            for (const auto &address : objectsAt(subset, ready ? "addresses" : "notReadyAddresses")) {
+            for (const auto &address :
+                 objectsAt(subset, ready ? "addresses" : "notReadyAddresses")) {
                 const QString ip = address["ip"].toString();
                 QJsonObject entry = sharedFieldsOf(address);
                 entry["addresses"] = QJsonArray{ip};
@@ -321,7 +322,9 @@ void reconcileEndpointSlices(const Input &input, const Key &service, Plan &plan)
     ObjectPtr source = plan.subject;
     EndpointMap mirror;
     const bool isMirror = !hasPodEndpoints(input, source);
-    if (source && isMirror) {
+    if (source && stringAt(source->json, "spec.type") == "ExternalName") {
+        source = nullptr;
+    } else if (source && isMirror) {
         source = input.state.find({Kind::Endpoints, service.ns, service.name});
         if (source && source->labels.value("endpointslice.kubernetes.io/skip-mirror") != "true")
             mirror = mirrorOf(*source);
@@ -352,7 +355,8 @@ void reconcileEndpoints(const Input &input, const Key &service, Plan &plan)
         plan.remove(stored);
     if (!hasPodEndpoints(input, plan.subject))
         return;
-    QJsonObject json = stored ? stored->json : QJsonObject{{"apiVersion", "v1"}, {"kind", "Endpoints"}};
+    QJsonObject json =
+        stored ? stored->json : QJsonObject{{"apiVersion", "v1"}, {"kind", "Endpoints"}};
     setAt(json, "metadata.namespace", service.ns);
     setAt(json, "metadata.name", service.name);
     setAt(json, "metadata.labels", toJsonObject(labelsFrom(*plan.subject)));
