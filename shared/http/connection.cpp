@@ -8,6 +8,7 @@ namespace qd::http {
 namespace {
 
 constexpr qsizetype kSpareBytes = 64 * 1024;
+constexpr qsizetype kMaxUntrustedBytes = 128 << 10;
 constexpr int kLingerMs = 2'000;
 constexpr int kHandshakeMs = 5'000;
 
@@ -68,6 +69,11 @@ void Connection::readable()
     if (m_in.isEmpty())
         m_sinceMs = m_host.nowMs();
     m_in.append(scratch.data(), count);
+    if (!m_isTrusted && m_in.size() > kMaxUntrustedBytes) {
+        m_isTrusted = m_host.isTrusted(*m_stream);
+        if (!m_isTrusted)
+            return m_answering ? close() : refuse(text(401, "Unauthorized"));
+    }
     process();
 }
 

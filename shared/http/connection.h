@@ -13,6 +13,8 @@ public:
     virtual ~ConnectionHost() = default;
     virtual const Limits &limits() const = 0;
     virtual const Handler &handler() const = 0;
+    /// See Server::setTrustCheck().
+    virtual bool isTrusted(const Client &client) const = 0;
     /// Milliseconds that never go back.
     virtual qint64 nowMs() const = 0;
     /// The Date field as a complete line.
@@ -109,9 +111,10 @@ private:
     bool m_noMoreInput = false;
     bool m_waitsForRoom = false; ///< there is more to do when all is written
     bool m_goesOn = false;       ///< with the next round, for that reason
-    bool m_lingers = false;      ///< the client may still be sending when we close
-    bool m_lingering = false;    ///< waits for the client's end
-    bool m_closing = false;      ///< ends when all is written
+    bool m_isTrusted = false;
+    bool m_lingers = false;   ///< the client may still be sending when we close
+    bool m_lingering = false; ///< waits for the client's end
+    bool m_closing = false;   ///< ends when all is written
 };
 
 } // namespace qd::http

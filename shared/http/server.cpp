@@ -90,6 +90,14 @@ public:
 
     const Limits &limits() const override { return m_limits; }
     const Handler &handler() const override { return m_handler; }
+    bool isTrusted(const Client &client) const override
+    {
+        return !m_trustCheck || m_trustCheck(client);
+    }
+    void setTrustCheck(std::function<bool(const Client &)> check)
+    {
+        m_trustCheck = std::move(check);
+    }
     qint64 nowMs() const override { return m_clock.elapsed(); }
     std::vector<char> &scratch() override { return m_scratch; }
     QByteArrayView dateLine() override
@@ -258,6 +266,7 @@ private:
 
     Handler m_handler;
     Limits m_limits;
+    std::function<bool(const Client &)> m_trustCheck;
     Poller m_poller;
     QElapsedTimer m_clock;
     std::vector<char> m_scratch;
@@ -320,6 +329,11 @@ quint16 Server::tlsPort() const
 quint16 Server::port() const
 {
     return d->port();
+}
+
+void Server::setTrustCheck(std::function<bool(const Client &)> check)
+{
+    d->setTrustCheck(std::move(check));
 }
 
 qsizetype Server::connections() const

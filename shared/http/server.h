@@ -38,6 +38,8 @@ public:
     /// At a unix socket, for everybody on this machine. A file that nobody listens at any more
     /// makes way. code::io with the reason.
     Result<void> listenLocal(const QString &path);
+    /// A client that fails this check gets 401 once 128 KiB of its input are buffered.
+    void setTrustCheck(std::function<bool(const Client &)> check);
     quint16 port() const; ///< the first one's
     quint16 tlsPort() const;
     qsizetype connections() const;

@@ -48,6 +48,7 @@ Target overlayValuesTarget();
 Target clusterDnsTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();
+Target kubeRequestTarget();
 Target kubeValuesTarget();
 Target rpcFrameTarget();
 Target unitFileTarget();

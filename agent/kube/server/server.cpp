@@ -62,6 +62,13 @@ Server::Server(
           m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
     , m_http(std::bind_front(&Server::accept, this), httpLimits())
 {
+    m_http.setTrustCheck([this](const http::Client &client) {
+        if (!client.isEncrypted())
+            return true; // loopback only
+        const auto peer =
+            m_setup.access.gate.identify({QSslCertificate(client.certificate(), QSsl::Der)});
+        return peer && m_authenticator.isStillAccepted(*peer);
+    });
     listen(agent);
     rpc::serve(agent.methods, api::kKubeEndpoint, [this](const auto &call) {
         call.reply(m_listening.and_then([this] { return m_authenticator.authority(); })

@@ -13,9 +13,9 @@ std::vector<Target> targets()
             commandLineTarget(),  userTextTarget(),         logSegmentTarget(),
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
-            dockerApiTarget(),    kubeValuesTarget(),       podStreamTarget(),
-            kubeProtobufTarget(), kubePatchTarget(),        kubeYamlTarget(),
-            clusterDnsTarget()};
+            dockerApiTarget(),    kubeRequestTarget(),      kubeValuesTarget(),
+            podStreamTarget(),    kubeProtobufTarget(),     kubePatchTarget(),
+            kubeYamlTarget(),     clusterDnsTarget()};
 }
 
 } // namespace qd::fuzz

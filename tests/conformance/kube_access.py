@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Who may use the Kubernetes API: roles, revocation, the audit log, tokens, the plain port and the raw store."""
+import base64
+import json
+import os
+import socket
+import ssl
+import subprocess
+import unittest.mock
+
+from certificates import NEW_KEY, openssl
+from control_client import ControlClient
+from kube_case import Api, KubeCase, manifest, path_of, pod
+from local_cluster import call
+from qdtest import main, program, proves, wait_for
+
+PASSWORD = base64.b64encode(b"correct horse").decode()
+SECRET_KEY = "/registry/secrets/default/password"
+REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+WHOAMI = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
+UNPRIVILEGED_UID = 4203
+
+
+def secret(name):
+    return manifest("Secret", name, data={"password": PASSWORD})
+
+
+def connect_as(uid, api):
+    """Makes the client's connection belong to this user."""
+    os.seteuid(uid)
+    try:
+        api.connection.connect()
+    finally:
+        os.seteuid(0)
+    return api
+
+
+class KubeAccess(KubeCase):
+    @classmethod
+    def setUpClass(cls):
+        with unittest.mock.patch.dict(os.environ, QD_KUBE_INSECURE_PORT="8080"):
+            super().setUpClass()
+        cls.address = cls.cluster.addresses[0]
+        cls.api.create(secret("password"))
+        cls.api.create(pod("idle", schedulerName="none"))
+
+    def viewer_ctl(self, *words):
+        return subprocess.run([program("qdctl"), "--config", self.config_directory("viewer"), *words],
+                              capture_output=True, text=True, timeout=120, check=False)
+
+    def may(self, api, **attributes):
+        return api.call("POST", REVIEWS, {"spec": {"resourceAttributes": attributes}})["status"]["allowed"]
+
+    def served_routes(self):
+        """The method, path, verb and resource of everything that discovery lists."""
+        methods = {"create": "POST", "update": "PUT", "patch": "PATCH", "delete": "DELETE",
+                   "deletecollection": "DELETE"}
+        groups = self.api.call("GET", "/apis")["groups"]
+        for prefix in ["/api/v1", *(f"/apis/{group['preferredVersion']['groupVersion']}" for group in groups)]:
+            for resource in self.api.call("GET", prefix)["resources"]:
+                plural, _, subresource = resource["name"].partition("/")
+                for verb in resource["verbs"]:
+                    is_named = subresource or verb in ("get", "update", "patch", "delete")
+                    parts = [prefix, verb == "watch" and "watch", resource["namespaced"] and "namespaces/default",
+                             plural,
+                             is_named and "none", subresource]
+                    yield methods.get(verb, "GET"), "/".join(filter(None, parts)), verb, resource["name"]
+
+    @proves()
+    def test_anonymous_and_foreign_callers(self):
+        anonymous = self.client(role=None)
+        self.assertEqual([anonymous.request("GET", path).code
+                          for path in ("/version", "/healthz", "/api", path_of("Pod"))],
+                         [200, 200, 401, 401])
+        self.assertEqual(anonymous.request("GET", "/api", headers={"Authorization": "Bearer a.b.c"}).code, 401)
+        self.assertEqual(anonymous.request("POST", "/version", b"x" * 200_000).code, 401)
+        key, certificate = (os.path.join(self.cluster.dir, f"foreign.{kind}") for kind in ("key", "crt"))
+        openssl("req", "-x509", *NEW_KEY, "-keyout", key, "-out", certificate, "-subj", "/CN=admin",
+                "-addext", "subjectAltName=URI:urn:qd:role:admin")
+        context = ssl.create_default_context(cafile=self.credentials()[0])
+        context.load_cert_chain(certificate, key)
+        foreign = Api(self.address, context)
+        self.addCleanup(foreign.close)
+        self.assertEqual(foreign.request("GET", path_of("Pod")).code, 401)
+        self.assertEqual(self.api.request("GET", path_of("Pod"), headers={"Impersonate-User": "other"}).code, 403)
+
+    @proves()
+    def test_a_viewer_only_reads(self):
+        viewer = self.client(role="viewer")
+        refused = 0
+        for method, path, verb, resource in self.served_routes():
+            plural, _, subresource = resource.partition("/")
+            allowed = plural.startswith("selfsubject") or (
+                method == "GET" and plural != "secrets" and subresource not in ("exec", "attach", "portforward"))
+            with self.subTest(verb=verb, resource=resource):
+                self.assertEqual(self.may(viewer, verb=verb, resource=plural, subresource=subresource), allowed)
+                if verb != "watch" or not allowed:
+                    self.assertEqual(viewer.request(method, path).code == 403, not allowed)
+                refused += not allowed
+        self.assertGreater(refused, 100)
+        self.assertEqual(viewer.request("GET", "/api/v1/secrets").code, 403)
+        self.assertFalse(self.may(viewer, verb="get", resource="*"))
+        operator = self.client(role="operator")
+        self.assertTrue(self.may(operator, verb="*", resource="*"))
+        self.assertEqual(operator.get("Secret", "password")["data"], {"password": PASSWORD})
+
+    @proves()
+    def test_a_viewer_finds_no_secret_in_the_store(self):
+        index = self.api.create(manifest("ConfigMap", "before"))["metadata"]["resourceVersion"]
+        self.api.create(secret("newer"))
+        self.api.create(manifest("ConfigMap", "after"))
+        for words in (("get", SECRET_KEY), ("ls", "/registry//secrets/"), ("history", "-r", "/x/../registry/secrets"),
+                      ("watch", SECRET_KEY), ("export", "/registry/secrets")):
+            self.assertIn("need the role operator", self.viewer_ctl("store", *words).stderr, words)
+        for words in (("ls", "-r", "--json", "/"), ("export", "/registry"), ("history", "-r", "--json", "/")):
+            output = self.viewer_ctl("store", *words).stdout
+            self.assertIn("/registry/configmaps/default/after", output, words)
+            self.assertNotIn("/registry/secrets", output, words)
+        self.assertIn(SECRET_KEY, self.cluster.ctl("store", "ls", "-r", "/registry").stdout)
+
+        with subprocess.Popen([program("qdctl"), "--config", self.config_directory("viewer"), "store", "watch", "-r",
+                               "--after", index, "/registry"], stdout=subprocess.PIPE, text=True) as watch:
+            line = next((line for line in watch.stdout if "/secrets/" in line or "/default/after" in line), "")
+            watch.terminate()
+        self.assertIn("/configmaps/default/after", line)
+
+        with ControlClient(self.address, self.credentials("viewer")[1:]) as client:
+            self.assertNotIn("secrets",
+                             str(client.call("store.get", {"key": "/registry", "recursive": True})["result"]))
+            self.assertIn("error", client.call("subscribe", {"collection": "store", "params": {"key": SECRET_KEY}}))
+            client.call("subscribe", {"collection": "store", "params": {"key": "/registry"}})
+            self.api.create(secret("newest"))
+            self.api.create(manifest("ConfigMap", "last"))
+            frames = b""
+            while b"/configmaps/default/last" not in frames:
+                frames += client.input.read(int.from_bytes(client.input.read(4), "big"))
+            self.assertNotIn(b"/registry/secrets", frames)
+
+    @proves("P204")
+    def test_local_callers(self):
+        root = Api(self.address, None, 8080)
+        other = connect_as(UNPRIVILEGED_UID, Api(self.address, None, 8080))
+        etcd = connect_as(UNPRIVILEGED_UID, Api(self.address, None, 2379))
+        for api in (root, other, etcd):
+            self.addCleanup(api.close)
+        root.create(manifest("ConfigMap", "local"))
+        self.assertEqual(root.request("GET", path_of("Secret"), headers={"Origin": "http://site.example"}).code, 403)
+        self.assertEqual(root.request("GET", path_of("Secret"), headers={"Host": "site.example"}).code, 421)
+        self.assertIsNotNone(other.get("ConfigMap", "local"))
+        for method, path in (("DELETE", path_of("ConfigMap", "local")), ("GET", path_of("Secret")),
+                             ("GET", path_of("Pod", "idle", subresource="log"))):
+            self.assertEqual(other.request(method, path).code, 403, path)
+        self.assertEqual(etcd.request("PUT", "/v2/keys/registry/pods/default/x", value="{}").code, 403)
+        self.assertEqual(etcd.request("GET", "/v2/keys" + SECRET_KEY).code, 403)
+        self.assertNotIn(PASSWORD, etcd.request("GET", "/v2/keys/registry", recursive=True).text)
+        self.assertIn(PASSWORD, call(self.cluster.endpoint(1), "GET", "/v2/keys/registry?recursive=true")[1])
+
+    @proves()
+    def test_audit_log(self):
+        self.api.create(secret("tried"), dryRun="All")
+        self.client(role="viewer").request("DELETE", path_of("Secret", "password"))
+        self.api.request("GET", path_of("Pod", "idle", subresource="exec"), command=PASSWORD)
+        self.api.create(secret("audited"))
+        expected = {("secrets.delete", "default/password", "refused"), ("pods.exec", "default/idle", "failed"),
+                    ("secrets.create", "default/audited", "ok")}
+
+        def complete():
+            text = self.cluster.ctl("audit", "--json").stdout
+            rows = {(row["action"], row["target"], row["result"].lower()) for row in json.loads(text)["items"]}
+            return text if expected <= rows else None
+        log = wait_for(complete, 30, f"the audit records {expected}")
+        self.assertNotIn(PASSWORD, log)
+        self.assertNotIn("default/tried", log)
+
+    @proves()
+    def test_revocation_ends_watches(self):
+        known = {row["id"] for row in self.cluster.items("access", "list")}
+        leaver = self.client(role="operator", user="leaver")
+        added, = wait_for(lambda: {row["id"] for row in self.cluster.items("access", "list")} - known, 30, "the record")
+        with leaver.watch("ConfigMap", fieldSelector="metadata.name=none") as watch:
+            self.assertEqual(leaver.request("GET", path_of("Secret")).code, 200)
+            self.cluster.ctl("access", "revoke", added, "--yes")
+            self.assertEqual(list(watch), [])
+        self.assertEqual(leaver.request("GET", path_of("Secret")).code, 401)
+
+    @proves()
+    def test_service_account_tokens(self):
+        self.api.create(manifest("ServiceAccount", "robot"))
+        path = path_of("ServiceAccount", "robot", subresource="token")
+
+        def client(**spec):
+            token = self.api.call("POST", path, {"spec": spec})["status"]["token"]
+            return self.client(role=None, headers={"Authorization": f"Bearer {token}"})
+        robot = client()
+        self.assertEqual(robot.call("POST", WHOAMI, {})["status"]["userInfo"]["username"],
+                         "system:serviceaccount:default:robot")
+        self.assertEqual([robot.request("GET", each).code for each in ("/apis", path_of("Pod"))], [200, 403])
+        self.assertEqual(client(audiences=["vault"]).request("GET", "/apis").code, 401)
+        self.api.delete("ServiceAccount", "robot")
+        self.api.create(manifest("ServiceAccount", "robot"))
+        self.assertEqual(robot.request("GET", "/apis").code, 401)
+
+    @proves()
+    def test_the_credential_plugin(self):
+        """What `qdctl kubeconfig` refers to when the key is in the keychain."""
+        config = json.loads(self.cluster.ctl("kubeconfig", "--json").stdout)
+        config["users"][0]["user"] = {"exec": {
+            "apiVersion": "client.authentication.k8s.io/v1beta1", "command": program("qdctl"),
+            "args": ["--config", self.config_directory("viewer"), "profile", "credential"],
+            "env": [{"name": "QD_KEYCHAIN", "value": "off"}]}}
+        path = os.path.join(self.cluster.dir, "plugin.json")
+        with open(path, "w", encoding="utf-8") as file:
+            json.dump(config, file)
+        self.assertIn("secrets is forbidden", self.kubectl("get", "secrets", kubeconfig=path, check=False).stderr)
+
+    @proves()
+    def test_y_a_new_ca_is_served_without_a_restart(self):
+        self.cluster.ctl("access", "rotate-ca")
+        old = self.credentials()[0]
+
+        def new_authority():
+            config = json.loads(self.cluster.ctl("kubeconfig", "--json").stdout)
+            pem = base64.b64decode(config["clusters"][0]["cluster"]["certificate-authority-data"]).decode()
+            with open(old, encoding="ascii") as file:
+                return pem if pem != file.read() else None
+        context = ssl.create_default_context(cadata=wait_for(new_authority, 30, "the new CA"))
+        context.load_cert_chain(*self.credentials()[1:])
+        renewed = Api(self.address, context)
+        self.addCleanup(renewed.close)
+        self.assertIsNotNone(renewed.get("Secret", "password"))
+
+    @proves()
+    def test_z_a_taken_port_does_not_stop_the_agent(self):
+        self.cluster.crash(1)
+        with socket.create_server((self.address, 6443)):
+            self.cluster.start_node(1)
+            wait_for(lambda: "kube.unavailable" in self.cluster.ctl("events", "--json", check=False).stdout, 30,
+                     "the event")
+            self.assertIn("Cannot serve the Kubernetes API", self.cluster.ctl("kubeconfig", check=False).stderr)
+
+
+if __name__ == "__main__":
+    main()
