@@ -6,6 +6,7 @@
 #include "shared/yaml/yaml_graph.h"
 
 #include <QRegularExpression>
+#include <QStringDecoder>
 #include <algorithm>
 #include <array>
 #include <map>
@@ -17,6 +18,12 @@ tl::unexpected<Error> yamlFailure(const QString &errorCode, qsizetype line, cons
 {
     const QString number = QString::number(line);
     return fail(Error{errorCode, "Line " + number + ": " + problem}.with("line", number));
+}
+
+/// Unlike QString::fromUtf8(), keeps a leading byte order mark.
+QString scalarText(QByteArrayView bytes)
+{
+    return QStringDecoder(QStringDecoder::Utf8, QStringDecoder::Flag::ConvertInitialBom)(bytes);
 }
 
 std::optional<QJsonValue> yamlNumber(QString text)
@@ -114,9 +121,9 @@ private:
     {
         const QByteArray tag = node.tag.startsWith("tag:yaml.org,2002:") ? node.tag.mid(18) : "";
         if (tag == "binary")
-            return QString::fromUtf8(QByteArray::fromBase64(node.text));
+            return scalarText(QByteArray::fromBase64(node.text));
         const bool isTyped = tag == "int" || tag == "float" || tag == "bool" || tag == "null";
-        const QString text = QString::fromUtf8(node.text);
+        const QString text = scalarText(node.text);
         if (!isTyped && !(node.isPlain && node.tag.isEmpty()))
             return text;
         const QJsonValue value = plainScalarValue(text);

@@ -4,6 +4,7 @@
 #include "shared/kube/json.h"
 #include "shared/kube/status.h"
 
+#include <QStringDecoder>
 #include <algorithm>
 #include <map>
 
@@ -20,6 +21,12 @@ struct Record {
     quint64 integer = 0;
     QByteArrayView bytes;
 };
+
+/// Unlike QString::fromUtf8(), keeps a leading byte order mark.
+QString decodeString(QByteArrayView bytes)
+{
+    return QStringDecoder(QStringDecoder::Utf8, QStringDecoder::Flag::ConvertInitialBom)(bytes);
+}
 
 /// After the first error, every read returns nothing.
 class ProtobufDecoder {
@@ -152,7 +159,7 @@ private:
         case Type::Int64:
             return qint64(record.integer);
         case Type::String:
-            return QString::fromUtf8(record.bytes);
+            return decodeString(record.bytes);
         case Type::Bytes:
             return QString::fromLatin1(record.bytes.toByteArray().toBase64());
         case Type::Time:

@@ -50,13 +50,17 @@ QString comparable(Kind kind, QJsonObject object, bool isNew)
              {"clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "finalizers"})
             removeAt(object, std::string("spec.") + field);
     }
-    if (kind == Kind::DaemonSet)
+    if (kind == Kind::DaemonSet) // Kubernetes adds a deprecated annotation
         removeAt(object, "metadata.annotations");
     if (kind == Kind::Pod && isNew)
         object.remove("status");
     QJsonObject owners;
     for (QJsonObject &entry : objectsAt(object, "metadata.managedFields")) {
         entry.remove("time");
+        if (kind == Kind::DaemonSet)
+            removeAt(entry, "fieldsV1.f:metadata");
+        if (kind == Kind::Pod && entry.contains("subresource")) // Kubernetes tracks the null
+            removeAt(entry, R"(fieldsV1.f:status.f:conditions.k:{"type":"Ready"}.f:lastProbeTime)");
         owners.insert(
             stringAt(entry, "manager") + stringAt(entry, "operation") +
                 stringAt(entry, "subresource"),
@@ -125,7 +129,8 @@ QJsonObject randomMessage(const Message &message, QRandomGenerator &random)
     names.sort();
     for (const QString &name : names) {
         const Field &field = *message.find(name);
-        if (name == "managedFields" || (name != "spec" && random.bounded(int(names.size())) > 3))
+        if (name == "managedFields" || name == "stringData" ||
+            (name != "spec" && random.bounded(int(names.size())) > 3))
             continue;
         QJsonValue value = randomElement(field, random);
         if (field.shape == Shape::Map)
@@ -256,6 +261,10 @@ private Q_SLOTS:
                 .value(),
             fromYaml(
                 "{apiVersion: v1, kind: DeleteOptions, gracePeriodSeconds: 0, dryRun: [All]}"));
+        const QByteArray entry = delimited(1, "k") + delimited(2, "\xef\xbb\xbfx");
+        QCOMPARE(
+            stringAt(*decodeProtobuf(envelope("ConfigMap", delimited(2, entry))), "data.k").size(),
+            2);
         const auto packed = decodeProtobuf(
             envelope("Pod", delimited(2, delimited(14, delimited(4, "\x01\x80\x01")))));
         QCOMPARE(arrayAt(*packed, "spec.securityContext.supplementalGroups"), QJsonArray({1, 128}));
