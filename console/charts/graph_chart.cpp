@@ -194,8 +194,9 @@ void GraphChart::paintBox(QPainter *painter, const QVariantMap &box) const
     painter->setFont(words);
     painter->setPen(m_textColor);
     const QRectF room(rect.left() + 26, rect.top(), rect.width() - 34, rect.height());
+    const QString label = box.value(QStringLiteral("label"), name).toString();
     const QString text =
-        QFontMetricsF(words).elidedText(name.simplified(), Qt::ElideMiddle, room.width());
+        QFontMetricsF(words).elidedText(label.simplified(), Qt::ElideMiddle, room.width());
     painter->drawText(room, Qt::AlignVCenter | Qt::AlignLeft | Qt::TextSingleLine, text);
 }
 

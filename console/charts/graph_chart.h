@@ -26,6 +26,7 @@ public:
     explicit GraphChart(QQuickItem *parent = nullptr);
 
     /// {name, state, tone, x, y, width, height, isRoot, isLit} each; `colors` are the tones'.
+    /// An optional `label` is painted in place of the name.
     void setBoxes(const QVariantList &boxes);
     /// {points: [x, y, x, y ...], isStrong, isLit} each.
     void setLines(const QVariantList &lines);

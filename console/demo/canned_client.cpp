@@ -12,6 +12,8 @@ namespace {
 
 QCborValue resolveTime(const QCborValue &value)
 {
+    if (const QCborValue ago = value[QLatin1String("$isoSecondsAgo")]; ago.isInteger())
+        return QDateTime::currentDateTimeUtc().addSecs(-ago.toInteger()).toString(Qt::ISODate);
     const QCborValue seconds = value[QLatin1String("$secondsFromNow")];
     return seconds.isInteger() ? QDateTime::currentMSecsSinceEpoch() + seconds.toInteger() * 1000
                                : value;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/demo/data_set.h"
+#include "console/kube/transport.h"
 #include "console/session/client.h"
 
 #include <QPointer>
@@ -24,7 +25,7 @@ struct CannedStream : session::ByteStream {
 
 /// A client that serves the rows and replies of a DataSet and knows no feature. Responses arrive
 /// through the event loop. The variant "loading" never responds; "failing" denies every request.
-class CannedClient : public session::Client {
+class CannedClient : public session::Client, public kubeclient::TransportProvider {
     Q_OBJECT
 public:
     explicit CannedClient(DataSet data, QObject *parent = nullptr);
@@ -39,6 +40,8 @@ public:
     std::unique_ptr<session::ByteStream> open(
         const QString &method, const QCborMap &params,
         const session::CallOptions &options = {}) override;
+    /// A Kubernetes API on the same data; console/README.md describes the mapping.
+    std::shared_ptr<kubeclient::Transport> kubeTransport() override;
 
     DataSet &dataSet() { return m_dataSet; }
     void setState(State state);

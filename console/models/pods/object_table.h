@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/models/common/live_table_model.h"
+#include "console/models/pods/object_summary.h"
+
+// moc cannot see through the template, which has no meta-object of its own.
+#ifdef Q_MOC_RUN
+#define QD_OBJECT_TABLE_BASE qd::models::LiveTable
+#else
+#define QD_OBJECT_TABLE_BASE LiveTableModel<ObjectRow>
+#endif
+
+namespace qd::models {
+
+/// The Kubernetes objects of one section of the Pods workspace.
+class ObjectTable : public QD_OBJECT_TABLE_BASE {
+    Q_OBJECT
+    QML_ELEMENT
+    QML_UNCREATABLE("created by PodsModel")
+    Q_PROPERTY(int problemCount READ problemCount NOTIFY applied)
+public:
+    enum Columns { State, Name, Kind, Namespace, ReadyCount, Restarts, NodeName, Address, Contents, Created };
+    Q_ENUM(Columns)
+    explicit ObjectTable(QObject *parent = nullptr);
+
+    int problemCount() const { return countOf(Tone::Warn) + countOf(Tone::Bad); }
+
+protected:
+    Tone::Value toneOfRow(const ObjectRow &row) const override { return Tone::Value(row.tone); }
+    QString reporterOf(const ObjectRow &row) const override;
+};
+
+} // namespace qd::models

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/pods/pod_logs.h"
+
+namespace qd::models {
+namespace {
+
+constexpr int kMergeWindowMs = 150;
+/// The backlogs are merged once every container has responded, or after this time.
+constexpr int kMaxBacklogWaitMs = 3'000;
+
+/// "x7k2p" for "web-5d8f-x7k2p".
+QString podSuffix(const QJsonObject &pod)
+{
+    return kube::stringAt(pod, "metadata.name").section(u'-', -1);
+}
+
+} // namespace
+
+PodLogs::PodLogs(QObject *parent)
+    : QObject(parent)
+{
+    m_mergeTimer.setSingleShot(true);
+    m_mergeTimer.setInterval(kMergeWindowMs);
+    connect(&m_mergeTimer, &QTimer::timeout, this, &PodLogs::flush);
+}
+
+PodLogs::~PodLogs() = default;
+
+void PodLogs::setDetails(ObjectDetails *details)
+{
+    if (m_details)
+        m_details->disconnect(this);
+    m_details = details;
+    if (details)
+        connect(details, &ObjectDetails::updated, this, [this] {
+            m_uid == m_details->uid() ? follow() : reload();
+        });
+    reload();
+}
+
+void PodLogs::setPrevious(bool previous)
+{
+    m_previous = previous;
+    reload();
+}
+
+void PodLogs::reload()
+{
+    m_sources.clear();
+    m_unsorted.clear();
+    m_uid = m_details ? m_details->uid() : QString();
+    m_lines.setUnit({});
+    if (!m_uid.isEmpty()) // only a label: this window has no client
+        m_lines.setUnit(m_details->model()->table()->currentKey().section(u'/', -1));
+    m_waitedMs = 0;
+    m_loading = true;
+    m_mergeTimer.start();
+    Q_EMIT cleared();
+    follow();
+}
+
+void PodLogs::follow()
+{
+    const QList<QJsonObject> pods = m_details ? m_details->pods() : QList<QJsonObject>();
+    m_isTruncated = m_details && m_details->podCount() > pods.size();
+    QSet<QString> wanted;
+    for (const QJsonObject &pod : pods) {
+        const QList<QJsonObject> statuses = kube::objectsAt(pod, "status.initContainerStatuses")
+                                            + kube::objectsAt(pod, "status.containerStatuses");
+        for (const QJsonObject &status : statuses) {
+            const bool ranBefore = kube::valueAt(status, "lastState.terminated").isObject();
+            const bool hasStarted = !kube::valueAt(status, "state.waiting").isObject();
+            if (!ranBefore && (m_previous || !hasStarted))
+                continue;
+            const QString container = kube::stringAt(status, "name");
+            const QString id = QStringLiteral("%1/%2/%3")
+                                   .arg(kube::stringAt(pod, "metadata.uid"), container)
+                                   .arg(m_previous ? 0 : kube::integerAt(status, "restartCount"));
+            wanted.insert(id);
+            if (m_sources.contains(id))
+                continue;
+            if (std::ranges::count_if(m_sources, [](const auto &each) { return bool(each.second.stream); })
+                >= kMaxStreams) {
+                m_isTruncated = true;
+                continue;
+            }
+            Source &source = m_sources[id];
+            source.container = container;
+            QStringList label;
+            if (kube::stringAt(pod, "metadata.uid") != m_uid)
+                label << podSuffix(pod);
+            if (statuses.size() > 1)
+                label << container;
+            source.label = label.join(u'/');
+            open(source, pod);
+        }
+    }
+    // A stream that is still open delivers the last lines of a deleted pod.
+    std::erase_if(m_sources, [&](const auto &each) {
+        return !each.second.stream && !wanted.contains(each.first);
+    });
+    Q_EMIT changed();
+}
+
+void PodLogs::open(Source &source, const QJsonObject &pod)
+{
+    const auto &client = m_details->model()->client();
+    if (!client)
+        return;
+    source.stream = client->logs(
+        kube::stringAt(pod, "metadata.namespace"), kube::stringAt(pod, "metadata.name"),
+        {.container = source.container,
+         .follow = !m_previous,
+         .previous = m_previous,
+         .timestamps = true,
+         .tailLines = LogWindow::kBacklog});
+    const kubeclient::Stream *const stream = source.stream.get();
+    connect(stream, &kubeclient::Stream::opened, this, [&source] { source.hasResponded = true; });
+    connect(stream, &kubeclient::Stream::received, this, [this, &source](const QByteArray &bytes) {
+        append(source, bytes);
+    });
+    connect(stream, &kubeclient::Stream::ended, this, [this, &source](const Error &error) {
+        if (!source.partial.isEmpty())
+            append(source, "\n");
+        source.error = error.text();
+        source.hasResponded = true;
+        source.stream.reset();
+        Q_EMIT changed();
+    });
+}
+
+void PodLogs::append(Source &source, const QByteArray &bytes)
+{
+    QByteArrayList lines = (source.partial + bytes).split('\n');
+    source.partial = lines.takeLast();
+    if (source.partial.size() > kMaxLineBytes)
+        lines.append(std::exchange(source.partial, {}));
+    const QString prefix = source.label.isEmpty() ? QString() : u'[' + source.label + "] ";
+    for (const QByteArray &raw : std::as_const(lines)) {
+        QString text = QString::fromUtf8(raw.endsWith('\r') ? raw.chopped(1) : raw);
+        const qsizetype space = text.indexOf(u' ');
+        if (const auto time = QDateTime::fromString(text.left(space), Qt::ISODateWithMs); time.isValid()) {
+            source.lastTime = time.toUTC();
+            text.remove(0, space < 0 ? text.size() : space + 1);
+        }
+        for (qsizetype at = 0; at == 0 || at < text.size(); at += kMaxLineBytes) {
+            JournalLine line;
+            line.time = source.lastTime;
+            line.identifier = source.container;
+            line.message = prefix + text.mid(at, kMaxLineBytes);
+            m_unsorted.append(line);
+        }
+    }
+    if (!m_mergeTimer.isActive())
+        m_mergeTimer.start();
+}
+
+void PodLogs::flush()
+{
+    const bool isWaiting =
+        std::ranges::any_of(m_sources, [](const auto &each) { return !each.second.hasResponded; });
+    if (m_loading && isWaiting && (m_waitedMs += kMergeWindowMs) < kMaxBacklogWaitMs)
+        return m_mergeTimer.start();
+    std::ranges::stable_sort(m_unsorted, std::less(), &JournalLine::time);
+    m_lines.append(std::exchange(m_unsorted, {}));
+    m_lines.flush();
+    if (std::exchange(m_loading, false))
+        Q_EMIT changed();
+}
+
+QStringList PodLogs::problems() const
+{
+    QStringList lines;
+    for (const auto &[id, source] : m_sources) {
+        if (!source.error.isEmpty())
+            lines.append((source.label.isEmpty() ? source.container : source.label) + ": " + source.error);
+    }
+    if (m_isTruncated)
+        lines.append(tr("Too many containers: only some are followed."));
+    return lines;
+}
+
+QString PodLogs::text() const
+{
+    QString text;
+    for (int row = 0; row < m_lines.count(); ++row)
+        text += m_lines.textOf(row) + u'\n';
+    return text;
+}
+
+} // namespace qd::models

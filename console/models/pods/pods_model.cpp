@@ -1,0 +1,475 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/pods/pods_model.h"
+
+#include "shared/kube/status.h"
+
+#include <QDir>
+#include <QElapsedTimer>
+#include <QUrl>
+
+namespace qd::models {
+namespace {
+
+using kubeclient::Informer;
+
+constexpr int kRowSliceMs = 8;
+constexpr int kChangeThrottleMs = 150;
+
+const QMap<QString, QStringList> &sectionKinds()
+{
+    static const QMap<QString, QStringList> kinds{
+        {"workloads",
+         {"Deployment", "StatefulSet", "DaemonSet", "Job", "ReplicaSet", "ReplicationController"}},
+        {"pods", {"Pod"}},
+        {"services", {"Service"}},
+        {"config", {"ConfigMap", "Secret"}},
+        {"graph", {"Pod", "Service", "Deployment"}}};
+    return kinds;
+}
+
+kube::Resource resourceNamed(const QString &kind)
+{
+    if (const kube::Resource *const known = kube::findResource(kind))
+        return *known;
+    // Only other clusters have StatefulSets, which are addressed like Deployments.
+    kube::Resource type = kube::resourceOf(kube::Kind::Deployment);
+    type.kindName = kind;
+    type.plural = kind.toLower() + u's';
+    return type;
+}
+
+} // namespace
+
+PodsModel::PodsModel(QObject *parent)
+    : FeatureModel(parent)
+{
+    m_publishTimer.setSingleShot(true);
+    connect(&m_publishTimer, &QTimer::timeout, this, &PodsModel::publishRows);
+    m_changeTimer.setSingleShot(true);
+    m_changeTimer.setInterval(kChangeThrottleMs);
+    connect(&m_changeTimer, &QTimer::timeout, this, &PodsModel::objectsChanged);
+    connect(this, &FeatureModel::sessionChanged, this, [this] {
+        if (!session())
+            return;
+        connect(session()->staleness(), &StalenessModel::changed, this, &PodsModel::updateStatus);
+        connect(session(), &ConsoleSession::linkChanged, this, &PodsModel::updateStatus);
+    });
+}
+
+PodsModel::~PodsModel() = default;
+
+void PodsModel::setClient(session::Client *client)
+{
+    m_sessionClient = client;
+    closeContext();
+}
+
+void PodsModel::setActive(bool active)
+{
+    m_active = active;
+    connectToSession();
+    Q_EMIT viewChanged();
+}
+
+void PodsModel::connectToSession()
+{
+    if (m_active && m_sessionClient && !m_client)
+        connectTo(kubeclient::sessionTransport(*m_sessionClient), {});
+}
+
+void PodsModel::connectTo(const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns)
+{
+    m_client = transport ? std::optional(kubeclient::Client(transport)) : std::nullopt;
+    m_namespace = ns;
+    m_namespaces = ns.isEmpty() ? QStringList{"default"} : QStringList{ns};
+    m_table.setCurrentKey({});
+    Q_EMIT connectionChanged();
+    Q_EMIT namespacesChanged();
+    reload();
+}
+
+QString PodsModel::defaultKubeconfig()
+{
+    const QString first = qEnvironmentVariable("KUBECONFIG").section(QDir::listSeparator(), 0, 0);
+    return first.isEmpty() ? QStringLiteral("~/.kube/config") : first;
+}
+
+QVariantMap PodsModel::readKubeconfig(const QString &pathOrUrl)
+{
+    QString path = pathOrUrl.startsWith("file:") ? QUrl(pathOrUrl).toLocalFile() : pathOrUrl;
+    if (path.startsWith("~/"))
+        path.replace(0, 1, QDir::homePath());
+    const auto config = kubeclient::Kubeconfig::read(path);
+    m_kubeconfig = config.value_or(kubeclient::Kubeconfig());
+    QVariantList contexts;
+    for (const auto &context : std::as_const(m_kubeconfig.contexts))
+        contexts.append(QVariantMap{
+            {"id", context.name},
+            {"name", context.name},
+            {"server", context.server()},
+            {"plugin", context.pluginCommand()},
+            {"insecure", context.cluster.value("insecure-skip-tls-verify").toBool()
+                             || context.server().startsWith("http:")}});
+    return {
+        {"path", path},
+        {"error", config ? QString() : config.error().text()},
+        {"current", m_kubeconfig.currentContext},
+        {"contexts", contexts}};
+}
+
+QString PodsModel::openContext(const QString &name, const QString &confirmedPlugin)
+{
+    const auto *const context = m_kubeconfig.find(name);
+    if (!context || context->name.isEmpty())
+        return tr("Unknown context \"%1\"").arg(name);
+    const auto transport = kubeclient::contextTransport(
+        *context, confirmedPlugin == context->pluginCommand() ? kubeclient::Plugin::Confirmed
+                                                              : kubeclient::Plugin::Refuse);
+    if (!transport)
+        return transport.error().text();
+    m_context = context->name;
+    m_server = context->server();
+    connectTo(*transport, context->ns);
+    return {};
+}
+
+void PodsModel::closeContext()
+{
+    m_context.clear();
+    m_server.clear();
+    connectTo(nullptr, {});
+    connectToSession();
+}
+
+void PodsModel::reload()
+{
+    m_informers.clear();
+    m_podLabels.clear();
+    refillTable();
+}
+
+void PodsModel::setSection(const QString &section)
+{
+    if (section == m_section || !sectionKinds().contains(section))
+        return;
+    m_section = section;
+    m_table.setCurrentKey({});
+    m_table.setFilter({});
+    m_table.sortBy(ObjectTable::Name, false);
+    refillTable();
+}
+
+void PodsModel::setNamespace(const QString &ns)
+{
+    if (std::exchange(m_namespace, ns) != ns)
+        reload();
+}
+
+void PodsModel::setSelector(const QString &text)
+{
+    if (std::exchange(m_selectorText, text) == text)
+        return;
+    const auto selector = kube::Selector::parse(text);
+    m_selectorError = selector ? QString() : selector.error().text();
+    m_selector = selector.value_or(kube::Selector());
+    refillTable();
+}
+
+void PodsModel::show(const QString &key)
+{
+    const QJsonObject object = find(key);
+    if (object.isEmpty())
+        return;
+    if (!m_selector.matches(kube::stringMapAt(object, "metadata.labels")))
+        setSelector({});
+    for (const char *section : {"workloads", "pods", "services", "config"}) {
+        if (sectionKinds().value(section).contains(key.section(u'/', 0, 0)))
+            setSection(section);
+    }
+    m_table.setFilter({});
+    m_table.setCurrentKey(key);
+}
+
+/// Secrets are requested only when their section is opened.
+void PodsModel::startInformers()
+{
+    const QStringList kinds = QStringList{"Namespace", "Pod", "Service"}
+                              + sectionKinds().value("workloads") + sectionKinds().value(m_section);
+    for (const QString &kind : kinds) {
+        if (!m_client || m_informers.contains(kind))
+            continue;
+        auto &informer = m_informers[kind];
+        informer = std::make_unique<Informer>(
+            *m_client, resourceNamed(kind), kubeclient::Query{.ns = m_namespace});
+        connect(informer.get(), &Informer::stateChanged, this, &PodsModel::updateStatus);
+        connect(
+            informer.get(), &Informer::changed, this,
+            [this, kind](const auto &added, const auto &modified, const auto &removed) {
+                takeChanges(kind, removed, true);
+                takeChanges(kind, added + modified, false);
+            });
+    }
+}
+
+void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed)
+{
+    if (objects.isEmpty())
+        return;
+    if (kind == QLatin1String("Namespace")) {
+        m_namespaces = m_namespace.isEmpty() ? QStringList() : QStringList{m_namespace};
+        for (const QJsonObject &object : objectsOf(kind))
+            m_namespaces.append(kube::stringAt(object, "metadata.name"));
+        m_namespaces.sort();
+        m_namespaces.removeDuplicates();
+        Q_EMIT namespacesChanged();
+        return;
+    }
+    const bool isListed = m_rows && sectionKinds().value(m_section).contains(kind);
+    const bool isPod = kind == QLatin1String("Pod");
+    for (const QJsonObject &object : objects) {
+        const QString key = kind + u'/' + kubeclient::keyOf(object);
+        if (isListed)
+            m_dirtyKeys.insert(key);
+        if (isPod && removed)
+            m_podLabels.remove(key);
+        else if (isPod)
+            m_podLabels.insert(key, kube::stringMapAt(object, "metadata.labels"));
+    }
+    if (isListed)
+        m_publishTimer.start(0);
+    if (!m_changeTimer.isActive())
+        m_changeTimer.start();
+}
+
+void PodsModel::refillTable()
+{
+    startInformers();
+    const QString current = m_table.currentKey();
+    m_dirtyKeys.clear();
+    m_rows = nullptr;
+    m_table.attach(nullptr);
+    if (m_client && m_section != QLatin1String("graph")) {
+        auto rows = std::make_unique<session::Subscription>();
+        m_rows = rows.get();
+        m_table.attach(std::move(rows));
+        m_table.setCurrentKey(current);
+        for (const QString &kind : sectionKinds().value(m_section)) {
+            const auto &objects = m_informers.at(kind)->objects();
+            for (auto key = objects.keyBegin(); key != objects.keyEnd(); ++key)
+                m_dirtyKeys.insert(kind + u'/' + *key);
+        }
+    }
+    m_publishTimer.start(0);
+    m_changeTimer.start();
+    updateStatus();
+    Q_EMIT viewChanged();
+}
+
+/// Works in slices, so that a large listing does not block the window.
+void PodsModel::publishRows()
+{
+    if (!m_rows)
+        return;
+    QList<QCborMap> rows;
+    QStringList removed;
+    QElapsedTimer slice;
+    slice.start();
+    while (!m_dirtyKeys.empty() && slice.elapsed() < kRowSliceMs) {
+        const QString key = m_dirtyKeys.extract(m_dirtyKeys.begin()).value();
+        const QJsonObject object = find(key);
+        const bool isRevision =
+            key.startsWith("ReplicaSet/") && ObjectSummary::ownerKeyOf(object).startsWith("Deployment/");
+        if (object.isEmpty() || isRevision
+            || (!m_selector.isEmpty() && !m_selector.matches(kube::stringMapAt(object, "metadata.labels"))))
+            removed.append(key);
+        else
+            rows.append(codec::toCbor(ObjectSummary::rowOf(object)));
+    }
+    if (m_table.phase() == LiveTable::Ready)
+        Q_EMIT m_rows->changed(rows, removed);
+    else if (!rows.isEmpty() || (m_dirtyKeys.empty() && !m_loading))
+        Q_EMIT m_rows->reset(rows);
+    if (!m_dirtyKeys.empty())
+        m_publishTimer.start(0);
+}
+
+void PodsModel::updateStatus()
+{
+    m_failures.clear();
+    m_interruption.clear();
+    m_forbidden = m_loading = false;
+    for (const auto &[kind, informer] : m_informers) {
+        const Error &error = informer->error();
+        if (informer->state() == Informer::State::Stale)
+            m_interruption = error.text();
+        if (!sectionKinds().value(m_section).contains(kind))
+            continue;
+        m_loading = m_loading || informer->state() == Informer::State::Loading;
+        const bool isUnserved = kind == QLatin1String("StatefulSet") && kube::hasReason(error, "NotFound");
+        if (informer->state() != Informer::State::Failed || isUnserved)
+            continue;
+        const bool isForbidden = kube::hasReason(error, "Forbidden") || error.code == code::denied;
+        m_forbidden = m_forbidden || kube::hasReason(error, "Forbidden");
+        m_failures.append(
+            isForbidden ? error.text()
+                        : tr("Cannot list %1: %2").arg(informer->type().plural, error.text()));
+    }
+    m_failures.removeDuplicates();
+    session::Staleness staleness;
+    if (session() && m_context.isEmpty())
+        staleness = session()->staleness()->value();
+    if (!m_interruption.isEmpty() && !staleness.isTotal())
+        staleness.cause = session::Staleness::Cause::Disconnected;
+    m_table.setStaleness(staleness);
+    if (std::exchange(m_stale, staleness.isAny()) || m_stale)
+        m_changeTimer.start();
+    m_publishTimer.start(0);
+    Q_EMIT statusChanged();
+}
+
+bool PodsModel::mayChange() const
+{
+    if (!m_client || !m_interruption.isEmpty())
+        return false;
+    return !m_context.isEmpty()
+           || (session() && session()->mayOperate() && !session()->staleness()->isStale());
+}
+
+QJsonObject PodsModel::find(const QString &key) const
+{
+    const qsizetype slash = key.indexOf(u'/');
+    const auto informer = m_informers.find(key.left(slash));
+    return informer == m_informers.end() ? QJsonObject()
+                                         : informer->second->objects().value(key.mid(slash + 1));
+}
+
+QList<QJsonObject> PodsModel::objectsOf(const QString &kind) const
+{
+    const auto informer = m_informers.find(kind);
+    return informer == m_informers.end() ? QList<QJsonObject>() : informer->second->objects().values();
+}
+
+QStringList PodsModel::podsMatching(const QString &ns, const kube::Selector &selector) const
+{
+    const QString prefix = ns.isEmpty() ? QString() : "Pod/" + ns + u'/';
+    QStringList keys;
+    for (auto pod = m_podLabels.lowerBound(prefix);
+         pod != m_podLabels.end() && pod.key().startsWith(prefix); ++pod) {
+        if (selector.matches(pod.value()))
+            keys.append(pod.key());
+    }
+    return keys;
+}
+
+QStringList PodsModel::podsOf(const QJsonObject &object) const
+{
+    const auto selector = kube::podSelectorOf(object);
+    return selector ? podsMatching(kube::stringAt(object, "metadata.namespace"), *selector)
+                    : QStringList();
+}
+
+QJsonObject PodsModel::workloadOf(const QJsonObject &pod) const
+{
+    const QJsonObject owner = find(ObjectSummary::ownerKeyOf(pod));
+    const QJsonObject outer = find(ObjectSummary::ownerKeyOf(owner));
+    return outer.isEmpty() ? owner : outer;
+}
+
+QList<QJsonObject> PodsModel::servicesOf(const QJsonObject &pod) const
+{
+    const QString prefix = kube::stringAt(pod, "metadata.namespace") + u'/';
+    const kube::StringMap labels = kube::stringMapAt(pod, "metadata.labels");
+    QMap<QString, QJsonObject> found;
+    if (!m_client)
+        return {};
+    const auto &services = m_informers.at("Service")->objects();
+    for (auto service = services.begin(); service != services.end(); ++service) {
+        if (!service.key().startsWith(prefix))
+            continue;
+        if (const auto selector = kube::podSelectorOf(*service); selector && selector->matches(labels))
+            found.insert(service.key(), *service);
+    }
+    return found.values();
+}
+
+ObjectRow PodsModel::shownRow(const QJsonObject &object) const
+{
+    ObjectRow row = ObjectSummary::rowOf(object);
+    row.tone = m_table.shownTone(row);
+    return row;
+}
+
+void PodsModel::write(
+    const QString &key, const QString &success, const QString &failure, const Write &start)
+{
+    const QStringList parts = key.split(u'/');
+    const QString name = parts.last();
+    if (!m_client || parts.size() != 3)
+        return Q_EMIT failed(failure.arg(name), tr("Not connected to a cluster."));
+    start(resourceNamed(parts[0]), parts[1], name)
+        .spawn(this, [=, this](const Result<kubeclient::Written> &written) {
+            if (written)
+                Q_EMIT done((QStringList{success.arg(name)} + written->warnings).join(". "));
+            else
+                Q_EMIT failed(failure.arg(name), written.error().text());
+        });
+}
+
+void PodsModel::patch(
+    const QString &key, const QString &success, const QString &failure, kube::PatchType format,
+    const QByteArray &body)
+{
+    write(key, success, failure, [&](const auto &type, const auto &ns, const auto &name) {
+        return m_client->patch(type, ns, name, format, body);
+    });
+}
+
+void PodsModel::scale(const QString &key, int replicas)
+{
+    write(
+        key, tr("Scaled %2 to %1").arg(replicas), tr("Cannot scale %1"),
+        [&](const auto &type, const auto &ns, const auto &name) {
+            return m_client->scale(type, ns, name, replicas);
+        });
+}
+
+void PodsModel::remove(const QString &key, const QString &uid)
+{
+    write(
+        key, tr("Deleted %1"), tr("Cannot delete %1"),
+        [&](const auto &type, const auto &ns, const auto &name) {
+            return m_client->remove(type, ns, name, uid);
+        });
+}
+
+void PodsModel::setPaused(const QString &key, bool paused)
+{
+    patch(
+        key, paused ? tr("Paused %1") : tr("Resumed %1"),
+        paused ? tr("Cannot pause %1") : tr("Cannot resume %1"), kube::PatchType::Merge,
+        paused ? R"({"spec":{"paused":true}})" : R"({"spec":{"paused":null}})");
+}
+
+void PodsModel::restart(const QString &key)
+{
+    QJsonObject change;
+    kube::setEntry(
+        change, "spec.template.metadata.annotations", "kubectl.kubernetes.io/restartedAt",
+        kube::formatTime(QDateTime::currentMSecsSinceEpoch()));
+    patch(
+        key, tr("Restarting %1"), tr("Cannot restart %1"), kube::PatchType::Merge,
+        kube::toCompactJson(change));
+}
+
+void PodsModel::undo(const QString &key, const QString &replicaSetKey)
+{
+    const QJsonObject replicaSet = find(replicaSetKey);
+    const QString failure = tr("Cannot roll back %1");
+    if (replicaSet.isEmpty())
+        return Q_EMIT failed(failure.arg(key.section(u'/', -1)), tr("The revision no longer exists."));
+    patch(
+        key, tr("Rolling %2 back to revision %1").arg(ObjectSummary::revisionOf(replicaSet)), failure,
+        kube::PatchType::Json, ObjectSummary::undoPatch(replicaSet));
+}
+
+} // namespace qd::models

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/kube/informer.h"
+#include "console/kube/kubeconfig.h"
+#include "console/models/common/feature_model.h"
+#include "console/models/pods/object_table.h"
+#include "shared/kube/labels.h"
+
+#include <map>
+#include <set>
+
+namespace qd::models {
+
+/// The model of the Pods workspace: the connection, the mirrored objects, the list and its actions.
+/// An object's key is ObjectSummary::keyOf().
+class PodsModel : public qd::models::FeatureModel {
+    Q_OBJECT
+    QML_ELEMENT
+    /// The session's cluster is contacted only once this has been true.
+    Q_PROPERTY(bool active MEMBER m_active WRITE setActive NOTIFY viewChanged)
+    /// "workloads", "pods", "services", "config" or "graph"
+    Q_PROPERTY(QString section MEMBER m_section WRITE setSection NOTIFY viewChanged)
+    /// Empty: all namespaces.
+    Q_PROPERTY(QString ns READ ns WRITE setNamespace NOTIFY viewChanged)
+    Q_PROPERTY(QString selector MEMBER m_selectorText WRITE setSelector NOTIFY viewChanged)
+    Q_PROPERTY(QString selectorError MEMBER m_selectorError NOTIFY viewChanged)
+    Q_PROPERTY(QStringList namespaces MEMBER m_namespaces NOTIFY namespacesChanged)
+    Q_PROPERTY(qd::models::ObjectTable *table READ table CONSTANT)
+    Q_PROPERTY(bool connected READ isConnected NOTIFY connectionChanged)
+    /// The open kubeconfig context and its server; empty for the session's cluster.
+    Q_PROPERTY(QString context MEMBER m_context NOTIFY connectionChanged)
+    Q_PROPERTY(QString server MEMBER m_server NOTIFY connectionChanged)
+    Q_PROPERTY(QString defaultKubeconfig READ defaultKubeconfig CONSTANT)
+    /// The kinds of this section that cannot be listed, one line for each cause.
+    Q_PROPERTY(QStringList failures MEMBER m_failures NOTIFY statusChanged)
+    Q_PROPERTY(bool forbidden MEMBER m_forbidden NOTIFY statusChanged)
+    Q_PROPERTY(bool loading MEMBER m_loading NOTIFY statusChanged)
+    /// Why the watches are interrupted; empty while they are not.
+    Q_PROPERTY(QString interruption MEMBER m_interruption NOTIFY statusChanged)
+    Q_PROPERTY(bool mayChange READ mayChange NOTIFY statusChanged)
+public:
+    explicit PodsModel(QObject *parent = nullptr);
+    ~PodsModel() override;
+
+    void setActive(bool active);
+    void setSection(const QString &section);
+    QString ns() const { return m_namespace; }
+    void setNamespace(const QString &ns);
+    void setSelector(const QString &text);
+    ObjectTable *table() { return &m_table; }
+    bool isConnected() const { return m_client.has_value(); }
+    bool mayChange() const;
+    static QString defaultKubeconfig();
+
+    /// {error, current, contexts: [{id, name, server, plugin, insecure}]}. Runs nothing.
+    Q_INVOKABLE QVariantMap readKubeconfig(const QString &pathOrUrl);
+    /// Opens a context of the file that was read last, and returns the error, if any. The
+    /// context's plug-in runs only if `confirmedPlugin` is its command.
+    Q_INVOKABLE QString openContext(const QString &name, const QString &confirmedPlugin);
+    Q_INVOKABLE void closeContext();
+    /// Lists everything again.
+    Q_INVOKABLE void reload();
+    /// Goes to the object's section and selects it.
+    Q_INVOKABLE void show(const QString &key);
+
+    Q_INVOKABLE void scale(const QString &key, int replicas);
+    Q_INVOKABLE void remove(const QString &key, const QString &uid);
+    Q_INVOKABLE void setPaused(const QString &key, bool paused);
+    Q_INVOKABLE void restart(const QString &key);
+    Q_INVOKABLE void undo(const QString &key, const QString &replicaSetKey);
+
+    const std::optional<kubeclient::Client> &client() const { return m_client; }
+    /// Empty if it is not mirrored.
+    QJsonObject find(const QString &key) const;
+    QList<QJsonObject> objectsOf(const QString &kind) const;
+    /// The keys of the pods that a workload or service selects, sorted.
+    QStringList podsOf(const QJsonObject &object) const;
+    /// The keys of the pods that the user's label selector matches, sorted.
+    QStringList selectedPods() const { return podsMatching({}, m_selector); }
+    /// The outermost mirrored controller of a pod; empty if it has none.
+    QJsonObject workloadOf(const QJsonObject &pod) const;
+    QList<QJsonObject> servicesOf(const QJsonObject &pod) const;
+    /// With its tone adjusted for staleness.
+    ObjectRow shownRow(const QJsonObject &object) const;
+
+Q_SIGNALS:
+    void viewChanged();
+    void namespacesChanged();
+    /// Another cluster, or none. Whatever belongs to the previous one must end.
+    void connectionChanged();
+    void statusChanged();
+    /// Some object or its staleness has changed. Throttled.
+    void objectsChanged();
+
+private:
+    void setClient(qd::session::Client *client) override;
+    void connectTo(const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns);
+    void connectToSession();
+    void startInformers();
+    void takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed);
+    void refillTable();
+    void publishRows();
+    void updateStatus();
+    QStringList podsMatching(const QString &ns, const kube::Selector &selector) const;
+    using Write = std::function<Task<kubeclient::Written>(
+        const kube::Resource &type, const QString &ns, const QString &name)>;
+    void write(const QString &key, const QString &success, const QString &failure, const Write &start);
+    void patch(
+        const QString &key, const QString &success, const QString &failure, kube::PatchType format,
+        const QByteArray &body);
+
+    ObjectTable m_table{this};
+    session::Subscription *m_rows = nullptr; ///< owned by the table
+    session::Client *m_sessionClient = nullptr;
+    std::optional<kubeclient::Client> m_client;
+    kubeclient::Kubeconfig m_kubeconfig;
+    std::map<QString, std::unique_ptr<kubeclient::Informer>> m_informers; ///< by kind
+    QMap<QString, kube::StringMap> m_podLabels;                           ///< by key
+    std::set<QString> m_dirtyKeys; ///< rows that the table has not received yet
+    QTimer m_publishTimer;
+    QTimer m_changeTimer;
+    kube::Selector m_selector;
+    QString m_section = QStringLiteral("workloads");
+    QString m_namespace;
+    QString m_selectorText;
+    QString m_selectorError;
+    QString m_context;
+    QString m_server;
+    QString m_interruption;
+    QStringList m_namespaces;
+    QStringList m_failures;
+    bool m_active = false;
+    bool m_forbidden = false;
+    bool m_loading = true;
+    bool m_stale = false;
+};
+
+} // namespace qd::models
