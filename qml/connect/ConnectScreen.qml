@@ -13,6 +13,8 @@ FocusScope {
                                         screen.session.profiles.length === 0 || screen.wantsPairing)
     property bool wantsPairing: false
 
+    signal kubeconfigWanted
+
     Accessible.role: Accessible.Pane
     Accessible.name: "Connect"
 
@@ -70,6 +72,17 @@ FocusScope {
                 onBack: screen.wantsPairing = false
             }
         }
+    }
+    UiButton {
+        anchors.right: parent.right
+        anchors.top: parent.top
+        anchors.margins: Theme.lg
+        visible: !screen.hosting
+        ghost: true
+        glyph: "folder"
+        text: qsTr("Open kubeconfig")
+        hint: qsTr("Show the pods of any Kubernetes cluster")
+        onClicked: screen.kubeconfigWanted()
     }
     Connections {
         target: screen.session

@@ -12,10 +12,16 @@ Column {
     // The id of the chosen entry. While no entry has this id, none is chosen.
     property string value: choice.choices[0]?.id ?? ""
     readonly property int index: choice.choices.findIndex(entry => entry.id === choice.value)
+    // False: a choice only emits chosen(), and the owner sets `value`.
+    property bool setsValue: true
+    property bool showsLabel: true
+
+    signal chosen(string value)
 
     spacing: Theme.xs
 
     FormLabel {
+        visible: choice.showsLabel
         text: choice.label
     }
     ComboBox {
@@ -27,7 +33,12 @@ Column {
         currentIndex: choice.index
         displayText: Format.oneLine(choice.choices[choice.index]?.name ?? "")
         Accessible.name: choice.label + ": " + box.displayText
-        onActivated: index => choice.value = choice.choices[index].id
+        onActivated: index => {
+            const id = choice.choices[index].id;
+            if (choice.setsValue)
+                choice.value = id;
+            choice.chosen(id);
+        }
 
         contentItem: UiText {
             leftPadding: Theme.sm + 2

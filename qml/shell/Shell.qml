@@ -32,10 +32,26 @@ FocusScope {
     ConnectScreen {
         objectName: "connect"
         anchors.fill: parent
-        visible: !shell.connected
+        visible: !shell.connected && !kubernetes.active
         enabled: visible
         focus: visible
         session: shell.session
+        onKubeconfigWanted: kubernetes.active = true
+    }
+    // The Pods workspace alone, for a Kubernetes cluster that is not ours.
+    Loader {
+        id: kubernetes
+
+        anchors.fill: parent
+        active: false
+        visible: !shell.connected
+        focus: kubernetes.active && visible
+        sourceComponent: PodsView {
+            session: shell.session
+            standalone: true
+            focus: true
+            onCloseWanted: kubernetes.active = false
+        }
     }
     RowLayout {
         anchors.fill: parent

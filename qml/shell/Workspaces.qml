@@ -126,6 +126,12 @@ StackLayout {
         onUnitWanted: (unit, nodeId) => nodeId ? stack.showNodeUnit(unit, nodeId)
                                                : stack.showUnit(unit)
     }
+    PodsWorkspace {
+        name: "pods"
+        glyph: "M8 1.5 L13.6 4.75 v6.5 L8 14.5 L2.4 11.25 v-6.5 z M8 6 a2 2 0 1 0 0.01 0 z"
+        shortcut: "Ctrl+Shift+P"
+        session: stack.session
+    }
     ImagesWorkspace {
         name: "images"
         glyph: "M8 2 L14 5 L8 8 L2 5 z M2 8 L8 11 L14 8 M2 11 L8 14 L14 11"

@@ -16,7 +16,8 @@ std::vector<Column<ObjectRow>> objectColumns()
 {
     return {
         {objectCell<&ObjectRow::state>},
-        {objectCell<&ObjectRow::name>, [](const ObjectRow &a, const ObjectRow &b) { return a.name.compare(b.name); }},
+        {objectCell<&ObjectRow::name>,
+         [](const ObjectRow &a, const ObjectRow &b) { return a.name.compare(b.name); }},
         {objectCell<&ObjectRow::kind>},
         {objectCell<&ObjectRow::ns>},
         {objectCell<&ObjectRow::ready>, nullptr, false},
@@ -34,15 +35,6 @@ ObjectTable::ObjectTable(QObject *parent)
     : LiveTableModel(&ObjectRow::key, QLatin1String("key"), objectColumns(), parent)
 {
     sortBy(Name, false);
-}
-
-QString ObjectTable::reporterOf(const ObjectRow &row) const
-{
-    for (const SilentNode &node : staleness().status.silentNodes) {
-        if (node.nodeName == row.node && !row.node.isEmpty())
-            return node.nodeId;
-    }
-    return {};
 }
 
 } // namespace qd::models

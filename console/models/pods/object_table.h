@@ -20,15 +20,31 @@ class ObjectTable : public QD_OBJECT_TABLE_BASE {
     QML_UNCREATABLE("created by PodsModel")
     Q_PROPERTY(int problemCount READ problemCount NOTIFY applied)
 public:
-    enum Columns { State, Name, Kind, Namespace, ReadyCount, Restarts, NodeName, Address, Contents, Created };
+    enum Columns {
+        State,
+        Name,
+        Kind,
+        Namespace,
+        ReadyCount,
+        Restarts,
+        NodeName,
+        Address,
+        Contents,
+        Created
+    };
     Q_ENUM(Columns)
     explicit ObjectTable(QObject *parent = nullptr);
 
     int problemCount() const { return countOf(Tone::Warn) + countOf(Tone::Bad); }
+    /// The machine IDs of the silent nodes, by name. Call it before setStaleness().
+    void setNodeIds(const QHash<QString, QString> &ids) { m_nodeIds = ids; }
 
 protected:
     Tone::Value toneOfRow(const ObjectRow &row) const override { return Tone::Value(row.tone); }
-    QString reporterOf(const ObjectRow &row) const override;
+    QString reporterOf(const ObjectRow &row) const override { return m_nodeIds.value(row.node); }
+
+private:
+    QHash<QString, QString> m_nodeIds;
 };
 
 } // namespace qd::models

@@ -77,7 +77,8 @@ void PodsModel::connectToSession()
         connectTo(kubeclient::sessionTransport(*m_sessionClient), {});
 }
 
-void PodsModel::connectTo(const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns)
+void PodsModel::connectTo(
+    const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns)
 {
     m_client = transport ? std::optional(kubeclient::Client(transport)) : std::nullopt;
     m_namespace = ns;
@@ -108,8 +109,8 @@ QVariantMap PodsModel::readKubeconfig(const QString &pathOrUrl)
             {"name", context.name},
             {"server", context.server()},
             {"plugin", context.pluginCommand()},
-            {"insecure", context.cluster.value("insecure-skip-tls-verify").toBool()
-                             || context.server().startsWith("http:")}});
+            {"insecure", context.cluster.value("insecure-skip-tls-verify").toBool() ||
+                             context.server().startsWith("http:")}});
     return {
         {"path", path},
         {"error", config ? QString() : config.error().text()},
@@ -193,8 +194,8 @@ void PodsModel::show(const QString &key)
 /// Secrets are requested only when their section is opened.
 void PodsModel::startInformers()
 {
-    const QStringList kinds = QStringList{"Namespace", "Pod", "Service"}
-                              + sectionKinds().value("workloads") + sectionKinds().value(m_section);
+    const QStringList kinds = QStringList{"Namespace", "Pod", "Service"} +
+                              sectionKinds().value("workloads") + sectionKinds().value(m_section);
     for (const QString &kind : kinds) {
         if (!m_client || m_informers.contains(kind))
             continue;
@@ -277,10 +278,11 @@ void PodsModel::publishRows()
     while (!m_dirtyKeys.empty() && slice.elapsed() < kRowSliceMs) {
         const QString key = m_dirtyKeys.extract(m_dirtyKeys.begin()).value();
         const QJsonObject object = find(key);
-        const bool isRevision =
-            key.startsWith("ReplicaSet/") && ObjectSummary::ownerKeyOf(object).startsWith("Deployment/");
-        if (object.isEmpty() || isRevision
-            || (!m_selector.isEmpty() && !m_selector.matches(kube::stringMapAt(object, "metadata.labels"))))
+        const bool isRevision = key.startsWith("ReplicaSet/") &&
+                                ObjectSummary::ownerKeyOf(object).startsWith("Deployment/");
+        if (object.isEmpty() || isRevision ||
+            (!m_selector.isEmpty() &&
+             !m_selector.matches(kube::stringMapAt(object, "metadata.labels"))))
             removed.append(key);
         else
             rows.append(codec::toCbor(ObjectSummary::rowOf(object)));
@@ -305,7 +307,8 @@ void PodsModel::updateStatus()
         if (!sectionKinds().value(m_section).contains(kind))
             continue;
         m_loading = m_loading || informer->state() == Informer::State::Loading;
-        const bool isUnserved = kind == QLatin1String("StatefulSet") && kube::hasReason(error, "NotFound");
+        const bool isUnserved =
+            kind == QLatin1String("StatefulSet") && kube::hasReason(error, "NotFound");
         if (informer->state() != Informer::State::Failed || isUnserved)
             continue;
         const bool isForbidden = kube::hasReason(error, "Forbidden") || error.code == code::denied;
@@ -320,6 +323,12 @@ void PodsModel::updateStatus()
         staleness = session()->staleness()->value();
     if (!m_interruption.isEmpty() && !staleness.isTotal())
         staleness.cause = session::Staleness::Cause::Disconnected;
+    QHash<QString, QString> nodeIds;
+    for (const SilentNode &silent : std::as_const(staleness.status.silentNodes)) {
+        if (const Node *const node = session()->nodes()->find(silent.nodeId))
+            nodeIds.insert(node->name, silent.nodeId);
+    }
+    m_table.setNodeIds(nodeIds);
     m_table.setStaleness(staleness);
     if (std::exchange(m_stale, staleness.isAny()) || m_stale)
         m_changeTimer.start();
@@ -331,8 +340,8 @@ bool PodsModel::mayChange() const
 {
     if (!m_client || !m_interruption.isEmpty())
         return false;
-    return !m_context.isEmpty()
-           || (session() && session()->mayOperate() && !session()->staleness()->isStale());
+    return !m_context.isEmpty() ||
+           (session() && session()->mayOperate() && !session()->staleness()->isStale());
 }
 
 QJsonObject PodsModel::find(const QString &key) const
@@ -346,7 +355,8 @@ QJsonObject PodsModel::find(const QString &key) const
 QList<QJsonObject> PodsModel::objectsOf(const QString &kind) const
 {
     const auto informer = m_informers.find(kind);
-    return informer == m_informers.end() ? QList<QJsonObject>() : informer->second->objects().values();
+    return informer == m_informers.end() ? QList<QJsonObject>()
+                                         : informer->second->objects().values();
 }
 
 QStringList PodsModel::podsMatching(const QString &ns, const kube::Selector &selector) const
@@ -386,7 +396,8 @@ QList<QJsonObject> PodsModel::servicesOf(const QJsonObject &pod) const
     for (auto service = services.begin(); service != services.end(); ++service) {
         if (!service.key().startsWith(prefix))
             continue;
-        if (const auto selector = kube::podSelectorOf(*service); selector && selector->matches(labels))
+        if (const auto selector = kube::podSelectorOf(*service);
+            selector && selector->matches(labels))
             found.insert(service.key(), *service);
     }
     return found.values();
@@ -466,10 +477,11 @@ void PodsModel::undo(const QString &key, const QString &replicaSetKey)
     const QJsonObject replicaSet = find(replicaSetKey);
     const QString failure = tr("Cannot roll back %1");
     if (replicaSet.isEmpty())
-        return Q_EMIT failed(failure.arg(key.section(u'/', -1)), tr("The revision no longer exists."));
+        return Q_EMIT failed(
+            failure.arg(key.section(u'/', -1)), tr("The revision no longer exists."));
     patch(
-        key, tr("Rolling %2 back to revision %1").arg(ObjectSummary::revisionOf(replicaSet)), failure,
-        kube::PatchType::Json, ObjectSummary::undoPatch(replicaSet));
+        key, tr("Rolling %2 back to revision %1").arg(ObjectSummary::revisionOf(replicaSet)),
+        failure, kube::PatchType::Json, ObjectSummary::undoPatch(replicaSet));
 }
 
 } // namespace qd::models

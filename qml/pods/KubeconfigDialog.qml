@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Dialogs
+import Quarterdeck
+import Quarterdeck.Models
+
+// Chooses a kubeconfig file and one of its contexts. A credential plug-in is shown before it runs.
+FormDialog {
+    id: dialog
+
+    required property PodsModel model
+    property var contexts: []
+    readonly property var context: dialog.contexts[choice.index] ?? ({})
+    readonly property string plugin: dialog.context.plugin ?? ""
+
+    function begin(): void {
+        path.text = path.text || dialog.model.defaultKubeconfig;
+        dialog.contexts = [];
+        dialog.errorText = "";
+        dialog.open();
+        path.edit();
+    }
+    function read(file: string): void {
+        const config = dialog.model.readKubeconfig(file);
+        path.text = config.path;
+        dialog.errorText = config.error;
+        dialog.contexts = Array.from(config.contexts);
+        choice.value = config.current || (dialog.contexts[0]?.id ?? "");
+    }
+
+    title: qsTr("Open a kubeconfig")
+    text: qsTr("Show any Kubernetes cluster with the credentials of a context.")
+    actText: {
+        if (dialog.contexts.length === 0)
+            return qsTr("Read the file");
+        return dialog.plugin !== "" ? qsTr("Run the command and connect") : qsTr("Connect");
+    }
+    allowed: dialog.contexts.length === 0 || choice.index >= 0
+    fields: [
+        FormField {
+            id: path
+
+            width: dialog.availableWidth - browse.width - Theme.md
+            label: qsTr("File")
+            onTextChanged: dialog.contexts = []
+            onAccepted: dialog.read(path.text)
+        },
+        Item {
+            width: browse.width
+            height: path.height
+
+            UiButton {
+                id: browse
+
+                anchors.bottom: parent.bottom
+                text: qsTr("Browse")
+                onClicked: picker.active = true
+            }
+            Loader {
+                id: picker
+
+                active: false
+                sourceComponent: Item {
+                    Component.onCompleted: files.open()
+
+                    FileDialog {
+                        id: files
+
+                        title: qsTr("Choose a kubeconfig")
+                        onAccepted: {
+                            dialog.read(String(files.selectedFile));
+                            picker.active = false;
+                        }
+                        onRejected: picker.active = false
+                    }
+                }
+            }
+        },
+        FormChoice {
+            id: choice
+
+            width: dialog.availableWidth
+            visible: dialog.contexts.length > 0
+            label: qsTr("Context")
+            choices: dialog.contexts
+        },
+        FieldGrid {
+            width: dialog.availableWidth
+            visible: choice.index >= 0
+            labelWidth: 80
+            fields: [[qsTr("Server"), dialog.context.server ?? ""],
+                [qsTr("Command"), dialog.plugin]].map(entry => ({
+                "label": entry[0],
+                "value": entry[1],
+                "mono": true
+            }))
+        },
+        NoticeStrip {
+            width: dialog.availableWidth
+            lines: [
+                dialog.plugin && qsTr("This context runs the command above on this computer to get "
+                                      + "credentials. Connect only if you trust the file."),
+                dialog.context.insecure ? qsTr("The server's identity is not verified.") : ""
+            ]
+        }
+    ]
+    onSubmitted: {
+        if (dialog.contexts.length === 0) {
+            dialog.read(path.text);
+            return;
+        }
+        dialog.errorText = dialog.model.openContext(choice.value, dialog.plugin);
+        if (dialog.errorText === "")
+            dialog.close();
+    }
+}

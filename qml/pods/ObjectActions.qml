@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// The actions on the selected object, and their dialogs.
+Flow {
+    id: actions
+
+    required property ObjectDetails details
+    required property PortForwards forwards
+    required property string clusterName
+    readonly property PodsModel model: actions.details.model
+    readonly property var verbs: Array.from(actions.details.object.verbs ?? [])
+    // verb: [label, glyph, key, name of the key]
+    readonly property var catalog: ({
+        "scale": [qsTr("Scale"), "", Qt.Key_S, "S"],
+        "restart": [qsTr("Restart"), "", Qt.Key_R, "R"],
+        "pause": [qsTr("Pause"), "", Qt.Key_P, "P"],
+        "resume": [qsTr("Resume"), "", Qt.Key_P, "P"],
+        "undo": [qsTr("Undo"), "", Qt.Key_U, "U"],
+        "forward": [qsTr("Forward"), "", Qt.Key_W, "W"],
+        "edit": [qsTr("Edit"), "", Qt.Key_E, "E"],
+        "delete": [qsTr("Delete"), "trash", Qt.Key_Delete, "Del"]
+    })
+    // The object as it was when a dialog opened; the selection may change meanwhile.
+    property var target: ({})
+    readonly property string targetText: qsTr("%1 %2 in namespace %3 of %4.")
+                                         .arg(actions.target.kind ?? "")
+                                         .arg(actions.target.name ?? "")
+                                         .arg(actions.target.ns ?? "").arg(actions.clusterName)
+
+    signal editWanted(string key)
+
+    function isAllowed(verb: string): bool {
+        const isMasked = actions.details.object.kind === "Secret" && !actions.details.revealed;
+        return actions.model.mayChange && !(verb === "edit" && isMasked);
+    }
+    function handleKey(key: int): bool {
+        const verb = actions.verbs.find(each => actions.catalog[each][2] === key);
+        if (verb && actions.isAllowed(verb))
+            actions.begin(verb);
+        return verb !== undefined;
+    }
+    function begin(verb: string): void {
+        const target = actions.target = Object.assign({}, actions.details.object);
+        if (verb === "scale") {
+            replicas.text = target.replicas;
+            scaleDialog.open();
+            replicas.edit();
+        } else if (verb === "forward") {
+            remotePort.text = target.port || "";
+            localPort.text = forwardDialog.errorText = "";
+            forwardDialog.open();
+            remotePort.edit();
+        } else if (verb === "undo") {
+            revision.choices = Array.from(actions.details.revisions);
+            revision.value = revision.choices[0].id;
+            undoDialog.open();
+        } else if (verb === "restart") {
+            restartDialog.begin(target.name);
+        } else if (verb === "delete") {
+            deleteDialog.ask(target.name);
+        } else if (verb === "edit") {
+            actions.editWanted(target.key);
+        } else {
+            actions.model.setPaused(target.key, verb === "pause");
+        }
+    }
+
+    spacing: Theme.sm
+
+    Repeater {
+        model: Object.keys(actions.catalog)
+
+        UiButton {
+            id: button
+
+            required property string modelData
+            readonly property var entry: actions.catalog[button.modelData]
+
+            objectName: button.modelData + "Object"
+            visible: actions.verbs.includes(button.modelData)
+            enabled: actions.isAllowed(button.modelData)
+            danger: button.modelData === "delete"
+            text: button.danger ? "" : button.entry[0]
+            glyph: button.entry[1]
+            hint: `${button.entry[0]} (${button.entry[3]})`
+            onClicked: actions.begin(button.modelData)
+        }
+    }
+    // A dialog belongs to the cluster on which it was opened.
+    Connections {
+        target: actions.model
+
+        function onConnectionChanged(): void {
+            for (const dialog of [scaleDialog, forwardDialog, undoDialog, restartDialog,
+                                  deleteDialog])
+                dialog.close();
+        }
+    }
+    FormDialog {
+        id: scaleDialog
+
+        width: 460
+        title: qsTr("Scale this workload")
+        text: actions.targetText
+        actText: qsTr("Scale")
+        allowed: actions.model.mayChange && /^\d{1,6}$/.test(replicas.text)
+        fields: FormField {
+            id: replicas
+
+            width: 160
+            label: qsTr("Replicas")
+            onAccepted: scaleDialog.submit()
+        }
+        onSubmitted: {
+            scaleDialog.close();
+            actions.model.scale(actions.target.key, Number(replicas.text));
+        }
+    }
+    FormDialog {
+        id: forwardDialog
+
+        width: 460
+        title: qsTr("Forward a port")
+        text: actions.targetText + " " + qsTr("Every user of this computer can connect to it.")
+        actText: qsTr("Forward")
+        allowed: /^\d{1,5}$/.test(remotePort.text) && /^\d{0,5}$/.test(localPort.text)
+        fields: [
+            FormField {
+                id: remotePort
+
+                width: 190
+                label: qsTr("Remote port")
+                onAccepted: forwardDialog.submit()
+            },
+            FormField {
+                id: localPort
+
+                width: 190
+                label: qsTr("Local port on 127.0.0.1")
+                example: qsTr("any free port")
+                onAccepted: forwardDialog.submit()
+            }
+        ]
+        onSubmitted: {
+            forwardDialog.errorText = actions.forwards.start(
+                        actions.target.key, Number(remotePort.text), Number(localPort.text));
+            if (forwardDialog.errorText === "")
+                forwardDialog.close();
+        }
+    }
+    FormDialog {
+        id: undoDialog
+
+        width: 460
+        title: qsTr("Roll back to an earlier revision?")
+        text: actions.targetText
+        actText: qsTr("Roll back")
+        allowed: actions.model.mayChange
+        fields: FormChoice {
+            id: revision
+
+            width: undoDialog.availableWidth
+            label: qsTr("Revision")
+            choices: []
+        }
+        onSubmitted: {
+            undoDialog.close();
+            actions.model.undo(actions.target.key, revision.value);
+        }
+    }
+    AskDialog {
+        id: restartDialog
+
+        title: qsTr("Restart this workload?")
+        text: actions.targetText + " " + qsTr("A rollout replaces all its pods.")
+        actText: qsTr("Restart")
+        allowed: actions.model.mayChange
+        onConfirmed: actions.model.restart(actions.target.key)
+    }
+    ConfirmDialog {
+        id: deleteDialog
+
+        title: qsTr("Delete this object?")
+        text: actions.targetText + " " + qsTr("The objects that it owns are deleted too.")
+        actText: qsTr("Delete")
+        allowed: actions.model.mayChange
+        onConfirmed: actions.model.remove(actions.target.key, actions.target.uid)
+    }
+}

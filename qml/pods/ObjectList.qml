@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// The table of the current section, or why it has no rows.
+FocusScope {
+    id: list
+
+    required property PodsModel model
+    readonly property ObjectTable rows: list.model.table
+    readonly property string noun: ({
+        "workloads": qsTr("workloads"),
+        "services": qsTr("services"),
+        "config": qsTr("ConfigMaps or Secrets")
+    })[list.model.section] ?? qsTr("pods")
+    readonly property var sectionColumns: ({
+        "workloads": [
+            list.column(qsTr("Status"), ObjectTable.State, 124, "state", 0),
+            list.column(qsTr("Kind"), ObjectTable.Kind, 150, "text", 520),
+            list.column(qsTr("Ready"), ObjectTable.ReadyCount, 64, "number", 0),
+            list.column(qsTr("Images"), ObjectTable.Contents, 0, "text", 860)
+        ],
+        "pods": [
+            list.column(qsTr("Status"), ObjectTable.State, 164, "state", 0),
+            list.column(qsTr("Ready"), ObjectTable.ReadyCount, 64, "number", 460),
+            list.column(qsTr("Restarts"), ObjectTable.Restarts, 84, "number", 560),
+            list.column(qsTr("Node"), ObjectTable.NodeName, 120, "text", 880),
+            list.column(qsTr("Address"), ObjectTable.Address, 128, "mono", 1020)
+        ],
+        "services": [
+            list.column(qsTr("Type"), ObjectTable.State, 124, "text", 0),
+            list.column(qsTr("Cluster IP"), ObjectTable.Address, 128, "mono", 420),
+            list.column(qsTr("Ports"), ObjectTable.Contents, 0, "mono", 540)
+        ],
+        "config": [
+            list.column(qsTr("Kind"), ObjectTable.Kind, 124, "text", 0),
+            list.column(qsTr("Keys"), ObjectTable.Contents, 0, "text", 460)
+        ]
+    })
+
+    signal createWanted
+
+    // `from` is the minimum table width at which the column is shown.
+    function column(title: string, index: int, width: int, kind: string, from: int): var {
+        return {
+            "title": title,
+            "column": index,
+            "width": width,
+            "kind": kind,
+            "from": from,
+            "quiet": index === ObjectTable.Created
+        };
+    }
+
+    DataTable {
+        id: table
+
+        objectName: "objectTable"
+        anchors.fill: parent
+        focus: true
+        visible: list.rows.count > 0
+        model: list.rows
+        label: qsTr("List of %1").arg(list.noun)
+        columns: {
+            const own = list.sectionColumns[list.model.section] ?? list.sectionColumns.pods;
+            const all = [own[0], list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
+            if (list.model.ns === "")
+                all.push(list.column(qsTr("Namespace"), ObjectTable.Namespace, 116, "text", 680));
+            const created = list.column(qsTr("Created"), ObjectTable.Created, 80, "number", 760);
+            return all.concat(own.slice(1), [created]).filter(column => table.fits(column));
+        }
+    }
+    CollectionState {
+        id: empty
+
+        anchors.fill: parent
+        visible: list.rows.count === 0 && !failure.visible && list.model.connected
+        model: list.rows
+        noun: list.noun
+        glyph: "units"
+        emptyTitle: list.model.selector !== "" ? qsTr("No %1 match the selector").arg(list.noun)
+                                               : qsTr("No %1").arg(list.noun)
+        emptyText: qsTr("Apply a manifest here, or with kubectl.")
+        emptyAction: list.model.mayChange ? qsTr("New manifest") : ""
+        onCreateWanted: list.createWanted()
+    }
+    ListFailure {
+        id: failure
+
+        anchors.fill: parent
+        visible: list.rows.total === 0 && list.model.failures.length > 0
+        model: list.model
+    }
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// What is wrong with the selected object, its rollout, its facts, its relatives and its events.
+DetailBody {
+    id: overview
+
+    required property ObjectDetails details
+    readonly property var diagnosis: overview.details.diagnosis
+    readonly property var rollout: overview.details.rollout
+    readonly property int tone: overview.diagnosis.tone ?? Tone.Neutral
+
+    least: parts.height + Theme.lg
+
+    Column {
+        id: parts
+
+        x: Theme.lg
+        width: overview.width - Theme.lg * 2
+        spacing: Theme.md
+
+        Rectangle {
+            width: parent.width
+            height: finding.height + Theme.md * 2
+            visible: overview.diagnosis.title !== undefined
+            radius: Theme.radius
+            color: Theme.toneGround(overview.tone)
+
+            StateMark {
+                x: Theme.md
+                y: Theme.md + 3
+                tone: overview.tone
+            }
+            Column {
+                id: finding
+
+                x: Theme.md + 18
+                y: Theme.md
+                width: parent.width - x - Theme.md
+                spacing: Theme.xs
+
+                UiText {
+                    width: parent.width
+                    text: overview.diagnosis.title ?? ""
+                    font.weight: Font.DemiBold
+                    wrapMode: Text.Wrap
+                }
+                UiText {
+                    width: parent.width
+                    visible: text !== ""
+                    text: overview.diagnosis.text ?? ""
+                    wrapMode: Text.Wrap
+                    maximumLineCount: 10
+                }
+                UiText {
+                    width: parent.width
+                    visible: text !== ""
+                    topPadding: Theme.xs
+                    text: overview.details.lastLines
+                    mono: true
+                    wrapMode: Text.Wrap
+                }
+            }
+        }
+        Column {
+            width: parent.width
+            visible: overview.rollout.text !== undefined
+
+            SectionTitle {
+                width: parent.width
+                text: overview.rollout.revision > 0
+                      ? qsTr("Rollout of revision %1").arg(overview.rollout.revision)
+                      : qsTr("Progress")
+                note: overview.rollout.text ?? ""
+            }
+            ProgressLine {
+                width: parent.width
+                done: overview.rollout.done ?? 0
+                all: overview.rollout.all ?? 0
+                tone: overview.details.model.table.currentTone
+            }
+        }
+        FieldGrid {
+            width: parent.width
+            labelWidth: 92
+            fields: overview.details.fields
+        }
+        SectionTitle {
+            width: parent.width
+            visible: overview.details.entries.length > 0
+            text: qsTr("Data")
+        }
+        FieldGrid {
+            width: parent.width
+            visible: overview.details.entries.length > 0
+            labelWidth: 160
+            fields: overview.details.entries
+        }
+        Column {
+            width: parent.width
+            visible: overview.details.related.length > 0
+
+            SectionTitle {
+                width: parent.width
+                text: qsTr("Related")
+                note: overview.details.relatedNote
+            }
+            Repeater {
+                model: overview.details.related
+
+                LinkRow {
+                    required property var modelData
+
+                    width: parts.width
+                    text: modelData.name
+                    note: modelData.note
+                    tone: modelData.tone
+                    // Later, because showing another object destroys this row.
+                    onClicked: Qt.callLater(overview.details.model.show, modelData.key)
+                }
+            }
+        }
+        Column {
+            width: parent.width
+            spacing: Theme.sm
+
+            SectionTitle {
+                width: parent.width
+                text: qsTr("Events")
+                note: overview.details.events.length > 0 || overview.details.eventsError
+                      ? "" : qsTr("none")
+            }
+            NoticeStrip {
+                width: parent.width
+                lines: [overview.details.eventsError]
+            }
+            Repeater {
+                model: overview.details.events
+
+                Item {
+                    id: entry
+
+                    required property var modelData
+
+                    width: parts.width
+                    height: message.y + message.height
+
+                    StateMark {
+                        x: Theme.xs
+                        y: Theme.xs
+                        tone: entry.modelData.warning ? Tone.Warn : Tone.Neutral
+                    }
+                    UiText {
+                        x: message.x
+                        text: entry.modelData.reason
+                              + (entry.modelData.count > 1 ? ` ×${entry.modelData.count}` : "")
+                    }
+                    UiText {
+                        anchors.right: parent.right
+                        anchors.rightMargin: Theme.xs
+                        text: Format.moment(entry.modelData.timeMs)
+                        color: Theme.textMuted
+                        font.pixelSize: Theme.small
+                    }
+                    UiText {
+                        id: message
+
+                        x: 22
+                        y: 18
+                        width: parent.width - x
+                        text: entry.modelData.message
+                        color: Theme.textMuted
+                        font.pixelSize: Theme.small
+                        wrapMode: Text.Wrap
+                        maximumLineCount: 4
+                    }
+                }
+            }
+        }
+    }
+}

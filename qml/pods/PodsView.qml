@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Controls.Basic
+import Quarterdeck
+import Quarterdeck.Models
+
+// The objects of one Kubernetes cluster: the session's, or that of a kubeconfig context.
+FocusScope {
+    id: view
+
+    required property ConsoleSession session
+    // There is no session; the view begins by asking for a kubeconfig.
+    property bool standalone: false
+    readonly property bool editing: draft.stage !== ManifestDraft.Closed
+    readonly property bool detailed: details.object.key !== undefined && pods.section !== "graph"
+    readonly property string clusterName: pods.context || view.session.clusterName
+
+    signal closeWanted
+
+    function focusFilter(): bool {
+        pane.expanded = false;
+        return !view.editing && toolbar.focusFilter();
+    }
+    function focusList(): void {
+        browser.forceActiveFocus();
+        if (list.visible)
+            list.forceActiveFocus();
+    }
+    function closeDetails(): void {
+        pane.expanded = false;
+        pods.table.currentKey = "";
+        view.focusList();
+    }
+    function handleKey(key: int, modifiers: int): bool {
+        if (modifiers !== Qt.NoModifier)
+            return view.detailed && pane.handleKey(key, modifiers);
+        if (key === Qt.Key_N && pods.mayChange)
+            draft.open("");
+        else if (key === Qt.Key_O)
+            kubeconfig.begin();
+        else if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
+            toolbar.step(key === Qt.Key_BracketLeft ? -1 : 1);
+        else
+            return view.detailed && pane.handleKey(key, modifiers);
+        return true;
+    }
+
+    onEditingChanged: view.editing ? editor.forceActiveFocus() : view.focusList()
+    onDetailedChanged: {
+        if (!view.detailed && pane.activeFocus)
+            view.focusList();
+    }
+    Component.onCompleted: {
+        if (view.standalone)
+            kubeconfig.begin();
+    }
+
+    PodsModel {
+        id: pods
+
+        objectName: "podsModel"
+        session: view.session
+        active: view.visible && !view.standalone
+    }
+    ObjectDetails {
+        id: details
+
+        model: pods
+    }
+    ManifestDraft {
+        id: draft
+
+        model: pods
+    }
+    PortForwards {
+        id: forwards
+
+        model: pods
+    }
+    WorkspaceBar {
+        id: bar
+
+        width: parent.width
+        title: qsTr("Pods")
+        summary: pods.context !== "" ? qsTr("Context %1 at %2").arg(pods.context).arg(pods.server)
+                                     : ""
+
+        UiButton {
+            visible: pods.context !== "" || view.standalone
+            enabled: !view.editing
+            glyph: "exit"
+            text: view.standalone ? qsTr("Close") : qsTr("Back to %1").arg(view.session.clusterName)
+            onClicked: view.standalone ? view.closeWanted() : pods.closeContext()
+        }
+        UiButton {
+            objectName: "openKubeconfig"
+            enabled: !view.editing
+            glyph: "folder"
+            text: qsTr("Open kubeconfig")
+            hint: qsTr("Show any Kubernetes cluster (O)")
+            onClicked: kubeconfig.begin()
+        }
+        UiButton {
+            objectName: "newManifest"
+            enabled: pods.mayChange && !view.editing
+            primary: true
+            glyph: "plus"
+            text: qsTr("New")
+            hint: qsTr("Apply a new manifest (N)")
+            onClicked: draft.open("")
+        }
+    }
+    FocusScope {
+        id: browser
+
+        anchors.top: bar.bottom
+        anchors.bottom: forwardList.top
+        width: parent.width
+        visible: !view.editing
+        focus: true
+        Keys.onEscapePressed: view.closeDetails()
+        Keys.onPressed: event => event.accepted = view.handleKey(event.key, event.modifiers)
+
+        PodsToolbar {
+            id: toolbar
+
+            width: parent.width
+            model: pods
+            onDismissed: view.focusList()
+        }
+        NoticeStrip {
+            id: notices
+
+            anchors.top: toolbar.bottom
+            width: parent.width
+            lines: [
+                pods.selectorError && qsTr("The selector is ignored: %1").arg(pods.selectorError),
+                pods.interruption && qsTr("Reconnecting. Showing the last known state. %1")
+                                         .arg(pods.interruption)
+            ].concat(pods.table.total > 0 || graph.drawn ? Array.from(pods.failures) : [])
+        }
+        UiSplit {
+            anchors.top: notices.bottom
+            anchors.bottom: parent.bottom
+            width: parent.width
+
+            Item {
+                visible: !(pane.expanded && view.detailed)
+                SplitView.fillWidth: true
+                SplitView.minimumWidth: 320
+                clip: true
+
+                ObjectList {
+                    id: list
+
+                    anchors.fill: parent
+                    visible: pods.section !== "graph"
+                    focus: true
+                    model: pods
+                    onCreateWanted: draft.open("")
+                }
+                PodGraphView {
+                    id: graph
+
+                    anchors.fill: parent
+                    visible: pods.section === "graph"
+                    model: pods
+                    onObjectShown: view.focusList()
+                }
+            }
+            ObjectPane {
+                id: pane
+
+                visible: view.detailed
+                SplitView.preferredWidth: Math.max(440, view.width * 0.46)
+                SplitView.minimumWidth: 440
+                details: details
+                forwards: forwards
+                clusterName: view.clusterName
+                onEditWanted: key => draft.open(key)
+                onClosed: view.closeDetails()
+                onExpandedChanged: {
+                    if (!pane.expanded && !pane.activeFocus)
+                        view.focusList();
+                }
+            }
+        }
+    }
+    ManifestEditor {
+        id: editor
+
+        anchors.fill: browser
+        visible: view.editing
+        draft: draft
+        clusterName: view.clusterName
+    }
+    PortForwardList {
+        id: forwardList
+
+        anchors.bottom: parent.bottom
+        width: parent.width
+        forwards: forwards
+    }
+    KubeconfigDialog {
+        id: kubeconfig
+
+        model: pods
+        onClosed: {
+            if (view.standalone && !pods.connected)
+                Qt.callLater(view.closeWanted);
+            else
+                view.focusList();
+        }
+    }
+}
