@@ -13,11 +13,11 @@ bool matchesQuery(const QJsonObject &object, const QCborMap &params)
     };
     const QString ns = parameter("namespace");
     const QStringList field = parameter("fieldSelector").split(u'=');
-    return (ns.isEmpty() || kube::stringAt(object, "metadata.namespace") == ns)
-           && (field.size() < 2 || kube::stringAt(object, field[0].toStdString()) == field[1])
-           && kube::Selector::parse(parameter("labelSelector"))
-                  .value_or(kube::Selector())
-                  .matches(kube::stringMapAt(object, "metadata.labels"));
+    return (ns.isEmpty() || kube::stringAt(object, "metadata.namespace") == ns) &&
+           (field.size() < 2 || kube::stringAt(object, field[0].toStdString()) == field[1]) &&
+           kube::Selector::parse(parameter("labelSelector"))
+               .value_or(kube::Selector())
+               .matches(kube::stringMapAt(object, "metadata.labels"));
 }
 
 /// Reads come from the collection "kube.PLURAL". Any other request is a stream of the method
@@ -61,13 +61,15 @@ private:
             QJsonArray items;
             for (const QCborMap &row : rows) {
                 const QJsonObject object = row.toJsonObject();
-                if (matchesQuery(object, m_params) && (name.isEmpty() || kube::stringAt(object, "metadata.name") == name))
+                if (matchesQuery(object, m_params) &&
+                    (name.isEmpty() || kube::stringAt(object, "metadata.name") == name))
                     items.append(object);
             }
             if (!name.isEmpty() && items.isEmpty())
                 return Q_EMIT ended(kube::statusError(404, "NotFound", name + " not found"));
             const QPointer self(this);
-            const QJsonObject list{{"items", items}, {"metadata", QJsonObject{{"resourceVersion", "1"}}}};
+            const QJsonObject list{
+                {"items", items}, {"metadata", QJsonObject{{"resourceVersion", "1"}}}};
             Q_EMIT received(kube::toCompactJson(name.isEmpty() ? list : items.first().toObject()));
             if (self)
                 Q_EMIT ended({});
@@ -87,14 +89,16 @@ private:
         m_stream = client.open(method, m_params);
         connect(m_stream.get(), &session::ByteStream::opened, this, &Stream::opened);
         connect(m_stream.get(), &session::ByteStream::ended, this, &CannedKubeStream::refuse);
-        connect(m_stream.get(), &session::ByteStream::received, this, [this](const QByteArray &bytes) {
-            Q_EMIT received(m_isChannel ? '\1' + bytes : bytes);
-        });
+        connect(
+            m_stream.get(), &session::ByteStream::received, this, [this](const QByteArray &bytes) {
+                Q_EMIT received(m_isChannel ? '\1' + bytes : bytes);
+            });
     }
 
     void refuse(const Error &error)
     {
-        Q_EMIT ended(error.code == code::denied ? kube::statusError(403, "Forbidden", error.text()) : error);
+        Q_EMIT ended(
+            error.code == code::denied ? kube::statusError(403, "Forbidden", error.text()) : error);
     }
 
     QCborMap m_params;

@@ -28,8 +28,8 @@ QString pathSegment(const QString &name)
 
 QString objectPath(const kube::Resource &type, const QString &ns, const QString &name)
 {
-    return type.path(ns.isEmpty() ? QStringLiteral("default") : pathSegment(ns).mid(1))
-           + pathSegment(name);
+    return type.path(ns.isEmpty() ? QStringLiteral("default") : pathSegment(ns).mid(1)) +
+           pathSegment(name);
 }
 
 Task<Written> roundTrip(TransportPointer transport, Request request)
@@ -107,8 +107,9 @@ Task<QString> collectionOf(TransportPointer transport, QJsonObject manifest, QSt
     for (const auto &entry : kube::objectsAt(discovery.value_or(QJsonObject()), "resources")) {
         const QString plural = entry.value("name").toString();
         if (entry.value("kind").toString() == kind && !plural.contains(u'/'))
-            co_return base + (entry.value("namespaced").toBool() ? "/namespaces" + pathSegment(ns) : "")
-                + u'/' + plural;
+            co_return base +
+                (entry.value("namespaced").toBool() ? "/namespaces" + pathSegment(ns) : "") + u'/' +
+                plural;
     }
     co_return fail(
         code::badInput,

@@ -32,7 +32,8 @@ void closeChannelZero(Stream &stream)
 class PortRelay final : public QObject {
 public:
     PortRelay(
-        QTcpSocket *socket, std::unique_ptr<Stream> stream, std::function<void(const Error &)> failed)
+        QTcpSocket *socket, std::unique_ptr<Stream> stream,
+        std::function<void(const Error &)> failed)
         : QObject(socket)
         , m_socket(socket)
         , m_stream(std::move(stream))

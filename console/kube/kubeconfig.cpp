@@ -63,7 +63,8 @@ Result<void> setCredential(
 Result<Endpoint> endpointOf(const Context &context)
 {
     for (const char *field : {"proxy-url", "auth-provider", "username", "as", "as-groups"}) {
-        const QJsonValue value = (context.user.contains(field) ? context.user : context.cluster)[field];
+        const QJsonValue value =
+            (context.user.contains(field) ? context.user : context.cluster)[field];
         if (!value.isUndefined() && !value.isNull() && value != QJsonValue(""))
             return fail(code::unsupported, QStringLiteral("\"%1\" is not supported").arg(field));
     }
@@ -117,8 +118,8 @@ public:
 
     void resolve(const Done &done)
     {
-        if (m_context.pluginCommand().isEmpty()
-            || QDateTime::currentMSecsSinceEpoch() < *m_validUntilMs)
+        if (m_context.pluginCommand().isEmpty() ||
+            QDateTime::currentMSecsSinceEpoch() < *m_validUntilMs)
             return done(m_endpoint);
         m_waiters.append(done);
         if (m_waiters.size() == 1)
@@ -167,10 +168,12 @@ private:
             return fail(code::io, process.errorString());
         if (process.exitCode() != 0)
             return fail(
-                code::io, QStringLiteral("exit status %1: ").arg(process.exitCode())
-                              + QString::fromUtf8(process.readAllStandardError().left(500).trimmed()));
+                code::io,
+                QStringLiteral("exit status %1: ").arg(process.exitCode()) +
+                    QString::fromUtf8(process.readAllStandardError().left(500).trimmed()));
         const QJsonObject status = kube::objectAt(
-            kube::parseJsonObject(process.readAllStandardOutput()).value_or(QJsonObject()), "status");
+            kube::parseJsonObject(process.readAllStandardOutput()).value_or(QJsonObject()),
+            "status");
         const auto field = [&](const char *name) { return status[name].toString().toUtf8(); };
         if (field("token").isEmpty() && field("clientKeyData").isEmpty())
             return fail(code::io, QStringLiteral("it printed no ExecCredential"));

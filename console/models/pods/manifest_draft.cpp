@@ -14,7 +14,8 @@ constexpr int kSyntaxCheckDelayMs = 400;
 
 QString manifestName(const QJsonObject &object)
 {
-    return kube::stringAt(object, "kind").toLower() + u'/' + kube::stringAt(object, "metadata.name");
+    return kube::stringAt(object, "kind").toLower() + u'/' +
+           kube::stringAt(object, "metadata.name");
 }
 
 /// The lines that an error names: by number, or in a single document by field.
@@ -71,7 +72,8 @@ void ManifestDraft::open(const QString &key)
     m_namespace = m_model->ns().isEmpty() ? QStringLiteral("default") : m_model->ns();
     m_title = m_original.isEmpty() ? tr("New manifest (default namespace: %1)").arg(m_namespace)
                                    : tr("Edit %1").arg(manifestName(m_original));
-    m_text = m_initialText = m_original.isEmpty() ? QString() : kube::toYaml(editablePart(m_original));
+    m_text = m_initialText =
+        m_original.isEmpty() ? QString() : kube::toYaml(editablePart(m_original));
     Q_EMIT textChanged();
     setStage(Editing);
 }
@@ -132,20 +134,22 @@ void ManifestDraft::run(bool dryRun)
     if (manifests->isEmpty())
         return setStage(Editing, fail(code::badInput, tr("The text contains no object.")).value());
     if (!m_model || !m_model->client())
-        return setStage(Editing, fail(code::unreachable, tr("Not connected to a cluster.")).value());
+        return setStage(
+            Editing, fail(code::unreachable, tr("Not connected to a cluster.")).value());
     setStage(m_stage);
     m_busy = true;
     Q_EMIT changed();
     const QString what = manifests->size() == 1 ? manifestName(manifests->first())
                                                 : tr("%1 objects").arg(manifests->size());
-    m_task = submit(*m_model->client(), *manifests, dryRun).spawn(this, [=, this](const Result<void> &result) {
-        if (!result)
-            return setStage(Editing, result.error());
-        if (dryRun)
-            return setStage(Reviewing);
-        Q_EMIT m_model->done(tr("Applied %1").arg(what));
-        close();
-    });
+    m_task = submit(*m_model->client(), *manifests, dryRun)
+                 .spawn(this, [=, this](const Result<void> &result) {
+                     if (!result)
+                         return setStage(Editing, result.error());
+                     if (dryRun)
+                         return setStage(Reviewing);
+                     Q_EMIT m_model->done(tr("Applied %1").arg(what));
+                     close();
+                 });
 }
 
 Task<> ManifestDraft::submit(kubeclient::Client client, QList<QJsonObject> manifests, bool dryRun)
@@ -167,20 +171,27 @@ Task<> ManifestDraft::submit(kubeclient::Client client, QList<QJsonObject> manif
     for (qsizetype index = 0; index < manifests.size(); ++index) {
         const QJsonObject manifest = manifests.at(index);
         auto written = co_await write(client, manifest, stored.at(index), dryRun);
-        if (!written && dryRun && kube::hasReason(written.error(), "NotFound")
-            && newNamespaces.contains(kube::stringAt(manifest, "metadata.namespace"))) {
-            const QString why = tr("%1 is not validated, because its namespace does not exist yet.");
+        if (!written && dryRun && kube::hasReason(written.error(), "NotFound") &&
+            newNamespaces.contains(kube::stringAt(manifest, "metadata.namespace"))) {
+            const QString why =
+                tr("%1 is not validated, because its namespace does not exist yet.");
             written = kubeclient::Written{manifest, QStringList(why.arg(manifestName(manifest)))};
         }
         if (!written && !dryRun && index > 0)
-            co_return fail(written.error().during(tr("Applied %1 of %2 objects").arg(index).arg(manifests.size())));
+            co_return fail(written.error().during(
+                tr("Applied %1 of %2 objects").arg(index).arg(manifests.size())));
         if (!written)
             co_return fail(written.error());
         if (manifest.value("kind") == QLatin1String("Namespace"))
             newNamespaces.append(kube::stringAt(manifest, "metadata.name"));
         const QList<DiffLine> lines = diffObjects(stored.at(index), written->object);
-        if (std::ranges::any_of(lines, [](const DiffLine &line) { return line.kind != DiffLine::Same; })) {
-            diff.append(QVariantMap{{"kind", "same"}, {"before", ""}, {"after", ""}, {"text", "# " + manifestName(manifest)}});
+        if (std::ranges::any_of(
+                lines, [](const DiffLine &line) { return line.kind != DiffLine::Same; })) {
+            diff.append(QVariantMap{
+                {"kind", "same"},
+                {"before", ""},
+                {"after", ""},
+                {"text", "# " + manifestName(manifest)}});
             diff += toRows(folded(lines));
         }
         warnings += written->warnings;
@@ -193,10 +204,12 @@ Task<> ManifestDraft::submit(kubeclient::Client client, QList<QJsonObject> manif
 
 /// An edit changes only what the user changed, on top of the current object.
 Task<kubeclient::Written> ManifestDraft::write(
-    const kubeclient::Client &client, const QJsonObject &manifest, const QJsonObject &live, bool dryRun) const
+    const kubeclient::Client &client, const QJsonObject &manifest, const QJsonObject &live,
+    bool dryRun) const
 {
     const kubeclient::WriteOptions options{m_namespace, dryRun, m_force};
-    if (live.isEmpty() || m_original.isEmpty() || ObjectSummary::keyOf(live) != ObjectSummary::keyOf(m_original))
+    if (live.isEmpty() || m_original.isEmpty() ||
+        ObjectSummary::keyOf(live) != ObjectSummary::keyOf(m_original))
         return client.apply(manifest, options);
     return client.replace(mergeEdits(editablePart(m_original), manifest, live), options);
 }

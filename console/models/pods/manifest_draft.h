@@ -49,8 +49,9 @@ private:
     Result<QList<QJsonObject>> parse();
     void run(bool dryRun);
     Task<> submit(kubeclient::Client client, QList<QJsonObject> manifests, bool dryRun);
-    Task<kubeclient::Written>
-    write(const kubeclient::Client &client, const QJsonObject &manifest, const QJsonObject &live, bool dryRun) const;
+    Task<kubeclient::Written> write(
+        const kubeclient::Client &client, const QJsonObject &manifest, const QJsonObject &live,
+        bool dryRun) const;
     void setStage(Stage stage, const Error &error = {});
 
     QPointer<PodsModel> m_model;

@@ -17,7 +17,8 @@ QString comparableText(const QJsonObject &object, const QJsonObject &other, cons
         for (const char *field : {"data", "stringData"}) {
             const QJsonObject data = kube::objectAt(object, field);
             for (auto entry = data.begin(); entry != data.end(); ++entry) {
-                const bool isSame = kube::objectAt(other, field).value(entry.key()) == entry.value();
+                const bool isSame =
+                    kube::objectAt(other, field).value(entry.key()) == entry.value();
                 kube::setEntry(shown, field, entry.key(), isSame ? "***" : "*** (" + side + u')');
             }
         }
@@ -44,7 +45,9 @@ QJsonObject editablePart(QJsonObject object)
     // This annotation repeats the object, including a Secret's values.
     QJsonObject annotations = kube::objectAt(object, "metadata.annotations");
     annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
-    kube::setAt(object, "metadata.annotations", annotations.isEmpty() ? QJsonValue(QJsonValue::Undefined) : annotations);
+    kube::setAt(
+        object, "metadata.annotations",
+        annotations.isEmpty() ? QJsonValue(QJsonValue::Undefined) : annotations);
     return object;
 }
 
@@ -61,7 +64,8 @@ QJsonObject mergeEdits(const QJsonObject &base, const QJsonObject &edited, QJson
         if (after.isUndefined())
             live.remove(key);
         else if (after.isObject() && live.value(key).isObject())
-            live.insert(key, mergeEdits(before.toObject(), after.toObject(), live.value(key).toObject()));
+            live.insert(
+                key, mergeEdits(before.toObject(), after.toObject(), live.value(key).toObject()));
         else
             live.insert(key, after);
     }
@@ -70,7 +74,8 @@ QJsonObject mergeEdits(const QJsonObject &base, const QJsonObject &edited, QJson
 
 QList<DiffLine> diffObjects(const QJsonObject &before, const QJsonObject &after)
 {
-    return diffLines(comparableText(before, after, "before"), comparableText(after, before, "after"));
+    return diffLines(
+        comparableText(before, after, "before"), comparableText(after, before, "after"));
 }
 
 int lineOfField(const QString &yaml, const QString &field)
@@ -91,9 +96,9 @@ int lineOfField(const QString &yaml, const QString &field)
                 return int(found + 1);
             if (childColumn < 0)
                 childColumn = column;
-            if (column >= 0 && column == childColumn
-                && (isIndex ? lines[at].trimmed().startsWith(u'-') && itemsToSkip-- == 0
-                            : lines[at].mid(column).startsWith(step + u':')))
+            if (column >= 0 && column == childColumn &&
+                (isIndex ? lines[at].trimmed().startsWith(u'-') && itemsToSkip-- == 0
+                         : lines[at].mid(column).startsWith(step + u':')))
                 break;
         }
         if (at == lines.size())

@@ -38,7 +38,8 @@ QStringList verbsOf(const QJsonObject &object, bool hasRevisions)
         verbs << "undo";
     if (kind == "Pod" || kube::podSelectorOf(object))
         verbs << "forward";
-    return verbs << "edit" << "delete";
+    return verbs << "edit"
+                 << "delete";
 }
 
 } // namespace
@@ -73,7 +74,8 @@ void ObjectDetails::setRevealed(bool revealed)
 
 QString ObjectDetails::yaml() const
 {
-    if (m_object.isEmpty() || (stringAt(m_object, "kind") == QLatin1String("Secret") && !m_revealed))
+    if (m_object.isEmpty() ||
+        (stringAt(m_object, "kind") == QLatin1String("Secret") && !m_revealed))
         return {};
     QJsonObject shown = m_object;
     kube::removeAt(shown, "metadata.managedFields");
@@ -94,7 +96,8 @@ void ObjectDetails::update()
         Q_EMIT yamlChanged();
     }
     assign(m_fields, ObjectSummary::fieldsOf(m_object), &ObjectDetails::fieldsChanged);
-    assign(m_entries, ObjectSummary::entriesOf(m_object, m_revealed), &ObjectDetails::fieldsChanged);
+    assign(
+        m_entries, ObjectSummary::entriesOf(m_object, m_revealed), &ObjectDetails::fieldsChanged);
     updatePods();
     updateRollout();
     updateSummary();
@@ -114,13 +117,15 @@ void ObjectDetails::watchEvents()
             .ns = stringAt(m_object, "metadata.namespace"),
             .fieldSelector = "involvedObject.uid=" + uid()});
     connect(m_eventInformer.get(), &kubeclient::Informer::changed, this, &ObjectDetails::update);
-    connect(m_eventInformer.get(), &kubeclient::Informer::stateChanged, this, &ObjectDetails::update);
+    connect(
+        m_eventInformer.get(), &kubeclient::Informer::stateChanged, this, &ObjectDetails::update);
 }
 
 void ObjectDetails::updatePods()
 {
-    const QStringList keys =
-        m_key.startsWith("Pod/") && !m_object.isEmpty() ? QStringList{m_key} : m_model->podsOf(m_object);
+    const QStringList keys = m_key.startsWith("Pod/") && !m_object.isEmpty()
+                                 ? QStringList{m_key}
+                                 : m_model->podsOf(m_object);
     m_podCount = keys.size();
     m_pods.clear();
     // Pods that are not ready come first when there are too many to show.
@@ -139,12 +144,14 @@ void ObjectDetails::updateSummary()
     if (m_object.isEmpty())
         return assign(m_summary, {}, &ObjectDetails::objectChanged);
     const auto running = std::ranges::find(m_pods, QLatin1String("Running"), [](const auto &pod) {
-        return kube::valueAt(pod, "metadata.deletionTimestamp").isString() ? QString()
-                                                                           : stringAt(pod, "status.phase");
+        return kube::valueAt(pod, "metadata.deletionTimestamp").isString()
+                   ? QString()
+                   : stringAt(pod, "status.phase");
     });
     QStringList containers;
     QList<QJsonObject> ports = objectsAt(m_object, "spec.ports");
-    const QJsonObject spec = ObjectSummary::podSpecOf(running == m_pods.end() ? m_object : *running);
+    const QJsonObject spec =
+        ObjectSummary::podSpecOf(running == m_pods.end() ? m_object : *running);
     for (const QJsonObject &container : objectsAt(spec, "containers")) {
         containers.append(stringAt(container, "name"));
         ports += objectsAt(container, "ports");
@@ -157,7 +164,8 @@ void ObjectDetails::updateSummary()
         {"name", stringAt(m_object, "metadata.name")},
         {"verbs", verbsOf(m_object, !m_revisions.isEmpty())},
         {"replicas", kube::integerAt(m_object, "spec.replicas")},
-        {"port", kube::integerAt(ports.value(0), "port", kube::integerAt(ports.value(0), "containerPort"))},
+        {"port",
+         kube::integerAt(ports.value(0), "port", kube::integerAt(ports.value(0), "containerPort"))},
         {"shellPod", running == m_pods.end() ? QString() : stringAt(*running, "metadata.name")},
         {"containers", containers}};
     assign(m_summary, summary, &ObjectDetails::objectChanged);
@@ -170,11 +178,15 @@ void ObjectDetails::updateRollout()
         const Rollout rollout = ObjectSummary::rolloutOf(m_object);
         QString text = m_key.startsWith("Job/")
                            ? tr("%1 of %2 completed").arg(rollout.ready).arg(rollout.desired)
-                           : tr("%1 of %2 updated, %3 ready").arg(rollout.updated).arg(rollout.desired).arg(rollout.ready);
+                           : tr("%1 of %2 updated, %3 ready")
+                                 .arg(rollout.updated)
+                                 .arg(rollout.desired)
+                                 .arg(rollout.ready);
         if (rollout.old > 0)
             text += tr(", %1 old").arg(rollout.old);
         // Ready pods of earlier revisions are not progress.
-        const qint64 done = std::min({rollout.updated, rollout.desired, rollout.ready - rollout.old});
+        const qint64 done =
+            std::min({rollout.updated, rollout.desired, rollout.ready - rollout.old});
         progress = {
             {"done", std::max<qint64>(0, done)},
             {"all", rollout.desired},
@@ -183,8 +195,8 @@ void ObjectDetails::updateRollout()
     }
     assign(m_rollout, progress, &ObjectDetails::rolloutChanged);
     QMap<qint64, QVariant> newestFirst;
-    const auto replicaSets = m_key.startsWith("Deployment/") ? m_model->objectsOf("ReplicaSet")
-                                                             : QList<QJsonObject>();
+    const auto replicaSets =
+        m_key.startsWith("Deployment/") ? m_model->objectsOf("ReplicaSet") : QList<QJsonObject>();
     for (const QJsonObject &replicaSet : replicaSets) {
         if (ObjectSummary::ownerKeyOf(replicaSet) != m_key)
             continue;
@@ -218,13 +230,15 @@ void ObjectDetails::updateRelated()
     assign(m_related, related, &ObjectDetails::relatedChanged);
     assign(
         m_relatedNote,
-        m_podCount > m_pods.size() ? tr("%1 of %2 pods").arg(m_pods.size()).arg(m_podCount) : QString(),
+        m_podCount > m_pods.size() ? tr("%1 of %2 pods").arg(m_pods.size()).arg(m_podCount)
+                                   : QString(),
         &ObjectDetails::relatedChanged);
 }
 
 QList<QJsonObject> ObjectDetails::updateEvents()
 {
-    QList<QJsonObject> events = m_eventInformer ? m_eventInformer->objects().values() : QList<QJsonObject>();
+    QList<QJsonObject> events =
+        m_eventInformer ? m_eventInformer->objects().values() : QList<QJsonObject>();
     std::ranges::sort(events, std::greater(), [](const QJsonObject &event) {
         return std::pair(eventTime(event), stringAt(event, "metadata.name"));
     });
@@ -256,16 +270,21 @@ void ObjectDetails::updateDiagnosis(const QList<QJsonObject> &events)
         }
     }
     if (!isPod && !worstPod.isEmpty())
-        worst.text = (tr("Pod %1").arg(stringAt(worstPod, "metadata.name")) + u'\n' + worst.text).trimmed();
-    const Rollout rollout = ObjectSummary::isWorkload(m_object) ? ObjectSummary::rolloutOf(m_object) : Rollout();
+        worst.text =
+            (tr("Pod %1").arg(stringAt(worstPod, "metadata.name")) + u'\n' + worst.text).trimmed();
+    const Rollout rollout =
+        ObjectSummary::isWorkload(m_object) ? ObjectSummary::rolloutOf(m_object) : Rollout();
     if (worstPod.isEmpty() && !rollout.problem.isEmpty())
         worst = {rollout.state, rollout.problem, Tone::Bad};
     else if (m_key.startsWith("Job/") && kube::isConditionTrue(m_object, "Complete"))
         worst = {};
     else if (m_key.startsWith("Service/") && m_pods.isEmpty() && kube::podSelectorOf(m_object))
         worst = {tr("No pod matches the selector"), {}};
-    const QVariantMap shown{{"title", worst.title}, {"text", worst.text}, {"tone", int(worst.tone)}};
-    assign(m_diagnosis, worst.title.isEmpty() ? QVariantMap() : shown, &ObjectDetails::diagnosisChanged);
+    const QVariantMap shown{
+        {"title", worst.title}, {"text", worst.text}, {"tone", int(worst.tone)}};
+    assign(
+        m_diagnosis, worst.title.isEmpty() ? QVariantMap() : shown,
+        &ObjectDetails::diagnosisChanged);
     readLastLines(worstPod, worst);
 }
 
@@ -282,14 +301,17 @@ void ObjectDetails::readLastLines(const QJsonObject &pod, const PodDiagnosis &di
         return;
     m_logStream = m_model->client()->logs(
         stringAt(pod, "metadata.namespace"), stringAt(pod, "metadata.name"),
-        {.container = diagnosis.logContainer, .previous = diagnosis.logPrevious, .tailLines = kLastLines});
+        {.container = diagnosis.logContainer,
+         .previous = diagnosis.logPrevious,
+         .tailLines = kLastLines});
     const auto bytes = std::make_shared<QByteArray>();
-    connect(m_logStream.get(), &kubeclient::Stream::received, this, [bytes](const QByteArray &more) {
-        *bytes = (*bytes + more).right(kMaxLastLinesBytes);
-    });
+    connect(
+        m_logStream.get(), &kubeclient::Stream::received, this,
+        [bytes](const QByteArray &more) { *bytes = (*bytes + more).right(kMaxLastLinesBytes); });
     connect(m_logStream.get(), &kubeclient::Stream::ended, this, [this, bytes](const Error &error) {
-        const QString text = error.code.isEmpty() ? QString::fromUtf8(*bytes).remove(u'\r').trimmed()
-                                                  : tr("Cannot read the log: %1").arg(error.text());
+        const QString text = error.code.isEmpty()
+                                 ? QString::fromUtf8(*bytes).remove(u'\r').trimmed()
+                                 : tr("Cannot read the log: %1").arg(error.text());
         assign(m_lastLines, text, &ObjectDetails::diagnosisChanged);
     });
 }

@@ -30,8 +30,8 @@ Tone::Value podTone(const QJsonObject &pod, const QString &status)
         return kube::isPodReady(pod) ? Tone::Good : Tone::Warn;
     if (status == QLatin1String("Completed") || status == QLatin1String("Succeeded"))
         return Tone::Neutral;
-    if (status == QLatin1String("Pending")
-        && kube::findCondition(pod, "PodScheduled").value("status") == QLatin1String("False"))
+    if (status == QLatin1String("Pending") &&
+        kube::findCondition(pod, "PodScheduled").value("status") == QLatin1String("False"))
         return Tone::Warn;
     const bool isInitializing = status.startsWith(QLatin1String("Init:")) && status.contains(u'/');
     return isInitializing || transient.contains(status) ? Tone::Busy : Tone::Bad;
@@ -43,9 +43,9 @@ QString servicePorts(const QJsonObject &service)
     for (const QJsonObject &port : objectsAt(service, "spec.ports")) {
         const qint64 nodePort = integerAt(port, "nodePort");
         ports.append(
-            QString::number(integerAt(port, "port"))
-            + (nodePort > 0 ? u':' + QString::number(nodePort) : QString()) + u'/'
-            + port.value("protocol").toString("TCP"));
+            QString::number(integerAt(port, "port")) +
+            (nodePort > 0 ? u':' + QString::number(nodePort) : QString()) + u'/' +
+            port.value("protocol").toString("TCP"));
     }
     return ports.join(", ");
 }
@@ -78,16 +78,16 @@ Rollout jobProgress(const QJsonObject &job)
 
 QString ObjectSummary::keyOf(const QJsonObject &object)
 {
-    return stringAt(object, "kind") + u'/' + stringAt(object, "metadata.namespace") + u'/'
-           + stringAt(object, "metadata.name");
+    return stringAt(object, "kind") + u'/' + stringAt(object, "metadata.namespace") + u'/' +
+           stringAt(object, "metadata.name");
 }
 
 QString ObjectSummary::ownerKeyOf(const QJsonObject &object)
 {
     for (const QJsonObject &owner : objectsAt(object, "metadata.ownerReferences")) {
         if (kube::boolAt(owner, "controller"))
-            return stringAt(owner, "kind") + u'/' + stringAt(object, "metadata.namespace") + u'/'
-                   + stringAt(owner, "name");
+            return stringAt(owner, "kind") + u'/' + stringAt(object, "metadata.namespace") + u'/' +
+                   stringAt(owner, "name");
     }
     return {};
 }
@@ -129,8 +129,8 @@ ObjectRow ObjectSummary::rowOf(const QJsonObject &object)
         row.address = stringAt(object, "status.podIP");
     } else if (row.kind == QLatin1String("Service")) {
         row.address = stringAt(object, "spec.clusterIP");
-        row.state = row.address == QLatin1String("None") ? tr("Headless")
-                                                         : stringAt(object, "spec.type");
+        row.state =
+            row.address == QLatin1String("None") ? tr("Headless") : stringAt(object, "spec.type");
         row.contents = servicePorts(object);
     } else if (isWorkload(object)) {
         const Rollout rollout = rolloutOf(object);
@@ -156,9 +156,10 @@ Rollout ObjectSummary::rolloutOf(const QJsonObject &workload)
     rollout.desired = isDaemon ? integerAt(status, "desiredNumberScheduled")
                                : integerAt(workload, "spec.replicas", 1);
     rollout.ready = integerAt(status, isDaemon ? "numberReady" : "readyReplicas");
-    rollout.updated = kind.startsWith(QLatin1String("Replica"))
-                          ? total // these have no revisions
-                          : integerAt(status, isDaemon ? "updatedNumberScheduled" : "updatedReplicas");
+    rollout.updated =
+        kind.startsWith(QLatin1String("Replica"))
+            ? total // these have no revisions
+            : integerAt(status, isDaemon ? "updatedNumberScheduled" : "updatedReplicas");
     rollout.old = std::max<qint64>(0, total - rollout.updated);
     const auto ending = [&rollout](const QString &state, Tone::Value tone) {
         rollout.state = state;
@@ -177,9 +178,9 @@ Rollout ObjectSummary::rolloutOf(const QJsonObject &workload)
         return ending(tr("Stalled"), Tone::Bad);
     if (kube::boolAt(workload, "spec.paused"))
         return ending(tr("Paused"), Tone::Warn);
-    if (integerAt(status, "observedGeneration") < integerAt(workload, "metadata.generation")
-        || rollout.updated != rollout.desired || rollout.old > 0
-        || (reason == QLatin1String("ReplicaSetUpdated") && rollout.ready < rollout.desired))
+    if (integerAt(status, "observedGeneration") < integerAt(workload, "metadata.generation") ||
+        rollout.updated != rollout.desired || rollout.old > 0 ||
+        (reason == QLatin1String("ReplicaSetUpdated") && rollout.ready < rollout.desired))
         return ending(tr("Updating"), Tone::Busy);
     if (rollout.desired == 0)
         return ending(tr("No pods"), Tone::Neutral);
@@ -212,7 +213,9 @@ QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
         gridField(tr("Type"), stringAt(object, "type")),
         gridField(tr("Selector"), selector ? selector->toString() : QString(), true),
         gridField(tr("Labels"), labels.join(u'\n'), true),
-        gridField(tr("Created"), QLocale::c().toString(row.created.toLocalTime(), "d MMM yyyy, HH:mm:ss"))};
+        gridField(
+            tr("Created"),
+            QLocale::c().toString(row.created.toLocalTime(), "d MMM yyyy, HH:mm:ss"))};
 }
 
 QVariantList ObjectSummary::entriesOf(const QJsonObject &object, bool reveal)
@@ -223,7 +226,8 @@ QVariantList ObjectSummary::entriesOf(const QJsonObject &object, bool reveal)
     QVariantList entries;
     for (const QString &key : keys.mid(0, kMaxShownEntries)) {
         const bool isBinary = !data.contains(key);
-        QByteArray bytes = (isBinary ? kube::objectAt(object, "binaryData") : data)[key].toString().toUtf8();
+        QByteArray bytes =
+            (isBinary ? kube::objectAt(object, "binaryData") : data)[key].toString().toUtf8();
         if (isSecret || isBinary)
             bytes = QByteArray::fromBase64(bytes);
         QString text = QString::fromUtf8(bytes.left(kMaxShownEntryBytes)).trimmed();

@@ -36,8 +36,8 @@ PodDiagnosis diagnoseContainer(const QJsonObject &status, const QString &lastWar
     if (reason == QLatin1String("CrashLoopBackOff"))
         return {
             PodDiagnosis::tr("Container %1 keeps exiting").arg(name),
-            endedBefore.isEmpty() ? message : terminationText(endedBefore, restarts), Tone::Bad, name,
-            true};
+            endedBefore.isEmpty() ? message : terminationText(endedBefore, restarts), Tone::Bad,
+            name, true};
     if (kube::integerAt(ended, "exitCode") != 0)
         return {
             PodDiagnosis::tr("Container %1 failed").arg(name), terminationText(ended, restarts),
@@ -46,15 +46,17 @@ PodDiagnosis diagnoseContainer(const QJsonObject &status, const QString &lastWar
         return {
             PodDiagnosis::tr("Cannot get the image %1").arg(kube::stringAt(status, "image")),
             message, Tone::Bad};
-    if (!reason.isEmpty() && reason != QLatin1String("ContainerCreating")
-        && reason != QLatin1String("PodInitializing"))
+    if (!reason.isEmpty() && reason != QLatin1String("ContainerCreating") &&
+        reason != QLatin1String("PodInitializing"))
         return {
-            PodDiagnosis::tr("Container %1 cannot start: %2").arg(name, reason), message, Tone::Bad};
+            PodDiagnosis::tr("Container %1 cannot start: %2").arg(name, reason), message,
+            Tone::Bad};
     if (kube::valueAt(status, "state.running").isObject() && !kube::boolAt(status, "ready"))
         return {
             PodDiagnosis::tr("Container %1 is running but not ready").arg(name),
             joinSentences(
-                {lastWarning, endedBefore.isEmpty() ? QString() : terminationText(endedBefore, restarts)}),
+                {lastWarning,
+                 endedBefore.isEmpty() ? QString() : terminationText(endedBefore, restarts)}),
             Tone::Warn, name};
     return {};
 }
@@ -64,23 +66,26 @@ PodDiagnosis diagnoseContainer(const QJsonObject &status, const QString &lastWar
 PodDiagnosis PodDiagnosis::of(const QJsonObject &pod, const QList<QJsonObject> &events)
 {
     const QString phase = kube::stringAt(pod, "status.phase");
-    if (phase == QLatin1String("Succeeded") || kube::isPodReady(pod)
-        || !kube::stringAt(pod, "metadata.deletionTimestamp").isEmpty())
+    if (phase == QLatin1String("Succeeded") || kube::isPodReady(pod) ||
+        !kube::stringAt(pod, "metadata.deletionTimestamp").isEmpty())
         return {};
     const auto warning = std::ranges::find(events, QLatin1String("Warning"), [](const auto &event) {
         return kube::stringAt(event, "type");
     });
     const QString lastWarning = warning == events.end() ? "" : kube::stringAt(*warning, "message");
     if (const QString reason = kube::stringAt(pod, "status.reason"); !reason.isEmpty())
-        return {tr("The pod stopped: %1").arg(reason), kube::stringAt(pod, "status.message"), Tone::Bad};
+        return {
+            tr("The pod stopped: %1").arg(reason), kube::stringAt(pod, "status.message"),
+            Tone::Bad};
     if (kube::stringAt(pod, "spec.nodeName").isEmpty()) {
         const QString why = kube::stringAt(kube::findCondition(pod, "PodScheduled"), "message");
-        return why.isEmpty() ? PodDiagnosis{tr("Waiting for the scheduler"), lastWarning, Tone::Busy}
-                             : PodDiagnosis{tr("The pod cannot be scheduled"), why};
+        return why.isEmpty()
+                   ? PodDiagnosis{tr("Waiting for the scheduler"), lastWarning, Tone::Busy}
+                   : PodDiagnosis{tr("The pod cannot be scheduled"), why};
     }
     PodDiagnosis first;
-    for (const QJsonObject &status : kube::objectsAt(pod, "status.initContainerStatuses")
-                                         + kube::objectsAt(pod, "status.containerStatuses")) {
+    for (const QJsonObject &status : kube::objectsAt(pod, "status.initContainerStatuses") +
+                                         kube::objectsAt(pod, "status.containerStatuses")) {
         PodDiagnosis found = diagnoseContainer(status, lastWarning);
         if (found.tone == Tone::Bad)
             return found;
@@ -90,7 +95,9 @@ PodDiagnosis PodDiagnosis::of(const QJsonObject &pod, const QList<QJsonObject> &
     if (!first.title.isEmpty())
         return first;
     if (phase == QLatin1String("Pending"))
-        return {tr("The pod is starting"), lastWarning, lastWarning.isEmpty() ? Tone::Busy : Tone::Warn};
+        return {
+            tr("The pod is starting"), lastWarning,
+            lastWarning.isEmpty() ? Tone::Busy : Tone::Warn};
     return {
         tr("The pod is not ready"),
         joinSentences({kube::stringAt(kube::findCondition(pod, "Ready"), "message"), lastWarning})};

@@ -12,7 +12,8 @@ constexpr std::array<double, 4> kColumnWidth{180, 200, 260, 140};
 constexpr double kPodBoxHeight = 28;
 constexpr double kPodRowPitch = 36;
 
-/// Pods take one row each. Any other box sits at the mean row of its pods, or below if that is taken.
+/// Pods take one row each. Any other box sits at the mean row of its pods, or below if that is
+/// taken.
 class ColumnLayout {
 public:
     void add(GraphColumn column, const ObjectRow &row, const QString &label, int podRow)
@@ -33,9 +34,12 @@ public:
         for (Box *box : order) {
             const double row = std::max(meanRow(box), nextFree.at(box->column));
             nextFree.at(box->column) = row + 1;
-            box->rect = {kColumnLeft.at(box->column), row * kPodRowPitch, kColumnWidth.at(box->column), kPodBoxHeight};
+            box->rect = {
+                kColumnLeft.at(box->column), row * kPodRowPitch, kColumnWidth.at(box->column),
+                kPodBoxHeight};
         }
-        return {kColumnLeft.back() + kColumnWidth.back(), std::ranges::max(nextFree) * kPodRowPitch};
+        return {
+            kColumnLeft.back() + kColumnWidth.back(), std::ranges::max(nextFree) * kPodRowPitch};
     }
 
     /// The topmost comes first, which GraphChart keeps in view.
@@ -44,10 +48,14 @@ public:
         QMultiMap<double, QVariant> byPosition;
         for (const auto &[key, box] : m_boxes)
             byPosition.insert(
-                box.rect.y(),
-                QVariantMap{
-                    {"name", key}, {"label", box.label}, {"tone", box.tone}, {"x", box.rect.x()},
-                    {"y", box.rect.y()}, {"width", box.rect.width()}, {"height", box.rect.height()}});
+                box.rect.y(), QVariantMap{
+                                  {"name", key},
+                                  {"label", box.label},
+                                  {"tone", box.tone},
+                                  {"x", box.rect.x()},
+                                  {"y", box.rect.y()},
+                                  {"width", box.rect.width()},
+                                  {"height", box.rect.height()}});
         return byPosition.values();
     }
     QVariantList lines(QStringList &words) const
@@ -56,7 +64,8 @@ public:
         for (const auto &[fromKey, toKey] : m_edges) {
             const Box &from = m_boxes.at(fromKey);
             const Box &to = m_boxes.at(toKey);
-            const QVariantList points{from.rect.right(), from.rect.center().y(), to.rect.left(), to.rect.center().y()};
+            const QVariantList points{
+                from.rect.right(), from.rect.center().y(), to.rect.left(), to.rect.center().y()};
             lines.append(QVariantMap{{"points", points}, {"isStrong", to.column != kNodeColumn}});
             words.append(from.label + QStringLiteral(" → ") + to.label);
         }
@@ -122,11 +131,12 @@ void PodGraph::update()
     m_boxes = layout.boxes();
     m_lines = layout.lines(words);
     m_description = words.join(", ");
-    m_note = keys.size() > kMaxPods
-                 ? tr("Showing %1 of %2 pods. Choose a namespace or a label selector to see the others.")
-                       .arg(kMaxPods)
-                       .arg(keys.size())
-                 : QString();
+    m_note =
+        keys.size() > kMaxPods
+            ? tr("Showing %1 of %2 pods. Choose a namespace or a label selector to see the others.")
+                  .arg(kMaxPods)
+                  .arg(keys.size())
+            : QString();
     Q_EMIT changed();
 }
 

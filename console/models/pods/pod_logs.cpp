@@ -65,8 +65,8 @@ void PodLogs::follow()
     m_isTruncated = m_details && m_details->podCount() > pods.size();
     QSet<QString> wanted;
     for (const QJsonObject &pod : pods) {
-        const QList<QJsonObject> statuses = kube::objectsAt(pod, "status.initContainerStatuses")
-                                            + kube::objectsAt(pod, "status.containerStatuses");
+        const QList<QJsonObject> statuses = kube::objectsAt(pod, "status.initContainerStatuses") +
+                                            kube::objectsAt(pod, "status.containerStatuses");
         for (const QJsonObject &status : statuses) {
             const bool ranBefore = kube::valueAt(status, "lastState.terminated").isObject();
             const bool hasStarted = !kube::valueAt(status, "state.waiting").isObject();
@@ -79,8 +79,9 @@ void PodLogs::follow()
             wanted.insert(id);
             if (m_sources.contains(id))
                 continue;
-            if (std::ranges::count_if(m_sources, [](const auto &each) { return bool(each.second.stream); })
-                >= kMaxStreams) {
+            if (std::ranges::count_if(m_sources, [](const auto &each) {
+                    return bool(each.second.stream);
+                }) >= kMaxStreams) {
                 m_isTruncated = true;
                 continue;
             }
@@ -139,7 +140,8 @@ void PodLogs::append(Source &source, const QByteArray &bytes)
     for (const QByteArray &raw : std::as_const(lines)) {
         QString text = QString::fromUtf8(raw.endsWith('\r') ? raw.chopped(1) : raw);
         const qsizetype space = text.indexOf(u' ');
-        if (const auto time = QDateTime::fromString(text.left(space), Qt::ISODateWithMs); time.isValid()) {
+        if (const auto time = QDateTime::fromString(text.left(space), Qt::ISODateWithMs);
+            time.isValid()) {
             source.lastTime = time.toUTC();
             text.remove(0, space < 0 ? text.size() : space + 1);
         }
@@ -173,7 +175,8 @@ QStringList PodLogs::problems() const
     QStringList lines;
     for (const auto &[id, source] : m_sources) {
         if (!source.error.isEmpty())
-            lines.append((source.label.isEmpty() ? source.container : source.label) + ": " + source.error);
+            lines.append(
+                (source.label.isEmpty() ? source.container : source.label) + ": " + source.error);
     }
     if (m_isTruncated)
         lines.append(tr("Too many containers: only some are followed."));

@@ -20,7 +20,8 @@ void PodProcess::start(
     m_exec->resize(columns, rows);
     connect(m_exec.get(), &kubeclient::Exec::output, this, &PodProcess::output);
     connect(m_exec.get(), &kubeclient::Exec::finished, this, [this](const Result<int> &status) {
-        finish(status ? tr("The command exited with status %1.").arg(*status) : status.error().text());
+        finish(
+            status ? tr("The command exited with status %1.").arg(*status) : status.error().text());
     });
     connect(model, &PodsModel::connectionChanged, m_exec.get(), [this] {
         finish(tr("The connection was closed."));

@@ -105,7 +105,8 @@ private:
     QStringList podsMatching(const QString &ns, const kube::Selector &selector) const;
     using Write = std::function<Task<kubeclient::Written>(
         const kube::Resource &type, const QString &ns, const QString &name)>;
-    void write(const QString &key, const QString &success, const QString &failure, const Write &start);
+    void
+    write(const QString &key, const QString &success, const QString &failure, const Write &start);
     void patch(
         const QString &key, const QString &success, const QString &failure, kube::PatchType format,
         const QByteArray &body);

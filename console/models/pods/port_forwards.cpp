@@ -81,7 +81,9 @@ QString PortForwards::start(const QString &key, int remotePort, int localPort)
     const auto selector =
         kube::podSelectorOf(forward.chosenPod.isEmpty() ? object : m_model->workloadOf(object));
     if (!forward.server.listen(QHostAddress::LocalHost, quint16(localPort)))
-        return tr("Cannot listen on 127.0.0.1:%1: %2").arg(localPort).arg(forward.server.errorString());
+        return tr("Cannot listen on 127.0.0.1:%1: %2")
+            .arg(localPort)
+            .arg(forward.server.errorString());
     forward.pods = std::make_unique<kubeclient::Informer>(
         *m_model->client(), kube::resourceOf(kube::Kind::Pod),
         selector ? kubeclient::Query{forward.ns, selector->toString()}
@@ -89,7 +91,8 @@ QString PortForwards::start(const QString &key, int remotePort, int localPort)
     const auto choose = [this, &forward] { choosePod(forward); };
     connect(forward.pods.get(), &kubeclient::Informer::changed, this, choose);
     connect(forward.pods.get(), &kubeclient::Informer::stateChanged, this, choose);
-    connect(&forward.server, &QTcpServer::newConnection, this, [this, &forward] { accept(forward); });
+    connect(
+        &forward.server, &QTcpServer::newConnection, this, [this, &forward] { accept(forward); });
     m_forwards[forward.server.serverPort()] = std::move(owned);
     Q_EMIT changed();
     return {};
@@ -106,9 +109,9 @@ void PortForwards::choosePod(Forward &forward)
     const auto &pods = forward.pods->objects();
     const auto isUsable = [&forward](const QJsonObject &pod) {
         const bool isChosen = kube::stringAt(pod, "metadata.name") == forward.chosenPod;
-        return kube::stringAt(pod, "status.phase") == QLatin1String("Running")
-               && kube::stringAt(pod, "metadata.deletionTimestamp").isEmpty()
-               && (isChosen || kube::isPodReady(pod)) && portInPod(pod, forward.port) != 0;
+        return kube::stringAt(pod, "status.phase") == QLatin1String("Running") &&
+               kube::stringAt(pod, "metadata.deletionTimestamp").isEmpty() &&
+               (isChosen || kube::isPodReady(pod)) && portInPod(pod, forward.port) != 0;
     };
     QJsonObject pod = pods.value(forward.ns + u'/' + forward.pod);
     if (!isUsable(pod)) {
@@ -141,14 +144,18 @@ QVariantList PortForwards::rows() const
 {
     QVariantList rows;
     for (const auto &[localPort, forward] : m_forwards) {
-        const QString error = forward->error.isEmpty() ? forward->pods->error().text() : forward->error;
+        const QString error =
+            forward->error.isEmpty() ? forward->pods->error().text() : forward->error;
         const bool hasPod = forward->podPort != 0;
-        const QString state = hasPod ? tr("pod %1").arg(forward->pod) : tr("waiting for a ready pod");
+        const QString state =
+            hasPod ? tr("pod %1").arg(forward->pod) : tr("waiting for a ready pod");
         rows.append(QVariantMap{
             {"localPort", localPort},
             {"text", QStringLiteral("127.0.0.1:%1 → %2").arg(localPort).arg(forward->target)},
             {"state", error.isEmpty() ? state : error},
-            {"tone", int(!error.isEmpty() ? Tone::Warn : hasPod ? Tone::Good : Tone::Busy)}});
+            {"tone", int(!error.isEmpty() ? Tone::Warn
+                         : hasPod         ? Tone::Good
+                                          : Tone::Busy)}});
     }
     return rows;
 }
