@@ -5,6 +5,11 @@
 
 class QTcpSocket;
 
+// Result declares an operator== that does not compile, which Qt would use for a signal's argument.
+template <>
+struct QTypeTraits::has_operator_equal<qd::Result<int>> : std::false_type {
+};
+
 namespace qd::kubeclient {
 
 struct ExecOptions {
