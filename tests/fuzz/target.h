@@ -38,6 +38,7 @@ Target raftMessageTarget();
 Target httpRequestTarget();
 Target formTarget();
 Target podStreamTarget();
+Target podSpecTarget();
 Target kubeProtobufTarget();
 Target kubePatchTarget();
 Target kubeYamlTarget();

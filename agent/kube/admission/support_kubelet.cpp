@@ -2,10 +2,117 @@
 #include "agent/kube/admission/support.h"
 
 namespace qd::kube::admission {
+namespace {
+
+constexpr const char *kUnsupportedVolumes[] = {
+    "volumes[].awsElasticBlockStore",
+    "volumes[].azureDisk",
+    "volumes[].azureFile",
+    "volumes[].cephfs",
+    "volumes[].cinder",
+    "volumes[].csi",
+    "volumes[].ephemeral",
+    "volumes[].fc",
+    "volumes[].flexVolume",
+    "volumes[].flocker",
+    "volumes[].gcePersistentDisk",
+    "volumes[].gitRepo",
+    "volumes[].glusterfs",
+    "volumes[].image",
+    "volumes[].iscsi",
+    "volumes[].nfs",
+    "volumes[].persistentVolumeClaim",
+    "volumes[].photonPersistentDisk",
+    "volumes[].portworxVolume",
+    "volumes[].quobyte",
+    "volumes[].rbd",
+    "volumes[].scaleIO",
+    "volumes[].storageos",
+    "volumes[].vsphereVolume",
+    "container.volumeDevices"};
+
+UnsupportedFields refusedByKubelet()
+{
+    constexpr auto refuse = UnsupportedField::Verdict::Refuse;
+    const char *const noSelinux = "containers get no SELinux label";
+    const char *const noAppArmor = "containers get no AppArmor profile";
+    const char *const builtInSeccomp = "only the built-in seccomp filter is available";
+    UnsupportedFields rules{
+        {"runtimeClassName", refuse, "all pods run with runc"},
+        {"hostUsers", refuse, "pods have no user namespace", {true}},
+        {"os.name", refuse, "only Linux is supported", {"linux"}},
+        {"resources.limits", refuse, "set limits on each container"},
+        {"securityContext.supplementalGroupsPolicy",
+         refuse,
+         "the image's groups are always added",
+         {"Merge"}},
+        {"securityContext.seLinuxOptions", refuse, noSelinux},
+        {"container.securityContext.seLinuxOptions", refuse, noSelinux},
+        {"securityContext.appArmorProfile.type", refuse, noAppArmor, {"Unconfined"}},
+        {"container.securityContext.appArmorProfile.type", refuse, noAppArmor, {"Unconfined"}},
+        {"securityContext.seccompProfile.type",
+         refuse,
+         builtInSeccomp,
+         {"RuntimeDefault", "Unconfined"}},
+        {"container.securityContext.seccompProfile.type",
+         refuse,
+         builtInSeccomp,
+         {"RuntimeDefault", "Unconfined"}},
+        {"container.env[].valueFrom.fileKeyRef", refuse, "variables cannot come from files"},
+    };
+    for (const char *path : kUnsupportedVolumes)
+        rules.push_back(
+            {path, refuse, "use emptyDir, hostPath, configMap, secret, downwardAPI or projected"});
+    return rules;
+}
+
+} // namespace
 
 UnsupportedFields unsupportedByKubelet()
 {
-    return {};
+    constexpr auto warn = UnsupportedField::Verdict::Warn;
+    const char *const noToken = "no service account token is mounted";
+    const char *const noCertificates = "no certificates are mounted";
+    const char *const noClaims = "devices are not allocated";
+    const char *const onlyConnects = "the probe only opens a TCP connection to the port";
+    const char *const noHugePages = "huge pages are not supported";
+    const char *const linuxOnly = "only Linux is supported";
+    UnsupportedFields rules{
+        {"automountServiceAccountToken", warn, noToken, {false}},
+        {"volumes[].projected.sources[].serviceAccountToken", warn, noToken},
+        {"volumes[].projected.sources[].clusterTrustBundle", warn, noCertificates},
+        {"volumes[].projected.sources[].podCertificate", warn, noCertificates},
+        {"volumes[].emptyDir.medium", warn, noHugePages, {"Memory"}},
+        {"volumes[].emptyDir.sizeLimit", warn, "unless the medium is Memory"},
+        {"ephemeralContainers", warn, "ephemeral containers are not run"},
+        {"shareProcessNamespace", warn, "each container has its own PID namespace", {false}},
+        {"hostnameOverride", warn, "use hostname and subdomain"},
+        {"resourceClaims", warn, noClaims},
+        {"resources.requests", warn, "set requests on each container"},
+        {"securityContext.sysctls", warn, "kernel parameters are not set"},
+        {"securityContext.windowsOptions", warn, linuxOnly},
+        {"container.securityContext.windowsOptions", warn, linuxOnly},
+        {"container.securityContext.procMount",
+         warn,
+         "only privileged containers see all of /proc",
+         {"Default"}},
+        {"container.resources.claims", warn, noClaims},
+        {"container.resources.limits.ephemeral-storage", warn, "disk usage is not limited"},
+        {"container.resources.limits.hugepages-2Mi", warn, noHugePages},
+        {"container.resources.limits.hugepages-1Gi", warn, noHugePages},
+        {"container.resizePolicy", warn, "containers cannot be resized"},
+        {"container.restartPolicyRules", warn, "the pod's restartPolicy applies"},
+        {"containers[].restartPolicy", warn, "the pod's restartPolicy applies"},
+        {"initContainers[].restartPolicy", warn, "the pod's restartPolicy applies", {"Always"}},
+        {"container.lifecycle.stopSignal", warn, "the image's StopSignal applies"},
+        {"container.volumeMounts[].mountPropagation", warn, "mounts do not propagate", {"None"}},
+        {"container.startupProbe.grpc", warn, onlyConnects},
+        {"container.livenessProbe.grpc", warn, onlyConnects},
+        {"container.readinessProbe.grpc", warn, onlyConnects},
+    };
+    const UnsupportedFields refused = refusedByKubelet();
+    rules.insert(rules.end(), refused.begin(), refused.end());
+    return rules;
 }
 
 } // namespace qd::kube::admission

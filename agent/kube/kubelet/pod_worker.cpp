@@ -224,6 +224,10 @@ Task<> PodWorker::createSandbox()
     if (const auto projected = project(projections); !projected)
         co_return failWithReason("FailedMount", projected.error());
     const QJsonObject pod = m_machine.pod();
+    for (const QString &port : planPodSandbox(pod, {}).ports) {
+        if (const auto parsed = containers::parsePort(port); !parsed)
+            co_return failWithReason("FailedCreatePodSandBox", parsed.error());
+    }
     // A reboot or a failed attempt may have left parts.
     auto done = co_await releaseSandbox(true);
     if (done)

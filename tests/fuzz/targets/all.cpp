@@ -14,7 +14,7 @@ std::vector<Target> targets()
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
             dockerApiTarget(),    kubeRequestTarget(),      kubeValuesTarget(),
-            podStreamTarget(),    kubeProtobufTarget(),     kubePatchTarget(),
+            podStreamTarget(), podSpecTarget(),    kubeProtobufTarget(),     kubePatchTarget(),
             kubeYamlTarget(),     clusterDnsTarget()};
 }
 
