@@ -146,7 +146,8 @@ Task<> Kubelet::synchronize()
 {
     co_await sleepFor(std::chrono::milliseconds(0)); // leaves the cache's signal
     while (std::exchange(m_needsSync, false)) {
-        if (co_await m_node.context.cache.sync()) {
+        const auto synced = co_await m_node.context.cache.sync();
+        if (synced) {
             reconcile();
         } else {
             m_needsSync = true;
