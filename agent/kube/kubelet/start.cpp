@@ -201,7 +201,7 @@ Task<> Kubelet::refuse(ObjectPtr pod)
         if (!current || current->uid != pod->uid ||
             integerAt(current->json, "metadata.deletionGracePeriodSeconds") == 0)
             co_return {};
-        if (co_await m_node.context.api.remove(pod->key, options))
+        if (const auto removed = co_await m_node.context.api.remove(pod->key, options); removed)
             co_return {};
         co_await sleepFor(kSyncRetryDelay);
     }
