@@ -35,6 +35,9 @@ EngineRunner::EngineRunner(
     m_soon.setInterval(kSoonMs);
     connect(&m_soon, &QTimer::timeout, this, &EngineRunner::round);
     connect(&m_mirror, &StoreMirror::changed, this, [this](bool decisive) {
+        const auto &lease = m_mirror.state().lease();
+        if (m_podsSinceMs && lease && lease->version < kVersionWithPods)
+            claim(); // now, because a tick in step with the holder's would always lose the race
         if (!decisive) {
             if (isMovingUnits() && !m_soon.isActive())
                 m_soon.start();
