@@ -138,7 +138,12 @@ Result<QJsonObject> parseJsonObject(const QByteArray &text)
     if (const auto bounded = checkJsonNesting(text); !bounded)
         return fail(bounded.error());
     QJsonParseError error{};
-    const QJsonDocument document = QJsonDocument::fromJson(text, &error);
+    // Qt drops U+FEFF at the start of any string, unless it is escaped.
+    const QByteArrayView bom("\xef\xbb\xbf");
+    QByteArray escaped = text.startsWith(bom) ? text.mid(bom.size()) : text;
+    if (escaped.contains(bom))
+        escaped.replace(bom, "\\ufeff");
+    const QJsonDocument document = QJsonDocument::fromJson(escaped, &error);
     if (error.error != QJsonParseError::NoError)
         return fail(
             code::badInput, QStringLiteral("Invalid JSON at byte %1: %2")

@@ -174,6 +174,34 @@ private Q_SLOTS:
             servers.run(servers.api->update(Kind::Pod, created->json, {})).error(), "Conflict"));
     }
 
+    void anApplyCanSetAFieldToFalse()
+    {
+        TwoServers servers;
+        const Key key = servers.create(Kind::Node, named("a", "spec: {unschedulable: true}"))
+                            .value()
+                            .object->key;
+        const QJsonObject configuration = named("a", "spec: {unschedulable: false}");
+        const auto applied = servers.run(servers.api->patch(
+            key, PatchType::Apply, configuration, {.manager = "other", .force = true}));
+        QCOMPARE(objectAt(applied.value().object->json, "spec"), QJsonObject());
+    }
+
+    void storedValuesComeBackUnchanged()
+    {
+        TwoServers servers;
+        QJsonObject map = named("a", "data: {}");
+        const QString withBom = QChar(0xfeff) + QStringLiteral("a\r\n");
+        setAt(map, "data.file", withBom);
+        QCOMPARE(
+            stringAt(servers.create(Kind::ConfigMap, map).value().object->json, "data.file"),
+            withBom);
+        const auto ns =
+            servers.create(Kind::Namespace, named("a", "spec: {finalizers: [example.com/a]}"));
+        QCOMPARE(
+            stringsAt(ns.value().object->json, "spec.finalizers"),
+            QStringList({"example.com/a", "kubernetes"}));
+    }
+
     void deletionWaitsForFinalizersAndContainers()
     {
         TwoServers servers;

@@ -114,8 +114,6 @@ Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options,
     const QJsonObject previous = in.current ? in.current->json : QJsonObject();
     if (const auto ok = checkPreconditions(in, body.object); !ok)
         return fail(ok.error());
-    if (kind == Kind::Secret)
-        mergeStringData(body.object);
     schema::applyDefaults(kind, body.object);
     QJsonObject object = withinScope(in, std::move(body.object), options.status);
     if (in.current && !valueAt(object, "metadata.managedFields").isArray())
@@ -161,9 +159,13 @@ Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const Wr
         return fail(body.error());
     if (const auto ok = checkPreconditions(in, body->object); !ok)
         return fail(ok.error());
-    removeAt(body->object, options.status ? "spec" : "status");
+    // Not the conformed body: an explicit `false` or "" must take the field over, too.
+    QJsonObject configuration = patch.toObject();
+    for (const char *path : {"apiVersion", "kind", "metadata.name", "metadata.namespace"})
+        setAt(configuration, path, valueAt(body->object, path));
+    removeAt(configuration, options.status ? "spec" : "status");
     const auto applied = schema::serverSideApply(
-        in.key.kind, in.current ? in.current->json : QJsonObject(), body->object,
+        in.key.kind, in.current ? in.current->json : QJsonObject(), configuration,
         managerOf(in, options), options.force);
     if (!applied)
         return fail(applied.error());

@@ -98,17 +98,6 @@ void completeByKind(const Key &key, QJsonObject &object)
 
 } // namespace
 
-void mergeStringData(QJsonObject &secret)
-{
-    const StringMap texts = stringMapAt(secret, "stringData");
-    QJsonObject data = objectAt(secret, "data");
-    for (auto entry = texts.begin(); entry != texts.end(); ++entry)
-        data.insert(entry.key(), QString::fromLatin1(entry.value().toUtf8().toBase64()));
-    removeAt(secret, "stringData");
-    if (!data.isEmpty())
-        setAt(secret, "data", data);
-}
-
 void initializeObject(const Inputs &in, QJsonObject &object)
 {
     const Resource &resource = resourceOf(in.key.kind);
@@ -123,8 +112,11 @@ void initializeObject(const Inputs &in, QJsonObject &object)
     setAt(object, "metadata", metadata);
     if (resource.has(Resource::Status))
         setAt(object, "status", initialStatus(in.key.kind, object));
-    if (in.key.kind == Kind::Namespace)
-        setAt(object, "spec.finalizers", QJsonArray{"kubernetes"});
+    if (QJsonArray finalizers = arrayAt(object, "spec.finalizers");
+        in.key.kind == Kind::Namespace && !finalizers.contains("kubernetes")) {
+        finalizers.append("kubernetes");
+        setAt(object, "spec.finalizers", finalizers);
+    }
     completeByKind(in.key, object);
 }
 

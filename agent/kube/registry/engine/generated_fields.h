@@ -6,9 +6,6 @@
 /// The fields that the server fills in, by kind.
 namespace qd::kube::registry {
 
-/// Moves a Secret's stringData into its data.
-void mergeStringData(QJsonObject &secret);
-
 /// For a new object: its UID, creation time, initial status and what else its kind needs.
 void initializeObject(const Inputs &in, QJsonObject &object);
 

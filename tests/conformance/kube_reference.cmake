@@ -1,0 +1,1 @@
+qd_python_test(conformance_kube_reference SCRIPT kube_reference.py TIMEOUT 400 LABEL conformance AREA pods FULL)
