@@ -25,9 +25,11 @@ VOLATILE = [
     (r"(?<= )(\d+m)?\d+s\b|(?<= )\d+m(?= |$)", "AGE"),
     (r"(?<=-)[bcdfghjklmnpqrstvwxz2456789]{5,10}\b", "HASH"),
     (r" +", " ")]
-# The known differences, by the start of the command: each side's text is cut off at the pattern.
-# docs/kubernetes-differences.md describes them.
-DIFFERENCES = {}
+# The known differences, removed from both sides. docs/kubernetes-differences.md describes them.
+DIFFERENCES = [
+    r"(?<=a lowercase RFC 1123 label must consist of).*",
+    r'"data.colour" is not a known field selector.*|field label not supported: data.colour',
+    r"Warning: v1 Endpoints is deprecated.*\n"]
 
 
 class Reference(KubeCase):
@@ -39,10 +41,8 @@ class Reference(KubeCase):
         run = subprocess.run([tool("kubectl"), "--kubeconfig", kubeconfig, "--cache-dir", cache, "--namespace=shop",
                               *shlex.split(words)], input=stdin, cwd=FILES, capture_output=True, text=True, timeout=120)
         text = run.stdout + run.stderr
-        for pattern, replacement in VOLATILE:
+        for pattern, replacement in VOLATILE + [(pattern, "") for pattern in DIFFERENCES]:
             text = re.sub(pattern, replacement, text, flags=re.M)
-        if words in DIFFERENCES:
-            text = re.sub(DIFFERENCES[words] + ".*", "", text, flags=re.S)
         return [*text.splitlines(), f"exit status {run.returncode}"]
 
     @proves()

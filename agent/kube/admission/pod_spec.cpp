@@ -352,7 +352,7 @@ void checkPodSpec(const Field &spec)
         names.hostPorts.clear();
         checkContainer(container, true, names);
     }
-    spec["restartPolicy"].expectOneOf({"Always", "Never", "OnFailure"});
+    spec["restartPolicy"].expectOneOf({"Always", "OnFailure", "Never"});
     spec["terminationGracePeriodSeconds"].expectBetween(0, kMaxUserId);
     spec["activeDeadlineSeconds"].expectBetween(1, kMaxUserId);
     spec["serviceAccountName"].expectDnsSubdomain();
