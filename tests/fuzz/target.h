@@ -42,6 +42,7 @@ Target podSpecTarget();
 Target kubeProtobufTarget();
 Target kubePatchTarget();
 Target kubeYamlTarget();
+Target kubeconfigTarget();
 Target containerRequestTarget();
 Target logSegmentTarget();
 Target nativeContainerTarget();

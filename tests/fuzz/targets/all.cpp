@@ -14,8 +14,9 @@ std::vector<Target> targets()
             sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
             imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
             dockerApiTarget(),    kubeRequestTarget(),      kubeValuesTarget(),
-            podStreamTarget(), podSpecTarget(),    kubeProtobufTarget(),     kubePatchTarget(),
-            kubeYamlTarget(),     clusterDnsTarget()};
+            podStreamTarget(),    podSpecTarget(),          kubeProtobufTarget(),
+            kubePatchTarget(),    kubeYamlTarget(),         kubeconfigTarget(),
+            clusterDnsTarget()};
 }
 
 } // namespace qd::fuzz

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "desk.h"
+
+using namespace qd;
+using qd::test::Desk;
+
+namespace {
+
+class PodsDesk : public Desk {
+public:
+    using Desk::Desk;
+
+    bool open()
+    {
+        if (!connected())
+            return false;
+        press(Qt::Key_P, Qt::ControlModifier | Qt::ShiftModifier);
+        return true;
+    }
+    /// Selects a row of the current section.
+    bool select(const QString &key)
+    {
+        QQuickItem *const table = item("objectTable");
+        table->property("model").value<models::LiveTable *>()->setCurrentKey(key);
+        table->forceActiveFocus();
+        return says("Details of " + key.section(u'/', -1));
+    }
+    QString sent(const QString &method, const QString &field)
+    {
+        return client().lastRequest(method).value(field).toString();
+    }
+};
+
+} // namespace
+
+class TestPodsWindow : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void init() { QTest::failOnWarning(QRegularExpression(QStringLiteral("qrc:.*"))); }
+
+    void workloadsAreExplainedAndDriven()
+    {
+        PodsDesk desk("normal", {960, 720});
+        QVERIFY(desk.connected());
+        QVERIFY(!desk.client().isSubscribed("kube.pods"));
+        desk.stage.go("pods");
+        QVERIFY(desk.says("billing"));
+        QVERIFY(!desk.client().isSubscribed("kube.secrets"));
+
+        QVERIFY(desk.select("Deployment/shop/billing"));
+        QVERIFY(desk.says("Exit code 1. Restarted 7 times."));
+        QVERIFY(desk.says("password authentication failed"));
+        QCOMPARE(desk.sent("kube.log", "previous"), "true");
+
+        QVERIFY(desk.select("Deployment/shop/api"));
+        QVERIFY(desk.says("2 of 3 updated, 3 ready, 2 old"));
+        desk.press(Qt::Key_U);
+        QVERIFY(desk.says("Revision 1: shop/api:3.1"));
+        desk.click("submitButton");
+        QVERIFY(desk.says("Cannot roll back api"));
+        QVERIFY(desk.sent("kube.patch", "body").contains("shop/api:3.1"));
+        QVERIFY(!desk.sent("kube.patch", "body").contains("pod-template-hash"));
+
+        QVERIFY(desk.select("Deployment/shop/web"));
+        desk.press(Qt::Key_3);
+        QVERIFY(desk.says("POST /cart"));
+        QVERIFY(desk.accessible().contains(QRegularExpression(
+            R"(tm7vw\] nginx started.*2xk9p\] GET / .*8hq4z\] GET /healthz.*2xk9p\] GET /cart)",
+            QRegularExpression::DotMatchesEverythingOption)));
+        desk.press(Qt::Key_4);
+        QVERIFY(desk.says("/ # hostname"));
+        desk.type("s");
+        QVERIFY(desk.client().stream("kube.exec")->written.endsWith(QByteArray("\0s", 2)));
+
+        desk.client().loseConnection("The cable is out.");
+        QVERIFY(desk.says("State last known"));
+        QVERIFY(!desk.item("deleteObject")->isEnabled());
+    }
+
+    void aSecretIsMaskedUntilItIsRevealed()
+    {
+        PodsDesk desk;
+        QVERIFY(desk.open());
+        QVERIFY(desk.says("billing"));
+        desk.type("]]]");
+        QVERIFY(desk.says("api-settings"));
+        QVERIFY(desk.select("Secret/shop/database"));
+        QVERIFY(desk.says("password: ••••"));
+        QVERIFY(!desk.item("editObject")->isEnabled());
+        desk.press(Qt::Key_2);
+        QVERIFY(desk.says("Reveal the values to see this"));
+        desk.press(Qt::Key_1);
+        desk.click("revealSecret");
+        QVERIFY(desk.says("password: demo-password"));
+        QVERIFY(desk.select("ConfigMap/shop/api-settings"));
+        QVERIFY(desk.select("Secret/shop/database"));
+        QVERIFY(!desk.accessible().contains("demo-password"));
+    }
+
+    void aRefusalIsNotAnEmptyList()
+    {
+        PodsDesk desk("empty");
+        QVERIFY(desk.connected());
+        desk.client().failNext("kube.secrets", fail(code::denied, "secrets is forbidden").value());
+        desk.stage.go("pods");
+        QVERIFY(desk.says("No workloads"));
+        desk.type("]]]");
+        QVERIFY(desk.says("text: Forbidden"));
+        QVERIFY(!desk.accessible().contains("No ConfigMaps"));
+    }
+};
+
+QD_GUI_TEST_MAIN(TestPodsWindow)
+#include "tst_pods_window.moc"
