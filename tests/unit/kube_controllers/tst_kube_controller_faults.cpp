@@ -120,7 +120,7 @@ private Q_SLOTS:
         cluster.run(5000);
         watchBounds(cluster, "web", replicas - unavailable, replicas + surge);
         rollRepeatedly(cluster, key);
-        QCOMPARE(cluster.problems, QStringList());
+        QCOMPARE(cluster.problems.join("; "), "");
         QCOMPARE(cluster.countPods("web", servesFinalImage), replicas);
         QCOMPARE(std::ssize(cluster.list(Kind::Pod)), replicas);
         QVERIFY(cluster.list(Kind::ReplicaSet).size() <= 2);
@@ -145,7 +145,7 @@ private Q_SLOTS:
         const auto web =
             workload(Kind::Deployment, "web", "{'replicas':3,'strategy':{'type':'Recreate'}}");
         rollRepeatedly(cluster, cluster.create(web)->key);
-        QCOMPARE(cluster.problems, QStringList());
+        QCOMPARE(cluster.problems.join("; "), "");
         QCOMPARE(cluster.countPods("web", servesFinalImage), 3);
     }
 
@@ -162,7 +162,7 @@ private Q_SLOTS:
         cluster.run(5000);
         watchBounds(cluster, "agent", 5 - unavailable, 5 + surge);
         rollRepeatedly(cluster, key);
-        QCOMPARE(cluster.problems, QStringList());
+        QCOMPARE(cluster.problems.join("; "), "");
         QCOMPARE(cluster.countPods("agent", servesFinalImage), 5);
         QCOMPARE(integerAt(cluster.get(key), "status.updatedNumberScheduled"), 5);
     }
@@ -203,7 +203,7 @@ private Q_SLOTS:
                 cluster.remove(pod->key);
         }
         settle(cluster);
-        QCOMPARE(cluster.problems, QStringList());
+        QCOMPARE(cluster.problems.join("; "), "");
         QVERIFY(isConditionTrue(cluster.get(key), "Complete"));
         QVERIFY(succeeded.size() >= 6);
         QCOMPARE(integerAt(cluster.get(key), "status.succeeded"), succeeded.size());
@@ -259,7 +259,7 @@ private Q_SLOTS:
             disrupt(cluster, 100 + step);
         }
         settle(cluster);
-        QCOMPARE(cluster.problems, QStringList());
+        QCOMPARE(cluster.problems.join("; "), "");
         for (const Resource &resource : resources()) {
             if (resource.has(Resource::Namespaced) && resource.kind != Kind::ServiceAccount)
                 QVERIFY2(cluster.list(resource.kind).empty(), qPrintable(resource.plural));

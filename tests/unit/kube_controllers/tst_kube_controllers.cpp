@@ -93,7 +93,7 @@ class TestKubeControllers : public QObject {
 
 private Q_SLOTS:
     void init() { c = std::make_unique<Cluster>(); }
-    void cleanup() { QCOMPARE(c->problems, QStringList()); }
+    void cleanup() { QCOMPARE(c->problems.join("; "), ""); }
 
     void queueDeduplicatesAndLimits()
     {

@@ -57,7 +57,7 @@ struct DaemonNode {
     bool canKeepRunning = false;
     const PodInfo *updated = nullptr;  ///< the best active pod of the current template
     const PodInfo *outdated = nullptr; ///< the best active pod of any other template
-    bool hasInactivePod = false;       ///< terminating or failed
+    bool hasInactivePod = false;       ///< terminating, failed or surplus
 };
 
 class DaemonSetReconcile {
@@ -123,8 +123,10 @@ void DaemonSetReconcile::assignPod(const PodInfo &pod)
     const auto order = [this](const PodInfo *p) { return std::pair(!isUp(p), p->createdMs); };
     if (!best || order(other) < order(best))
         std::swap(best, other);
-    if (other)
+    if (other) {
+        node.hasInactivePod = true;
         m_unwanted.push_back(other);
+    }
 }
 
 void DaemonSetReconcile::run()
@@ -172,12 +174,15 @@ void DaemonSetReconcile::replaceInPlace(qint64 maxUnavailable)
 /// Creates updated pods; a later reconcile deletes the outdated ones.
 void DaemonSetReconcile::replaceWithSurge(qint64 maxSurge)
 {
-    qint64 budget = maxSurge;
+    qint64 budget = maxSurge - std::ranges::count_if(m_unwanted, &PodInfo::isActive);
     for (const auto &[name, node] : m_nodes)
-        budget -= node.canSchedule && node.updated && isUp(node.outdated);
+        budget -= node.canSchedule && node.updated && node.outdated;
     for (const auto &[name, node] : m_nodes) {
-        if (node.canSchedule && node.outdated && !node.updated && !node.hasInactivePod &&
-            (!isUp(node.outdated) || budget-- > 0))
+        if (!node.canSchedule || !node.outdated || node.updated)
+            continue;
+        if (!isUp(node.outdated))
+            m_plan.removePod(node.outdated->object);
+        else if (!node.hasInactivePod && budget-- > 0)
             m_plan.createPod(pinnedToNode(m_pod, name));
     }
 }

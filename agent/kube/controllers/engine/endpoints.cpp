@@ -88,6 +88,8 @@ EndpointMap mirrorOf(const Object &endpoints)
             for (const auto &address :
                  objectsAt(subset, ready ? "addresses" : "notReadyAddresses")) {
                 const QString ip = address["ip"].toString();
+                if (ip.startsWith("127.") || ip == "::1") // invalid in a slice
+                    continue;
                 QJsonObject entry = sharedFieldsOf(address);
                 entry["addresses"] = QJsonArray{ip};
                 setAt(entry, "conditions.ready", ready);
