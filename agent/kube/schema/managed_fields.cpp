@@ -273,7 +273,7 @@ void recordUpdate(
     QJsonArray entries = arrayAt(before, kManagedFields);
     const QJsonArray sent = arrayAt(after, kManagedFields);
     bool rewrite = sent != entries;
-    if (rewrite && !manager.status && !sent.isEmpty()) {
+    if (rewrite && !manager.status && !sent.isEmpty() && sent.size() <= kMaxSentManagers) {
         if (sent.size() == 1 && sent.first().toObject().isEmpty())
             entries = {};
         else if (std::all_of(sent.begin(), sent.end(), isValidEntry))

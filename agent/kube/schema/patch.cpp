@@ -101,6 +101,8 @@ public:
                 m_error = "unknown patch type: " + jsonText(directive);
             return {};
         }
+        if (!spend(current.size() + patch.size()))
+            return {};
         Entries entries = toEntries(current);
         if (const QJsonValue keys = patch.take(kRetainKeys); !keys.isUndefined())
             retain(entries, keys, patch);
@@ -121,6 +123,7 @@ public:
             if (!field || entry == entries.end() || !entry->second.isArray())
                 continue;
             const QJsonArray items = entry->second.toArray();
+            spend(items.size());
             entry->second =
                 deletes ? withoutItems(items, it->toArray(), {})
                         : reorder(items, it->toArray(), current[name].toArray(), field->mergeKey);
@@ -129,6 +132,16 @@ public:
     }
 
 private:
+    /// A patch that names one list item many times could otherwise take quadratic time.
+    bool spend(qsizetype values)
+    {
+        m_visited += values;
+        if (m_visited > kMaxStrategicMergeValues)
+            m_error = QStringLiteral("the patch merges more than %1 values")
+                          .arg(kMaxStrategicMergeValues);
+        return m_error.isEmpty();
+    }
+
     void retain(Entries &entries, const QJsonValue &keys, const QJsonObject &patch)
     {
         QSet<QString> retained;
@@ -155,6 +168,8 @@ private:
 
     QJsonArray list(const Field &field, const QJsonArray &current, const QJsonArray &patch)
     {
+        if (!spend(current.size() + patch.size()))
+            return {};
         QJsonArray changes;
         QJsonArray deletions;
         bool replaces = false;
@@ -195,6 +210,7 @@ private:
     }
 
     QString m_error;
+    qsizetype m_visited = 0;
 };
 
 } // namespace

@@ -13,6 +13,11 @@ namespace qd::kube::schema {
 
 extern const char *const kFieldTable;
 
+inline constexpr qsizetype kMaxStrategicMergeValues = 300'000;
+/// Entries of managedFields that a client may write. A longer list is ignored, as an invalid one
+/// is.
+inline constexpr qsizetype kMaxSentManagers = 256;
+
 enum class Type {
     Bool,
     Int32,

@@ -307,6 +307,18 @@ private Q_SLOTS:
             QVERIFY2(!serverSideApply(Kind::Pod, {}, fromYaml(applied), {"test"}, true), applied);
     }
 
+    void strategicMergeIsBounded()
+    {
+        const QJsonObject pod = fromYaml(
+            "spec: {containers: [{name: a, env: [" + QByteArray("{name: x},").repeated(1000) +
+            "]}]}");
+        const QJsonObject patch = fromYaml(
+            "spec: {containers: [" +
+            QByteArray("{name: a, $deleteFromPrimitiveList/env: []},").repeated(1000) + "]}");
+        const auto result = applyPatch(Kind::Pod, PatchType::Strategic, pod, patch);
+        QVERIFY(!result && result.error().message.contains("merges more than"));
+    }
+
     void oldUpdateManagersAreMerged()
     {
         QJsonObject object;
