@@ -335,7 +335,7 @@ Task<> NodeController::writeEndpoints()
 {
     if (areEndpointsCurrent())
         co_return {};
-    // It is created empty, because validation rejects the loopback addresses of a local cluster.
+    // It is created empty and filled without validation, so no node's address can block it.
     if (!m_context.state().find(kApiEndpoints)) {
         QJsonObject empty{{"apiVersion", "v1"}, {"kind", "Endpoints"}};
         setAt(empty, "metadata.namespace", kApiEndpoints.ns);

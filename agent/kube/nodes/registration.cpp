@@ -89,6 +89,22 @@ void Registration::describeMachine()
         {"architecture", architecture()}};
 }
 
+/// An agent that has been renamed leaves a Node behind, which its presence would keep Ready.
+Task<> Registration::removeFormerNodes()
+{
+    std::vector<ObjectPtr> former;
+    for (const auto &[key, node] : m_context.state().all(Kind::Node)) {
+        if (key != m_key && scheduling::machineIdOf(node->json) == m_context.machineId)
+            former.push_back(node);
+    }
+    for (const ObjectPtr &node : former) {
+        const DeleteOptions options{.uid = node->uid};
+        if (const auto removed = co_await m_context.api.remove(node->key, options); !removed)
+            co_return fail(removed.error());
+    }
+    co_return {};
+}
+
 Task<> Registration::update()
 {
     if (m_report.nodeInfo.isEmpty())
@@ -101,6 +117,8 @@ Task<> Registration::update()
         applySelfReport(node, m_report, m_context.nowMs());
         return {};
     };
+    if (const auto removed = co_await removeFormerNodes(); !removed)
+        co_return removed;
     const ObjectPtr known = m_context.state().find(m_key);
     QJsonObject node = known ? known->json : QJsonObject{{"apiVersion", "v1"}, {"kind", "Node"}};
     setAt(node, "metadata.name", m_key.name);

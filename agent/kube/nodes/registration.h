@@ -19,6 +19,7 @@ private:
     void checkSoon();
     void followPresence();
     void describeMachine();
+    Task<> removeFormerNodes();
     Task<> update();
 
     Context m_context;

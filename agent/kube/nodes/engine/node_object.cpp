@@ -163,7 +163,8 @@ QJsonArray apiSubsets(const State &state)
         if (port <= 0 || scheduling::machineIdOf(node->json).isEmpty() || isUnreachable(node->json))
             continue;
         const QString ip = stringAt(objectsAt(node->json, "status.addresses").value(0), "address");
-        addressesByPort[port].append(QJsonObject{{"ip", ip}, {"nodeName", key.name}});
+        if (!ip.startsWith(u"127.") && ip != u"::1") // no pod can reach these
+            addressesByPort[port].append(QJsonObject{{"ip", ip}, {"nodeName", key.name}});
     }
     QJsonArray subsets;
     for (auto it = addressesByPort.begin(); it != addressesByPort.end(); ++it) {
