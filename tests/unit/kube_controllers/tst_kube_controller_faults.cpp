@@ -105,7 +105,7 @@ void disrupt(Cluster &cluster, int step)
 class TestKubeControllerFaults : public QObject {
     Q_OBJECT
 private Q_SLOTS:
-    void deploymentKeepsItsBounds_data() { addSeeds(12); }
+    void deploymentKeepsItsBounds_data() { addSeeds(18); }
     void deploymentKeepsItsBounds()
     {
         QFETCH(int, seed);
@@ -129,7 +129,19 @@ private Q_SLOTS:
             "NewReplicaSetAvailable");
     }
 
-    void recreateNeverMixesVersions_data() { addSeeds(6); }
+    /// The checks of the bounds are exact: bounds that are tighter by one pod are violated.
+    void boundViolationsAreDetected()
+    {
+        Cluster cluster;
+        const Key key = cluster.create(workload(Kind::Deployment, "web", "{'replicas':4}"))->key;
+        cluster.run(5000);
+        watchBounds(cluster, "web", 4, 4);
+        rollRepeatedly(cluster, key);
+        QVERIFY(cluster.problems.contains("maxSurge exceeded"));
+        QVERIFY(cluster.problems.contains("maxUnavailable exceeded"));
+    }
+
+    void recreateNeverMixesVersions_data() { addSeeds(18); }
     void recreateNeverMixesVersions()
     {
         QFETCH(int, seed);
@@ -149,7 +161,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.countPods("web", servesFinalImage), 3);
     }
 
-    void daemonSetKeepsItsBounds_data() { addSeeds(6); }
+    void daemonSetKeepsItsBounds_data() { addSeeds(18); }
     void daemonSetKeepsItsBounds()
     {
         QFETCH(int, seed);

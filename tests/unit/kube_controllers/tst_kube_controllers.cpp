@@ -187,6 +187,11 @@ private Q_SLOTS:
         QCOMPARE(c->list(Kind::Pod).size(), 11U);
         c->run(20'000);
         QCOMPARE(c->countPods("web"), 1);
+        for (int i = 0; i < 100; ++i) {
+            finishActivePods(false);
+            c->run(60'000);
+        }
+        QVERIFY(c->list(Kind::Pod).size() <= 102);
     }
 
     void largeReplicaSetCoalescesWrites()
@@ -425,6 +430,20 @@ private Q_SLOTS:
         c->run(20);
         QCOMPARE(c->inSlices("web").size(), 209);
         QCOMPARE(c->writes[Kind::EndpointSlice], 1);
+        patch(inDefault(Kind::Service, "web"), "{'spec':{'ports':[{'port':81}]}}");
+        QCOMPARE(c->writes[Kind::EndpointSlice], 4);
+        QCOMPARE(c->inSlices("web").size(), 209);
+    }
+
+    void endpointsObjectIsTruncated()
+    {
+        c->create(workload(Kind::ReplicaSet, "web", "{'replicas':1001}"));
+        apply(service("{'selector':{'app':'web'},'ports':[{'port':80}]}"));
+        QCOMPARE(c->inSlices("web").size(), 1001);
+        QCOMPARE(c->inEndpoints("web").size(), 1000);
+        QCOMPARE(
+            stringMapAt(c->get(inDefault(Kind::Endpoints, "web")), "metadata.annotations").values(),
+            QStringList{"truncated"});
     }
 
     void userEndpointsAreMirrored()

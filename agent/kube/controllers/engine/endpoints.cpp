@@ -7,6 +7,7 @@
 
 #include <QJsonDocument>
 #include <QSet>
+#include <deque>
 
 namespace qd::kube::controllers {
 namespace {
@@ -141,7 +142,7 @@ private:
     const EndpointMap &m_desired;
     bool m_isMirror;
     StringMap m_labels;
-    std::vector<Draft> m_drafts;
+    std::deque<Draft> m_drafts;
     QSet<const Endpoint *> m_placed;
 };
 
@@ -192,9 +193,14 @@ SlicePlanner::Draft &SlicePlanner::draftWithSpace(const QByteArray &group)
 
 void SlicePlanner::write(Plan &plan)
 {
+    QHash<QByteArray, Draft *> filling; // by group
     for (const auto &[id, endpoint] : m_desired) {
-        if (!m_placed.contains(&endpoint))
-            draftWithSpace(endpoint.group).entries.append(endpoint.text);
+        if (m_placed.contains(&endpoint))
+            continue;
+        Draft *&draft = filling[endpoint.group];
+        if (!draft || draft->entries.size() >= kMaxSliceEndpoints)
+            draft = &draftWithSpace(endpoint.group);
+        draft->entries.append(endpoint.text);
     }
     // A Service with a selector and no endpoints keeps one empty slice.
     const bool needsPlaceholder = m_desired.empty() && !m_isMirror;

@@ -118,9 +118,11 @@ workFor(const State &state, const Change &change, const std::vector<Key> &select
     for (const ObjectPtr &version : {change.before, change.after}) {
         if (const auto service = serviceOfSlice(version))
             triggers.work.push_back({Controller::EndpointSlice, *service});
-        else if (version)
-            triggers.addControllers(*version);
     }
+    if (change.kind() != Kind::EndpointSlice)
+        triggers.addControllers(change.object());
+    if (change.before && change.before->controllerUid != change.object().controllerUid)
+        triggers.addControllers(*change.before);
     if (change.kind() == Kind::Node)
         triggers.addDaemonSets();
     triggers.addJobPods();

@@ -9,6 +9,8 @@ namespace {
 /// not be replaced in a tight loop. This many, or the replica count, may fail within the window.
 constexpr qint64 kMaxQuickFailures = 10;
 constexpr qint64 kQuickFailureWindowMs = 60'000;
+/// Finished pods are kept for diagnosis, up to this many.
+constexpr qsizetype kMaxFinishedReplicas = 100;
 
 void updateReplicaSetStatus(const Input &input, const PodCounts &counts, bool isScaled, Plan &plan)
 {
@@ -68,6 +70,19 @@ void removeReplicas(const Input &input, qint64 surplus, Plan &plan)
         plan.removePod(pod->object);
 }
 
+void trimFinishedReplicas(const Input &input, Plan &plan)
+{
+    std::vector<const PodInfo *> pods;
+    for (const auto &[name, pod] : input.index.podsOf(*plan.subject)) {
+        if (pod.isTerminal() && !pod.object->deleting &&
+            pod.createdMs + kQuickFailureWindowMs <= input.nowMs)
+            pods.push_back(&pod);
+    }
+    std::ranges::stable_sort(pods, {}, &PodInfo::finishedMs);
+    for (qsizetype i = 0; i < std::ssize(pods) - kMaxFinishedReplicas; ++i)
+        plan.remove(pods[i]->object);
+}
+
 } // namespace
 
 void reconcileReplicaSet(const Input &input, Plan &plan)
@@ -84,6 +99,7 @@ void reconcileReplicaSet(const Input &input, Plan &plan)
         createReplicas(input, replicas, replicas - counts.active, plan);
     else if (counts.active > replicas)
         removeReplicas(input, counts.active - replicas, plan);
+    trimFinishedReplicas(input, plan);
 }
 
 } // namespace qd::kube::controllers
