@@ -9,6 +9,8 @@ FormDialog {
     id: dialog
 
     required property PodsModel model
+    // The result of PodsModel.readKubeconfig().
+    property var config: ({})
     property var contexts: []
     readonly property var context: dialog.contexts[choice.index] ?? ({})
     readonly property string plugin: dialog.context.plugin ?? ""
@@ -21,11 +23,11 @@ FormDialog {
         path.edit();
     }
     function read(file: string): void {
-        const config = dialog.model.readKubeconfig(file);
-        path.text = config.path;
-        dialog.errorText = config.error;
-        dialog.contexts = Array.from(config.contexts);
-        choice.value = config.current || (dialog.contexts[0]?.id ?? "");
+        dialog.config = dialog.model.readKubeconfig(file);
+        path.text = dialog.config.path;
+        dialog.errorText = dialog.config.error;
+        dialog.contexts = Array.from(dialog.config.contexts);
+        choice.value = dialog.config.current || (dialog.contexts[0]?.id ?? "");
     }
 
     title: qsTr("Open a kubeconfig")

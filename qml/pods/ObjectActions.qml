@@ -11,7 +11,8 @@ Flow {
     required property PortForwards forwards
     required property string clusterName
     readonly property PodsModel model: actions.details.model
-    readonly property var verbs: Array.from(actions.details.object.verbs ?? [])
+    readonly property var object: actions.details.object
+    readonly property var verbs: Array.from(actions.object.verbs ?? [])
     // verb: [label, glyph, key, name of the key]
     readonly property var catalog: ({
         "scale": [qsTr("Scale"), "", Qt.Key_S, "S"],
@@ -33,7 +34,7 @@ Flow {
     signal editWanted(string key)
 
     function isAllowed(verb: string): bool {
-        const isMasked = actions.details.object.kind === "Secret" && !actions.details.revealed;
+        const isMasked = actions.object.kind === "Secret" && !actions.details.revealed;
         return actions.model.mayChange && !(verb === "edit" && isMasked);
     }
     function handleKey(key: int): bool {
@@ -43,7 +44,7 @@ Flow {
         return verb !== undefined;
     }
     function begin(verb: string): void {
-        const target = actions.target = Object.assign({}, actions.details.object);
+        const target = actions.target = Object.assign({}, actions.object);
         if (verb === "scale") {
             replicas.text = target.replicas;
             scaleDialog.open();

@@ -117,8 +117,7 @@ DetailBody {
                     text: modelData.name
                     note: modelData.note
                     tone: modelData.tone
-                    // Later, because showing another object destroys this row.
-                    onClicked: Qt.callLater(overview.details.model.show, modelData.key)
+                    onClicked: overview.details.model.show(modelData.key)
                 }
             }
         }

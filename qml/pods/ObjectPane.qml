@@ -13,12 +13,13 @@ DetailPane {
     readonly property ObjectTable rows: pane.details.model.table
     readonly property var object: pane.details.object
     readonly property bool hasPods: pane.object.verbs?.includes("forward") ?? false
-    readonly property var tabs: [
+    readonly property var allTabs: [
         ["overview", qsTr("Overview")],
         ["yaml", qsTr("YAML")],
         ["logs", qsTr("Logs")],
         ["shell", qsTr("Shell")]
-    ].slice(0, pane.hasPods ? 4 : 2).map(entry => ({
+    ]
+    readonly property var tabs: pane.allTabs.slice(0, pane.hasPods ? 4 : 2).map(entry => ({
         "value": entry[0],
         "text": entry[1]
     }))

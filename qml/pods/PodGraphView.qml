@@ -52,8 +52,14 @@ Item {
         fontSize: Theme.small
         Accessible.role: Accessible.Chart
         Accessible.name: qsTr("Graph: %1").arg(graph.description)
-        onShapeChanged: Qt.callLater(chart.fit)
+        onShapeChanged: refit.restart()
 
+        Timer {
+            id: refit
+
+            interval: 0
+            onTriggered: chart.fit()
+        }
         HoverHandler {
             id: pointer
 

@@ -9,6 +9,14 @@ Item {
     id: toolbar
 
     required property PodsModel model
+    readonly property var titles: [
+        ["workloads", qsTr("Workloads")],
+        ["pods", qsTr("Pods")],
+        ["services", qsTr("Services")],
+        ["config", qsTr("Config")],
+        ["graph", qsTr("Graph")]
+    ]
+    readonly property var namespaces: ["", ...Array.from(toolbar.model.namespaces)]
 
     // The keyboard should go to the list.
     signal dismissed
@@ -33,13 +41,7 @@ Item {
             id: sections
 
             label: qsTr("Section")
-            choices: [
-                ["workloads", qsTr("Workloads")],
-                ["pods", qsTr("Pods")],
-                ["services", qsTr("Services")],
-                ["config", qsTr("Config")],
-                ["graph", qsTr("Graph")]
-            ].map(entry => ({
+            choices: toolbar.titles.map(entry => ({
                 "value": entry[0],
                 "text": entry[1]
             }))
@@ -55,7 +57,7 @@ Item {
             label: qsTr("Namespace")
             showsLabel: false
             setsValue: false
-            choices: [""].concat(Array.from(toolbar.model.namespaces)).map(name => ({
+            choices: toolbar.namespaces.map(name => ({
                 "id": name,
                 "name": name || qsTr("All namespaces")
             }))

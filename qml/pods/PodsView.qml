@@ -12,7 +12,7 @@ FocusScope {
     // There is no session; the view begins by asking for a kubeconfig.
     property bool standalone: false
     readonly property bool editing: draft.stage !== ManifestDraft.Closed
-    readonly property bool detailed: details.object.key !== undefined && pods.section !== "graph"
+    readonly property bool detailed: pane.title !== "" && pods.section !== "graph"
     readonly property string clusterName: pods.context || view.session.clusterName
 
     signal closeWanted
@@ -136,8 +136,9 @@ FocusScope {
             lines: [
                 pods.selectorError && qsTr("The selector is ignored: %1").arg(pods.selectorError),
                 pods.interruption && qsTr("Reconnecting. Showing the last known state. %1")
-                                         .arg(pods.interruption)
-            ].concat(pods.table.total > 0 || graph.drawn ? Array.from(pods.failures) : [])
+                                         .arg(pods.interruption),
+                pods.table.total > 0 || graph.drawn ? Array.from(pods.failures).join("\n") : ""
+            ]
         }
         UiSplit {
             anchors.top: notices.bottom
@@ -207,7 +208,7 @@ FocusScope {
         model: pods
         onClosed: {
             if (view.standalone && !pods.connected)
-                Qt.callLater(view.closeWanted);
+                view.closeWanted();
             else
                 view.focusList();
         }

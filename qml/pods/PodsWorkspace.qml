@@ -6,12 +6,7 @@ import Quarterdeck
 Workspace {
     id: workspace
 
-    function focusFilter(): bool {
-        return (view.item as PodsView)?.focusFilter() ?? false;
-    }
-
-    title: qsTr("Pods")
-    keyHelp: [
+    readonly property var keys: [
         ["[, ]", qsTr("Previous or next section")],
         ["N", qsTr("Apply a new manifest")],
         ["O", qsTr("Open a kubeconfig")],
@@ -21,7 +16,14 @@ Workspace {
         ["Del", qsTr("Delete")],
         ["F", qsTr("Expand the details, or restore the list")],
         ["Ctrl Enter", qsTr("Review the changes in the editor")]
-    ].map(entry => ({
+    ]
+
+    function focusFilter(): bool {
+        return (view.item as PodsView)?.focusFilter() ?? false;
+    }
+
+    title: qsTr("Pods")
+    keyHelp: workspace.keys.map(entry => ({
         "keys": entry[0],
         "what": entry[1]
     }))

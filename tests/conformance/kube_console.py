@@ -45,7 +45,7 @@ class PodsWorkspace(KubeCase, ConsoleCase):
             "key ]", "await broken", "key Home", "await Exit code 3.", "await reason 54", "picture broken",
             "key ]", "await 80/TCP", "key End", "await Details of web", "key W", "await Forward a port", "key Return",
             "await text: pod web-", "picture forward", "await forwarded-twice", "click button Stop forwarding",
-            "click tab Workloads", "await Deployment", "key Home", "await Deployment in namespace default",
+            "click button Workloads", "await Deployment", "key Home", "await Deployment in namespace default",
             "key 3", "await answer 42",
             "key 4", "await / #", "type echo shell $((6 * 8))", "key Return", "await shell 48",
             "type exit 3", "key Return", "await exited with status 3",
