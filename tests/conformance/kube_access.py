@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Who may use the Kubernetes API: roles, revocation, the audit log, tokens, the plain port and the raw store."""
 import base64
+import hashlib
 import json
 import os
-import socket
 import ssl
 import subprocess
 import unittest.mock
 
 from certificates import NEW_KEY, openssl
 from control_client import ControlClient
-from kube_case import Api, KubeCase, manifest, path_of, pod
+from kube_case import TIMEOUT, Api, KubeCase, manifest, path_of, pod
 from local_cluster import call
 from qdtest import main, program, proves, wait_for
 
@@ -36,13 +36,16 @@ def connect_as(uid, api):
 
 
 class KubeAccess(KubeCase):
+    NETWORK = "own"
+
     @classmethod
     def setUpClass(cls):
         with unittest.mock.patch.dict(os.environ, QD_KUBE_INSECURE_PORT="8080"):
             super().setUpClass()
         cls.address = cls.cluster.addresses[0]
         cls.api.create(secret("password"))
-        cls.api.create(pod("idle", schedulerName="none"))
+        cls.api.create(pod("idle"))
+        cls.api.create(pod("unbound", schedulerName="none"))
 
     def viewer_ctl(self, *words):
         return subprocess.run([program("qdctl"), "--config", self.config_directory("viewer"), *words],
@@ -114,8 +117,8 @@ class KubeAccess(KubeCase):
             self.assertIn("need the role operator", self.viewer_ctl("store", *words).stderr, words)
         for words in (("ls", "-r", "--json", "/"), ("export", "/registry"), ("history", "-r", "--json", "/")):
             output = self.viewer_ctl("store", *words).stdout
-            self.assertIn("/registry/configmaps/default/after", output, words)
-            self.assertNotIn("/registry/secrets", output, words)
+            self.assertIn("configmaps/default/after", output, words)
+            self.assertNotIn("secrets/", output, words)
         self.assertIn(SECRET_KEY, self.cluster.ctl("store", "ls", "-r", "/registry").stdout)
 
         with subprocess.Popen([program("qdctl"), "--config", self.config_directory("viewer"), "store", "watch", "-r",
@@ -156,13 +159,26 @@ class KubeAccess(KubeCase):
         self.assertIn(PASSWORD, call(self.cluster.endpoint(1), "GET", "/v2/keys/registry?recursive=true")[1])
 
     @proves()
+    def test_a_container_is_not_privileged(self):
+        self.wait_ready("idle")
+        keys = f"http://{self.cluster.node_ips[0]}:2379/v2/keys"
+        script = (f"wget -O- {keys}{SECRET_KEY}; wget -O- --post-data value=x {keys}/registry/pods/default; "
+                  f"wget -qO- '{keys}/registry?recursive=true'")
+        run = self.kubectl("exec", "idle", "--", "sh", "-c", script)
+        self.assertEqual(run.stderr.count("403 Forbidden"), 2, run.stderr)
+        self.assertIn("/registry/pods/default/idle", run.stdout)
+        self.assertNotIn("/registry/secrets", run.stdout)
+
+    @proves()
     def test_audit_log(self):
         self.api.create(secret("tried"), dryRun="All")
         self.client(role="viewer").request("DELETE", path_of("Secret", "password"))
-        self.api.request("GET", path_of("Pod", "idle", subresource="exec"), command=PASSWORD)
+        self.api.request("GET", path_of("Pod", "unbound", subresource="exec"), command=PASSWORD)
+        self.wait_ready("idle")
+        self.kubectl("exec", "idle", "--", "echo", PASSWORD)
         self.api.create(secret("audited"))
-        expected = {("secrets.delete", "default/password", "refused"), ("pods.exec", "default/idle", "failed"),
-                    ("secrets.create", "default/audited", "ok")}
+        expected = {("secrets.delete", "default/password", "refused"), ("pods.exec", "default/unbound", "failed"),
+                    ("secrets.create", "default/audited", "ok"), ("pods.exec", "default/idle", "ok")}
 
         def complete():
             text = self.cluster.ctl("audit", "--json").stdout
@@ -173,14 +189,22 @@ class KubeAccess(KubeCase):
         self.assertNotIn("default/tried", log)
 
     @proves()
-    def test_revocation_ends_watches(self):
-        known = {row["id"] for row in self.cluster.items("access", "list")}
+    def test_revocation_ends_watches_and_streams(self):
         leaver = self.client(role="operator", user="leaver")
-        added, = wait_for(lambda: {row["id"] for row in self.cluster.items("access", "list")} - known, 30, "the record")
+        public_key = subprocess.run(["openssl", "pkey", "-pubout", "-outform", "DER", "-in",
+                                     self.credentials("operator", "leaver")[2]],
+                                    capture_output=True, check=True).stdout
+        self.wait_ready("idle")
+        command = self.kubectl_command("exec", "idle", "--", "sh", "-c", "echo open; sleep 100000", role="operator",
+                                       user="leaver")
+        shell = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+        self.addCleanup(shell.kill)
+        self.assertEqual(shell.stdout.readline(), b"open\n")
         with leaver.watch("ConfigMap", fieldSelector="metadata.name=none") as watch:
             self.assertEqual(leaver.request("GET", path_of("Secret")).code, 200)
-            self.cluster.ctl("access", "revoke", added, "--yes")
+            self.cluster.ctl("access", "revoke", hashlib.sha256(public_key).hexdigest()[:16], "--yes")
             self.assertEqual(list(watch), [])
+        shell.wait(TIMEOUT)
         self.assertEqual(leaver.request("GET", path_of("Secret")).code, 401)
 
     @proves()
@@ -214,7 +238,7 @@ class KubeAccess(KubeCase):
         self.assertIn("secrets is forbidden", self.kubectl("get", "secrets", kubeconfig=path, check=False).stderr)
 
     @proves()
-    def test_y_a_new_ca_is_served_without_a_restart(self):
+    def test_z_a_new_ca_is_served_without_a_restart(self):
         self.cluster.ctl("access", "rotate-ca")
         old = self.credentials()[0]
 
@@ -228,15 +252,6 @@ class KubeAccess(KubeCase):
         renewed = Api(self.address, context)
         self.addCleanup(renewed.close)
         self.assertIsNotNone(renewed.get("Secret", "password"))
-
-    @proves()
-    def test_z_a_taken_port_does_not_stop_the_agent(self):
-        self.cluster.crash(1)
-        with socket.create_server((self.address, 6443)):
-            self.cluster.start_node(1)
-            wait_for(lambda: "kube.unavailable" in self.cluster.ctl("events", "--json", check=False).stdout, 30,
-                     "the event")
-            self.assertIn("Cannot serve the Kubernetes API", self.cluster.ctl("kubeconfig", check=False).stderr)
 
 
 if __name__ == "__main__":

@@ -2,8 +2,9 @@
 """The Kubernetes API over HTTP and through kubectl, on two nodes that run no containers."""
 import json
 import os
+import socket
 
-from kube_case import PATCH_TYPES, ApiError, KubeCase, manifest, path_of, pod, service, workload
+from kube_case import API_PORT, PATCH_TYPES, KubeCase, manifest, path_of, pod, service, workload
 from qdtest import main, proves, wait_for
 
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"}
@@ -157,13 +158,21 @@ class KubeApi(KubeCase):
         """The events exceed what the server buffers for a client, so the watch continues from the history."""
         def write(count):
             self.api.patch("ConfigMap", "slow", {"data": {"count": str(count)}})
+        old = self.revision()
         self.api.create(manifest("ConfigMap", "slow", data={"count": "0", "filler": "x" * 500_000}))
         with self.api.watch("ConfigMap", fieldSelector="metadata.name=slow") as watch:
             for count in range(1, 25):
                 write(count)
             self.assertEqual([int(next(watch)["object"]["data"]["count"]) for _ in range(25)], list(range(25)))
-            self.api.delete("ConfigMap", "slow")
-            self.assertEqual(summary(next(watch)), ("DELETED", "slow"))
+            write(25)
+            self.assertEqual(next(watch)["object"]["data"]["count"], "25")
+        for count in range(26, 40):  # beyond the history's size limit
+            write(count)
+        self.api.delete("ConfigMap", "slow")
+        with self.api.watch("ConfigMap", resourceVersion=old) as watch:
+            self.assertEqual([(event["type"], event["object"]["code"]) for event in watch], [("ERROR", 410)])
+        self.assert_status(self.api.request("GET", MAPS, resourceVersion=old, resourceVersionMatch="Exact"), 410,
+                           "Expired")
 
     @proves()
     def test_subresources(self):
@@ -190,8 +199,10 @@ class KubeApi(KubeCase):
         self.assertEqual(self.api.request("POST", path_of("Pod", "sub", subresource="eviction"), eviction).code, 201)
         self.wait_gone("Pod", "sub")
 
-        self.api.create(manifest("Namespace", "held", spec={"finalizers": ["example.com/hold"]}))
-        self.api.delete("Namespace", "held")
+        self.api.create(manifest("Namespace", "held"))
+        self.api.update(manifest("Namespace", "held", spec={"finalizers": ["example.com/hold"]}),
+                        subresource="finalize")
+        self.assertEqual(self.api.delete("Namespace", "held")["status"]["phase"], "Terminating")
         self.api.update(manifest("Namespace", "held", spec={"finalizers": []}), subresource="finalize")
         self.wait_gone("Namespace", "held")
 
@@ -240,9 +251,7 @@ class KubeApi(KubeCase):
         self.assertEqual(self.api.list("Pod", "tour") + self.api.list("Service", "tour"), [])
 
     @proves()
-    def test_without_a_quorum(self):
-        """It runs last."""
-        old = self.revision()
+    def test_z_without_a_quorum(self):
         self.create_maps("quorum", "quorum")
         with self.api.watch("ConfigMap", fieldSelector="metadata.name=none") as watch:
             self.cluster.crash(2)
@@ -250,18 +259,12 @@ class KubeApi(KubeCase):
         self.assert_status(self.api.request("GET", MAPS), 503, "ServiceUnavailable", "quorum")
         self.assertIsNotNone(self.api.get("ConfigMap", "quorum", resourceVersion=0))
 
-        self.cluster.start_node(2)
-        restarted = self.client(node=2)
-
-        def resume():
-            try:
-                with restarted.watch("ConfigMap", resourceVersion=old) as resumed:
-                    return next(resumed)
-            except (ApiError, OSError):
-                return None
-        # A restarted agent has the history only of the entries that it has replayed since its listing.
-        event = wait_for(resume, 30, "node 2 serves again")
-        self.assertIn(event["object"].get("code") or summary(event), (410, ("ADDED", "quorum")))
+        # A taken port does not stop the agent, which restores the quorum.
+        with socket.create_server((self.cluster.addresses[1], API_PORT)):
+            self.cluster.start_node(2)
+            wait_for(lambda: "kube.unavailable" in self.cluster.ctl("events", "--json", check=False).stdout, 30,
+                     "the event about the port")
+        self.wait_object("ConfigMap", "quorum", bool)
 
 
 if __name__ == "__main__":

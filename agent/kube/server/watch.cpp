@@ -11,6 +11,7 @@ namespace {
 constexpr int kWatchCheckMs = 3'000;
 /// A leader election can fail one check.
 constexpr int kMaxFailedChecks = 2;
+constexpr int kWatchRetryMs = 500;
 constexpr qint64 kMaxWatchSeconds = 3'600;
 
 /// One watch, owned by its response. A client that reads slowly is not sent more; it catches up
@@ -113,7 +114,8 @@ private:
             m_failedChecks = synced ? 0 : m_failedChecks + 1;
             if (m_failedChecks == kMaxFailedChecks)
                 return end(synced.error());
-            QTimer::singleShot(kWatchCheckMs, this, &ApiWatch::checkQuorum);
+            QTimer::singleShot(
+                synced ? kWatchCheckMs : kWatchRetryMs, this, &ApiWatch::checkQuorum);
             if (synced)
                 sendBookmark();
         });
