@@ -10,7 +10,7 @@ import time
 
 import sample_images
 from image_pull import HTPASSWD, PASSWORD
-from kube_case import HTTPD, IDLE, ApiError, KubeCase, condition, container, is_ready, manifest, pod, service
+from kube_case import HTTPD, IDLE, ApiError, KubeCase, container, is_ready, manifest, pod, service
 from qdtest import FULL, main, proves, time_bound, wait_for
 
 PATIENT = {"periodSeconds": 1, "timeoutSeconds": 60}
@@ -126,13 +126,15 @@ class Pods(PodCase):
         script = f"""echo $0 $NAME $DB_SERVICE_HOST $KUBERNETES_SERVICE_HOST $S_token
             stat -Lc %a /secret/dir/t; stat -fc %T /secret /memory; cat /labels/all; echo; cat /one; echo
             touch /config/x 2>/dev/null || echo read-only; ls /var/run/secrets 2>/dev/null; echo >/sub/made
-            echo up >/shared/state; {until('grep -q new /config/key && grep -q b /labels/all')}; ls /config; cat /one"""
+            echo up >/shared/state; {until('[ ! -L /config/gone ] && grep -q b /labels/all')}
+            ls /config; cat /config/key /one"""
         main_container = container(
             script=script, args=["$(NAME)-$(KEY)"], envFrom=[{"prefix": "S_", "secretRef": {"name": "hidden"}}],
             env=[{"name": "NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}},
                  {"name": "KEY", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "key"}}}],
             volumeMounts=[mount("config"), mount("secret"), mount("labels"), mount("memory"), SHARED,
-                          mount("config", "/one", subPath="key"), mount("shared", "/sub", subPathExpr="in/$(NAME)")])
+                          mount("memory", "/config/nested"), mount("config", "/one", subPath="key"),
+                          mount("shared", "/sub", subPathExpr="in/$(NAME)")])
         self.create(pod("inputs", main_container, labels={"x": "a"}, restartPolicy="Never", volumes=[
             {"name": "config", "configMap": {"name": "settings"}}, self.shared_volume,
             {"name": "secret", "secret": {"secretName": "hidden",
@@ -147,7 +149,7 @@ class Pods(PodCase):
         self.api.patch("ConfigMap", "settings", {"data": {"key": "new", "gone": None}})
         self.api.patch("Pod", "inputs", {"metadata": {"labels": {"x": "b"}}})
         self.assertEqual(self.output("inputs"), [f"inputs-old inputs {address} 10.100.0.1 t0p", "400", "tmpfs", "tmpfs",
-                                                 'x="a"', "old", "read-only", "key", "old"])
+                                                 'x="a"', "old", "read-only", "key", "nested", "newold"])
         self.assertTrue((self.shared / "in/inputs/made").exists())
 
     @proves()
@@ -245,10 +247,8 @@ class Pods(PodCase):
         self.wait_api()
         self.assertEqual(status_of(self.wait_restarts("exits", 1))["lastState"]["terminated"]["exitCode"], 3)
         after = self.wait_ready("steady")
-        self.assertEqual(after["status"]["containerStatuses"], before["status"]["containerStatuses"])
-        self.assertEqual(after["status"]["podIP"], before["status"]["podIP"])
-        with time_bound():  # a slow restart makes the node count as lost
-            self.assertEqual(condition(after, "Ready"), condition(before, "Ready"))
+        self.assertEqual(after, before)  # with the same resourceVersion, so readiness has not flapped
+        self.wait_file("once", "up\n")
         self.wait_file("forgotten", "up\n")
         self.api.delete("Pod", "forgotten", gracePeriodSeconds=0)
         self.cluster.crash(1)
@@ -272,8 +272,8 @@ class Pods(PodCase):
 
 
 if FULL:
-    class PodsWithoutQuorum(PodCase):
-        NODES = 2
+    class PodsInCluster(PodCase):
+        NODES = 3
         FLAGS = ("--host-ports", "5000")
 
         @proves()
@@ -306,14 +306,34 @@ if FULL:
             self.assertEqual(self.output("private"), ["private"])
 
         @proves()
+        def test_an_agent_catches_up_after_its_node_was_lost(self):
+            names = ("kept", "deleted", "forced")
+            self.create(*(self.gated(name, nodeName="node-2", tolerations=[{"operator": "Exists"}]) for name in names))
+            before, *others = [self.wait_ready(name) for name in names]
+            agent = self.cluster.agent_pid(2)
+            os.kill(agent, signal.SIGSTOP)
+            self.wait_object("Pod", "kept", lambda each: not is_ready(each))
+            self.api.delete("Pod", "deleted")
+            self.api.delete("Pod", "forced", gracePeriodSeconds=0)
+            os.kill(agent, signal.SIGKILL)
+            self.assertEqual(status_of(self.wait_ready("kept")), status_of(before))
+            self.wait_gone("Pod", "deleted")
+            for other in others:
+                directory = pathlib.Path(self.cluster.dir, "node-2/state/kube/pods", other["metadata"]["uid"])
+                wait_for(lambda: not directory.exists(), 30, "the pod's files are gone")
+            self.assertNotIn("/shared/forced", self.cluster.in_node(2, "ps", "-eww", "-o", "args").stdout)
+
+        @proves()
         def test_containers_restart_without_a_quorum(self):
             self.create(self.gated("exits", nodeName="node-1"))
             self.wait_ready("exits")
             self.cluster.crash(2)
+            self.cluster.crash(3)
             self.kill_agent()
             (self.shared / "exits.exit").touch()
             self.wait_file("exits", "up\nup\n")
             self.cluster.start_node(2)
+            self.cluster.start_node(3)
             self.wait_api()
             self.assertEqual(status_of(self.wait_restarts("exits", 1))["lastState"]["terminated"]["exitCode"], 3)
 

@@ -238,6 +238,26 @@ Result<void> bindSubPath(const QString &volume, const QString &subPath, const QS
             [&] { return bindMount("/proc/self/fd/" + QByteArray::number(file->get()), target); });
 }
 
+/// runc cannot create a mount point in a projected volume, because that is mounted read-only.
+Result<void> createNestedMountPoints(
+    const PodPaths &paths, const VolumeMount &outer, const QList<nativeruntime::Mount> &mounts)
+{
+    if (!isProjected(outer.volume) || !outer.subPath.isEmpty())
+        return {};
+    for (const nativeruntime::Mount &inner : mounts) {
+        if (!inner.target.startsWith(outer.target + u'/') || QFileInfo(inner.source).isFile())
+            continue;
+        const auto created =
+            nativeruntime::RootDirectory::open(volumePath(paths, outer.volume))
+                .and_then([&](const auto &root) {
+                    return root.openOrCreate(inner.target.mid(outer.target.size()));
+                });
+        if (!created)
+            return fail(created.error());
+    }
+    return {};
+}
+
 } // namespace
 
 bool isPodUid(const QString &text)
@@ -351,6 +371,10 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
     if (!created)
         return fail(created.error());
     add(paths.message(runId), *target, false);
+    for (const VolumeMount &mount : plan.mounts) {
+        if (const auto nested = createNestedMountPoints(paths, mount, byTarget.values()); !nested)
+            return fail(nested.error());
+    }
     return byTarget.values();
 }
 

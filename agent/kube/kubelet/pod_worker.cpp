@@ -52,14 +52,16 @@ Run toRun(const nativeruntime::Instance &instance)
     run.state = Run::State::Exited;
     run.finishedMs = status.finishedMs;
     run.exitCode = status.exitCode;
-    run.reason = QLatin1String(
-        status.startedMs == 0  ? "StartError"
-        : status.wasLost       ? "Unknown"
-        : status.wasOomKilled  ? "OOMKilled"
-        : status.exitCode == 0 ? "Completed"
-                               : "Error");
-    if (status.startedMs == 0)
+    if (status.startedMs == 0 && !status.error.empty()) {
+        run.reason = QStringLiteral("StartError");
         run.message = QString::fromStdString(status.error);
+    } else if (status.wasLost) {
+        run.reason = QStringLiteral("Unknown");
+    } else if (status.wasOomKilled) {
+        run.reason = QStringLiteral("OOMKilled");
+    } else {
+        run.reason = QLatin1String(status.exitCode == 0 ? "Completed" : "Error");
+    }
     return run;
 }
 
@@ -408,24 +410,24 @@ Task<> PodWorker::save()
 Task<> PodWorker::report()
 {
     Api &server = m_node.context.api;
-    Result<void> done;
+    bool hasProgressed = false;
     if (needsReport()) {
         const Mutation mutation = [status = m_machine.status(), isLost = isNodeLost(),
                                    nowMs = m_node.context.nowMs()](QJsonObject &pod) {
             applyStatus(pod, status, isLost, nowMs);
             return Result<void>();
         };
+        const quint64 revision = m_node.context.state().find(m_key)->resourceVersion;
         const auto written = co_await server.mutate(m_key, m_uid, mutation);
-        done = written.map([](const ObjectPtr &) {});
+        hasProgressed = written && (*written)->resourceVersion != revision;
     } else {
         DeleteOptions options;
         options.gracePeriodSeconds = 0;
         options.uid = m_uid;
         const auto deleted = co_await server.remove(m_key, options);
-        m_isDeletionSent = deleted.has_value();
-        done = deleted.map([](const Removed &) {});
+        hasProgressed = m_isDeletionSent = deleted.has_value();
     }
-    if (!done)
+    if (!hasProgressed)
         co_await sleepFor(kWriteRetryDelay);
     co_return {};
 }
