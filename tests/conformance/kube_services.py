@@ -4,6 +4,7 @@
 
 The pods a and b (node 1) and c (node 2) are idle. The test opens its servers and clients in their network namespaces.
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -26,6 +27,17 @@ A, PTR, SRV = 1, 12, 33
 NOERROR, SERVFAIL, NXDOMAIN = 0, 2, 3
 REFUSED = ("refused", None)
 TIMED_OUT = ("timed out", None)
+
+
+def namespace_of(*command):
+    """The namespaces of the container that runs this command."""
+    def find():
+        for path in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                if (path / "cmdline").read_bytes() == "\0".join([*command, ""]).encode():
+                    return int(path.name)
+        return None
+    return Namespace(wait_for(find, 30, f"a process {command}"))
 
 
 def serve(space, name):
@@ -116,15 +128,14 @@ class Services(KubeCase):
     def setUp(self):
         super().setUp()
         self.nodes = {number: node_namespace(self.cluster, number) for number in (1, 2)}
-        if self.pods:
+        if len(self.pods) == len(PODS):
             return
         for name, node in PODS.items():
             self.api.apply(pod(name, container(script=f"{IDLE} # pod {name}"), labels={"app": "echo"},
                                nodeName=f"node-{node}", hostname=name, subdomain="headless"))
-        for name, node in PODS.items():
+        for name in PODS:
             self.ips[name] = self.wait_ready(name)["status"]["podIP"]
-            self.pods[name] = Namespace(wait_for(
-                lambda: self.cluster.pid_of(node, "sh", "-c", f"{IDLE} # pod {name}"), 30, "the pod's process"))
+            self.pods[name] = namespace_of("sh", "-c", f"{IDLE} # pod {name}")
             serve(self.pods[name], name)
 
     def expose(self, name, backends, protocol="TCP", **spec):
@@ -408,7 +419,7 @@ class Services(KubeCase):
             self.cluster.in_node(1, "docker", "load", "--input", str(archive))
             self.cluster.in_node(1, "docker", "run", "--detach", "--name", "client", "busybox", "sleep", "7777")
             self.addCleanup(self.cluster.in_node, 1, "docker", "rm", "--force", "client")
-            client = Namespace(wait_for(lambda: self.cluster.pid_of(1, "sleep", "7777"), 30, "the container"))
+            client = namespace_of("sleep", "7777")
             for backend in "ac":
                 self.reaches(client, address, backend)
             self.resolves("docker.default.svc.cluster.local", [address], space=client)

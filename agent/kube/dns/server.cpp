@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/dns/server.h"
 
+#include "agent/network/driver/socket_address.h"
 #include "shared/base/text_file.h"
 
 #include <QNetworkDatagram>
@@ -48,6 +49,22 @@ std::vector<network::Subnet> readClientRanges()
     }
     freeifaddrs(first);
     return ranges;
+}
+
+/// Sends from the address that the query went to. QUdpSocket::writeDatagram() cannot do that.
+void sendReply(int socket, const QNetworkDatagram &query, const QByteArray &response)
+{
+    const network::SocketAddress client(
+        query.senderAddress().toIPv4Address(), quint16(query.senderPort()));
+    iovec data{const_cast<char *>(response.constData()), size_t(response.size())};
+    alignas(cmsghdr) char control[CMSG_SPACE(sizeof(in_pktinfo))] = {};
+    const msghdr message{
+        const_cast<sockaddr *>(client.get()), client.size(), &data, 1, control, sizeof control, 0};
+    cmsghdr *option = CMSG_FIRSTHDR(&message);
+    *option = {CMSG_LEN(sizeof(in_pktinfo)), IPPROTO_IP, IP_PKTINFO};
+    const in_pktinfo source{0, {htonl(query.destinationAddress().toIPv4Address())}, {}};
+    memcpy(CMSG_DATA(option), &source, sizeof source);
+    sendmsg(socket, &message, MSG_DONTWAIT);
 }
 
 QByteArray withLength(const QByteArray &message)
@@ -140,9 +157,7 @@ void Server::readDatagrams()
         if (!isLocalClient(datagram.senderAddress()))
             continue;
         handle(datagram.data(), false, [this, datagram](const QByteArray &response) {
-            QNetworkDatagram reply = datagram.makeReply(response);
-            reply.setInterfaceIndex(0);
-            m_udp.writeDatagram(reply);
+            sendReply(int(m_udp.socketDescriptor()), datagram, response);
         });
     }
 }
