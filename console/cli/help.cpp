@@ -63,7 +63,8 @@ QString optionsInUsage(const Applet &applet)
         out += option.value.isEmpty() ? QStringLiteral(" [%1]").arg(name)
                                       : QStringLiteral(" [%1 %2]").arg(name, value);
     }
-    return out;
+    constexpr qsizetype kMaxWidth = 120;
+    return out.size() > kMaxWidth ? QStringLiteral(" [OPTIONS]") : out;
 }
 
 QString usageOf(const Applet &applet)
