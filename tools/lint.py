@@ -29,6 +29,8 @@ MAX_LINE_LENGTH = 120
 MAX_CACHE_AGE_SECONDS = 60 * 24 * 3600
 # Paths that the static analyzer explores per function. Its default of 225,000 nodes can triple the time of a file.
 ANALYZER_LIMIT = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
+# From tests/tidy/lint_scope.cpp.
+PLUGIN = "liblint_scope.so"
 COMPILE_ERROR = "[clang-diagnostic-error]"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(?:warning|error|fatal error): ", re.MULTILINE)
@@ -165,6 +167,8 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Itera
         raise SetupError(f"Cannot read the compile commands: {error}. Run `./qd build`.") from error
     config = root / ".clang-tidy"
     options = [f"--config-file={config}", "--header-filter=.*", *ANALYZER_LIMIT]
+    if (build_dir / PLUGIN).exists():
+        options += [f"--load={build_dir / PLUGIN}", "--checks=quarterdeck-skip-system-headers"]
     covered: set[Path] = set()
     for file in sources + headers:
         if file in covered:

@@ -8,7 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from qdtest import SOURCE, Case, main
+from qdtest import BUILD, SOURCE, Case, main
 
 CONFIG = "Checks: '-*,modernize-use-nullptr'\nWarningsAsErrors: '*'\n"
 OLD_SCRIPT = "import os\n" + "".join(f"value_{number}={number}\n" for number in range(20))
@@ -47,6 +47,7 @@ class Lint(Case):
         build = self.root / "build"
         self.write("build/pch.dir/cmake_pch.hxx", "using Precompiled = int;\n")
         self.write("build/pch.dir/cmake_pch.hxx.gch", "gpch, unreadable for clang")
+        shutil.copy(Path(BUILD, "liblint_scope.so"), build)
         self.write("build/moc/new.moc", "int *generated = 0;\n")
         self.write("build/wrapper.cpp", f'#include "{self.root}/src/new.cpp"\n')
         self.write("build/unity_0_cxx.cxx", f'#include "{self.root}/src/old.cpp"\n#include "{build}/wrapper.cpp"\n')
