@@ -23,6 +23,7 @@ DIGEST = hashlib.md5(BULK).hexdigest().encode()
 SERVERS = ("mkdir /tmp/www; echo hello >/tmp/www/index.html; httpd -p 127.0.0.1:8080 -h /tmp/www; "
            "nc -ll -p 9000 -e md5sum & "
            "until netstat -ltn | grep -q :9000; do sleep 0.1; done; printf 'one\\ntwo\\nthree\\n'; " + IDLE)
+BOM_TEXT = "\ufeffé".encode()  # which a relay that decodes text would alter
 STDIN, STDOUT, STDERR, STATUS, RESIZE, CLOSE = 0, 1, 2, 3, 4, 255
 
 
@@ -165,10 +166,10 @@ class Streams(KubeCase):
     def test_websocket_exec(self):
         with self.execute("cat; echo err >&2; exit 3", stdin=True, stderr=True) as channels:
             channels.frame(9, b"ping")
-            channels.send(STDIN, b"\0\xff")
+            channels.send(STDIN, BOM_TEXT)
             channels.send(CLOSE, bytes([STDIN]))
             self.assertEqual(channels.status()["details"]["causes"], [{"reason": "ExitCode", "message": "3"}])
-            self.assertEqual((channels.data[STDOUT], channels.data[STDERR]), (b"\0\xff", b"err\n"))
+            self.assertEqual((channels.data[STDOUT], channels.data[STDERR]), (BOM_TEXT, b"err\n"))
             self.assertIn(b"ping", channels.pongs)
         with self.execute("read line; stty size", protocol="v4.channel.k8s.io", stdin=True, tty=True) as channels:
             channels.send(RESIZE, b'{"Width":123,"Height":45}')
@@ -203,7 +204,7 @@ class Streams(KubeCase):
             self.assertEqual(stalled.status()["status"], "Success")
             self.assertTrue(stalled.data[STDOUT] == BULK)
         for old, new in zip(before, self.peak_memory()):
-            if "asan" not in os.environ.get("QD_BUILD_DIR", ""):  # which keeps freed memory
+            if qdtest.FULL and not os.environ.get("QD_BUILD_DIR", "").endswith("san"):  # sanitizers keep freed memory
                 self.assertLess(new - old, 50 * MIB)
 
     @proves()
@@ -222,8 +223,10 @@ class Streams(KubeCase):
 
     @proves()
     def test_metrics(self):
-        self.assertRegex(self.kubectl("top", "nodes").stdout, r"node-1 +\d+m .*\nnode-2 +\d+m +\d+% +[1-9]\d*Mi")
-        items = self.api.call("GET", "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods")["items"]
+        nodes = r"node-1 +\d+m .*\nnode-2 +\d+m +\d+% +[1-9]\d*Mi"
+        wait_for(lambda: re.search(nodes, self.kubectl("top", "nodes").stdout), 30, "both nodes have figures")
+        path = "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods"
+        items = wait_for(lambda: self.api.call("GET", path)["items"], 30, "the pods have figures")
         usage = {(item["metadata"]["name"], each["name"]): each["usage"]
                  for item in items for each in item["containers"]}
         self.assertEqual(set(usage), {("web", "main"), ("pair", "shell"), ("pair", "idle")})
