@@ -1155,6 +1155,10 @@ interface Api {
         /** List the distinct values of a field. Role: viewer. */
         values(request?: {field?: string}, node?: string): {items: string[], more: boolean};
     };
+    readonly kube: {
+        /** Get the port and the CA of this node's Kubernetes API. Role: viewer. */
+        endpoint(request?: {}, node?: string): {port: number, serverName: string, authority: string};
+    };
     readonly network: {
         /** Get the overlay's configuration, nodes and leases. Role: viewer. */
         status(request?: {}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};

@@ -6,6 +6,7 @@ import subprocess
 import time
 
 from client_case import ClientCase
+from kube_case import KUBECTL
 from local_cluster import LocalCluster
 from qdtest import main, on_test_net, program, proves, time_bound, wait_for
 
@@ -90,6 +91,18 @@ class Keychain(ClientCase):
         self.assertNotEqual(self.secrets(), first)
         self.qdctl("profile", "remove", "lab")
         self.assertEqual((self.entry_count(), list(self.config.rglob("*.*"))), (0, []))
+
+    @proves()
+    def test_a_kubeconfig_leaves_the_key_in_the_keychain(self):
+        self.unlock()
+        self.pair()
+        path = self.config / "kubeconfig.yaml"
+        path.write_text(self.qdctl("kubeconfig").stdout)
+        self.assertNotIn("client-key-data", path.read_text())
+        self.assertIn("client-key-data", self.qdctl("kubeconfig", "--embed").stdout)
+        discovery = self.execute(KUBECTL, "--kubeconfig", path, "--cache-dir", self.config / "cache", "get", "--raw",
+                                 "/api")
+        self.assertIn("APIVersions", discovery.stdout)
 
     @proves()
     def test_a_key_file_moves_on_first_use_even_by_concurrent_commands(self):

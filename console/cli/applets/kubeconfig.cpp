@@ -115,9 +115,9 @@ QList<Applet> kubeconfigApplets()
     kubeconfig.words = QStringList{"kubeconfig"};
     kubeconfig.summary = "Print a kubeconfig file with this profile's identity and role.";
     kubeconfig.details =
-        "The output contains the profile's private key, so keep it private. If the key is in the "
-        "keychain, it stays there and kubectl gets it from qdctl. Print the file again after the "
-        "certificate has been renewed or the CA replaced.";
+        "The output contains the profile's private key, so keep it private.\n"
+        "If the key is in the keychain, it stays there and kubectl gets it from qdctl.\n"
+        "Print the file again after the certificate has been renewed or the CA replaced.";
     kubeconfig.options = {
         {"server", "URL", "URL of the API server (default: the connected node)"},
         {"embed", {}, "include the private key even if it is in the keychain"}};

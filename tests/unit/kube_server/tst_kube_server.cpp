@@ -233,7 +233,8 @@ private Q_SLOTS:
     void negotiation()
     {
         const ApiResource &pods = *routeOf(Method::Get, "/api/v1/pods")->resource;
-        const Page page{{makeObject(Kind::Pod, json("{'metadata':{'name':'a'}}"), 1)}, {}};
+        const Page page{
+            {makeObject(Kind::Pod, json("{'kind':'Pod','metadata':{'name':'a'}}"), 1)}, {}};
         const auto listOf = [&](const QByteArray &accept, const QString &include = {}) {
             return parseJsonObject(View::negotiate(pods, accept, include).value().list(page, 1, 0))
                 .value();
