@@ -99,17 +99,17 @@ Task<> requestHttp(QJsonObject get, http::Exchange::Place place, qint64 seconds)
     callbacks.end = [&status](const Result<void> &end) { status.set(end.map([] { return 0; })); };
     const http::Exchange exchange(
         place, probeRequest(get, authority, target), {0, 0, 0}, callbacks);
-    const auto code = co_await status.wait(seconds);
-    if (!code)
-        co_return fail(code.error()
+    const auto number = co_await status.wait(seconds);
+    if (!number)
+        co_return fail(number.error()
                            .during(QStringLiteral("Get \"%1://%2%3\"")
                                        .arg(
                                            QLatin1String(place.tls ? "https" : "http"), authority,
                                            QLatin1String(target)))
-                           .as(qd::code::unreachable));
-    if (*code < 200 || *code >= 400)
+                           .as(code::unreachable));
+    if (*number < 200 || *number >= 400)
         co_return fail(
-            qd::code::io, QStringLiteral("HTTP probe failed with statuscode: %1").arg(*code));
+            code::io, QStringLiteral("HTTP probe failed with statuscode: %1").arg(*number));
     co_return {};
 }
 

@@ -350,10 +350,10 @@ void PodMachine::complete(const Action &action, const Result<void> &outcome, qin
         action.type == ActionType::Remove)
         return;
     if (action.type == ActionType::Pull || action.type == ActionType::Start)
-        completeStart(*slot, action, outcome);
-    else if (action.runId != slot->supervision.runId || !slot->isRunning())
+        return completeStart(*slot, action, outcome);
+    if (action.runId != slot->supervision.runId || !slot->isRunning())
         return;
-    else if (action.type == ActionType::PostStart || action.type == ActionType::PreStop)
+    if (action.type == ActionType::PostStart || action.type == ActionType::PreStop)
         completeHook(*slot, action, outcome);
     else
         completeProbe(*slot, action, outcome);
