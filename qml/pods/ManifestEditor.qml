@@ -13,6 +13,8 @@ FocusScope {
     readonly property bool ready: editor.draft.model.mayChange && !editor.draft.busy
 
     function leave(): void {
+        if (editor.reviewing && editor.draft.busy)
+            return; // the write cannot be called back
         if (editor.reviewing)
             editor.draft.keepEditing();
         else if (editor.draft.modified)
@@ -27,9 +29,18 @@ FocusScope {
             editor.draft.review();
     }
 
-    onReviewingChanged: (editor.reviewing ? diff : code).focus = true
+    onReviewingChanged: {
+        (editor.reviewing ? diff : code).focus = true;
+        doubleClickGuard.restart();
+    }
     Keys.onEscapePressed: editor.leave()
 
+    // Apply replaces the Review button, so a double click must not reach it.
+    Timer {
+        id: doubleClickGuard
+
+        interval: 500
+    }
     WorkspaceBar {
         id: bar
 
@@ -56,7 +67,8 @@ FocusScope {
         UiButton {
             objectName: "submitManifest"
             primary: true
-            enabled: editor.ready && (!editor.reviewing || editor.draft.diff.length > 0)
+            enabled: editor.ready && (!editor.reviewing
+                                      || editor.draft.diff.length > 0 && !doubleClickGuard.running)
             text: editor.reviewing ? qsTr("Apply") : qsTr("Review changes")
             hint: editor.reviewing ? "" : qsTr("Validate on the server (Ctrl+Enter)")
             onClicked: editor.reviewing ? editor.draft.apply() : editor.draft.review()

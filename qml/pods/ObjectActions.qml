@@ -125,7 +125,7 @@ Flow {
 
         width: 460
         title: qsTr("Forward a port")
-        text: actions.targetText + " " + qsTr("Every user of this computer can connect to it.")
+        text: actions.targetText + " " + qsTr("Any local user can connect to the port.")
         actText: qsTr("Forward")
         allowed: /^\d{1,5}$/.test(remotePort.text) && /^\d{0,5}$/.test(localPort.text)
         fields: [

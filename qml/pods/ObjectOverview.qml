@@ -128,8 +128,8 @@ DetailBody {
             SectionTitle {
                 width: parent.width
                 text: qsTr("Events")
-                note: overview.details.events.length > 0 || overview.details.eventsError
-                      ? "" : qsTr("none")
+                note: overview.details.eventsLive && overview.details.events.length === 0
+                      ? qsTr("none") : ""
             }
             NoticeStrip {
                 width: parent.width

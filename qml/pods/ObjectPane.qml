@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The selected object: its actions, and one tab for each kind of detail.
@@ -122,7 +123,8 @@ DetailPane {
             visible: pane.tab === "yaml"
             label: qsTr("YAML of the object")
             readOnly: true
-            text: yaml.visible ? pane.details.yaml || qsTr("# Reveal the values to see this.") : ""
+            text: yaml.visible ? PlainText.visible(pane.details.yaml)
+                                 || qsTr("# Reveal the values to see this.") : ""
         }
         PodLogPane {
             anchors.fill: parent

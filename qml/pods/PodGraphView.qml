@@ -44,7 +44,7 @@ Item {
         colors: Theme.tones
         boxColor: Theme.raised
         gridColor: Theme.lineStrong
-        edgeColor: Theme.lineStrong
+        edgeColor: Theme.neutral
         strongColor: Theme.textMuted
         litColor: Theme.accent
         textColor: Theme.text

@@ -36,6 +36,8 @@ FocusScope {
             return view.detailed && pane.handleKey(key, modifiers);
         if (key === Qt.Key_N && pods.mayChange)
             draft.open("");
+        else if (key === Qt.Key_Slash) // the shell's shortcut needs a session
+            view.focusFilter();
         else if (key === Qt.Key_O)
             kubeconfig.begin();
         else if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
@@ -82,8 +84,16 @@ FocusScope {
 
         width: parent.width
         title: qsTr("Pods")
-        summary: pods.context !== "" ? qsTr("Context %1 at %2").arg(pods.context).arg(pods.server)
-                                     : ""
+        summary: {
+            const total = pods.table.total;
+            const problems = pods.table.problemCount;
+            const parts = [
+                pods.context && qsTr("Context %1 at %2").arg(pods.context).arg(pods.server),
+                total > 0 && qsTr("%1 listed").arg(Format.grouped(total)),
+                total > 0 && problems > 0 && qsTr("%1 with problems").arg(Format.grouped(problems))
+            ];
+            return Array.from(parts).filter(Boolean).join(", ");
+        }
 
         UiButton {
             visible: pods.context !== "" || view.standalone

@@ -46,7 +46,7 @@ class RealCluster(ConsoleCase):
             "await Command: echo", "picture plugin", "click button Run the command and connect",
             "await Updating", "key Home", "await no nodes available to schedule pods", "picture pending",
             *ROLLOUT_ACTS, *DELETE_ACTS,
-            "key ]", "await filler-0", "key End", "await Details of filler-99",
+            "key ]", "key /", "type filler-99", "key Return", "await row: SchedulingGated, filler-99",
             "key N", "await New manifest", "type {apiVersion: v1, kind: Namespace, metadata: {name: fresh}}",
             "key Return", "type ---", "key Return", f"type {json.dumps(settings)}", "key Ctrl+Return",
             "await added: a: b", "picture new", "click button Apply", "await Applied 2 objects"])

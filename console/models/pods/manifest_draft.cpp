@@ -11,11 +11,17 @@ namespace qd::models {
 namespace {
 
 constexpr int kSyntaxCheckDelayMs = 400;
+constexpr int kMaxWriteAttempts = 5;
 
 QString manifestName(const QJsonObject &object)
 {
     return kube::stringAt(object, "kind").toLower() + u'/' +
            kube::stringAt(object, "metadata.name");
+}
+
+bool isOwnershipConflict(const Error &error)
+{
+    return kube::hasReason(error, "Conflict") && error.text().contains("Apply failed");
 }
 
 /// The lines that an error names: by number, or in a single document by field.
@@ -72,8 +78,10 @@ void ManifestDraft::open(const QString &key)
     m_namespace = m_model->ns().isEmpty() ? QStringLiteral("default") : m_model->ns();
     m_title = m_original.isEmpty() ? tr("New manifest (default namespace: %1)").arg(m_namespace)
                                    : tr("Edit %1").arg(manifestName(m_original));
-    m_text = m_initialText =
-        m_original.isEmpty() ? QString() : kube::toYaml(editablePart(m_original));
+    m_initialText = m_original.isEmpty() ? QString() : kube::toYaml(editablePart(m_original));
+    // The text control turns no-break spaces into spaces, which must not count as an edit.
+    m_text = m_initialText.replace(QChar::Nbsp, u' ');
+    m_original = parse().value_or(QList<QJsonObject>()).value(0);
     Q_EMIT textChanged();
     setStage(Editing);
 }
@@ -124,7 +132,7 @@ Result<QList<QJsonObject>> ManifestDraft::parse()
     return documents ? Result<QList<QJsonObject>>(manifests) : documents;
 }
 
-void ManifestDraft::run(bool dryRun)
+void ManifestDraft::run(bool dryRun, int attempt)
 {
     if (m_busy || m_stage == Closed)
         return;
@@ -143,6 +151,12 @@ void ManifestDraft::run(bool dryRun)
                                                 : tr("%1 objects").arg(manifests->size());
     m_task = submit(*m_model->client(), *manifests, dryRun)
                  .spawn(this, [=, this](const Result<void> &result) {
+                     // A status update between our read and our write is a conflict too.
+                     if (!result && kube::hasReason(result.error(), "Conflict") &&
+                         !isOwnershipConflict(result.error()) && attempt < kMaxWriteAttempts) {
+                         m_busy = false;
+                         return run(dryRun, attempt + 1);
+                     }
                      if (!result)
                          return setStage(Editing, result.error());
                      if (dryRun)
@@ -211,7 +225,7 @@ Task<kubeclient::Written> ManifestDraft::write(
     if (live.isEmpty() || m_original.isEmpty() ||
         ObjectSummary::keyOf(live) != ObjectSummary::keyOf(m_original))
         return client.apply(manifest, options);
-    return client.replace(mergeEdits(editablePart(m_original), manifest, live), options);
+    return client.replace(mergeEdits(m_original, manifest, live), options);
 }
 
 void ManifestDraft::setStage(Stage stage, const Error &error)
@@ -221,7 +235,7 @@ void ManifestDraft::setStage(Stage stage, const Error &error)
     m_busy = false;
     m_error = error.text();
     m_marks = error.code.isEmpty() ? QVariantList() : marksOf(error, m_text);
-    m_conflict = kube::hasReason(error, "Conflict") && m_error.contains("Apply failed");
+    m_conflict = isOwnershipConflict(error);
     m_task.cancel();
     Q_EMIT changed();
 }

@@ -47,7 +47,7 @@ Q_SIGNALS:
 
 private:
     Result<QList<QJsonObject>> parse();
-    void run(bool dryRun);
+    void run(bool dryRun, int attempt = 1);
     Task<> submit(kubeclient::Client client, QList<QJsonObject> manifests, bool dryRun);
     Task<kubeclient::Written> write(
         const kubeclient::Client &client, const QJsonObject &manifest, const QJsonObject &live,
@@ -56,7 +56,7 @@ private:
 
     QPointer<PodsModel> m_model;
     Stage m_stage = Closed;
-    QJsonObject m_original;        ///< the object as it was opened
+    QJsonObject m_original;        ///< the editable part of the object as it was opened
     QList<QJsonObject> m_reviewed; ///< the stored state of each manifest at the review
     TaskHandle m_task;
     QTimer m_syntaxTimer;

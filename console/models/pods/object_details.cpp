@@ -143,15 +143,16 @@ void ObjectDetails::updateSummary()
 {
     if (m_object.isEmpty())
         return assign(m_summary, {}, &ObjectDetails::objectChanged);
-    const auto running = std::ranges::find(m_pods, QLatin1String("Running"), [](const auto &pod) {
-        return kube::valueAt(pod, "metadata.deletionTimestamp").isString()
-                   ? QString()
-                   : stringAt(pod, "status.phase");
-    });
+    QJsonObject running; // the same pod for as long as it runs, because it may have a shell
+    for (const QJsonObject &pod : std::as_const(m_pods)) {
+        if (stringAt(pod, "status.phase") == QLatin1String("Running") &&
+            stringAt(pod, "metadata.deletionTimestamp").isEmpty() &&
+            (running.isEmpty() || m_summary.value("shellPod") == stringAt(pod, "metadata.name")))
+            running = pod;
+    }
     QStringList containers;
     QList<QJsonObject> ports = objectsAt(m_object, "spec.ports");
-    const QJsonObject spec =
-        ObjectSummary::podSpecOf(running == m_pods.end() ? m_object : *running);
+    const QJsonObject spec = ObjectSummary::podSpecOf(running.isEmpty() ? m_object : running);
     for (const QJsonObject &container : objectsAt(spec, "containers")) {
         containers.append(stringAt(container, "name"));
         ports += objectsAt(container, "ports");
@@ -166,7 +167,7 @@ void ObjectDetails::updateSummary()
         {"replicas", kube::integerAt(m_object, "spec.replicas")},
         {"port",
          kube::integerAt(ports.value(0), "port", kube::integerAt(ports.value(0), "containerPort"))},
-        {"shellPod", running == m_pods.end() ? QString() : stringAt(*running, "metadata.name")},
+        {"shellPod", stringAt(running, "metadata.name")},
         {"containers", containers}};
     assign(m_summary, summary, &ObjectDetails::objectChanged);
 }
@@ -254,6 +255,9 @@ QList<QJsonObject> ObjectDetails::updateEvents()
     assign(
         m_eventsError, m_eventInformer ? m_eventInformer->error().text() : QString(),
         &ObjectDetails::eventsChanged);
+    const bool isLive =
+        m_eventInformer && m_eventInformer->state() == kubeclient::Informer::State::Live;
+    assign(m_eventsLive, isLive, &ObjectDetails::eventsChanged);
     return events;
 }
 

@@ -32,6 +32,7 @@ class ObjectDetails : public QObject {
     /// Newest first: {reason, message, timeMs, count, warning}.
     Q_PROPERTY(QVariantList events MEMBER m_events NOTIFY eventsChanged)
     Q_PROPERTY(QString eventsError MEMBER m_eventsError NOTIFY eventsChanged)
+    Q_PROPERTY(bool eventsLive MEMBER m_eventsLive NOTIFY eventsChanged)
 public:
     static constexpr qsizetype kMaxRelatedPods = 20;
     static constexpr qsizetype kMaxEvents = 20;
@@ -96,6 +97,7 @@ private:
     QString m_relatedNote;
     QString m_eventsError;
     QString m_lastLines;
+    bool m_eventsLive = false;
     bool m_revealed = false;
 };
 

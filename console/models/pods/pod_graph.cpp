@@ -12,8 +12,8 @@ constexpr std::array<double, 4> kColumnWidth{180, 200, 260, 140};
 constexpr double kPodBoxHeight = 28;
 constexpr double kPodRowPitch = 36;
 
-/// Pods take one row each. Any other box sits at the mean row of its pods, or below if that is
-/// taken.
+/// Pods take one row each, and nodes are spread evenly. Any other box sits at the mean row of its
+/// pods, or below it if that is taken.
 class ColumnLayout {
 public:
     void add(GraphColumn column, const ObjectRow &row, const QString &label, int podRow)
@@ -31,8 +31,15 @@ public:
         const auto meanRow = [](const Box *box) { return box->rowSum / box->pods; };
         std::ranges::stable_sort(order, std::less(), meanRow);
         std::array<double, 4> nextFree{};
+        const auto count = [&order](GraphColumn column) {
+            return double(std::ranges::count(order, column, &Box::column));
+        };
+        const double nodePitch = count(kPodColumn) / std::max(1.0, count(kNodeColumn));
+        int nodes = 0;
         for (Box *box : order) {
-            const double row = std::max(meanRow(box), nextFree.at(box->column));
+            const double row = box->column == kNodeColumn
+                                   ? (nodes++ + 0.5) * nodePitch - 0.5
+                                   : std::max(meanRow(box), nextFree.at(box->column));
             nextFree.at(box->column) = row + 1;
             box->rect = {
                 kColumnLeft.at(box->column), row * kPodRowPitch, kColumnWidth.at(box->column),
