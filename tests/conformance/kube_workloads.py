@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The workload controllers on real agents, driven by kubectl. tests/unit/kube_controllers has the details."""
+import re
 import time
 
 import qdtest
@@ -47,14 +48,16 @@ class Workloads(KubeCase):
         self.rollout_status("deployment/web")
         self.wait_endpoints("web", names(self.wait_pods("app=web", 1)))
         with self.api.watch("EndpointSlice", labelSelector="kubernetes.io/service-name=web") as watch:
-            self.kubectl("set", "env", "deployment/web", "VERSION=2", "--record")
+            self.kubectl("set", "env", "deployment/web", "VERSION=2")
             self.rollout_status("deployment/web")
             updated = names(self.wait_pods("app=web", 1, lambda each: "env" in each["spec"]["containers"][0]))
             for event in watch:
                 self.assertIn(len(ready_targets(event["object"])), (1, 2))
                 if ready_targets(event["object"]) == updated:
                     break
-        self.assertRegex(self.kubectl("rollout", "history", "deployment/web").stdout, r"1 +<none>\n2 +kubectl set env")
+        self.kubectl("annotate", "deployment/web", "kubernetes.io/change-cause=second")
+        wait_for(lambda: re.search(r"1 +<none>\n2 +second", self.kubectl("rollout", "history", "deploy/web").stdout),
+                 30, "the change cause is in the history")
 
         self.kubectl("rollout", "undo", "deployment/web")
         self.rollout_status("deployment/web")
