@@ -71,8 +71,7 @@ Result<QString> chooseAddress(const Inputs &in, const QString &wanted, const Tak
                 .arg(QHostAddress(kServiceNetwork).toString())
                 .arg(kServicePrefixLength));
     const bool isApiService = in.key.ns == "default" && in.key.name == "kubernetes";
-    if (taken.addresses.contains(address) || wanted == kDnsServiceIp ||
-        (wanted == kApiServiceIp && !isApiService))
+    if (taken.addresses.contains(address) || (wanted == kApiServiceIp && !isApiService))
         return refuse("provided IP is already allocated");
     return wanted;
 }
