@@ -53,8 +53,9 @@ Result<Requirement> checked(Requirement requirement)
 
 Result<Requirement> parseRequirement(const QString &text)
 {
-    static const QRegularExpression syntax(QStringLiteral(
-        R"(\A(!?)\s*+([^\s!=<>()]++)\s*+(?:(==?|!=|<|>)\s*+(\S*+)|(in|notin)\s*+\(([^()]*+)\))?\z)"));
+    static const QRegularExpression syntax(
+        QStringLiteral(R"(\A(!?)\s*+([^\s!=<>()]++)\s*+)"
+                       R"((?:(==?|!=|<|>)\s*+(\S*+)|(in|notin)\s*+\(([^()]*+)\))?\z)"));
     const auto match = syntax.match(text);
     const QString op = match.captured(3) + match.captured(5);
     const bool isNegated = match.capturedLength(1) > 0;

@@ -34,8 +34,9 @@ Nanos scaled(Nanos value, qint64 exponent)
 
 Result<Quantity> parseQuantity(const QString &text)
 {
-    static const QRegularExpression syntax(QStringLiteral(
-        R"(\A([+-]?)(?=\.?[0-9])([0-9]*)(?:\.([0-9]*))?(?:([KMGTPE])i|[eE]([+-]?[0-9]{1,4})|([numkMGTPE]?))\z)"));
+    static const QRegularExpression syntax(
+        QStringLiteral(R"(\A([+-]?)(?=\.?[0-9])([0-9]*)(?:\.([0-9]*))?)"
+                       R"((?:([KMGTPE])i|[eE]([+-]?[0-9]{1,4})|([numkMGTPE]?))\z)"));
     const auto match = syntax.match(text.size() <= kMaxQuantityLength ? text : QString());
     if (!match.hasMatch())
         return fail(

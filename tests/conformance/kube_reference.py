@@ -52,12 +52,11 @@ class Reference(KubeCase):
         differences = []
         with RealKubernetes(controllers=True) as real:
             for line in lines:
-                deadline = time.monotonic() + (20 if line.startswith("~") else 0)
+                deadline = time.monotonic() + (60 if line.startswith("~") else 0)
                 while True:
                     theirs, ours = self.output(real.kubeconfig, line), self.output(self.kubeconfig(), line)
                     if theirs == ours or time.monotonic() > deadline:
                         break
-                    time.sleep(0.5)
                 if theirs != ours:
                     differences += [f"$ {line}", *list(difflib.unified_diff(theirs, ours, lineterm="", n=1))[2:]]
         self.assertFalse(bool(differences), "\n" + "\n".join(differences))

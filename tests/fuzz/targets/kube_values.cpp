@@ -53,7 +53,8 @@ QByteArrayList kubeValueSeeds()
                R"(","spec":)" + spec + '}';
     };
     const QByteArray pod =
-        R"({"restartPolicy":"Never","volumes":[{"name":"v"}],"containers":[{"name":"c","image":"i",)"
+        R"({"restartPolicy":"Never","volumes":[{"name":"v"}],)"
+        R"("containers":[{"name":"c","image":"i",)"
         R"("ports":[{"containerPort":80}],"resources":{"limits":{"cpu":"0.5"}}}]})";
     return {
         "a=b,c in (d,e),!f,g>1",

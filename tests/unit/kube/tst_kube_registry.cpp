@@ -270,8 +270,8 @@ private Q_SLOTS:
     void storageVersionOneOpensAndForeignKeysStay()
     {
         TwoServers servers;
-        const QByteArray fields =
-            R"("apiVersion":"v1","kind":"Node","metadata":{"name":"a","uid":"7f0c3a52-5d1e-4c0b-9d57-0a4b6f1e2c33"}})";
+        const QByteArray fields = R"("apiVersion":"v1","kind":"Node","metadata":{"name":"a",)"
+                                  R"("uid":"7f0c3a52-5d1e-4c0b-9d57-0a4b6f1e2c33"}})";
         const Key key{Kind::Node, {}, "a"};
         QVERIFY(servers.write({.key = "/registry/minions/a", .value = '{' + fields}));
         QVERIFY(!servers.cache.state().find(key));

@@ -116,7 +116,8 @@ private Q_SLOTS:
             "status": {"phase": "Pending", "initContainerStatuses": [{"state": {"running": {}}}],
                        "containerStatuses": [
                            {"ready": true, "state": {"running": {}}},
-                           {"restartCount": 3, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}})")
+                           {"restartCount": 3,
+                            "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}})")
                               .value();
         QCOMPARE(podRequests(pod).cpuMillicores, 2000);
         QCOMPARE(podRequests(pod).memoryBytes, 2048);
