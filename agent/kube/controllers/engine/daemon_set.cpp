@@ -111,7 +111,7 @@ void DaemonSetReconcile::assignPod(const PodInfo &pod)
     DaemonNode &node = m_nodes[targetNodeOf(*pod.object)];
     if (!pod.isActive()) {
         node.hasInactivePod = true;
-        if (pod.object->deleting)
+        if (pod.deleting)
             return;
         if (pod.createdMs + kMinFailedDaemonAgeMs > m_input.nowMs)
             return m_plan.requeueAt(pod.createdMs + kMinFailedDaemonAgeMs);

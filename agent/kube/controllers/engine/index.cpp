@@ -7,8 +7,13 @@
 namespace qd::kube::controllers {
 namespace {
 
-constexpr std::array kSelectingKinds{Kind::ReplicationController, Kind::ReplicaSet,
-    Kind::Deployment, Kind::DaemonSet, Kind::Job, Kind::Service};
+constexpr std::array kSelectingKinds{
+    Kind::ReplicationController,
+    Kind::ReplicaSet,
+    Kind::Deployment,
+    Kind::DaemonSet,
+    Kind::Job,
+    Kind::Service};
 
 Kind kindSelectedBy(Kind kind)
 {
@@ -28,14 +33,6 @@ const typename Map::mapped_type &findOrEmpty(const Map &map, const typename Map:
     return found == map.end() ? empty : found->second;
 }
 
-template <class Map>
-void eraseNested(Map &map, const typename Map::key_type &key, const QString &name)
-{
-    const auto found = map.find(key);
-    if (found != map.end() && found->second.erase(name) > 0 && found->second.empty())
-        map.erase(found);
-}
-
 } // namespace
 
 PodInfo PodInfo::of(const ObjectPtr &pod)
@@ -46,6 +43,7 @@ PodInfo PodInfo::of(const ObjectPtr &pod)
     PodInfo info{pod};
     info.phase = Phase(std::max<qsizetype>(0, phases.indexOf(stringAt(json, "status.phase"))));
     info.ready = ready["status"] == "True";
+    info.deleting = pod->deleting;
     info.tracked = hasFinalizer(*pod, kJobFinalizer);
     info.createdMs = timeAt(json, "metadata.creationTimestamp");
     info.readySinceMs = info.ready ? timeAt(ready, "lastTransitionTime") : 0;
@@ -128,17 +126,38 @@ void Index::applyToSelection(const State &state, const Change &change)
 void Index::applyToPods(const Change &change)
 {
     const Key &key = change.object().key;
-    if (change.before)
-        eraseNested(m_pods, {key.ns, change.before->controllerUid}, key.name);
-    if (change.after && !change.after->controllerUid.isEmpty())
-        m_pods[{key.ns, change.after->controllerUid}][key.name] = PodInfo::of(change.after);
+    if (change.before && !change.before->controllerUid.isEmpty()) {
+        const auto owned = m_pods.try_emplace({key.ns, change.before->controllerUid}).first;
+        if (const auto entry = owned->second.pods.extract(key.name))
+            owned->second.count(entry.mapped(), -1);
+        if (owned->second.pods.empty())
+            m_pods.erase(owned);
+    }
+    if (change.after && !change.after->controllerUid.isEmpty()) {
+        OwnedPods &owned = m_pods[{key.ns, change.after->controllerUid}];
+        owned.count(owned.pods[key.name] = PodInfo::of(change.after), 1);
+    }
+}
+
+void Index::OwnedPods::count(const PodInfo &pod, int change)
+{
+    const StringMap &labels = pod.object->labels;
+    const QString text = (labels.keys() + labels.values()).join(u',');
+    LabelSet &set = labelSets.try_emplace(text, LabelSet{labels}).first->second;
+    set.pods += change;
+    set.active += pod.isActive() ? change : 0;
+    if (set.pods == 0)
+        labelSets.erase(text);
 }
 
 void Index::applyToSlices(const Change &change)
 {
     const QString &name = change.object().key.name;
-    if (const auto service = serviceOfSlice(change.before))
-        eraseNested(m_slices, *service, name);
+    if (const auto service = serviceOfSlice(change.before)) {
+        m_slices[*service].erase(name);
+        if (m_slices[*service].empty())
+            m_slices.erase(*service);
+    }
     if (const auto service = serviceOfSlice(change.after))
         m_slices[*service][name] = parseSlice(change.after);
 }
@@ -151,7 +170,12 @@ const Selector *Index::selectorOf(const Key &key) const
 
 const std::map<QString, PodInfo> &Index::podsOf(const Object &owner) const
 {
-    return findOrEmpty(m_pods, {owner.key.ns, owner.uid});
+    return findOrEmpty(m_pods, {owner.key.ns, owner.uid}).pods;
+}
+
+const std::map<QString, LabelSet> &Index::labelSetsOf(const Object &owner) const
+{
+    return findOrEmpty(m_pods, {owner.key.ns, owner.uid}).labelSets;
 }
 
 const std::set<Key> &Index::orphansFor(const Key &workload) const

@@ -15,6 +15,7 @@ struct PodInfo {
     ObjectPtr object;
     Phase phase = Phase::Pending;
     bool ready = false;
+    bool deleting = false;
     bool tracked = false; ///< has the Job finalizer
     qint64 createdMs = 0;
     qint64 readySinceMs = 0;
@@ -24,8 +25,15 @@ struct PodInfo {
 
     static PodInfo of(const ObjectPtr &pod);
     bool isTerminal() const { return phase >= Phase::Succeeded; }
-    bool isActive() const { return !isTerminal() && !object->deleting; }
-    bool isTerminating() const { return !isTerminal() && object->deleting; }
+    bool isActive() const { return !isTerminal() && !deleting; }
+    bool isTerminating() const { return !isTerminal() && deleting; }
+};
+
+/// The pods of one owner that have the same labels. Selectors are tested per set, not per pod.
+struct LabelSet {
+    StringMap labels;
+    qint64 pods = 0;
+    qint64 active = 0;
 };
 
 /// One entry of an EndpointSlice. Held as text, which is much faster to compare than JSON values.
@@ -56,6 +64,7 @@ public:
     const Selector *selectorOf(const Key &key) const;
     /// The pods that `owner` controls, by name.
     const std::map<QString, PodInfo> &podsOf(const Object &owner) const;
+    const std::map<QString, LabelSet> &labelSetsOf(const Object &owner) const;
     /// The objects without a controller that match a workload's selector.
     const std::set<Key> &orphansFor(const Key &workload) const;
     /// Of the pods that match a Service's selector.
@@ -73,12 +82,18 @@ private:
         /// Returns whether the selection has changed.
         bool apply(const Change &change);
     };
+    struct OwnedPods {
+        std::map<QString, PodInfo> pods;
+        std::map<QString, LabelSet> labelSets; ///< by the labels as text
+
+        void count(const PodInfo &pod, int change);
+    };
     void applyToSelection(const State &state, const Change &change);
     void applyToPods(const Change &change);
     void applyToSlices(const Change &change);
 
     std::map<Key, Selection> m_selections;
-    std::map<std::pair<QString, QString>, std::map<QString, PodInfo>> m_pods; ///< by ns, owner UID
+    std::map<std::pair<QString, QString>, OwnedPods> m_pods; ///< by namespace and owner UID
     std::map<Key, std::map<QString, SliceInfo>> m_slices;
 };
 

@@ -375,7 +375,7 @@ qint64 JobReconcile::backoffEndMs() const
     qint64 lastFailureMs = 0;
     qint64 delayMs = 0;
     for (const auto &[name, pod] : pods) {
-        if (pod.phase == PodInfo::Phase::Failed && !pod.object->deleting &&
+        if (pod.phase == PodInfo::Phase::Failed && !pod.deleting &&
             pod.finishedMs > lastSuccessMs) {
             lastFailureMs = std::max(lastFailureMs, pod.finishedMs);
             delayMs = std::clamp(delayMs * 2, kFirstJobBackoffMs, kMaxJobBackoffMs);

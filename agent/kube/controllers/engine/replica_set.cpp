@@ -18,8 +18,8 @@ void updateReplicaSetStatus(const Input &input, const PodCounts &counts, bool is
     const Selector templateLabels =
         Selector::fromMap(stringMapAt(set.json, "spec.template.metadata.labels"));
     qint64 fullyLabeled = 0;
-    for (const auto &[name, pod] : input.index.podsOf(set))
-        fullyLabeled += pod.isActive() && templateLabels.matches(pod.object->labels);
+    for (const auto &[text, labelSet] : input.index.labelSetsOf(set))
+        fullyLabeled += templateLabels.matches(labelSet.labels) ? labelSet.active : 0;
 
     QJsonObject json = set.json;
     setAt(json, "status.replicas", counts.active);
@@ -44,7 +44,7 @@ void createReplicas(const Input &input, qint64 replicas, qint64 missing, Plan &p
     qint64 quickFailures = 0;
     qint64 oldestMs = input.nowMs;
     for (const auto &[name, pod] : input.index.podsOf(*plan.subject)) {
-        if (pod.isTerminal() && !pod.object->deleting &&
+        if (pod.isTerminal() && !pod.deleting &&
             pod.createdMs + kQuickFailureWindowMs > input.nowMs) {
             ++quickFailures;
             oldestMs = std::min(oldestMs, pod.createdMs);
@@ -74,7 +74,7 @@ void trimFinishedReplicas(const Input &input, Plan &plan)
 {
     std::vector<const PodInfo *> pods;
     for (const auto &[name, pod] : input.index.podsOf(*plan.subject)) {
-        if (pod.isTerminal() && !pod.object->deleting &&
+        if (pod.isTerminal() && !pod.deleting &&
             pod.createdMs + kQuickFailureWindowMs <= input.nowMs)
             pods.push_back(&pod);
     }

@@ -39,9 +39,10 @@ bool claimDependents(const Input &input, Plan &plan)
         if (!plan.isFull() && !dependent->deleting && !selector->matches(dependent->labels))
             plan.updateInBulk(dependent, withoutOwners(dependent->json, {owner.uid}));
     };
+    const auto matches = [&](const auto &entry) { return selector->matches(entry.second.labels); };
     if (owner.key.kind == Kind::Deployment) {
         std::ranges::for_each(replicaSetsOf(input.state, owner), releaseIfUnmatched);
-    } else {
+    } else if (!std::ranges::all_of(input.index.labelSetsOf(owner), matches)) {
         for (const auto &entry : input.index.podsOf(owner))
             releaseIfUnmatched(entry.second.object);
     }
