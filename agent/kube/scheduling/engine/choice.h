@@ -9,9 +9,8 @@ namespace qd::kube::scheduling {
 struct PodNeeds {
     NodeConstraints constraints;
     Footprint footprint;
-    QList<CountedRule> rules;
 
-    static PodNeeds of(const Object &pod, Ledger &ledger);
+    static PodNeeds of(const Object &pod);
 };
 
 struct NodeChoice {
