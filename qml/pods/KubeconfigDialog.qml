@@ -109,6 +109,7 @@ FormDialog {
     onSubmitted: {
         if (dialog.contexts.length === 0) {
             dialog.read(path.text);
+            path.edit(); // a repeated key press must not confirm a command
             return;
         }
         dialog.errorText = dialog.model.openContext(choice.value, dialog.plugin);

@@ -8,6 +8,7 @@ from kube_case import HTTPD, KubeCase, container, manifest, pod, service, worklo
 from qdtest import main, proves, wait_for
 
 # Edits, restarts and rolls back the selected Deployment "web". kube_console_real.py plays these too.
+# A picture before a click ensures that the button has been laid out.
 ROLLOUT_ACTS = [
     "key E", "await Edit deployment/web", "key Ctrl+End", "type   minReadySecondz: 1",
     "key Ctrl+Return", 'await unknown field "spec.minReadySecondz"',
@@ -15,7 +16,8 @@ ROLLOUT_ACTS = [
     "key Ctrl+Return", "await added: minReadySeconds: 1", "picture review",
     "click button Apply", "await Applied deployment/web",
     "key 1", "key R", "await Restart this workload?", "key Tab", "key Return", "await Rollout of revision 2",
-    "await button: Undo", "key U", "await Revision 1: busybox", "click button Roll back", "await Rollout of revision 3",
+    "await button: Undo", "key U", "await Revision 1: busybox", "picture undo",
+    "click button Roll back", "await Rollout of revision 3",
     "key P", "await button: Resume", "key P", "await button: Pause",
     "key S", "await Scale this workload", "type 0", "key Return", "await text: No pods", "picture scaled"]
 DELETE_ACTS = ["key Delete", "await Delete this object?", "type web", "key Return", "await No workloads"]
@@ -73,11 +75,10 @@ class PodsWorkspace(KubeCase, ConsoleCase):
         self.api.create(manifest("Secret", "login", stringData={"password": "sesame"}))
         self.api.create(manifest("ConfigMap", "settings"))
         console = self.console([
-            "await text: live", "key Ctrl+Shift+P", "click button Config", "await settings", "await is forbidden",
-            "picture viewer",
+            "await text: live", "key Ctrl+Shift+P", "await Section", "key ]", "key ]", "key ]",
+            "await settings", "await is forbidden", "picture viewer",
             "key O", "await Open a kubeconfig", f"type {self.kubeconfig()}", "key Return", "await Context: test",
-            "key Tab", "key Tab", "key Tab", "key Tab", "await button: Connect [focus]", "key Return",
-            "await row: Secret, login", "picture kubeconfig",
+            "picture context", "click button Connect", "await row: Secret, login", "picture kubeconfig",
             "click button Back to local", "await is forbidden", "gone row: Secret",
         ], "--config", self.config_directory("viewer"), "--profile", "local")
         self.assertIn("button: New [disabled]", console.await_text("viewer"))

@@ -19,8 +19,9 @@ class RealCluster(ConsoleCase):
     def open(self, kubeconfig, acts):
         """A console that is paired with no cluster."""
         return self.console([
-            "click button Open kubeconfig", "await Open a kubeconfig", f"type {kubeconfig}", "key Return",
-            "await Context: real", *acts], "--config", os.path.join(self.real.directory, "console"))
+            "picture start", "click button Open kubeconfig", "await Open a kubeconfig", f"type {kubeconfig}",
+            "key Return", "await Context: real", "picture context",
+            *acts], "--config", os.path.join(self.real.directory, "console"))
 
     def changed_kubeconfig(self, name, cluster=None, user=None):
         with open(self.real.kubeconfig, encoding="utf-8") as file:
@@ -61,8 +62,8 @@ class RealCluster(ConsoleCase):
         untrusted = self.changed_kubeconfig("untrusted", cluster={"server": self.real.url})
         console = self.open(self.real.guest_kubeconfig, [
             "click button Connect", "await text: Forbidden", "picture forbidden",
-            "key O", "await Open a kubeconfig", f"type {untrusted}", "key Return", "click button Connect",
-            "await Cannot read the cluster", "picture untrusted"])
+            "key O", "await Open a kubeconfig", f"type {untrusted}", "key Return", "picture again",
+            "click button Connect", "await Cannot read the cluster", "picture untrusted"])
         self.assertIn('User "guest" cannot list', console.await_text("forbidden"))
         self.assertIn("certificate", console.await_text("untrusted"))
         console.finish()

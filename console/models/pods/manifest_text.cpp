@@ -92,12 +92,14 @@ int lineOfField(const QString &yaml, const QString &field)
         qsizetype at = from;
         for (; at < lines.size(); ++at) {
             const qsizetype column = keyColumn(lines[at]);
-            if (column >= 0 && column <= parent)
+            const bool isItem = lines[at].trimmed().startsWith(u'-');
+            const bool isNextItem = from == found && at > from && isItem && column == parent + 1;
+            if ((column >= 0 && column <= parent) || isNextItem)
                 return int(found + 1);
             if (childColumn < 0)
                 childColumn = column;
             if (column >= 0 && column == childColumn &&
-                (isIndex ? lines[at].trimmed().startsWith(u'-') && itemsToSkip-- == 0
+                (isIndex ? isItem && itemsToSkip-- == 0
                          : lines[at].mid(column).startsWith(step + u':')))
                 break;
         }

@@ -282,7 +282,9 @@ void ObjectDetails::updateDiagnosis(const QList<QJsonObject> &events)
         worst = {rollout.state, rollout.problem, Tone::Bad};
     else if (m_key.startsWith("Job/") && kube::isConditionTrue(m_object, "Complete"))
         worst = {};
-    else if (m_key.startsWith("Service/") && m_pods.isEmpty() && kube::podSelectorOf(m_object))
+    else if (
+        m_key.startsWith("Service/") && m_pods.isEmpty() && m_model->arePodsLive() &&
+        kube::podSelectorOf(m_object))
         worst = {tr("No pod matches the selector"), {}};
     const QVariantMap shown{
         {"title", worst.title}, {"text", worst.text}, {"tone", int(worst.tone)}};

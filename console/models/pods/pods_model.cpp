@@ -311,11 +311,11 @@ void PodsModel::updateStatus()
             kind == QLatin1String("StatefulSet") && kube::hasReason(error, "NotFound");
         if (informer->state() != Informer::State::Failed || isUnserved)
             continue;
-        const bool isForbidden = kube::hasReason(error, "Forbidden") || error.code == code::denied;
         m_forbidden = m_forbidden || kube::hasReason(error, "Forbidden");
         m_failures.append(
-            isForbidden ? error.text()
-                        : tr("Cannot list %1: %2").arg(informer->type().plural, error.text()));
+            kube::hasReason(error, "NotFound")
+                ? tr("The server has no %1.").arg(informer->type().plural)
+                : error.text());
     }
     m_failures.removeDuplicates();
     session::Staleness staleness;
@@ -330,7 +330,7 @@ void PodsModel::updateStatus()
     }
     m_table.setNodeIds(nodeIds);
     m_table.setStaleness(staleness);
-    if (std::exchange(m_stale, staleness.isAny()) || m_stale)
+    if (!m_changeTimer.isActive())
         m_changeTimer.start();
     m_publishTimer.start(0);
     Q_EMIT statusChanged();
@@ -350,6 +350,12 @@ QJsonObject PodsModel::find(const QString &key) const
     const auto informer = m_informers.find(key.left(slash));
     return informer == m_informers.end() ? QJsonObject()
                                          : informer->second->objects().value(key.mid(slash + 1));
+}
+
+bool PodsModel::arePodsLive() const
+{
+    const auto pods = m_informers.find("Pod");
+    return pods != m_informers.end() && pods->second->state() == Informer::State::Live;
 }
 
 QList<QJsonObject> PodsModel::objectsOf(const QString &kind) const

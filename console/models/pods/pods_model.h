@@ -74,6 +74,7 @@ public:
     /// Empty if it is not mirrored.
     QJsonObject find(const QString &key) const;
     QList<QJsonObject> objectsOf(const QString &kind) const;
+    bool arePodsLive() const;
     /// The keys of the pods that a workload or service selects, sorted.
     QStringList podsOf(const QJsonObject &object) const;
     /// The keys of the pods that the user's label selector matches, sorted.
@@ -134,7 +135,6 @@ private:
     bool m_active = false;
     bool m_forbidden = false;
     bool m_loading = true;
-    bool m_stale = false;
 };
 
 } // namespace qd::models
