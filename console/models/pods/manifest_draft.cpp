@@ -32,7 +32,7 @@ QVariantList marksOf(const Error &error, const QString &text)
         if (line > 0)
             marks.append(QVariantMap{{"line", line}, {"severity", "Error"}, {"message", message}});
     };
-    mark(error.detail.value("line").toInt(), error.text());
+    mark(std::min(error.detail.value("line").toInt(), int(text.count(u'\n')) + 1), error.text());
     if (text.contains("\n---"))
         return marks;
     for (const QJsonObject &cause : kube::objectsAt(kube::toStatus(error), "details.causes"))
