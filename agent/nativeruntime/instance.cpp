@@ -394,7 +394,9 @@ Task<> Instance::cleanUpAndRestart(bool hasRebooted)
 Task<> Instance::waitForMonitor(std::function<bool()> condition, std::chrono::seconds timeout)
 {
     const QDeadlineTimer deadline(timeout);
-    if (co_await waitUntil(this, &Instance::stateUpdated, std::move(condition), deadline))
+    const auto met =
+        co_await waitUntil(this, &Instance::stateUpdated, std::move(condition), deadline);
+    if (met)
         co_return {};
     co_return fail(
         code::deadline, QStringLiteral("Timed out: no response from %1").arg(unitName(m_record)));

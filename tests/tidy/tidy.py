@@ -35,6 +35,7 @@ BANS = {
     r"\.waitFor(Connected|ReadyRead|BytesWritten|Finished|Started|Encrypted|Disconnected)\(|->waitFor\w+\(":
         "no blocking waits: connect to the signal",
     r"\bSIGNAL\(|\bSLOT\(": "connect to member functions",
+    r"\b(if|while) \(!?co_await\b": "name the result first: GCC 12 can miscompile co_await in a condition",
     r"\bqFatal\(": "errors are values; a broken invariant goes through its named check",
     r"\bFIXME\b|\bTODO\b|\bXXX\b": "do it now or write an issue",
 }

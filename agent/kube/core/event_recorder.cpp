@@ -18,17 +18,6 @@ bool isNormalEvent(const QJsonObject &event)
     return stringAt(event, "type") == QLatin1String("Normal");
 }
 
-/// Equal occurrences get the same name.
-QString eventName(const Object &subject, const QStringList &occurrence)
-{
-    const QByteArray hash =
-        QCryptographicHash::hash(occurrence.join('\n').toUtf8(), QCryptographicHash::Sha256);
-    QString prefix = subject.key.name.left(200);
-    while (prefix.endsWith('.') || prefix.endsWith('-'))
-        prefix.chop(1);
-    return prefix + '.' + QString::fromLatin1(hash.left(8).toHex());
-}
-
 } // namespace
 
 EventRecorder::EventRecorder(Cache &cache, Api &api, const Clock &clock, QString nodeName)
@@ -37,6 +26,21 @@ EventRecorder::EventRecorder(Cache &cache, Api &api, const Clock &clock, QString
     , m_clock(clock)
     , m_nodeName(std::move(nodeName))
 {
+}
+
+QString EventRecorder::eventName(const Object &subject, const QStringList &occurrence)
+{
+    constexpr qsizetype kMaxRemembered = 4096;
+    if (m_stamps.size() >= kMaxRemembered)
+        m_stamps.clear();
+    qint64 &stamp = m_stamps[QCryptographicHash::hash(
+        occurrence.join('\n').toUtf8(), QCryptographicHash::Sha256)];
+    if (stamp == 0)
+        stamp = m_lastStamp = std::max(m_lastStamp + 1, m_clock.wallUs());
+    QString prefix = subject.key.name.left(200);
+    while (prefix.endsWith('.') || prefix.endsWith('-'))
+        prefix.chop(1);
+    return prefix + '.' + QString::number(stamp, 16);
 }
 
 void EventRecorder::record(

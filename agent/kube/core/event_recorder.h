@@ -26,6 +26,9 @@ public:
         const QString &message, const QString &fieldPath = {});
 
 private:
+    /// Equal occurrences get the same name. Names sort by time, which orders the events of one
+    /// second.
+    QString eventName(const Object &subject, const QStringList &occurrence);
     Task<> drain();
     Task<> write(QJsonObject event);
 
@@ -34,7 +37,9 @@ private:
     const Clock &m_clock;
     QString m_nodeName;
     std::deque<QJsonObject> m_queue;
-    qint64 m_nextWriteMs = 0; ///< when the token bucket is full again
+    qint64 m_nextWriteMs = 0;           ///< when the token bucket is full again
+    QHash<QByteArray, qint64> m_stamps; ///< the first time of each occurrence, by its hash
+    qint64 m_lastStamp = 0;
     TaskHandle m_draining;
 };
 

@@ -291,6 +291,22 @@ private Q_SLOTS:
         QVERIFY(!servers.cache.history().back().after);
     }
 
+    void eventsAreListedInOrder()
+    {
+        TwoServers servers;
+        EventRecorder recorder(servers.cache, *servers.api, servers.clock, "n");
+        const ObjectPtr pod = servers.create(Kind::Pod, named("a", kPlainPod)).value().object;
+        const QStringList reasons{"Scheduled", "Pulling", "Pulled", "Created", "Started"};
+        for (const QString &reason : reasons)
+            recorder.record(*pod, "kubelet", EventType::Normal, reason, "message");
+        const auto &events = servers.cache.state().all(Kind::Event);
+        QTRY_COMPARE_WITH_TIMEOUT(events.size(), 5U, 60'000);
+        QStringList listed;
+        for (const auto &[key, event] : events)
+            listed.append(stringAt(event->json, "reason"));
+        QCOMPARE(listed, reasons);
+    }
+
     void repeatedEventsAreCounted()
     {
         TwoServers servers;
