@@ -5,6 +5,7 @@
 The pods a and b (node 1) and c (node 2) are idle. The test opens its servers and clients in their network namespaces.
 """
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -154,8 +155,10 @@ class Services(KubeCase):
 
     def reaches(self, space, address, name, port=80, kind=socket.SOCK_STREAM):
         """Waits until that backend responds; returns the client's address as it saw it."""
+        timeouts = itertools.cycle((0.1, 0.2, 2))  # a packet that precedes the rules is lost
+
         def attempt():
-            responder, client = ask(space, address, port, kind, seconds=1)
+            responder, client = ask(space, address, port, kind, seconds=next(timeouts))
             return responder == name and client
         return wait_for(attempt, 20, f"{name} responds at {address}:{port}")
 
@@ -224,6 +227,17 @@ class Services(KubeCase):
             delays.append(time.monotonic() - began)
         with time_bound():
             self.assertLess(sorted(delays)[2], 0.2)
+
+    @proves()
+    def test_many_endpoints(self):
+        # Above 16 backends the rules use a map. Each slice adds a closed port of the same pod.
+        address, _ = self.expose("many", "c")
+        for port in range(9000, 9016):
+            self.api.create(manifest("EndpointSlice", f"many-{port}", {"kubernetes.io/service-name": "many"},
+                                     addressType="IPv4", ports=[{"name": "", "port": port}],
+                                     endpoints=[{"addresses": [self.ips["c"]]}]))
+        wait_for(lambda: "mod 17 map" in self.nodes[1].sh("nft list table ip quarterdeck"), 20, "the map")
+        self.assertEqual(self.reaches(self.pods["a"], address, "c"), self.ips["a"])
 
     @proves()
     def test_udp_flow_follows_the_endpoints(self):

@@ -60,7 +60,8 @@ Service randomService(Random &random)
         service.externalIps = {ipOf("192.0.2.1")};
     ServicePort port{{}, random.below(2) == 0 ? Protocol::Tcp : Protocol::Udp, 80};
     port.nodePort = random.below(2) == 0 ? 0 : quint16(30000 + random.below(2));
-    for (Ipv4 host = 1; host < 4; ++host) {
+    const Ipv4 hosts = service.affinitySeconds == 0 && random.below(2) == 0 ? 60 : 3;
+    for (Ipv4 host = 1; host <= hosts; ++host) {
         if (random.below(2) == 0)
             continue;
         service.endpoints.push_back(
@@ -174,6 +175,7 @@ private Q_SLOTS:
             }
             scripts.append(table.takeChanges());
         }
+        QVERIFY(scripts.join().contains(" map { 0 : "));
         const QStringList incremental = kernelTableAfter(scripts);
         QVERIFY(incremental.size() > 12);
         QCOMPARE(incremental, kernelTableAfter({scripts.first(), table.takeAll(true)}));

@@ -12,6 +12,14 @@ using Backends = std::vector<Target>;
 
 // The bit that kube-proxy uses too.
 constexpr char kMarkForMasquerade[] = "meta mark set meta mark | 0x4000";
+/// The time to load a table grows with the square of the number of its maps.
+constexpr size_t kMaxBackendsWithoutMap = 16;
+
+/// The start of a rule that matches one connection in `count`.
+QByteArray oneIn(qsizetype count)
+{
+    return count == 1 ? QByteArray() : "numgen random mod " + QByteArray::number(count) + " == 0 ";
+}
 
 QByteArray addressText(Ipv4 address)
 {
@@ -113,19 +121,28 @@ private:
             return addChain(suffix, {"drop"});
         if (backends.empty())
             return addChain(suffix, {"meta l4proto tcp reject with tcp reset", "reject"});
-        QByteArrayList choices;
+        if (m_service.affinitySeconds == 0)
+            return addChain(suffix, pickAtRandom(backends));
+        // The last rules take the clients that a full affinity set has no space for.
+        return addChain(suffix, addAffinitySets(backends) + pickAtRandom(backends));
+    }
+
+    QByteArrayList pickAtRandom(const Backends &backends) const
+    {
+        QByteArrayList parts;
+        if (backends.size() <= kMaxBackendsWithoutMap) {
+            for (const Target &backend : backends)
+                parts.append(oneIn(std::ssize(backends) - parts.size()) + dnatTo(backend));
+            return parts;
+        }
         for (const Target &backend : backends) {
-            choices.append(
-                QByteArray::number(choices.size()) + " : " + addressText(backend.first) + " . " +
+            parts.append(
+                QByteArray::number(parts.size()) + " : " + addressText(backend.first) + " . " +
                 QByteArray::number(backend.second));
         }
-        // This rule also takes the clients that a full affinity set has no space for.
-        const QByteArray random = "meta l4proto " + m_protocol + " dnat ip to numgen random mod " +
-                                  QByteArray::number(choices.size()) + " map { " +
-                                  choices.join(", ") + " }";
-        if (m_service.affinitySeconds == 0)
-            return addChain(suffix, {backends.size() == 1 ? dnatTo(backends.front()) : random});
-        return addChain(suffix, addAffinitySets(backends) << random);
+        return {
+            "meta l4proto " + m_protocol + " dnat ip to numgen random mod " +
+            QByteArray::number(parts.size()) + " map { " + parts.join(", ") + " }"};
     }
 
     QByteArray dnatTo(Target backend) const
@@ -145,10 +162,10 @@ private:
                                    QByteArray::number(backend.second) + '-' + timeout;
             m_rules.items[{Item::Type::Set, set, {}}] =
                 "type ipv4_addr; flags dynamic, timeout; timeout " + timeout + ';';
-            const QByteArray use = " update @" + set + " { ip saddr } " + dnatTo(backend);
+            const QByteArray use = "update @" + set + " { ip saddr } " + dnatTo(backend);
             const qsizetype remaining = std::ssize(backends) - known.size();
-            known.append("ip saddr @" + set + use);
-            unknown.append("numgen random mod " + QByteArray::number(remaining) + " == 0" + use);
+            known.append("ip saddr @" + set + ' ' + use);
+            unknown.append(oneIn(remaining) + use);
         }
         return known + unknown;
     }
