@@ -37,7 +37,7 @@ class KubeApi(KubeCase):
     def revision(self):
         return self.api.call("GET", MAPS, limit=1)["metadata"]["resourceVersion"]
 
-    @proves("P60", "P61", "P79", "P80", "P89")
+    @proves("P61", "P79", "P80", "P89")
     def test_activation(self):
         self.assertLessEqual({"default", "kube-system"}, set(names(self.api.list("Namespace"))))
         self.assertEqual(self.api.get("Service", "kubernetes")["spec"]["clusterIP"], "10.100.0.1")
@@ -240,6 +240,8 @@ class KubeApi(KubeCase):
         self.assertEqual(lines[1][:4], ["pod/web", "0/1", "Pending", "0"])
         self.assertEqual((lines[4][:2], lines[4][3:5]), (["service/web", "ClusterIP"], ["<none>", "80/TCP"]))
         self.assertIn("place=north", kubectl("-n", "tour", "describe", "pod", "web").stdout)
+        kubectl("-n", "tour", "label", "pod", "web", "place-")
+        self.assertEqual(self.api.get("Pod", "web", "tour")["metadata"]["labels"], {"app": "web"})
 
         kubectl("apply", "-f", "-", stdin=manifest("ConfigMap", "one", namespace="tour", data={"a": "1", "b": "1"}))
         kubectl("apply", "-f", "-", stdin=manifest("ConfigMap", "one", namespace="tour", data={"a": "2"}))
