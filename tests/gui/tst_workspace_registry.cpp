@@ -49,7 +49,7 @@ class TestWorkspaceRegistry : public QObject {
                import Probe
                Workspace {
                    id: workspace
-                   name: "probe"; title: "Probe"; glyph: "M2 2 h12"; shortcut: "Ctrl+Shift+P"
+                   name: "probe"; title: "Probe"; glyph: "M2 2 h12"; shortcut: "Ctrl+Shift+J"
                    ProbeModel { id: probe; session: workspace.session }
                    UiText { text: probe.count + " probed" }
                })",
@@ -98,7 +98,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("Probe"))); // in the sidebar
         QVERIFY(!desk.isShown("probe"));
 
-        desk.press(Qt::Key_P, Qt::ControlModifier | Qt::ShiftModifier);
+        desk.press(Qt::Key_J, Qt::ControlModifier | Qt::ShiftModifier);
         QVERIFY(desk.says(QStringLiteral("3 probed")));
 
         desk.stage.go(QStringLiteral("nodes"));
