@@ -156,7 +156,8 @@ void reconcileNamespace(const Input &input, Plan &plan)
     } else {
         const QString message = "Some resources are remaining: " + remaining.join(", ");
         setCondition(
-            json, makeCondition("NamespaceContentRemaining", "True", "SomeResourcesRemain", message),
+            json,
+            makeCondition("NamespaceContentRemaining", "True", "SomeResourcesRemain", message),
             input.nowMs);
     }
     plan.update(plan.subject, json);

@@ -138,10 +138,12 @@ void Manager::recordFailure(Run &run, const Action &action, const Error &error)
     run.failed = true;
     if (!error.code.startsWith("kube.") || std::exchange(run.rejected, true) || !run.plan.subject)
         return;
-    const QString reason = isCreate ? "FailedCreate"
-                           : action.type == Action::Type::Remove ? "FailedDelete" : "FailedUpdate";
-    const QString verb = isCreate ? "creating"
-                         : action.type == Action::Type::Remove ? "deleting" : "updating";
+    const QString reason = isCreate                              ? "FailedCreate"
+                           : action.type == Action::Type::Remove ? "FailedDelete"
+                                                                 : "FailedUpdate";
+    const QString verb = isCreate                              ? "creating"
+                         : action.type == Action::Type::Remove ? "deleting"
+                                                               : "updating";
     addEvent(run, {reason, "Error " + verb + ": " + error.text(), EventType::Warning});
     if (action.podEvents)
         run.podFailure = Notice{reason, error.text()};

@@ -73,9 +73,13 @@ QJsonObject withoutFinalizer(QJsonObject object, const QString &finalizer, std::
 QJsonObject referenceTo(const Object &owner)
 {
     const Resource &resource = resourceOf(owner.key.kind);
-    return {{"apiVersion", resource.apiVersion()}, {"kind", resource.kindName},
-            {"name", owner.key.name}, {"uid", owner.uid},
-            {"controller", true}, {"blockOwnerDeletion", true}};
+    return {
+        {"apiVersion", resource.apiVersion()},
+        {"kind", resource.kindName},
+        {"name", owner.key.name},
+        {"uid", owner.uid},
+        {"controller", true},
+        {"blockOwnerDeletion", true}};
 }
 
 QJsonObject withoutOwners(QJsonObject object, const QStringList &uids)

@@ -47,7 +47,8 @@ struct Plan {
 
     void create(Kind kind, const QJsonObject &json, const QList<Notice> &onSuccess = {});
     /// Does nothing if `json` equals the target's.
-    void update(const ObjectPtr &target, const QJsonObject &json, const QList<Notice> &onSuccess = {});
+    void
+    update(const ObjectPtr &target, const QJsonObject &json, const QList<Notice> &onSuccess = {});
 
     /// Bulk actions. They are dropped if the plan is full.
     void createInBulk(Kind kind, const QJsonObject &json);
