@@ -7,14 +7,22 @@ UnsupportedFields unsupportedByScheduler()
 {
     constexpr auto warn = UnsupportedField::Verdict::Warn;
     const char *const noPriority = "pods have no priority and are never preempted";
-    const char *const spreadOnly = "the scheduler only spreads a workload's replicas over nodes";
+    const char *const allNamespaces = "the term applies to all namespaces";
     return {
         {"priorityClassName", warn, noPriority},
         {"priority", warn, noPriority, {0}},
         {"overhead", warn, "only the containers' requests are reserved"},
-        {"affinity.podAffinity", warn, spreadOnly},
-        {"affinity.podAntiAffinity", warn, spreadOnly},
-        {"topologySpreadConstraints", warn, spreadOnly},
+        {"affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector",
+         warn, allNamespaces},
+        {"affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm."
+         "namespaceSelector",
+         warn, allNamespaces},
+        {"affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[]."
+         "namespaceSelector",
+         warn, allNamespaces},
+        {"affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[]."
+         "podAffinityTerm.namespaceSelector",
+         warn, allNamespaces},
     };
 }
 

@@ -24,6 +24,13 @@ QString requiredTerms(const QString &terms)
            terms + "]}}}";
 }
 
+QString podAffinity(const QString &type, const QString &app)
+{
+    return QString("'affinity': {'%1': {'requiredDuringSchedulingIgnoredDuringExecution': "
+                   "[{'topologyKey': 'zone', 'labelSelector': {'matchLabels': {'app': '%2'}}}]}}")
+        .arg(type, app);
+}
+
 QString noneOfThree(const QString &reasons)
 {
     return "0/3 nodes are available: " + reasons + ".";
@@ -152,6 +159,51 @@ private Q_SLOTS:
         cluster.remove(cluster.podKey("one"));
         cluster.remove(cluster.podKey("two"));
         QCOMPARE(cluster.outcomeOf("all"), "a");
+    }
+
+    void podAffinityWaitsForItsPeer()
+    {
+        ScheduledCluster cluster;
+        addZonedNodes(cluster);
+        QCOMPARE(
+            cluster.place("cache", podAffinity("podAffinity", "db")),
+            noneOfThree("3 node(s) didn't match pod affinity rules"));
+        cluster.addPod("db", "'nodeName': 'c'", "db");
+        QCOMPARE(cluster.outcomeOf("cache"), "c");
+        QCOMPARE(cluster.place("first", podAffinity("podAffinity", "group"), "group"), "a");
+        QCOMPARE(cluster.place("second", podAffinity("podAffinity", "group"), "group"), "b");
+    }
+
+    void antiAffinityHoldsInBothDirections()
+    {
+        ScheduledCluster cluster;
+        addZonedNodes(cluster);
+        const QString apart = podAffinity("podAntiAffinity", "web");
+        QCOMPARE(cluster.place("web-1", apart, "web"), "a");
+        QCOMPARE(cluster.place("web-2", apart, "web"), "c");
+        QCOMPARE(
+            cluster.place("web-3", apart, "web"),
+            noneOfThree("3 node(s) didn't match pod anti-affinity rules"));
+        QCOMPARE(
+            cluster.place("plain", {}, "web"),
+            noneOfThree("3 node(s) didn't satisfy existing pods anti-affinity rules"));
+        cluster.remove(cluster.podKey("web-2"));
+        QCOMPARE(cluster.outcomeOf("web-3"), "c");
+    }
+
+    void topologySpreadLimitsTheSkew()
+    {
+        ScheduledCluster cluster;
+        addZonedNodes(cluster);
+        const QString spread =
+            "'topologySpreadConstraints': [{'maxSkew': 1, 'topologyKey': 'zone', "
+            "'labelSelector': {'matchLabels': {'app': 'web'}}}]";
+        QString nodes;
+        for (int i = 0; i < 5; ++i)
+            nodes += cluster.place(QString::number(i), spread, "web");
+        QCOMPARE(nodes, "acbca");
+        cluster.set(cluster.nodeKey("c"), "spec.unschedulable", true);
+        QVERIFY(cluster.place("5", spread, "web").contains("2 node(s) didn't match pod topology"));
     }
 
     void workIsProportionalToChanges()

@@ -79,13 +79,15 @@ public:
         for (const QString &name : kSimulatedNodes) {
             qint64 cpu = m_planner.unitsOn(name).uses().cpu;
             int ports = 0;
+            int solos = 0;
             for (const ObjectPtr &each : state.podsOnNode(name)) {
                 if (isPodTerminal(each->json))
                     continue;
                 cpu += podRequests(each->json).cpuMillicores;
                 ports += int(each->controllerUid == u"port");
+                solos += int(each->controllerUid == u"solo");
             }
-            if (cpu > kSimulatedCpu || ports > 1)
+            if (cpu > kSimulatedCpu || ports > 1 || solos > 1)
                 return name + " is overcommitted";
         }
         return m_violation;
@@ -120,6 +122,13 @@ private:
         const quint64 type = m_random.below(6);
         if (type == 0)
             addPod(name, "'containers': [{'ports': [{'hostPort': 80}]}]", "port");
+        else if (type == 1)
+            addPod(
+                name,
+                "'affinity': {'podAntiAffinity': {'requiredDuringSchedulingIgnoredDuringExecution':"
+                " [{'topologyKey': 'kubernetes.io/hostname', 'labelSelector': {'matchLabels': "
+                "{'app': 'solo'}}}]}}",
+                "solo");
         else
             addPod(name, requesting(QString("'cpu': '%1m'").arg(200 * type)), "web");
     }

@@ -8,8 +8,30 @@ namespace qd::kube::scheduling {
 namespace {
 
 /// In order of precedence. A lower score is better.
-enum Criterion { SoftTaints, Preferences, Replicas, Fullness, Load, CriterionCount };
+enum Criterion { SoftTaints, Preferences, SoftSpread, Replicas, Fullness, Load, CriterionCount };
 using Scores = std::array<double, CriterionCount>;
+
+/// The number of matching pods in each domain of one rule.
+struct Domains {
+    const TopologyRule *rule = nullptr; ///< null: the anti-affinity of pods that are placed
+    QString key;
+    QHash<QString, qint64> counts; ///< by the label's value
+    qint64 minimum = 0;
+    bool matchesSelf = false;
+
+    /// Empty if the node does not have the label.
+    std::optional<qint64> at(const NodeAccount &node) const
+    {
+        const auto label = node.traits.labels.constFind(key);
+        return label == node.traits.labels.cend() ? std::nullopt
+                                                  : std::optional(counts.value(*label));
+    }
+    void add(const NodeAccount &node, qint64 count)
+    {
+        if (node.exists && node.traits.labels.contains(key))
+            counts[node.traits.labels.value(key)] += count;
+    }
+};
 
 class Chooser {
 public:
@@ -19,6 +41,15 @@ public:
         , m_ledger(ledger)
         , m_packs(policy == fleet::Policy::Pack)
     {
+        for (const CountedRule &counted : needs.rules)
+            m_domains.push_back(domainsOf(counted.rule, *counted.counter));
+        for (const PodCounter *counter : ledger.repellersOf(pod)) {
+            for (auto it = counter->repelling.begin(); it != counter->repelling.end(); ++it) {
+                Domains &domains = m_domains.emplace_back(Domains{.key = it.key()});
+                for (const auto &[name, node] : ledger.nodes())
+                    domains.add(node, it->value(name));
+            }
+        }
     }
 
     NodeChoice run() const
@@ -48,6 +79,27 @@ public:
     }
 
 private:
+    Domains domainsOf(const TopologyRule &rule, const PodCounter &counter) const
+    {
+        Domains domains{.rule = &rule, .key = rule.topologyKey};
+        domains.matchesSelf = rule.filter.matches(m_pod.key.ns, m_pod.labels);
+        const NodeConstraints &constraints = m_needs.constraints;
+        for (const auto &[name, node] : m_ledger.nodes()) {
+            if (!rule.isSpread())
+                domains.add(node, counter.matching.value(name));
+            else if (
+                (!rule.honorsNodeAffinity || constraints.selects(node.traits)) &&
+                (!rule.honorsTaints || !constraints.blockingTaint(node.traits)))
+                domains.add(node, counter.matching.value(name) - counter.terminating.value(name));
+        }
+        if (domains.counts.size() >= std::max<qint64>(1, rule.minDomains))
+            domains.minimum = *std::min_element(domains.counts.cbegin(), domains.counts.cend());
+        // The first pod of a group that has an affinity to itself may go to any domain.
+        if (rule.type == TopologyRule::Type::Affinity)
+            domains.minimum = domains.matchesSelf && counter.matching.isEmpty() ? 0 : 1;
+        return domains;
+    }
+
     /// The filters have Kubernetes' order and wording.
     QStringList obstacles(const NodeAccount &node) const
     {
@@ -66,7 +118,13 @@ private:
                 return {
                     QStringLiteral("node(s) didn't have free ports for the requested pod ports")};
         }
-        return shortages(node);
+        if (QStringList missing = shortages(node); !missing.isEmpty())
+            return missing;
+        for (const Domains &domains : m_domains) {
+            if (const char *reason = violation(domains, domains.at(node)))
+                return {QString::fromLatin1(reason)};
+        }
+        return {};
     }
 
     QStringList shortages(const NodeAccount &node) const
@@ -89,6 +147,26 @@ private:
         return reasons;
     }
 
+    static const char *violation(const Domains &domains, std::optional<qint64> count)
+    {
+        using Type = TopologyRule::Type;
+        const bool isOccupied = count.value_or(0) > 0;
+        if (!domains.rule)
+            return isOccupied ? "node(s) didn't satisfy existing pods anti-affinity rules"
+                              : nullptr;
+        const Type type = domains.rule->type;
+        if (type == Type::AntiAffinity && isOccupied)
+            return "node(s) didn't match pod anti-affinity rules";
+        if (type == Type::Affinity && (!count || *count < domains.minimum))
+            return "node(s) didn't match pod affinity rules";
+        if (type == Type::Spread && !count)
+            return "node(s) didn't match pod topology spread constraints (missing required label)";
+        if (type == Type::Spread &&
+            *count + int(domains.matchesSelf) - domains.minimum > domains.rule->maxSkew)
+            return "node(s) didn't match pod topology spread constraints";
+        return nullptr;
+    }
+
     Scores scoresOf(const NodeAccount &node) const
     {
         Scores scores{};
@@ -99,6 +177,12 @@ private:
         for (const NodeTerm &term : m_needs.constraints.preferredTerms) {
             if (term.matches(node.traits))
                 scores[Preferences] -= double(term.weight);
+        }
+        for (const Domains &domains : m_domains) {
+            if (domains.rule && domains.rule->type == TopologyRule::Type::Preference)
+                scores[Preferences] -= double(domains.rule->weight * domains.at(node).value_or(0));
+            if (domains.rule && domains.rule->type == TopologyRule::Type::SoftSpread)
+                scores[SoftSpread] += double(domains.at(node).value_or(kMaxAmount));
         }
         scores[Replicas] = double(node.replicas.value(m_pod.controllerUid));
         if (m_needs.footprint.requests != fleet::Resources())
@@ -115,6 +199,8 @@ private:
             return QStringLiteral("the fewest PreferNoSchedule taints");
         case Preferences:
             return QStringLiteral("the best match for the preferred affinity");
+        case SoftSpread:
+            return QStringLiteral("the most even topology spread");
         case Replicas:
             return QStringLiteral("the fewest replicas of this workload (%1)")
                 .arg(winner[Replicas]);
@@ -144,13 +230,16 @@ private:
     const PodNeeds &m_needs;
     const Ledger &m_ledger;
     bool m_packs;
+    std::vector<Domains> m_domains;
 };
 
 } // namespace
 
-PodNeeds PodNeeds::of(const Object &pod)
+PodNeeds PodNeeds::of(const Object &pod, Ledger &ledger)
 {
-    return {NodeConstraints::of(objectAt(pod.json, "spec")), Footprint::of(pod.json)};
+    return {
+        NodeConstraints::of(objectAt(pod.json, "spec")), Footprint::of(pod.json),
+        ledger.countedRulesOf(pod)};
 }
 
 NodeChoice

@@ -9,8 +9,9 @@ namespace qd::kube::scheduling {
 struct PodNeeds {
     NodeConstraints constraints;
     Footprint footprint;
+    QList<CountedRule> rules;
 
-    static PodNeeds of(const Object &pod);
+    static PodNeeds of(const Object &pod, Ledger &ledger);
 };
 
 struct NodeChoice {

@@ -83,7 +83,8 @@ void Ledger::applyPod(const Change &change)
 
     const auto known = m_placed.find(pod->uid);
     if (known != m_placed.end() && known->nodeName == pod->nodeName &&
-        known->deleting == pod->deleting && known->controllerUid == pod->controllerUid) {
+        known->deleting == pod->deleting && known->controllerUid == pod->controllerUid &&
+        known->labels == pod->labels) {
         known->assumed = false;
         return;
     }
@@ -104,10 +105,18 @@ void Ledger::forget(const QString &uid)
 
 void Ledger::place(const Object &pod, const QString &nodeName, bool assumed)
 {
-    const Placed placed{
-        nodeName, pod.controllerUid, pod.deleting, assumed, Footprint::of(pod.json)};
+    Placed placed{
+        nodeName,
+        pod.key.ns,
+        pod.labels,
+        pod.controllerUid,
+        pod.deleting,
+        assumed,
+        Footprint::of(pod.json),
+        countedRulesOf(pod)};
     count(placed, 1);
     m_placed.insert(pod.uid, placed);
+    m_news.podsAdded = true;
 }
 
 void Ledger::release(const QString &uid)
@@ -139,6 +148,23 @@ void Ledger::count(const Placed &pod, int sign)
         addTo(node.replicas, pod.controllerUid, sign);
     if (!node.machine.id.isEmpty())
         m_news.machines.insert(node.machine.id);
+
+    for (const CountedRule &counted : pod.rules) {
+        if (counted.rule.type == TopologyRule::Type::AntiAffinity)
+            addTo(counted.counter->repelling[counted.rule.topologyKey], pod.nodeName, sign);
+    }
+    std::erase_if(m_counters, [](const auto &entry) { return entry.second.expired(); });
+    for (const auto &entry : m_counters)
+        countIn(*entry.second.lock(), pod, sign);
+}
+
+void Ledger::countIn(PodCounter &counter, const Placed &pod, int sign)
+{
+    if (!counter.filter.matches(pod.ns, pod.labels))
+        return;
+    addTo(counter.matching, pod.nodeName, sign);
+    if (pod.deleting)
+        addTo(counter.terminating, pod.nodeName, sign);
 }
 
 void Ledger::dropIfUnused(const QString &nodeName)
@@ -166,6 +192,35 @@ fleet::Resources Ledger::podRequestsOn(const QString &machineId) const
 {
     const auto found = m_nodes.find(m_members.value(machineId));
     return found == m_nodes.end() ? fleet::Resources() : found->second.machine.podRequests;
+}
+
+QList<CountedRule> Ledger::countedRulesOf(const Object &pod)
+{
+    QList<CountedRule> rules;
+    for (const TopologyRule &rule : topologyRulesOf(pod)) {
+        std::weak_ptr<PodCounter> &known = m_counters[rule.filter.id()];
+        std::shared_ptr<PodCounter> counter = known.lock();
+        if (!counter) {
+            known = counter = std::make_shared<PodCounter>();
+            counter->filter = rule.filter;
+            for (const Placed &placed : std::as_const(m_placed))
+                countIn(*counter, placed, 1);
+        }
+        rules.append(CountedRule{rule, counter});
+    }
+    return rules;
+}
+
+std::vector<const PodCounter *> Ledger::repellersOf(const Object &pod) const
+{
+    std::vector<const PodCounter *> repellers;
+    for (const auto &entry : m_counters) {
+        const auto counter = entry.second.lock();
+        if (counter && !counter->repelling.isEmpty() &&
+            counter->filter.matches(pod.key.ns, pod.labels))
+            repellers.push_back(counter.get());
+    }
+    return repellers;
 }
 
 } // namespace qd::kube::scheduling

@@ -27,12 +27,29 @@ struct NodeAccount {
     QHash<QString, qint64> replicas; ///< by the controller's UID, without terminating pods
 };
 
+/// The placed pods that a filter matches. It is kept current for as long as a pod refers to it.
+struct PodCounter {
+    using ByNode = QHash<QString, qint64>;
+
+    PodFilter filter;
+    ByNode matching;
+    ByNode terminating; ///< a subset of `matching`
+    /// By topology key: the pods that have a required anti-affinity to the filter's pods.
+    QMap<QString, ByNode> repelling;
+};
+
+struct CountedRule {
+    TopologyRule rule;
+    std::shared_ptr<PodCounter> counter;
+};
+
 /// Incremental accounting of what is on each node, including binds in flight.
 class Ledger {
 public:
     /// What has happened since the last call of takeNews().
     struct News {
         bool mayFit = false;    ///< a pod that did not fit before may fit now
+        bool podsAdded = false; ///< which can satisfy affinity and spread rules
         QSet<QString> machines; ///< the members whose pods' requests may have changed
     };
 
@@ -49,13 +66,20 @@ public:
     fleet::Resources podRequestsOn(const QString &machineId) const;
     News takeNews() { return std::exchange(m_news, {}); }
 
+    QList<CountedRule> countedRulesOf(const Object &pod);
+    /// The counters that match the pod and that record an anti-affinity.
+    std::vector<const PodCounter *> repellersOf(const Object &pod) const;
+
 private:
     struct Placed {
         QString nodeName;
+        QString ns;
+        StringMap labels;
         QString controllerUid;
         bool deleting = false;
         bool assumed = false;
         Footprint footprint;
+        QList<CountedRule> rules;
     };
 
     void applyNode(const QString &name, const Object *node);
@@ -64,10 +88,12 @@ private:
     void release(const QString &uid);
     void count(const Placed &pod, int sign);
     void dropIfUnused(const QString &nodeName);
+    static void countIn(PodCounter &counter, const Placed &pod, int sign);
 
-    std::map<QString, NodeAccount> m_nodes; ///< by name
-    QHash<QString, QString> m_members;      ///< node names by machine ID
-    QHash<QString, Placed> m_placed;        ///< by UID
+    std::map<QString, NodeAccount> m_nodes;                  ///< by name
+    QHash<QString, QString> m_members;                       ///< node names by machine ID
+    QHash<QString, Placed> m_placed;                         ///< by UID
+    std::map<QString, std::weak_ptr<PodCounter>> m_counters; ///< by PodFilter::id()
     News m_news;
 };
 

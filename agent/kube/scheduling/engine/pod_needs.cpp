@@ -9,6 +9,8 @@
 namespace qd::kube::scheduling {
 namespace {
 
+using RuleType = TopologyRule::Type;
+
 qint64 capped(qint64 amount)
 {
     return std::clamp<qint64>(amount, 0, kMaxAmount);
@@ -36,6 +38,30 @@ void addContainer(Footprint &footprint, const QJsonObject &container, bool isTra
     }
 }
 
+TopologyRule ruleOf(RuleType type, const QJsonObject &term, const Object &pod)
+{
+    TopologyRule rule{.type = type, .topologyKey = stringAt(term, "topologyKey")};
+    PodFilter &filter = rule.filter;
+    if (!valueAt(term, "namespaceSelector").isObject()) {
+        filter.namespaces = stringsAt(term, "namespaces");
+        if (filter.namespaces.isEmpty())
+            filter.namespaces.append(pod.key.ns);
+    }
+    const QJsonValue labelSelector = valueAt(term, "labelSelector");
+    const Result<Selector> selector = Selector::fromLabelSelector(labelSelector.toObject());
+    filter.matchesNothing = !labelSelector.isObject() || !selector;
+    filter.selector = selector.value_or(Selector());
+    const auto addOwnLabels = [&](std::string_view field, Selector::Operator op) {
+        for (const QString &key : stringsAt(term, field)) {
+            if (pod.labels.contains(key))
+                filter.selector.requirements.append({key, op, {pod.labels.value(key)}});
+        }
+    };
+    addOwnLabels("matchLabelKeys", Selector::Operator::In);
+    addOwnLabels("mismatchLabelKeys", Selector::Operator::NotIn);
+    return rule;
+}
+
 } // namespace
 
 bool HostPort::conflictsWith(const HostPort &other) const
@@ -54,6 +80,45 @@ Footprint Footprint::of(const QJsonObject &pod)
     for (const QJsonObject &container : objectsAt(pod, "spec.initContainers"))
         addContainer(footprint, container, stringAt(container, "restartPolicy") != u"Always");
     return footprint;
+}
+
+bool PodFilter::matches(const QString &ns, const StringMap &labels) const
+{
+    return !matchesNothing && (namespaces.isEmpty() || namespaces.contains(ns)) &&
+           selector.matches(labels);
+}
+
+QString PodFilter::id() const
+{
+    return matchesNothing ? QString() : namespaces.join(u',') + u'\n' + selector.toString();
+}
+
+QList<TopologyRule> topologyRulesOf(const Object &pod)
+{
+    QList<TopologyRule> rules;
+    const auto addTerms = [&](std::string_view path, RuleType type, int sign) {
+        const QJsonObject terms = objectAt(pod.json, path);
+        for (const QJsonObject &term :
+             objectsAt(terms, "requiredDuringSchedulingIgnoredDuringExecution"))
+            rules.append(ruleOf(type, term, pod));
+        for (const QJsonObject &term :
+             objectsAt(terms, "preferredDuringSchedulingIgnoredDuringExecution")) {
+            rules.append(ruleOf(RuleType::Preference, objectAt(term, "podAffinityTerm"), pod));
+            rules.last().weight = sign * integerAt(term, "weight");
+        }
+    };
+    addTerms("spec.affinity.podAffinity", RuleType::Affinity, 1);
+    addTerms("spec.affinity.podAntiAffinity", RuleType::AntiAffinity, -1);
+    for (const QJsonObject &spread : objectsAt(pod.json, "spec.topologySpreadConstraints")) {
+        const bool isSoft = stringAt(spread, "whenUnsatisfiable") == u"ScheduleAnyway";
+        TopologyRule rule = ruleOf(isSoft ? RuleType::SoftSpread : RuleType::Spread, spread, pod);
+        rule.maxSkew = integerAt(spread, "maxSkew", 1);
+        rule.minDomains = integerAt(spread, "minDomains", 1);
+        rule.honorsNodeAffinity = stringAt(spread, "nodeAffinityPolicy") != u"Ignore";
+        rule.honorsTaints = stringAt(spread, "nodeTaintsPolicy") == u"Honor";
+        rules.append(rule);
+    }
+    return rules;
 }
 
 } // namespace qd::kube::scheduling

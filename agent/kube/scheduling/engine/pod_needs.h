@@ -29,4 +29,33 @@ struct Footprint {
     static Footprint of(const QJsonObject &pod);
 };
 
+/// Selects pods by namespace and labels.
+struct PodFilter {
+    QStringList namespaces; ///< empty: all
+    Selector selector;
+    bool matchesNothing = false;
+
+    bool matches(const QString &ns, const StringMap &labels) const;
+    /// Equal for equal filters.
+    QString id() const;
+};
+
+/// A rule about the other pods in a topology domain: the nodes that share a label's value.
+struct TopologyRule {
+    enum class Type { Affinity, AntiAffinity, Preference, Spread, SoftSpread };
+
+    Type type = Type::Affinity;
+    PodFilter filter;
+    QString topologyKey;
+    qint64 weight = 0; ///< of a Preference; negative for anti-affinity
+    qint64 maxSkew = 1;
+    qint64 minDomains = 1;
+    bool honorsNodeAffinity = true;
+    bool honorsTaints = false;
+
+    bool isSpread() const { return type == Type::Spread || type == Type::SoftSpread; }
+};
+
+QList<TopologyRule> topologyRulesOf(const Object &pod);
+
 } // namespace qd::kube::scheduling

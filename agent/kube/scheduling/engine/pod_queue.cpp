@@ -17,6 +17,14 @@ bool awaitsScheduling(const Object &pod)
     return scheduler.isEmpty() || scheduler == kSchedulerName;
 }
 
+QByteArray classIdOf(const Object &pod)
+{
+    return toCompactJson(QJsonObject{
+        {QStringLiteral("namespace"), pod.key.ns},
+        {QStringLiteral("labels"), valueAt(pod.json, "metadata.labels")},
+        {QStringLiteral("spec"), valueAt(pod.json, "spec")}});
+}
+
 } // namespace
 
 Result<void> Decision::applyTo(QJsonObject &current, qint64 nowMs) const
@@ -51,7 +59,7 @@ void PodQueue::add(const ObjectPtr &pod)
 {
     if (m_ledger.isPlaced(pod->uid) || !awaitsScheduling(*pod))
         return remove(pod->uid);
-    const QByteArray id = toCompactJson(objectAt(pod->json, "spec"));
+    const QByteArray id = classIdOf(*pod);
     if (const auto known = m_pods.constFind(pod->uid);
         known != m_pods.cend() && known->first->id != id)
         remove(pod->uid);
@@ -60,9 +68,11 @@ void PodQueue::add(const ObjectPtr &pod)
     if (!podClass) {
         podClass = std::make_shared<PodClass>();
         podClass->id = id;
-        podClass->needs = PodNeeds::of(*pod);
+        podClass->needs = PodNeeds::of(*pod, m_ledger);
         podClass->isGated = !arrayAt(pod->json, "spec.schedulingGates").isEmpty();
         m_classes.insert(id, podClass);
+        if (!podClass->needs.rules.isEmpty())
+            m_withRules.insert(id, podClass);
     }
     if (!m_pods.contains(pod->uid))
         m_pods.insert(pod->uid, {podClass, ++m_arrivals});
@@ -85,14 +95,15 @@ void PodQueue::remove(const QString &uid)
     podClass->unreported.erase(arrival);
     if (podClass->pods.empty()) {
         m_classes.remove(podClass->id);
+        m_withRules.remove(podClass->id);
     }
 }
 
 void PodQueue::wake(const Ledger::News &news)
 {
-    if (!news.mayFit)
+    if (!news.mayFit && !news.podsAdded)
         return;
-    QList<ClassPtr> woken = m_classes.values();
+    QList<ClassPtr> woken = (news.mayFit ? m_classes : m_withRules).values();
     std::ranges::sort(woken, {}, [](const ClassPtr &each) { return each->pods.begin()->first; });
     for (const ClassPtr &podClass : std::as_const(woken))
         activate(podClass);

@@ -21,7 +21,7 @@ struct Decision {
     Result<void> applyTo(QJsonObject &current, qint64 nowMs) const;
 };
 
-/// The unbound pods. Pods with the same spec form a class, which is tested
+/// The unbound pods. Pods with the same namespace, labels and spec form a class, which is tested
 /// once for all of them. A class that fits nowhere is parked until the ledger has news.
 class PodQueue {
 public:
@@ -64,6 +64,7 @@ private:
     QHash<QString, std::pair<ClassPtr, quint64>> m_pods; ///< by UID
     std::deque<ClassPtr> m_active;
     std::deque<ClassPtr> m_reporting;
+    QHash<QByteArray, ClassPtr> m_withRules; ///< a subset of m_classes
     quint64 m_arrivals = 0;
     quint64 m_attempts = 0;
 };
