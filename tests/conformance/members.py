@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real nodes whose leader changes on purpose, and that leave the cluster."""
 import http.client
+import json
 import os
 import signal
 import statistics
@@ -126,7 +127,12 @@ class Members(Case):
         with time_bound():
             self.assertLess(time.monotonic() - began, 2)
         left = {f"node-{number}" for number in others}
-        wait_for(lambda: set(cluster.nodes()) == left, 10, "the list of the nodes that are left")
+
+        def listed():  # qdctl may connect to the removed node just before its agent exits
+            run = cluster.ctl("node", "list", "--json", check=False)
+            return run.returncode == 0 and {node["name"] for node in json.loads(run.stdout)["items"]}
+
+        wait_for(lambda: listed() == left, 10, "the list of the nodes that are left")
         # Its agent stops what it runs, says why it ends, and is not started again for nothing.
         wait_for(lambda: not os.path.exists(f"/proc/{pid}"), 30, "the end of the removed node's agent")
         self.assertIn("this node was removed from the cluster", cluster.agent_log(leader))

@@ -56,7 +56,7 @@ class OverlayUnits(Case):
         self.node.sh("systemctl daemon-reload")
 
     def await_status(self, text):
-        wait_for(lambda: text in self.node.read("/run/quarterdeck/overlay.status"), 20, f"the status {text!r}")
+        wait_for(lambda: text in (self.node.read("/run/quarterdeck/overlay.status") or ""), 20, f"the status {text!r}")
 
     def assert_untouched(self):
         self.assertNotRegex(self.node.sh("ip link; iptables-save; ls /run/flannel /run/quarterdeck"),

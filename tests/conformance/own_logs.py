@@ -184,7 +184,7 @@ class Logging(MachineCase):
     def test_7_another_journal_keeps_its_places(self):
         """Whoever listens there before the engine does is left alone; after a kill -9 the engine has its own again."""
         folder = self.machine.put("other.py", OTHER)
-        self.sh(f"python3 {folder}/other.py >/run/other.out 2>&1 &")
+        self.sh(f": >/run/other.out; python3 {folder}/other.py >/run/other.out 2>&1 &")
         wait_for(lambda: self.sh("cat /run/other.out") == "ready\n", 10, "the other journal")
         self.restart_engine()
         wait_for(lambda: "another journal listens at /run/systemd/journal/socket" in self.machine.log(), 10, "a warning")

@@ -110,7 +110,7 @@ class Power(Case):
     @proves("S102")
     def test_2b_a_timer_wakes_it(self):
         folder = os.path.join(self.cluster.dir, "node-1", "etc", "systemd", "system")
-        for name, text in (("alarm.timer", "[Timer]\nOnActiveSec=3s\nAccuracySec=1ms\nWakeSystem=yes\n"),
+        for name, text in (("alarm.timer", "[Timer]\nOnActiveSec=8s\nAccuracySec=1ms\nWakeSystem=yes\n"),
                            ("early.timer", "[Timer]\nOnActiveSec=1s\nAccuracySec=1ms\n"),
                            ("alarm.service", "[Service]\nType=oneshot\nExecStart=/bin/echo it rings\n"),
                            ("early.service", "[Service]\nType=oneshot\nExecStart=/bin/echo who waits\n")):
@@ -122,7 +122,7 @@ class Power(Case):
         sleeping = self.start_switch("suspend")
         wait_for(lambda: self.state() == "suspended", 20, "the node to be suspended")
         wait_for(lambda: self.state() == "on", 20, "the node to be awake")
-        self.assertGreaterEqual(time.monotonic() - began, 3)  # the timer without it has let the node sleep
+        self.assertGreaterEqual(time.monotonic() - began, 8)  # the timer without it has let the node sleep
         self.assertEqual(self.status_of(sleeping), 0)
         for name, words in (("alarm", "it rings\n"), ("early", "who waits\n")):
             wait_for(lambda n=name, w=words: w in self.cluster.in_node(1, "journalctl", "-u", n, "-o", "cat").stdout, 10, words)

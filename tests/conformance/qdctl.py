@@ -194,7 +194,8 @@ class Qdctl(QdctlCase):
         before = sets()
         for number in range(20):
             put(self.cluster.endpoint(1), "/counted", str(number))
-        wait_for(lambda: all(sets()[name] >= count + 20 for name, count in before.items()), 10, "20 more sets everywhere")
+        wait_for(lambda: all(sets().get(name, 0) >= count + 20 for name, count in before.items()), 10,
+                 "20 more sets everywhere")
         self.expect(FAILED, "store", "set", "/counted", "x", "--if-value", "nobody's")
         table = self.expect(DONE, "store", "stats").stdout
         self.assertEqual(table.splitlines()[0].split(), ["NODE", "OPERATION", "DONE", "FAILED", "PER", "S"])

@@ -4,7 +4,7 @@ import json
 import os
 import tempfile
 
-from local_cluster import LocalCluster
+from local_cluster import LocalCluster, catch_up
 from qdctl_case import DONE, FAILED, Background, QdctlCase
 from qdtest import SOURCE, main, proves, wait_for
 
@@ -88,6 +88,7 @@ class Units(QdctlCase):
         self.expect(DONE, "unit", "start", "talker.service")
         number = self.place("talker.service")
         elsewhere = self.through(self.cluster.addresses[number % 3])
+        catch_up(self.cluster.endpoint(number % 3 + 1))
         status = self.expect(DONE, "unit", "status", "talker.service", config=elsewhere).stdout
         self.assertIn("talker.service - Says hello\n", status)
         self.assertIn(f"    Machine: node-{number}\n", status)
@@ -175,7 +176,12 @@ class Units(QdctlCase):
                 wait_for(lambda f=follow, n=seen: "hello 3" in f.lines()[n:], 60, "lines of the next node")
                 self.assertIn(f"Waiting for node-{number} --", follow.text(follow.errors))
                 self.assertEqual(follow.end(), DONE)
-            unit = self.cluster.units()["wanderer.service"]
+
+            def moved():  # the state reaches the store after the unit's first lines
+                row = self.cluster.units()["wanderer.service"]
+                return row["machineName"] != f"node-{number}" and row["subState"] == "running" and row
+
+            unit = wait_for(moved, 20, "the unit's state on the next node")
             self.assertNotEqual(unit["machineName"], f"node-{number}")
             self.assertEqual((unit["activeState"], unit["subState"]), ("active", "running"))
         finally:

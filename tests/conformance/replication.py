@@ -110,9 +110,10 @@ class Replication(Case):
                         acknowledged[key] = key
                     count += 1
 
+            enough = len(acknowledged) + 20  # any single write may time out
             writer = threading.Thread(target=write)
             writer.start()
-            wait_for(lambda r=round_number: f"/failover/{r}/20" in acknowledged, 10, "twenty writes")
+            wait_for(lambda n=enough: len(acknowledged) > n, 10, "twenty writes")
             cluster.crash(leader)
             began = time.monotonic()
             wait_for(lambda s=survivor: put(cluster.endpoint(s), "/failover/after", "x", timeout=2.5), 10,

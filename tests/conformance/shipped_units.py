@@ -6,6 +6,7 @@ import os
 import subprocess
 
 from bare_agents import BareAgent
+from local_cluster import ETCDCTL_TIMEOUTS
 from qdtest import main, proves, wait_for
 from unit_machine import MachineCase
 
@@ -154,7 +155,8 @@ class ShippedUnits(MachineCase):
         cls.agent = BareAgent("store", "127.0.0.1")
         cls.agent.before = ["nsenter", "--target", str(machine.first), "--net"]
         cls.agent.init().start()
-        etcdctl = f"#!/bin/sh\nETCDCTL_API=2 exec /usr/bin/etcdctl.real --endpoints {cls.agent.endpoint()} \"$@\"\n"
+        etcdctl = (f"#!/bin/sh\nETCDCTL_API=2 exec /usr/bin/etcdctl.real {ETCDCTL_TIMEOUTS} "
+                   f"--endpoints {cls.agent.endpoint()} \"$@\"\n")
         for name, text in {**USR, "bin/etcdctl": etcdctl}.items():
             os.chmod(machine.write(f"usr/{name}", text), 0o755)
         done = machine.run("sh", "-ec", f"""

@@ -36,7 +36,7 @@ class StaleState(ConsoleCase):
         return listed.returncode == 0 and "No quorum" not in listed.stderr
 
     def lacks_quorum(self):
-        return "No quorum" in self.cluster.ctl("node", "list", check=False).stderr
+        return "No quorum: node-1 reaches 1 of 3" in self.cluster.ctl("node", "list", check=False).stderr
 
     def await_health(self):
         self.cluster.ctl("cluster", "health", "--wait", "60", timeout=90)

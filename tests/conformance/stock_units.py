@@ -5,11 +5,12 @@ import glob
 import socket
 from pathlib import Path
 
-from local_cluster import LocalCluster, get
+from local_cluster import ETCDCTL_TIMEOUTS, LocalCluster, get
 from qdtest import SOURCE, Case, main, program, proves, wait_for
 
 STOCK_UNITS = ("etcd.service", "etcd2.service", "fleet.service")
 NEEDS_STORE = "[Unit]\nRequires=etcd.service\nAfter=etcd.service\n[Service]\nExecStart=/bin/sleep 900\n"
+ETCDCTL = f"/usr/bin/etcdctl {ETCDCTL_TIMEOUTS}"
 ONESHOT = "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
 CLOUD_CONFIG = "#cloud-config\ncoreos:\n  units:\n" + "".join(
     f"    - name: {unit}\n      command: start\n" for unit in STOCK_UNITS)
@@ -31,7 +32,7 @@ class AnyEngine:
     @proves()
     def test_1_etcdctl_in_a_unit_reaches_the_nodes_store(self):
         # There is no EnvironmentFile=/etc/environment: a node installed from the packages has nothing in it.
-        self.launch("announce.service", ONESHOT + "ExecStart=/usr/bin/etcdctl set /seen/%H yes\n")
+        self.launch("announce.service", ONESHOT + f"ExecStart={ETCDCTL} set /seen/%H yes\n")
         self.assertEqual(get(self.cluster.endpoint(1), "/seen/node-1"), "yes")
         self.launch("elsewhere.service", ONESHOT + "ExecStart=/bin/sh -c '! etcdctl --peers http://127.0.0.1:9 ls'\n")
 
@@ -120,7 +121,7 @@ class BundledEngine(AnyEngine, Case):
     @proves()
     def test_7_a_unit_that_starts_at_boot_waits_for_the_store(self):
         Path(self.cluster.dir, "node-1/etc/systemd/system/early.service").write_text(
-            f"[Unit]\nRequires=etcd2.service\nAfter=etcd2.service\n{ONESHOT}ExecStart=/usr/bin/etcdctl set /early yes\n"
+            f"[Unit]\nRequires=etcd2.service\nAfter=etcd2.service\n{ONESHOT}ExecStart={ETCDCTL} set /early yes\n"
             "[Install]\nWantedBy=multi-user.target\n")
         self.node("systemctl", "enable", "early")
         self.cluster.crash(1)

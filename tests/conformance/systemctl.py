@@ -86,6 +86,12 @@ class Machine(MachineCase):
     def messages(self, unit):
         return [entry.get("MESSAGE") for entry in self.machine.journal("-u", unit)]
 
+    def await_current_message(self, unit, text):
+        """Ignores what earlier runs of the unit have logged."""
+        run = "_SYSTEMD_INVOCATION_ID=" + self.machine.show(unit, "InvocationID")
+        wait_for(lambda: text in [entry.get("MESSAGE") for entry in self.machine.journal(run)], 10,
+                 f"'{text}' from the current run of {unit}")
+
 
 class Systemctl(Machine):
     @proves("S19", "S20", "S22")
@@ -93,7 +99,7 @@ class Systemctl(Machine):
         self.assertEqual(self.machine.systemctl("is-active", "hello").returncode, 3)
         started = self.call("start", "hello")
         self.assertEqual(started.stdout + started.stderr, "")
-        self.machine.await_message("hello.service", "it hurts")
+        self.await_current_message("hello.service", "it hurts")
         status = self.call("status", "hello").stdout
         pid = self.machine.show("hello.service", "MainPID")
         self.assertIn("hello.service - Says hello", status)
@@ -384,7 +390,7 @@ class Systemctl(Machine):
     @proves("S25", "S30", "S35", "S36", "S37")
     def test_the_journal_knows_who_spoke(self):
         self.call("start", "hello")
-        self.machine.await_message("hello.service", "it hurts")
+        self.await_current_message("hello.service", "it hurts")
         pid, invocation = self.machine.show("hello", "MainPID"), self.machine.show("hello", "InvocationID")
         world = [e for e in self.machine.journal("-u", "hello", f"_PID={pid}") if e["MESSAGE"] == "hello world"][-1]
         expected = {"_PID": pid, "_UID": "0", "_GID": "0", "_COMM": "sh", "_EXE": os.path.realpath("/bin/sh"),
@@ -488,6 +494,8 @@ class InANode(Case):
         self.write(UNITS["hello.service"])
         self.call("systemctl", "start", "hello")
         self.assertEqual(self.call("systemctl", "is-active", "hello"), "active\n")
+        wait_for(lambda: "hello world" in self.call("journalctl", "-u", "hello", "-o", "cat").splitlines(), 10,
+                 "the main process to execute its program")
         status = self.call("systemctl", "--no-pager", "status", "hello")
         self.assertRegex(status, r"Active: active \(running\)")
         pid = self.call("systemctl", "show", "--value", "-p", "MainPID", "hello").strip()

@@ -12,7 +12,7 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import LocalCluster, call, get, put
+from local_cluster import LocalCluster, call, catch_up, get, put
 from qdtest import Case, main, program, proves, time_bound, wait_for
 
 FLEET = "/_coreos.com/fleet"
@@ -142,7 +142,7 @@ class Units(Case):
         unit = self.await_running("hello.service")
         number = self.number_of(unit)
         self.assertRegex(unit["reason"], r"^On node-\d: the fewest units \(0\) of the 3 machines ")
-        self.assertEqual(len(self.hellos()), 1)
+        self.assertEqual(len(wait_for(self.hellos, 10, "the unit's program")), 1)
         for each in (1, 2, 3):
             self.assertEqual(wait_for(lambda n=each: get(cluster.endpoint(n), f"{FLEET}/job/hello.service/target"), 5,
                                       "the unit's target"), unit["machineId"])
@@ -352,7 +352,7 @@ class Units(Case):
             self.assertLess(took, 10)
         self.assertNotEqual(unit["invocationId"], before["invocationId"])
         self.assertIn(f"Its machine {before['machineName']} was lost.", unit["reason"])
-        self.assertEqual(len(self.hellos()), 1)
+        self.assertEqual(len(wait_for(self.hellos, 10, "the unit's program")), 1)
         self.assertLessEqual(max(copies), 1)
         wait_for(lambda: self.cluster.nodes()[before["machineName"]]["state"] == "Lost", 3, "the node is said to be lost")
 
@@ -381,6 +381,7 @@ class Units(Case):
             self.assertTrue(put(endpoint, f"{FLEET}/{key}", value))
         unit = self.await_running(name)
         self.assertEqual(self.cluster.ctl("unit", "cat", name).stdout, SLEEP)
+        catch_up(endpoint)
         self.assertEqual(get(endpoint, f"{FLEET}/job/{name}/target"), unit["machineId"])
         self.assertEqual(call(endpoint, "DELETE", f"/v2/keys{FLEET}/job/{name}?recursive=true")[0], 200)
         wait_for(lambda: name not in self.cluster.units(), 10, "nobody knows it")

@@ -18,6 +18,8 @@ SYSTEMD = os.environ.get("QD_TEST_ENGINE") == "systemd"
 # ./qd unpacks Docker, runc and the registry here (tools/fetch_node_tools.sh).
 NODE_TOOLS = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "build",
                           "node-tools")
+# On a busy machine a write can exceed etcdctl's defaults of 2 s and 5 s.
+ETCDCTL_TIMEOUTS = "--timeout 15s --total-timeout 15s"
 
 
 def has_crashed(log):
@@ -194,8 +196,9 @@ class LocalCluster:
 def etcdctl(endpoint, *words):
     """Runs Debian's etcdctl with the v2 API; its completed process. It asks that member, not any that it finds there: another
     one learns of a write a moment later."""
-    return subprocess.run(["etcdctl", "--no-sync", "--endpoints", endpoint, *words], capture_output=True, text=True,
-                          timeout=20, env={**os.environ, "ETCDCTL_API": "2"}, check=False)
+    return subprocess.run(["etcdctl", "--no-sync", *ETCDCTL_TIMEOUTS.split(), "--endpoints", endpoint, *words],
+                          capture_output=True, text=True, timeout=60, env={**os.environ, "ETCDCTL_API": "2"},
+                          check=False)
 
 
 def put(endpoint, key, value, timeout=8):

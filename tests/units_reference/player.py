@@ -17,7 +17,7 @@ FOLDER = "/etc/systemd/system"
 MARK = os.path.join(FOLDER, "units-reference.conf")
 PROPERTIES = ["Id", "LoadState", "ActiveState", "SubState", "Result", "ExecMainCode", "ExecMainStatus", "NRestarts", "Job"]
 SETTLED = ("active", "inactive", "failed")
-DEADLINE = 15  # seconds for whatever is awaited
+DEADLINE = 40  # seconds for whatever is awaited
 PAUSES = (0.02, 0.05, 0.1, 0.15)  # between two looks
 
 # A daemon that tells its manager when it is up, from its main process.
