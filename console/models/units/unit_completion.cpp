@@ -243,6 +243,9 @@ Suggestions suggestAt(const QString &text, int cursor, const UnitContext &contex
     out.from = cursor - int(begun.size());
     if (begun.startsWith(u'[')) {
         offer(out.items, sections(context), begun);
+        // A complete header is not offered, so that Return starts a new line.
+        if (out.items.size() == 1 && out.items.first().insert == begun)
+            out.items.clear();
         out.to = endOfWord(text, cursor, QStringLiteral("\n"), u']');
     } else {
         offer(out.items, options(place.section), begun);

@@ -61,6 +61,7 @@ private Q_SLOTS:
         QVERIFY(ofTimer.contains(s("[Timer]")));
         QVERIFY(ofTimer.contains(s("[X-Fleet]")));
         QVERIFY(!ofTimer.contains(s("[Service]")));
+        QVERIFY(offered("[Service]|").isEmpty());
     }
 
     void valuesFollowFromTheOption()
