@@ -35,7 +35,7 @@ public:
     QQuickItem *item(const char *name)
     {
         QQuickItem *found = nullptr;
-        (void)QTest::qWaitFor([&] {
+        (void)qd::test::waitFor([&] {
             found = qobject_cast<QQuickItem *>(stage.item(QString::fromLatin1(name)));
             return found != nullptr;
         });
@@ -57,7 +57,7 @@ public:
         QQuickItem *found = item(name);
         if (!found)
             return;
-        (void)QTest::qWaitFor([found] { return found->isEnabled(); });
+        (void)qd::test::waitFor([found] { return found->isEnabled(); });
         (void)window()->grabWindow(); // everything has found its place
         const QPointF middle = found->mapToScene({found->width() / 2, found->height() / 2});
         QTest::mouseClick(window(), Qt::LeftButton, {}, middle.toPoint());
@@ -76,7 +76,7 @@ public:
     bool connected()
     {
         session().connectTo(QStringLiteral("harbour"));
-        return QTest::qWaitFor([this] {
+        return qd::test::waitFor([this] {
             return session().units()->phase() == models::LiveTable::Ready &&
                    session().store()->phase() == models::StoreTree::Ready;
         });
@@ -85,7 +85,7 @@ public:
     /// Waits until a screen reader would find this text.
     bool says(const QString &text)
     {
-        return QTest::qWaitFor([&] { return accessible().contains(text); });
+        return qd::test::waitFor([&] { return accessible().contains(text); });
     }
 
     demo::DemoConnector connector;

@@ -36,7 +36,7 @@ public:
     }
     bool lacks(const QString &text)
     {
-        return QTest::qWaitFor([&] { return !accessible().contains(text); });
+        return qd::test::waitFor([&] { return !accessible().contains(text); });
     }
     QCborValue sent(const QString &method, const QString &field)
     {

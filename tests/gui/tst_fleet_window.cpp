@@ -16,7 +16,7 @@ struct FleetDesk : Desk {
     {
         const bool isThere = connected();
         press(Qt::Key_7, Qt::ControlModifier);
-        return isThere && QTest::qWaitFor([this] { return board().count() > 0; });
+        return isThere && qd::test::waitFor([this] { return board().count() > 0; });
     }
     FleetBoard &board() { return *session().fleet()->board(); }
     QString titleOf(const QString &key)

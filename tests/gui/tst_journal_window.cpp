@@ -26,7 +26,7 @@ struct JournalDesk : Desk {
         for (demo::DemoJournal &journal : journals)
             journal.setRounds(qMax(qint64(1), lines / journals.size() / journal.size() + 1));
         press(Qt::Key_6, Qt::ControlModifier);
-        (void)QTest::qWaitFor([this] { return log.phase() == JournalModel::Ready; });
+        (void)qd::test::waitFor([this] { return log.phase() == JournalModel::Ready; });
     }
     void say(int times, const QString &message = QStringLiteral("tick"))
     {
@@ -123,11 +123,11 @@ private Q_SLOTS:
         JournalDesk desk;
         const int all = desk.log.count();
         desk.press(Qt::Key_Slash);
-        desk.type(QStringLiteral("slow query(\n"));
+        // Every prefix is invalid too: a pause in typing applies what has been typed.
+        desk.type(QStringLiteral("(slow query\n"));
         QVERIFY(desk.says(QStringLiteral("missing closing parenthesis")));
         QCOMPARE(desk.log.count(), all);
-        desk.press(Qt::Key_Backspace);
-        desk.press(Qt::Key_Return);
+        desk.type(QStringLiteral(")\n"));
         QTRY_VERIFY(desk.allSay(QStringLiteral("slow query")));
         QVERIFY(!desk.accessible().contains(QStringLiteral("missing closing parenthesis")));
     }

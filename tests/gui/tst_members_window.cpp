@@ -16,7 +16,7 @@ struct RaftDesk : Desk {
             return false;
         press(Qt::Key_3, Qt::ControlModifier);
         session().raft()->flush();
-        return QTest::qWaitFor([this] { return item("membersPanel") != nullptr; });
+        return qd::test::waitFor([this] { return item("membersPanel") != nullptr; });
     }
     RaftStatus *member(const QString &name)
     {
@@ -35,7 +35,7 @@ struct RaftDesk : Desk {
     bool choose(int row)
     {
         press(Qt::Key_M);
-        if (!QTest::qWaitFor([this] { return item("memberRows")->hasActiveFocus(); }))
+        if (!qd::test::waitFor([this] { return item("memberRows")->hasActiveFocus(); }))
             return false;
         for (int i = 0; i < 3; ++i)
             press(Qt::Key_Up);

@@ -21,7 +21,7 @@ struct NodeDesk : Desk {
             return false;
         press(Qt::Key_Down);
         press(Qt::Key_Return);
-        return QTest::qWaitFor([this] {
+        return qd::test::waitFor([this] {
             engine().units()->flush();
             return engine().units()->phase() == LiveTable::Ready && isShown("nodeUnitTable");
         });
@@ -29,7 +29,7 @@ struct NodeDesk : Desk {
     bool choose(const QString &unit)
     {
         engine().units()->setCurrentKey(unit);
-        return QTest::qWaitFor([this] { return !engine().properties().isEmpty(); });
+        return qd::test::waitFor([this] { return !engine().properties().isEmpty(); });
     }
 };
 

@@ -24,7 +24,7 @@ struct StoreDesk : Desk {
             return false;
         press(Qt::Key_4, Qt::ControlModifier);
         session().store()->goTo(key);
-        return QTest::qWaitFor([&] {
+        return qd::test::waitFor([&] {
             return session().store()->currentKey() == key && item("storeTree")->hasActiveFocus();
         });
     }
@@ -32,7 +32,7 @@ struct StoreDesk : Desk {
     StoreDraft &draft() { return *session().storeDraft(); }
     bool hasFocus(const char *name)
     {
-        return QTest::qWaitFor([&] { return item(name) && item(name)->hasActiveFocus(); });
+        return qd::test::waitFor([&] { return item(name) && item(name)->hasActiveFocus(); });
     }
     /// Mine is typed and saved, theirs came first.
     bool clash()
@@ -44,7 +44,7 @@ struct StoreDesk : Desk {
         type(QStringLiteral("mine"));
         client().setKey(kMotd, "theirs");
         press(Qt::Key_S, Qt::ControlModifier);
-        return QTest::qWaitFor([&] { return isShown("conflictView"); });
+        return qd::test::waitFor([&] { return isShown("conflictView"); });
     }
 };
 

@@ -17,14 +17,14 @@ class TestWindow : public QObject {
         if (!desk.connected())
             return false;
         desk.press(Qt::Key_2, Qt::ControlModifier);
-        return QTest::qWaitFor([&] {
+        return qd::test::waitFor([&] {
             QQuickItem *table = desk.item("unitTable");
             return table && table->hasActiveFocus();
         });
     }
     static bool called(Desk &desk, const char *call)
     {
-        return QTest::qWaitFor(
+        return qd::test::waitFor(
             [&] { return desk.client().calls().contains(QString::fromLatin1(call)); });
     }
 

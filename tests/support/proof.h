@@ -48,6 +48,33 @@ int run(QObject *test, int argc, char **argv);
             return;                                                                                \
     } while (false)
 
+namespace qd::test {
+
+/// The default deadline of a wait. It only detects a hang, so it allows for a busy machine unless
+/// time bounds are enforced.
+inline int defaultWaitMs()
+{
+    return qgetenv("QD_TIME_BOUNDS") == "1" ? 5'000 : 20'000;
+}
+
+/// QTest::qWaitFor() with that deadline.
+template <class Predicate>
+[[nodiscard]] bool waitFor(Predicate predicate)
+{
+    return QTest::qWaitFor(std::move(predicate), defaultWaitMs());
+}
+
+} // namespace qd::test
+
+#undef QTRY_VERIFY
+#define QTRY_VERIFY(statement) QTRY_VERIFY_WITH_TIMEOUT(statement, ::qd::test::defaultWaitMs())
+#undef QTRY_VERIFY2
+#define QTRY_VERIFY2(statement, description)                                                       \
+    QTRY_VERIFY2_WITH_TIMEOUT(statement, description, ::qd::test::defaultWaitMs())
+#undef QTRY_COMPARE
+#define QTRY_COMPARE(actual, expected)                                                             \
+    QTRY_COMPARE_WITH_TIMEOUT(actual, expected, ::qd::test::defaultWaitMs())
+
 #define QD_TEST_MAIN(Class)                                                                        \
     int main(int argc, char **argv)                                                                \
     {                                                                                              \

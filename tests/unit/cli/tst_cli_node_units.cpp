@@ -83,7 +83,7 @@ private Q_SLOTS:
             QCoreApplication::sendPostedEvents(nullptr, QEvent::DeferredDelete); // the last one's
             Shell shell(m_cluster);
             shell.start(words(line));
-            if (!QTest::qWaitFor([&] { return m_cluster->live.contains(s("nodeUnits")); }))
+            if (!qd::test::waitFor([&] { return m_cluster->live.contains(s("nodeUnits")); }))
                 return QString();
             Q_EMIT m_cluster->live.value(s("nodeUnits"))
                 ->reset(
@@ -206,7 +206,7 @@ private Q_SLOTS:
             QCoreApplication::sendPostedEvents(nullptr, QEvent::DeferredDelete); // the last one's
             Shell shell(m_cluster);
             shell.start(words(line));
-            if (!QTest::qWaitFor([&] { return m_cluster->live.contains(s("nodeUnits")); }))
+            if (!qd::test::waitFor([&] { return m_cluster->live.contains(s("nodeUnits")); }))
                 return QStringList();
             NodeUnit unit;
             unit.name = s("a.service");

@@ -35,7 +35,7 @@ class TestEtcd : public QObject {
     {
         const auto link = curl();
         link->ask(method, path, form);
-        if (!QTest::qWaitFor([&] { return link->isDone(); }))
+        if (!qd::test::waitFor([&] { return link->isDone(); }))
             return {0, link->got};
         return {link->status(), link->body()};
     }
@@ -46,7 +46,7 @@ class TestEtcd : public QObject {
         const auto link = curl();
         link->type = "application/json";
         link->ask(method, path, body);
-        if (!QTest::qWaitFor([&] { return link->hasHead(); }))
+        if (!qd::test::waitFor([&] { return link->hasHead(); }))
             return {0, link->got};
         return {link->status(), link->body()};
     }
@@ -513,7 +513,7 @@ private Q_SLOTS:
         const auto staleness = [&](qint64 leaderlessMs) {
             m_store->setLeaderlessMs(leaderlessMs);
             link->ask("GET", "/v2/keys/");
-            return QTest::qWaitFor([&] { return link->isDone(); })
+            return qd::test::waitFor([&] { return link->isDone(); })
                        ? link->field("X-Quarterdeck-Stale")
                        : QByteArray("no answer");
         };
@@ -641,7 +641,7 @@ private Q_SLOTS:
             socket.write(method + " /v2/keys/site?value=1 HTTP/1.1\r\n" + fields + "\r\n\r\n");
             QByteArray got;
             connect(&socket, &QTcpSocket::readyRead, [&] { got += socket.readAll(); });
-            (void)QTest::qWaitFor([&got] { return got.size() > 12; });
+            (void)qd::test::waitFor([&got] { return got.size() > 12; });
             return got.mid(9, 3).toInt();
         };
         const QByteArray own = "Host: 127.0.0.1:2379";
@@ -691,7 +691,7 @@ private Q_SLOTS:
             auto link = std::make_unique<Curl>(service.port());
             link->fields = "Origin: " + origin + "\r\n";
             link->ask(method, "/v2/keys/a", method == "PUT" ? "value=1" : "");
-            (void)QTest::qWaitFor([&link] { return link->isDone(); });
+            (void)qd::test::waitFor([&link] { return link->isDone(); });
             return link;
         };
         const auto written = ask("PUT", "http://page.example");

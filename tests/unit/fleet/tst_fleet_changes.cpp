@@ -34,7 +34,7 @@ sendRequest(const QString &socketPath, const QByteArray &line, const QByteArray 
         "Content-Type: application/json\r\nContent-Length: " + QByteArray::number(body.size()) +
         "\r\n\r\n" + body);
     QByteArray response;
-    const bool ended = QTest::qWaitFor([&] {
+    const bool ended = qd::test::waitFor([&] {
         response += socket.readAll();
         return socket.state() == QLocalSocket::UnconnectedState;
     });

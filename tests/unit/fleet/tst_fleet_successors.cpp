@@ -22,7 +22,7 @@ bool loadsJob(FleetNode &node, const QString &job)
     const QString text = QStringLiteral("[Service]\nType=oneshot\nExecStart=/bin/true\n"
                                         "[X-Fleet]\nRunOnce=true\n");
     return submit(node, job, text) && apply(node, Verb::Load, job) &&
-           QTest::qWaitFor([&] { return node.machine.units.contains(job); });
+           qd::test::waitFor([&] { return node.machine.units.contains(job); });
 }
 
 } // namespace

@@ -63,7 +63,7 @@ struct Fleetd {
     bool start()
     {
         return server->start().has_value() &&
-               QTest::qWaitFor([this] { return !node.service->state().machines().isEmpty(); });
+               qd::test::waitFor([this] { return !node.service->state().machines().isEmpty(); });
     }
     Reply
     ask(const QByteArray &verb, const QByteArray &path, const QByteArray &body = {},
@@ -78,7 +78,7 @@ struct Fleetd {
                  : type + "Content-Length: " + QByteArray::number(body.size()) + "\r\n") +
             "\r\n" + body);
         QByteArray all;
-        const bool whole = QTest::qWaitFor([&] {
+        const bool whole = qd::test::waitFor([&] {
             all += socket.readAll();
             return socket.state() == QLocalSocket::UnconnectedState;
         });

@@ -165,6 +165,13 @@ class TestSystemd1Backend : public QObject {
         m_bus = std::make_unique<PrivateBus>(m_engine.get());
         QVERIFY(m_bus->listen(socket()).has_value());
     }
+    void openBackend(int callMs)
+    {
+        m_backend = std::make_unique<Systemd1Backend>(Systemd1Backend::Setup{
+            socket(), m_folder.filePath(QStringLiteral("units")), 50, callMs});
+        m_backend->open();
+        QTRY_VERIFY(m_backend->isConnected());
+    }
     void tell(const QString &member, const QVariantList &arguments)
     {
         QDBusMessage signal = QDBusMessage::createSignal(
@@ -202,10 +209,7 @@ private Q_SLOTS:
     void init()
     {
         startEngine();
-        m_backend = std::make_unique<Systemd1Backend>(Systemd1Backend::Setup{
-            socket(), m_folder.filePath(QStringLiteral("units")), 50, 2'000});
-        m_backend->open();
-        QTRY_VERIFY(m_backend->isConnected());
+        openBackend(10'000);
     }
     void cleanup()
     {
@@ -463,6 +467,7 @@ private Q_SLOTS:
 
     void anEngineThatDoesNotAnswerIsNoHang()
     {
+        openBackend(2'000);
         m_engine->silent = true;
         const auto late = await<void>([&](auto done) { m_backend->reload(done); });
         QCOMPARE(late.error().code, code::unreachable);

@@ -25,7 +25,7 @@ struct Desk {
     bool opened()
     {
         session.connectTo(kHarbour);
-        return QTest::qWaitFor([this] {
+        return qd::test::waitFor([this] {
             return session.units()->phase() == LiveTable::Ready &&
                    session.store()->phase() == StoreTree::Ready;
         });

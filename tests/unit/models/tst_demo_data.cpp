@@ -33,7 +33,7 @@ QCborMap oneParam(const char *key, const char *value)
 Result<QCborMap> awaitReply(session::Client &client, const char *method, const QCborMap &params)
 {
     const auto future = client.call(QLatin1String(method), params);
-    if (!QTest::qWaitFor([&future] { return future.isFinished(); }))
+    if (!qd::test::waitFor([&future] { return future.isFinished(); }))
         return fail(code::deadline, QStringLiteral("No reply"));
     return future.result();
 }
@@ -52,7 +52,7 @@ QString awaitProbes(session::Client &client, const QCborMap &params)
     QObject::connect(probes.get(), &session::Subscription::failed, [&](const Error &error) {
         outcome = error.code;
     });
-    (void)QTest::qWaitFor([&outcome] { return outcome.has_value(); });
+    (void)qd::test::waitFor([&outcome] { return outcome.has_value(); });
     return outcome.value_or(code::deadline);
 }
 

@@ -25,7 +25,7 @@ struct Desk {
     {
         session.connectTo(QStringLiteral("harbour"));
         session.fleet()->setWatched(true);
-        return QTest::qWaitFor([this] {
+        return qd::test::waitFor([this] {
             return session.units()->phase() == LiveTable::Ready &&
                    session.nodes()->phase() == LiveTable::Ready && board.count() > 0;
         });

@@ -27,9 +27,9 @@ struct Desk {
     bool opened(int node = 0)
     {
         const bool known =
-            QTest::qWaitFor([this] { return session.nodes()->phase() == LiveTable::Ready; });
+            qd::test::waitFor([this] { return session.nodes()->phase() == LiveTable::Ready; });
         engine().setNodeId(session.nodes()->keyAt(node));
-        return known && QTest::qWaitFor([this] {
+        return known && qd::test::waitFor([this] {
                    return engine().units()->phase() == LiveTable::Ready &&
                           engine().jobs()->phase() == LiveTable::Ready;
                });
@@ -37,7 +37,7 @@ struct Desk {
     bool chosen(const QString &unit)
     {
         engine().units()->setCurrentKey(unit);
-        return QTest::qWaitFor([this] { return !engine().properties().isEmpty(); });
+        return qd::test::waitFor([this] { return !engine().properties().isEmpty(); });
     }
 };
 

@@ -36,7 +36,7 @@ class TestStoreTree : public QObject {
         }
         bool isReady()
         {
-            return QTest::qWaitFor([this] { return tree.phase() == StoreTree::Ready; });
+            return qd::test::waitFor([this] { return tree.phase() == StoreTree::Ready; });
         }
     };
 
@@ -167,7 +167,7 @@ private Q_SLOTS:
         QVERIFY(f.isReady());
         const auto shown = [&f](const char *key) {
             f.tree.goTo(QString::fromLatin1(key));
-            (void)QTest::qWaitFor([&] { return f.tree.currentKey() == QLatin1String(key); });
+            (void)qd::test::waitFor([&] { return f.tree.currentKey() == QLatin1String(key); });
             return f.tree.current();
         };
         const QVariantMap json = shown("/config/api/limits");

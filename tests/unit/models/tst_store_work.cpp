@@ -44,7 +44,7 @@ bool isExported(StoreTransfer &model, const QString &path, const QString &folder
 {
     QSignalSpy done(&model, &StoreTransfer::done);
     model.exportTo(path, folder);
-    return QTest::qWaitFor([&done] { return done.count() == 1; });
+    return qd::test::waitFor([&done] { return done.count() == 1; });
 }
 
 } // namespace

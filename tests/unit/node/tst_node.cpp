@@ -2,6 +2,7 @@
 #include "agent/membership/setup.h"
 #include "agent/node/node.h"
 #include "agent/raft/membership.h"
+#include "shared/api/catalog.h"
 #include "shared/security/join_token.h"
 #include "shared/security/pki_folder.h"
 #include "shared/security/verify.h"
@@ -27,7 +28,7 @@ struct Machine {
         config.paths.run = dir.filePath(QStringLiteral("run"));
         config.paths.log = dir.filePath(QStringLiteral("log"));
         config.heartbeatMs = 20;
-        config.electionMs = 200;
+        config.electionMs = 1'000; // also limits a leadership transfer, which waits for syncs
         config.presenceTtl = 5;
     }
     Result<void> up()
@@ -39,7 +40,7 @@ struct Machine {
     {
         bool stopped = false;
         node->stop([&stopped] { stopped = true; });
-        const bool inTime = QTest::qWaitFor([&stopped] { return stopped; }, 5'000);
+        const bool inTime = qd::test::waitFor([&stopped] { return stopped; });
         node.reset();
         return inTime;
     }
@@ -101,8 +102,7 @@ bool together(Machine &one, Machine &two, Machine &three)
             !QTest::qWaitFor([next] { return next->votes(); }, 10'000))
             return false;
     }
-    return QTest::qWaitFor(
-        [&] { return !raft::isJoint(three.node->replica().membership()); }, 5'000);
+    return qd::test::waitFor([&] { return !raft::isJoint(three.node->replica().membership()); });
 }
 
 template <class T, class Start>
@@ -456,7 +456,7 @@ void TestNode::aRemovalThatCostsTheMajorityIsRefused()
     const raft::NodeId lost = three.node->identity().self.id;
     three.node.reset(); // as a crash
     // Two election time-outs without an answer.
-    QTRY_VERIFY_WITH_TIMEOUT(!isReachable(*one.node, lost), 5'000);
+    QTRY_VERIFY(!isReachable(*one.node, lost));
     const auto refused = removed(one, two);
     QCOMPARE(refused.error().code, raft::kQuorumLost);
     QVERIFY(refused.error().message.contains(two.config.name));
@@ -560,5 +560,4 @@ void TestNode::whoAsksForALearnersVoteIsToldHowFarItIs()
 }
 
 QD_TEST_MAIN(TestNode)
-#include "shared/api/catalog.h"
 #include "tst_node.moc"

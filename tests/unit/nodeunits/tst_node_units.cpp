@@ -501,7 +501,7 @@ private Q_SLOTS:
             std::optional<Result<QCborMap>> answer;
             act(engine, QLatin1String(verb), QLatin1String(unit), false,
                 [&answer](const Result<QCborMap> &result) { answer = result; });
-            if (!QTest::qWaitFor([&answer] { return answer.has_value(); }))
+            if (!qd::test::waitFor([&answer] { return answer.has_value(); }))
                 return QString();
             QStringList words;
             for (const QVariant &argument : std::as_const(m_engine->given))

@@ -353,7 +353,7 @@ private Q_SLOTS:
     {
         Limits limits;
         limits.pingMs = 20;
-        limits.deadMs = 700;
+        limits.deadMs = 4'000; // a stall of this process must not reach it
         const auto server = m_cluster.serve(m_methods);
         auto target = m_cluster.target(*server, m_cluster.credentials(personSubject(Role::Viewer)));
         target.limits = limits;
@@ -362,11 +362,11 @@ private Q_SLOTS:
         QSignalSpy closed(line->connection.get(), &Connection::closed);
         // While pings are answered the line lives on; with the socket deaf it is given up.
         QVERIFY(
-            ask(*line->connection, QStringLiteral("keep"), {}, 1'000).error().code ==
+            ask(*line->connection, QStringLiteral("keep"), {}, 4'500).error().code ==
             code::deadline);
         QCOMPARE(closed.size(), 0);
         QObject::disconnect(&line->connection->socket(), &QSslSocket::readyRead, nullptr, nullptr);
-        QTRY_COMPARE(closed.size(), 1);
+        QTRY_COMPARE_WITH_TIMEOUT(closed.size(), 1, 20'000);
     }
 
     void aSilentServerIsGivenUp()

@@ -223,9 +223,9 @@ private Q_SLOTS:
     void waitingIsNoEndlessLoop()
     {
         ScriptLimits limits;
-        limits.turnMs = 200;
+        limits.turnMs = 2'000;
         const Ran ran =
-            run(QStringLiteral("for (let i = 0; i < 6; i++) sleep(80); print('done')"), limits);
+            run(QStringLiteral("for (let i = 0; i < 6; i++) sleep(500); print('done')"), limits);
         QCOMPARE(ran.status, 0);
         QCOMPARE(ran.printed, QStringList({QStringLiteral("done")}));
     }

@@ -236,7 +236,7 @@ void TestUnitsBus::aSignalReachesEveryPeer()
         QTRY_VERIFY_WITH_TIMEOUT(
             (heard += listener->readAllStandardOutput()).contains("member=Rang"), 10'000);
         listener->kill();
-        QVERIFY(QTest::qWaitFor([&] { return listener->state() == QProcess::NotRunning; }, 5000));
+        QVERIFY(qd::test::waitFor([&] { return listener->state() == QProcess::NotRunning; }));
     }
     // The dead are forgotten.
     QTRY_VERIFY(

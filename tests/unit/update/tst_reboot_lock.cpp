@@ -35,7 +35,7 @@ public:
     }
     const Result<T> &operator*()
     {
-        if (!QTest::qWaitFor([this] { return m_result.has_value(); }))
+        if (!qd::test::waitFor([this] { return m_result.has_value(); }))
             qFatal("no answer");
         return *m_result;
     }
