@@ -13,6 +13,8 @@ from qdtest import Case, main, proves, wait_for
 
 EVERYTHING = {"kv": {"read": ["/*"], "write": ["/*"]}}
 FIELDS = ("content-type", "allow", "x-content-type-options")
+# etcdctl gives up after 2 s by default, which a stall can exceed.
+TIMEOUTS = ("--timeout", "15s", "--total-timeout", "15s")
 
 # (method, path, body, user:password). A body is a JSON document, or text as it is.
 BEFORE = [
@@ -213,7 +215,8 @@ class Auth(Case):
 
         def run(address, *words):
             # One member, not any that it finds there: another one hears of the last change a moment later.
-            done = subprocess.run(["etcdctl", "--no-sync", "--endpoints", f"http://{address}:2379", "-u", "root:pw", *words],
+            done = subprocess.run(["etcdctl", "--no-sync", "--endpoints", f"http://{address}:2379", "-u", "root:pw",
+                                   *TIMEOUTS, *words],
                                   capture_output=True, text=True, timeout=20, env=env, check=False)
             return done.returncode, done.stdout, done.stderr.replace(address, "ADDRESS")
 
@@ -241,7 +244,7 @@ class Newcomer(Case):
             self.assertTrue(put(first.endpoint(), f"/much/{number}", "x" * 200_000))
         for words in (("user", "add", "root:pw"), ("auth", "enable"),
                       ("-u", "root:pw", "role", "revoke", "guest", "--path", "/*", "--readwrite")):
-            self.assertEqual(etcdctl(first.endpoint(), *words).returncode, 0, words)
+            self.assertEqual(etcdctl(first.endpoint(), *TIMEOUTS, *words).returncode, 0, words)
         newcomer.join(first).start(await_ready=False)
 
         def answered():
@@ -252,7 +255,7 @@ class Newcomer(Case):
             return status if status != 500 else None  # the store was too long on its way: nobody is let in meanwhile
 
         self.assertEqual(wait_for(answered, 60, "an answer by the newcomer"), 401)
-        root = etcdctl(first.endpoint(), "-u", "root:pw", "ls", "/")
+        root = etcdctl(first.endpoint(), *TIMEOUTS, "-u", "root:pw", "ls", "/")
         self.assertIn("/much", root.stdout)
         self.assertNotIn("/slipped", root.stdout)
 

@@ -11,7 +11,7 @@ import sys
 import urllib.request
 
 from fleet_case import FleetCase
-from local_cluster import call, etcdctl, put
+from local_cluster import call, catch_up, etcdctl, put
 from qdtest import SOURCE, main, proves, wait_for
 
 EXAMPLES = os.path.join(SOURCE, "resources", "units", "sidekick")
@@ -61,6 +61,7 @@ class CaseOne(FleetCase):
         wait_for(lambda: self.registered(at) == set(numbers), seconds, f"records of the nodes {numbers} alone")
 
     def record(self, number, at):
+        catch_up(self.cluster.endpoint(at))
         return json.loads(self.etcdctl(at, "get", self.key(number)).stdout)
 
     def pid(self, number, unit):
@@ -122,6 +123,7 @@ class CaseOne(FleetCase):
         # Its process lives, but all that it answers is 404.
         self.cluster.in_node(number, "mv", f"/run/{server}", "/run/away")
         self.await_records(other)
+        catch_up(self.cluster.endpoint(other))
         self.assertEqual(call(self.cluster.endpoint(other), "GET", f"/v2/keys{self.key(number)}")[0], 404)
         self.cluster.in_node(number, "mv", "/run/away", f"/run/{server}")
         before = self.pid(number, sidekick)

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from bad_disk import BadDisk
 from http_wire import Wire
-from local_cluster import call, get, put
+from local_cluster import call, catch_up, get, put
 from qdtest import Case, main, proves, time_bound, wait_for
 from wires import alone, figures, leaders, mend, own_network, part, wired_members
 
@@ -142,6 +142,7 @@ class CutOff(Case):
         self.assertTrue(wait_for(lambda: put(new.endpoint(), "/life-goes-on", "1"), 10, "a write"))
         decided = time.monotonic() - began  # nobody could end a life before
         for one in others:
+            catch_up(one.endpoint())
             for node in born.values():
                 now = node_of(one, node["key"])
                 self.assertEqual(now["expiration"], node["expiration"])

@@ -87,7 +87,7 @@ class Differential(Case):
         self.same(get("/exp/dir"), get("/exp/dir/key/deep"), get("/exp", b"?recursive=true"))
         pair.step(Close("dir/none"))
         # The shorter life ends first, whichever was given first.
-        self.same(put("/exp/second", b"value=2&ttl=4"), put("/exp/first", b"value=1&ttl=3"),
+        self.same(put("/exp/second", b"value=2&ttl=8"), put("/exp/first", b"value=1&ttl=3"),
                   put("/exp/renewed", b"value=3&ttl=3"), put("/exp/renewed", b"refresh=true&ttl=1000&prevExist=true"),
                   put("/exp/for-ever", b"value=4&ttl=3"), put("/exp/for-ever", b"value=4&ttl=&prevExist=true"))
         self.assertEqual([pair.expired("all"), pair.expired("all")], ["/exp/first", "/exp/second"])

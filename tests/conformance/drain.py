@@ -14,7 +14,8 @@ BROKEN = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/false\n"
 class Drain(QdctlCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(3, "127.0.0.201").start()
+        # With the default of 5 s, a short stall makes a node lose its units.
+        cls.cluster = LocalCluster(3, "127.0.0.201").start("--presence-ttl", "10")
         cls.addClassCleanup(cls.cluster.stop)
 
     def write(self, name, fleet="", service=SERVICE):

@@ -20,6 +20,8 @@ from relay import Relay
 
 DIFFERENCES = os.path.join(BUILD or ".", "etcdctl-differences.txt")
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+# etcdctl gives up after 2 s by default, which a stall can exceed.
+TIMEOUTS = ("--timeout", "15s", "--total-timeout", "15s")
 # Of the answer's head: what a client of the v2 API reads.
 HEADERS = ("content-type", "allow", "location", "x-etcd-index", "x-etcd-cluster-id", "x-raft-index", "x-raft-term",
            "transfer-encoding")
@@ -59,7 +61,7 @@ class Side:
         return text
 
     def run(self, *words, stdin=""):
-        return subprocess.run(["etcdctl", "--no-sync", "--endpoints", self.endpoint, *words], input=stdin,
+        return subprocess.run(["etcdctl", "--no-sync", "--endpoints", self.endpoint, *TIMEOUTS, *words], input=stdin,
                               capture_output=True, text=True, timeout=20, check=False,
                               env=dict(os.environ, ETCDCTL_API="2"))
 

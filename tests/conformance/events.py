@@ -4,7 +4,7 @@ import json
 import os
 import urllib.request
 
-from local_cluster import LocalCluster, call
+from local_cluster import LocalCluster, call, catch_up
 from qdctl_case import DONE, FAILED, USAGE, Background, QdctlCase
 from qdtest import main, proves, wait_for
 
@@ -14,7 +14,8 @@ SECRET = "hunter2"
 class Events(QdctlCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(3, "127.0.0.141").start()
+        # With the default of 5 s, a short stall makes a node lose its units.
+        cls.cluster = LocalCluster(3, "127.0.0.141").start("--presence-ttl", "10")
 
     @classmethod
     def tearDownClass(cls):
@@ -135,12 +136,16 @@ class Events(QdctlCase):
         if self.cluster.await_leader() != lost:
             self.expect(DONE, "raft", "transfer", home)
         wait_for(lambda: self.rows("events", "--kind", "leader", "--node", home) or lost == 1, 15, "the transfer")
+        for number in (1, 2, 3):  # reading the log writes the records that this node still has queued
+            self.stored("audit", config=self.at(number))
+        catch_up(self.cluster.endpoint(lost))
         before = {log: self.stored(log, config=self.at(lost)) for log in ("events", "audit")}
         self.cluster.crash(lost)
         moved, = self.stored("events", "--kind", "unit.moved", "--subject", "quiet", config=other)
         self.assertIn(f"from {home} to ", moved["message"])
         self.cluster.start_node(lost)
         self.stored("events", "--kind", "node.back", "--node", home, config=other)
+        catch_up(self.cluster.endpoint(lost))
         for config in (other, self.at(lost)):
             events = self.stored("events", config=config)
             new = [row for row in events if row not in before["events"]]

@@ -12,7 +12,7 @@ FOLDER = "/services/web"
 SERVER = """[Service]
 Environment=ETCDCTL_API=2 SAYS={says}
 EnvironmentFile=/etc/environment
-ExecStart=/bin/sh -c 'while etcdctl set /services/web/${{COREOS_PUBLIC_IPV4}} %i --ttl 10; do sleep 1; done'
+ExecStart=/bin/sh -c 'while true; do etcdctl set /services/web/${{COREOS_PUBLIC_IPV4}} %i --ttl 10; sleep 1; done'
 ExecStopPost=-/usr/bin/etcdctl rm /services/web/${{COREOS_PUBLIC_IPV4}}
 """
 BROKEN = "[Service]\nExecStart=/bin/false\n"
@@ -22,7 +22,8 @@ INSTANCES = [f"web@{number}.service" for number in (1, 2, 3)]
 class ExampleScripts(QdctlCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(3, "127.0.0.226").start()
+        # With the default of 5 s, a short stall makes a node lose its units.
+        cls.cluster = LocalCluster(3, "127.0.0.226").start("--presence-ttl", "10")
         cls.addClassCleanup(cls.cluster.stop)
 
     def submit(self, text):

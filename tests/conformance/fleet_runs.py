@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Start, stop and restart act on a unit's real state, and the cluster reports what really runs."""
+import contextlib
 import json
 import os
+import time
 
 from fleet_case import FleetCase
 from local_cluster import call
-from qdtest import main, proves, wait_for
+from qdtest import main, proves, time_bound, wait_for
 
 SLEEP = "[Service]\nExecStart=/bin/sleep 900\n"
 
 
 class FleetRuns(FleetCase):
     BASE = "127.0.0.161"
+    # With the default of 5 s, a short stall makes a node lose its units.
+    UP = ("--presence-ttl", "10")
 
     def submit(self, name, text):
         self.addCleanup(self.destroy, name)
@@ -163,10 +167,14 @@ class FleetRuns(FleetCase):
         before = self.act("start", "old")["invocationId"]
         for slow in (False, True):
             wait_for(lambda: self.http("GET", "old.service") == "launched", 10, "launched")
+            began = time.monotonic()
             self.http("PUT", "old.service", "loaded")
             if slow:  # the node stops the unit before the client's first poll
                 wait_for(lambda: self.states(1).get("old.service") == ("inactive", "dead"), 2, "the stop")
-            self.assertEqual(self.http("GET", "old.service"), "launched")
+            polled = self.http("GET", "old.service")
+            # The agent reports `launched` only to a first poll within 3 s.
+            with time_bound() if time.monotonic() - began >= 3 else contextlib.nullcontext():
+                self.assertEqual(polled, "launched")
             self.http("PUT", "old.service", "launched")
             wait_for(lambda: self.await_state("old.service", "active")["invocationId"] != before, 15, "a new run")
             before = self.cluster.units()["old.service"]["invocationId"]

@@ -10,7 +10,7 @@ from qdtest import Case, main, proves, wait_for
 from small_disk import SmallDisk, own_mounts
 
 SLEEP = "[Service]\nExecStart=/bin/sleep 900\n"
-PRESENCE_TTL = 5  # of a local cluster; also the TTL of leases
+PRESENCE_TTL = 10  # also the TTL of leases; with the default of 5 s, a short stall ends a lease
 
 
 class FleetStorage(Case):
@@ -46,7 +46,7 @@ class FleetStorage(Case):
         for disk in disks:
             self.addCleanup(disk.unmount)
         self.addCleanup(self.cluster.local, "down")
-        self.cluster.start()
+        self.cluster.start("--presence-ttl", str(PRESENCE_TTL))
         names = ("plain.service", "single.service")
         self.launch("plain.service")
         self.launch("single.service", SLEEP + "[X-Fleet]\nSingleInstance=true\n")
@@ -68,7 +68,7 @@ class FleetStorage(Case):
 
     @proves()
     def test_a_restored_backup_starts_units_only_on_request(self):
-        self.cluster = LocalCluster(1, "127.0.0.175").start()
+        self.cluster = LocalCluster(1, "127.0.0.175").start("--presence-ttl", str(PRESENCE_TTL))
         self.addCleanup(self.cluster.stop)
         names = ("plain.service", "single.service", "all.service")
         for name, options in zip(names, ("", "SingleInstance=true\n", "Global=true\n")):

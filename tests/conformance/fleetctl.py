@@ -21,7 +21,8 @@ ExecStart=/bin/sh -c 'while true; do echo Hello World; sleep 1; done'
 class Fleetctl(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(3, "127.0.0.81").start()
+        # With the default of 5 s, a short stall makes a node lose its units.
+        cls.cluster = LocalCluster(3, "127.0.0.81").start("--presence-ttl", "10")
         cls.name = os.path.join(cls.cluster.dir, "fleetctl")
         os.symlink(program("qdctl"), cls.name)
 

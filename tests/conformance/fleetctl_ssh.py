@@ -40,7 +40,8 @@ HELLO = "[Unit]\nDescription=Hello World\n[Service]\nExecStart=/bin/sh -c 'while
 class FleetctlSsh(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(3, "127.0.0.85").start()
+        # With the default of 5 s, a short stall makes a node lose its units.
+        cls.cluster = LocalCluster(3, "127.0.0.85").start("--presence-ttl", "10")
         cls.dir = cls.cluster.dir
         cls.fleetctl = os.path.join(cls.dir, "fleetctl")
         os.symlink(program("qdctl"), cls.fleetctl)

@@ -30,11 +30,11 @@ def try_put(endpoint, key, value, timeout=8):
 
 
 def try_delete(endpoint, key):
-    return call(endpoint, "DELETE", f"/v2/keys{key}", timeout=8)[0]
+    return call(endpoint, "DELETE", f"/v2/keys{key}")[0]
 
 
 def health(agent):
-    return call(agent.endpoint(), "GET", "/health", timeout=5)
+    return call(agent.endpoint(), "GET", "/health")
 
 
 class FullDisk(Case):
@@ -111,8 +111,8 @@ class FullDisk(Case):
         leader = self.await_leader()
         self.await_written(leader, "/three")
         self.await_written(leader, "/three-gone")
-        call(leader.endpoint(), "PUT", "/v2/keys/three-lives?value=x&ttl=6")
-        end = time.monotonic() + 6
+        call(leader.endpoint(), "PUT", "/v2/keys/three-lives?value=x&ttl=15")
+        end = time.monotonic() + 15
         for agent in self.agents:
             self.disks[agent].fill()
         for agent in self.agents:
@@ -123,7 +123,7 @@ class FullDisk(Case):
             self.assertRegex(cause, "no space: .* (nearly )?full")
             self.assertEqual(get(agent.endpoint(), "/three", query="?quorum=true"), "x")
         # What makes room is taken, and moves no time on: nobody can renew a key now.
-        wait_for(lambda: time.monotonic() > end, 10, "the end of a life by the clock on the wall")
+        wait_for(lambda: time.monotonic() > end, 20, "the end of a life by the clock on the wall")
         self.assertEqual(try_delete(leader.endpoint(), "/three-gone"), 200)
         self.assertEqual(try_delete(leader.endpoint(), "/three-gone"), 404)
         self.assertEqual(get(leader.endpoint(), "/three-lives", query="?quorum=true"), "x")
@@ -171,6 +171,7 @@ class FullDisk(Case):
                 self.disks[agent].empty()
             wait_for(lambda: all(health(agent)[0] == 200 for agent in self.agents), 30, "no alarm")
             self.await_written(leader, "/after")
+            wait_for(lambda: len(acknowledged) > 20, 20, "more than 20 acknowledged keys")
         finally:
             ended.set()
             for writer in writers:

@@ -48,7 +48,7 @@ class ImageDistribution(Case):
         first.kill()
         [layer] = second.store.glob(f"content/*/blobs/sha256/{sample_images.sha256(new.layers[0])}")
         layer.write_bytes(new.layers[0].replace(b"new", b"bad"))
-        third.start()
+        third.start().await_health()
         wait_for(lambda: "does not match its digest" in third.rows().get("web:latest", {}).get("message", ""), 40,
                  "the damaged copy is refused")
         self.assertEqual(third.ready(), {})

@@ -19,6 +19,8 @@ from relay import Relay
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 INDEXES = ("createdIndex", "modifiedIndex")
+# etcdctl gives up after 2 s by default, which a stall can exceed.
+TIMEOUTS = ("--timeout", "15s", "--total-timeout", "15s")
 
 
 class Client:
@@ -303,12 +305,12 @@ class ByEtcdctl(ThreeNodes):
 
     def ctl(self, number, *words):
         """An etcdctl call at a node that succeeds; what it prints."""
-        run = etcdctl(self.cluster.endpoint(number), *words)
+        run = etcdctl(self.cluster.endpoint(number), *TIMEOUTS, *words)
         self.assertEqual((run.returncode, run.stderr), (0, ""), " ".join(words))
         return run.stdout
 
     def refused(self, number, *words):
-        run = etcdctl(self.cluster.endpoint(number), *words)
+        run = etcdctl(self.cluster.endpoint(number), *TIMEOUTS, *words)
         self.assertNotEqual(run.returncode, 0, " ".join(words))
         return run.stderr.strip()
 

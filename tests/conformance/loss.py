@@ -171,7 +171,13 @@ class Loss(Case):
         def health():
             return [plain(etcdctl(endpoint, "cluster-health").stdout, known) for endpoint, known in zip(keepers, addresses)]
 
-        everybody = health()
+        def await_verdict(verdict):
+            def sample():
+                told = health()
+                return told if all(verdict in each for each in told) else None
+            return wait_for(sample, 20, verdict)
+
+        everybody = await_verdict("cluster is healthy")
         self.assertIn("cluster is healthy", everybody[0])
         self.assertEqual(*everybody)
         # etcdctl of that time said "healthy" and "unhealthy"; Debian's has words of its own.
@@ -180,8 +186,7 @@ class Loss(Case):
             member.kill()
             oracle.processes[number].kill()
             oracle.processes[number].wait()
-            wait_for(lambda v=verdict: all(v in told for told in health()), 20, verdict)
-            told = health()
+            told = await_verdict(verdict)
             self.assertEqual(*told)
             self.assertIn(f"member ID is unreachable: [http://ADDRESS{2 if member is first else 3}:2379] are all unreachable",
                           told[0])
