@@ -12,12 +12,13 @@ import pathlib
 import signal
 import socket
 import struct
+import subprocess
 import threading
 import time
 
 import dns_server
 import qdtest
-from kube_case import IDLE, KubeCase, container, manifest, pod, service
+from kube_case import IDLE, KubeCase, container, manifest, path_of, pod, service
 from local_cluster import put
 from network_namespaces import Namespace, NewNamespace, node_namespace
 from qdtest import proves, time_bound, wait_for
@@ -306,6 +307,22 @@ class Services(KubeCase):
         wait_for(lambda: "services.repaired" in self.cluster.ctl("events", "--json").stdout, 20, "an event")
         self.assertNotIn("Cannot update the rules", self.cluster.agent_log(1) + self.cluster.agent_log(2))
         self.assertNotIn("Another program", self.cluster.agent_log(2))
+
+        # While another process owns the table, every update fails.
+        with subprocess.Popen([*self.nodes[1].enter, "nft", "--interactive"], stdin=subprocess.PIPE,
+                              stdout=subprocess.DEVNULL, bufsize=0) as owner:
+            owner.stdin.write(b"delete table ip quarterdeck; add table ip quarterdeck { flags owner; }\n")
+            wait_for(lambda: "services.failed" in self.cluster.ctl("events", "--json").stdout, 20, "an event")
+            self.route("restored", "b")
+        self.reaches(self.pods["a"], address, "b")
+
+    @proves()
+    def test_unsupported_fields(self):
+        def create(**spec):
+            return self.api.request("POST", path_of("Service"), service("unsupported", **spec), dryRun="All")
+        self.assertEqual(create(type="NodePort").warnings, [])
+        self.assertIn("no load balancer", create(type="LoadBalancer").warnings[0])
+        self.assertEqual(create(type="LoadBalancer", loadBalancerSourceRanges=["192.0.2.0/24"]).code, 422)
 
     @proves()
     def test_z_rules_outlast_a_restart_without_quorum(self):
