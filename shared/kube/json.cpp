@@ -86,6 +86,16 @@ StringMap stringMapAt(const QJsonObject &object, std::string_view path)
     return result;
 }
 
+QString annotationOf(const QJsonObject &object, const QString &key)
+{
+    return objectAt(object, "metadata.annotations").value(key).toString();
+}
+
+qint64 durationAt(const QJsonObject &object, std::string_view path, qint64 fallbackSeconds)
+{
+    return std::clamp<qint64>(integerAt(object, path, fallbackSeconds), 0, INT_MAX) * 1000;
+}
+
 void setAt(QJsonObject &object, std::string_view path, const QJsonValue &value)
 {
     const size_t dot = path.find('.');

@@ -25,6 +25,9 @@ QJsonArray arrayAt(const QJsonObject &object, std::string_view path);
 QList<QJsonObject> objectsAt(const QJsonObject &object, std::string_view path);
 QStringList stringsAt(const QJsonObject &object, std::string_view path);
 StringMap stringMapAt(const QJsonObject &object, std::string_view path);
+QString annotationOf(const QJsonObject &object, const QString &key);
+/// A field in seconds, as milliseconds. Saturates at 68 years.
+qint64 durationAt(const QJsonObject &object, std::string_view path, qint64 fallbackSeconds = 0);
 
 /// Creates the missing parents. An undefined value removes the field.
 void setAt(QJsonObject &object, std::string_view path, const QJsonValue &value);

@@ -72,6 +72,7 @@ class KubeApi(KubeCase):
         one = manifest("ConfigMap", "errors")
         self.assert_status(request("GET", path_of("Pod", "none")), 404, "NotFound", 'pods "none" not found')
         self.assert_status(request("GET", "/apis/apps/v1/statefulsets"), 404, "NotFound")
+        self.assertEqual(request("GET", path_of("Pod", "none", subresource="ephemeralcontainers")).body["details"], {})
         self.assert_status(request("GET", MAPS + "/..%2F..%2Fsecrets"), 400, "BadRequest")
         self.assert_status(request("POST", "/api/v1/configmaps", one), 405, "MethodNotAllowed")
         self.assert_status(request("POST", MAPS, b"{"), 400, "BadRequest")

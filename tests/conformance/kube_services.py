@@ -381,7 +381,7 @@ class Services(KubeCase):
 
     @proves()
     def test_dns_serves_only_the_node(self):
-        name, listener = "kubernetes.default.svc.cluster.local", (self.cluster.node_ips[1], 10053)
+        name, listener = "kubernetes.default.svc.cluster.local", (self.cluster.node_ips[1], 753)
         self.resolves(name, ["10.100.0.1"], space=self.pods["c"])
         self.assertEqual(resolve(self.pods["c"], name, server=listener), (NOERROR, ["10.100.0.1"]))
         outsider = self.outsider()

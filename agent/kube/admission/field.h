@@ -66,6 +66,7 @@ bool isConfigKey(const QString &text);
 
 void checkMetadata(Kind kind, const Field &metadata);
 void checkLabelsAndAnnotations(const Field &metadata);
+void checkPodAnnotations(const Field &annotations);
 void checkPodSpec(const Field &spec);
 void checkPodUpdate(const Field &spec, const QJsonObject &previous);
 /// `previous` is the previous spec, or empty for a new object.

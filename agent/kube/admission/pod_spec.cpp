@@ -10,6 +10,8 @@ namespace qd::kube::admission {
 namespace {
 
 constexpr qint64 kMaxUserId = std::numeric_limits<qint32>::max();
+/// runc cannot start a container in less.
+constexpr qint64 kMinMemoryLimit = 6 << 20;
 
 /// What must be unique, or must exist, across the containers of a pod.
 struct PodNames {
@@ -99,8 +101,11 @@ void checkVolume(const Field &volume, PodNames &names)
             checkVolumeFiles(source[type]);
     }
     volume["projected.defaultMode"].expectBetween(0, 0777);
-    if (milliOf(volume["emptyDir.sizeLimit"].value()) < 0)
-        volume["emptyDir.sizeLimit"].invalid("must not be negative");
+    const Field sizeLimit = volume["emptyDir.sizeLimit"];
+    if (milliOf(sizeLimit.value()) < 0)
+        sizeLimit.invalid("must not be negative");
+    else if (sizeLimit.isPresent() && volume["emptyDir.medium"].text() != "Memory")
+        sizeLimit.warn("ignored: only the medium Memory can be limited");
 }
 
 void checkContainerPorts(const Field &ports, PodNames &names)
@@ -180,6 +185,9 @@ void checkResources(const Field &resources)
                 quantity.invalid("must be greater than or equal to 0");
         }
     }
+    const Field memory = resources["limits.memory"];
+    if (const qint64 bytes = unitsOf(memory.value()); bytes > 0 && bytes < kMinMemoryLimit)
+        memory.invalid("must be at least " + formatBytes(kMinMemoryLimit));
     for (const auto &[name, request] : resources["requests"].entries()) {
         const QJsonValue limit = resources["limits"].value()[name];
         if (limit.isString() && milliOf(request.value()) > milliOf(limit))
@@ -338,6 +346,18 @@ QJsonObject withoutMutableFields(QJsonObject spec)
 }
 
 } // namespace
+
+void checkPodAnnotations(const Field &annotations)
+{
+    for (const auto &[key, annotation] : annotations.entries()) {
+        const bool isAppArmor = key.startsWith("container.apparmor.security.beta.kubernetes.io/");
+        const bool isSeccomp = key.contains("seccomp.security.alpha.kubernetes.io/");
+        if (isAppArmor && annotation.text() != "unconfined")
+            annotation.forbidden("not supported: containers get no AppArmor profile");
+        else if (isSeccomp)
+            annotation.warn("ignored: use securityContext.seccompProfile");
+    }
+}
 
 void checkPodSpec(const Field &spec)
 {

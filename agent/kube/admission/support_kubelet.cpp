@@ -83,7 +83,6 @@ UnsupportedFields unsupportedByKubelet()
         {"volumes[].projected.sources[].clusterTrustBundle", warn, noCertificates},
         {"volumes[].projected.sources[].podCertificate", warn, noCertificates},
         {"volumes[].emptyDir.medium", warn, noHugePages, {"Memory"}},
-        {"volumes[].emptyDir.sizeLimit", warn, "unless the medium is Memory"},
         {"ephemeralContainers", warn, "ephemeral containers are not run"},
         {"shareProcessNamespace", warn, "each container has its own PID namespace", {false}},
         {"hostnameOverride", warn, "use hostname and subdomain"},

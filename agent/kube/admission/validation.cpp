@@ -91,6 +91,7 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
     case Kind::Pod:
         if (!previous.isEmpty())
             checkPodUpdate(spec, previousSpec);
+        checkPodAnnotations(object["metadata.annotations"]);
         return checkPodSpec(spec);
     case Kind::ReplicationController:
     case Kind::ReplicaSet:

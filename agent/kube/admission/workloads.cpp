@@ -86,6 +86,7 @@ void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous)
     if (!previous.isEmpty() && kind != Kind::ReplicationController)
         spec["selector"].expectUnchanged(valueAt(previous, "selector"));
     checkLabelsAndAnnotations(spec["template.metadata"]);
+    checkPodAnnotations(spec["template.metadata.annotations"]);
     checkPodSpec(spec["template.spec"]);
     static const UnsupportedFields unsupported = unsupportedInWorkloads();
     spec.expectSupported(unsupported);

@@ -31,11 +31,6 @@ QString controllerName(const QJsonObject &controller)
     return stringAt(controller, "metadata.name");
 }
 
-QString annotationOf(const QJsonObject &controller, const char *key)
-{
-    return objectAt(controller, "metadata.annotations").value(key).toString();
-}
-
 void annotate(QJsonObject &controller, const char *key, const QJsonValue &value)
 {
     setEntry(controller, "metadata.annotations", key, value);
@@ -142,7 +137,7 @@ Result<UpdateStep> firstStep(const RollingUpdate &update, const QJsonObject &old
 {
     if (old.isEmpty() || isBeingDeleted(old))
         return fail(code::notFound, "replicationcontrollers \"" + update.oldName + "\" not found");
-    if (const QString source = annotationOf(old, kSourceId); !source.isEmpty()) {
+    if (const QString source = kube::annotationOf(old, kSourceId); !source.isEmpty()) {
         return fail(
             code::conflict, QStringLiteral("%1 is the target of an unfinished update of %2")
                                 .arg(update.oldName, source.section(u':', 0, 0)));
@@ -218,7 +213,7 @@ UpdateStep beginRename(QJsonObject old, const QJsonObject &next)
     selectLabel(old, kRenaming, "true");
     annotate(old, kRenaming, controllerName(next));
     annotate(old, kDesiredReplicas, QString::number(integerAt(next, "spec.replicas")));
-    annotate(old, kRequestHash, annotationOf(next, kRequestHash));
+    annotate(old, kRequestHash, kube::annotationOf(next, kRequestHash));
     return {
         Action::Replace, old,
         "Update succeeded. Renaming " + controllerName(next) + " to " + controllerName(old)};
@@ -231,7 +226,7 @@ UpdateStep continueRename(QJsonObject old, const QJsonObject &next)
     if (!next.isEmpty())
         return {Action::DeleteKeepingPods, next, {}};
     selectLabel(old, kRenaming, QJsonValue::Undefined);
-    setAt(old, "spec.replicas", annotationOf(old, kDesiredReplicas).toInt());
+    setAt(old, "spec.replicas", kube::annotationOf(old, kDesiredReplicas).toInt());
     return {Action::Replace, withoutUpdateAnnotations(old), {}, false, controllerName(old)};
 }
 
@@ -244,15 +239,16 @@ UpdateStep rollStep(const RollingUpdate &update, const QJsonObject &old, const Q
         if (!reason.isEmpty())
             return {Action::Wait, {}, reason};
     }
-    const int original = annotationOf(next, kOriginalReplicas).toInt();
-    const int desired = update.rollback ? original : annotationOf(next, kDesiredReplicas).toInt();
+    const int original = kube::annotationOf(next, kOriginalReplicas).toInt();
+    const int desired =
+        update.rollback ? original : kube::annotationOf(next, kDesiredReplicas).toInt();
     if (const auto step = scaleStep(from, to, original, desired))
         return *step;
     if (update.rollback)
         return {
             Action::Delete, next, "Rollback succeeded. Deleting " + controllerName(next), false,
             update.oldName};
-    if (!annotationOf(next, kKeepsName).isEmpty())
+    if (!kube::annotationOf(next, kKeepsName).isEmpty())
         return beginRename(old, next);
     return {Action::Delete, old, "Update succeeded. Deleting " + update.oldName};
 }
@@ -263,13 +259,13 @@ QString updateInProgress(const QString &oldName, const QList<QJsonObject> &contr
 {
     const QJsonObject old = findController(controllers, oldName);
     for (const QJsonObject &controller : controllers) {
-        const QString source = annotationOf(controller, kSourceId);
+        const QString source = kube::annotationOf(controller, kSourceId);
         const bool matches =
             old.isEmpty() ? source.startsWith(oldName + u':') : source == sourceIdOf(old);
         if (matches && !isBeingDeleted(controller))
             return controllerName(controller);
     }
-    return annotationOf(old, kRenaming);
+    return kube::annotationOf(old, kRenaming);
 }
 
 Result<UpdateStep>
@@ -280,7 +276,7 @@ nextUpdateStep(const RollingUpdate &update, const QList<QJsonObject> &controller
     if (nextName.isEmpty())
         return firstStep(update, old);
     const QJsonObject next = findController(controllers, nextName);
-    const bool isRenaming = !annotationOf(old, kRenaming).isEmpty();
+    const bool isRenaming = !kube::annotationOf(old, kRenaming).isEmpty();
     const bool isOldGone = old.isEmpty() || isBeingDeleted(old);
     if (update.rollback && (isRenaming || isOldGone)) {
         return fail(
@@ -288,7 +284,7 @@ nextUpdateStep(const RollingUpdate &update, const QList<QJsonObject> &controller
                                 " is gone. Repeat the update's command to finish it");
     }
     if (!update.rollback &&
-        annotationOf(isRenaming ? old : next, kRequestHash) != requestHashOf(update)) {
+        kube::annotationOf(isRenaming ? old : next, kRequestHash) != requestHashOf(update)) {
         return fail(
             code::conflict,
             QStringLiteral("A different update of %1, to %2, is in progress. Repeat its command to "
@@ -301,7 +297,7 @@ nextUpdateStep(const RollingUpdate &update, const QList<QJsonObject> &controller
         return rollStep(update, old, next);
     // The old controller is gone early if a user has deleted it.
     QJsonObject finished = withoutUpdateAnnotations(next);
-    setAt(finished, "spec.replicas", annotationOf(next, kDesiredReplicas).toInt());
+    setAt(finished, "spec.replicas", kube::annotationOf(next, kDesiredReplicas).toInt());
     return UpdateStep{Action::Replace, finished, {}, false, nextName};
 }
 

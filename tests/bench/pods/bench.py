@@ -33,7 +33,8 @@ START = "pod Ready, median ms"
 ENDPOINT = "endpoint change, median ms"
 FAILOVER = "pods of a crashed node Ready again, s"
 TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=5), LIST_CPU: Target(times=2),
-           GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200), FAILOVER: Target(most=15)}
+           LIST_WALL: Target(times=2), GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200),
+           FAILOVER: Target(most=15)}
 SETTLE_SECONDS = 5
 
 

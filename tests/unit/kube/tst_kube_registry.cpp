@@ -89,9 +89,15 @@ private Q_SLOTS:
         const auto container = [](const char *fields) {
             return "spec: {containers: [{name: a, image: b, " + QByteArray(fields) + "}]}";
         };
+        const QByteArray appArmor = "container.apparmor.security.beta.kubernetes.io/a";
         const QByteArray pods = "template: {metadata: {labels: {a: b}}, " + kPlainPod + "}";
         const QList<std::tuple<Kind, QByteArray, QString>> cases{
             {Kind::Pod, "spec: {}", "spec.containers"},
+            {Kind::Pod, container("resources: {limits: {memory: 4Mi}}"),
+             "spec.containers[0].resources.limits.memory"},
+            {Kind::Pod,
+             kPlainPod + "\nmetadata: {annotations: {" + appArmor + ": localhost/strict}}",
+             "metadata.annotations[" + appArmor + "]"},
             {Kind::Pod, "spec: {containers: [{name: A, image: b}]}", "spec.containers[0].name"},
             {Kind::Pod, "spec: {containers: [{name: a}]}", "spec.containers[0].image"},
             {Kind::Pod, container("ports: [{containerPort: 70000}]"),
@@ -145,6 +151,14 @@ private Q_SLOTS:
             named("b", "spec: {runtimeClassName: gvisor, containers: [{name: a, image: b}]}"));
         QCOMPARE(firstInvalidField(refused), "spec.runtimeClassName");
         QCOMPARE(servers.create(Kind::Pod, named("c", kPlainPod)).value().warnings, QStringList());
+        const auto limited = servers.create(
+            Kind::Pod, named(
+                           "d", "spec: {containers: [{name: a, image: b}], volumes: [{name: a, "
+                                "emptyDir: {sizeLimit: 1Mi}},"
+                                " {name: b, emptyDir: {medium: Memory, sizeLimit: 1Mi}}]}"));
+        QCOMPARE(limited.value().warnings.size(), 1);
+        QVERIFY(
+            limited->warnings.first().startsWith("spec.volumes[0].emptyDir.sizeLimit: ignored"));
     }
 
     void updatesKeepSpecAndStatusApart()

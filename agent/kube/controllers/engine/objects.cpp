@@ -10,19 +10,9 @@ qint64 generationOf(const Object &object)
     return integerAt(object.json, "metadata.generation");
 }
 
-QString annotationOf(const QJsonObject &object, const QString &key)
-{
-    return objectAt(object, "metadata.annotations").value(key).toString();
-}
-
 qint64 timeAt(const QJsonObject &object, std::string_view path)
 {
     return parseTime(stringAt(object, path)).value_or(0);
-}
-
-qint64 durationAt(const QJsonObject &object, std::string_view path)
-{
-    return std::clamp<qint64>(integerAt(object, path), 0, INT_MAX) * 1000;
 }
 
 qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp)

@@ -11,11 +11,8 @@ inline const QString kForegroundFinalizer = QStringLiteral("foregroundDeletion")
 inline const QString kOrphanFinalizer = QStringLiteral("orphan");
 
 qint64 generationOf(const Object &object);
-QString annotationOf(const QJsonObject &object, const QString &key);
 /// 0 if the field is missing.
 qint64 timeAt(const QJsonObject &object, std::string_view path);
-/// A field in seconds, as milliseconds. Saturates at 68 years.
-qint64 durationAt(const QJsonObject &object, std::string_view path);
 /// A number, or a percentage of `total`.
 qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp);
 

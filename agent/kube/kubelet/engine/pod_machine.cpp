@@ -11,8 +11,6 @@ namespace {
 using ActionType = Action::Type;
 
 constexpr qint64 kFirstRetryMs = 1'000;
-/// Bounds durations from a spec, so that the arithmetic cannot overflow.
-constexpr qint64 kMaxSpecSeconds = 1'000'000'000;
 
 struct ProbeKind {
     const char *field;
@@ -21,11 +19,6 @@ struct ProbeKind {
 /// By Action::Type.
 constexpr ProbeKind kProbeKinds[] = {
     {"startupProbe", "Startup"}, {"livenessProbe", "Liveness"}, {"readinessProbe", "Readiness"}};
-
-qint64 durationAt(const QJsonObject &object, std::string_view path, qint64 fallbackSeconds)
-{
-    return std::clamp<qint64>(integerAt(object, path, fallbackSeconds), 0, kMaxSpecSeconds) * 1000;
-}
 
 qint64 backOffMs(qint64 firstMs, int failures)
 {

@@ -13,11 +13,6 @@ const QString kApiPortAnnotation = QStringLiteral("quarterdeck/api-port");
 /// The keys of the labels that come from fleet's metadata.
 const QString kMetadataAnnotation = QStringLiteral("quarterdeck/metadata-labels");
 
-QString annotationOf(const QJsonObject &node, const QString &key)
-{
-    return objectAt(node, "metadata.annotations").value(key).toString();
-}
-
 /// An empty value removes the annotation.
 void annotate(QJsonObject &node, const QString &key, const QString &value)
 {

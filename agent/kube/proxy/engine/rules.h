@@ -8,7 +8,9 @@ namespace qd::kube::proxy {
 
 inline constexpr char kTableName[] = "quarterdeck";
 /// The agent's DNS server listens here; port 53 of kDnsServiceIp is redirected to it.
-inline constexpr quint16 kDnsListenPort = 10053;
+/// Below 1024, so that no unprivileged program can take the port and receive the queries.
+inline constexpr quint16 kDnsListenPort = 753;
+static_assert(kDnsListenPort < 1024);
 
 struct Item {
     enum class Type { Set, Chain, Element };

@@ -207,7 +207,8 @@ Result<Route> parseRoute(http::Method method, const QStringList &path, bool watc
 
 Error unknownPathError()
 {
-    return statusError(404, "NotFound", "the server could not find the requested resource");
+    Error error = statusError(404, "NotFound", "the server could not find the requested resource");
+    return std::move(error).with("details", "{}"); // kubectl debug crashes without them
 }
 
 Error methodNotAllowedError()
