@@ -15,6 +15,7 @@ namespace {
 
 constexpr int kHoldRetryMs = 1'000;
 constexpr int kNoSuchKey = 100;
+constexpr int kNotADirectory = 104;
 
 QStringList launchedUnits(const store::Node &jobs, const Keys &keys)
 {
@@ -64,11 +65,21 @@ Task<quint64> RestoreHold::holdLaunchedUnits()
     const auto jobs = co_await reading;
     if (!jobs && !isEtcdError(jobs.error(), kNoSuchKey))
         co_return fail(jobs.error());
+    auto probing = fromCallback<store::Event>([this](const auto &done) {
+        m_store.get({.key = "/registry/namespaces/default", .quorum = true}, done);
+    });
+    const auto probe = co_await probing;
+    if (!probe && !isEtcdError(probe.error(), kNoSuchKey) &&
+        !isEtcdError(probe.error(), kNotADirectory))
+        co_return fail(probe.error());
+    // The field distinguishes our objects from those of a Kubernetes that uses the store as etcd.
+    const bool usesPods = probe && probe->node.value.contains("\"storageVersion\"");
     const QStringList units = jobs ? launchedUnits(jobs->node, m_keys) : QStringList();
+    const QStringList names = usesPods ? units + QStringList(kHeldPods) : units;
     quint64 index = 0;
-    for (const QString &unit : units) {
+    for (const QString &name : names) {
         auto writing = fromCallback<store::Event>([&](const auto &done) {
-            m_store.write(putRequest(m_keys.held(unit), "restored"), done);
+            m_store.write(putRequest(m_keys.held(name), "restored"), done);
         });
         const auto event = co_await writing;
         if (!event)
@@ -77,10 +88,11 @@ Task<quint64> RestoreHold::holdLaunchedUnits()
     }
     if (!QFile::remove(m_markerFile) && isPending())
         co_return fail(code::io, QStringLiteral("cannot remove %1").arg(m_markerFile));
-    if (!units.isEmpty())
+    if (!names.isEmpty())
         qCWarning(lcFleet).noquote()
             << "Restored from a backup:" << units.size()
-            << "launched units are held. If the original cluster is gone, start them with "
+            << (usesPods ? "launched units and all pods" : "launched units")
+            << "are held. If the original cluster is gone, start them with "
                "`qdctl store rm --recursive /_coreos.com/fleet/held`.";
     co_return index;
 }

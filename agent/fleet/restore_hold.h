@@ -9,9 +9,12 @@
 
 namespace qd::fleet {
 
-/// Holds the launched units of a restored backup, which may still be running in the original
-/// cluster. The restore leaves a marker file; this turns it into one held/ key per unit, which also
-/// binds nodes that join later.
+/// The held/ key that holds all pods. It is not a unit name, which always has a suffix.
+inline const QString kHeldPods = QStringLiteral("pods");
+
+/// Holds the launched units and the pods of a restored backup, which may still be running in the
+/// original cluster. The restore leaves a marker file; this turns it into one held/ key per unit
+/// and one for pods, which also bind nodes that join later.
 class RestoreHold : public QObject {
     Q_OBJECT
 public:
@@ -23,7 +26,7 @@ public:
     void start();
 
 Q_SIGNALS:
-    /// The keys are in the store as of this index, which is 0 if no unit was launched.
+    /// The keys are in the store as of this index, which is 0 if nothing is held.
     void written(quint64 index);
 
 private:

@@ -66,7 +66,13 @@ Service::Service(
     connect(&m_presence, &Presence::storeUnwritable, &m_leases, &LeaseHolder::deferTakeovers);
     connect(&m_restoreHold, &RestoreHold::written, this, [this](quint64 index) {
         m_mirror.whenSeen(
-            index, &m_agent, [this] { m_agent.setHoldAll(false); }, 0);
+            index, &m_agent,
+            [this] {
+                m_agent.setHoldAll(false);
+                m_isRestoring = false;
+                Q_EMIT stateChanged();
+            },
+            0);
     });
 }
 
@@ -75,7 +81,7 @@ Service::~Service() = default;
 void Service::start()
 {
     m_mirror.start();
-    if (m_restoreHold.isPending()) {
+    if (m_isRestoring) {
         m_agent.setHoldAll(true);
         m_restoreHold.start();
     }
@@ -84,6 +90,15 @@ void Service::start()
     m_presence.setAble(m_backend->isConnected());
     m_presence.start();
     m_engine.start();
+}
+
+QString Service::podHold() const
+{
+    if (!m_isRestoring && !state().isHeld(kHeldPods))
+        return {};
+    return QStringLiteral(
+        "Pods are held: the cluster was restored from a backup. If the original cluster is gone, "
+        "run `qdctl store rm /_coreos.com/fleet/held/pods`.");
 }
 
 void Service::setHeard(LossWatch::Heard heard)

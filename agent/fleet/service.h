@@ -57,6 +57,8 @@ public:
     const Resources &capacity() const { return m_setup.capacity; }
     /// Reserves a part of the machine's capacity for pods.
     void setPodRequests(const QString &machineId, const Resources &requests);
+    /// Why no pod may start; empty unless pods are held after a restore. See stateChanged().
+    QString podHold() const;
     bool isEngineLeader() const { return m_engine.leads(); }
     /// The store has been read, so that what follows tells something.
     bool isReady() const { return m_mirror.isReady(); }
@@ -105,6 +107,7 @@ private:
     FleetAgent m_agent;
     EngineRunner m_engine;
     RestoreHold m_restoreHold;
+    bool m_isRestoring = m_restoreHold.isPending(); ///< until state() includes the held/ keys
     std::unique_ptr<LossWatch> m_losses;
     std::function<void()> m_left;
     mutable QMap<QString, int> m_loads; ///< by machine id: those asked for since the last change

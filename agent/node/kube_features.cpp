@@ -94,7 +94,7 @@ control::Feature startKubernetes(
     all->nodes = kube::nodes::start(context, agent, *all->leadership, core.fleet, config.kubePort);
     all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
     all->controllers = kube::controllers::start(context, *all->leadership);
-    all->kubelet = kube::kubelet::start(context, agent, runtime, images);
+    all->kubelet = kube::kubelet::start(context, agent, runtime, images, core.fleet);
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);
     all->proxy = kube::proxy::start(context, agent);

@@ -196,6 +196,10 @@ void PodWorker::startOnce(TaskHandle &handle, Task<> task)
 
 Task<> PodWorker::perform(Action action)
 {
+    if (action.type == Action::Type::CreateSandbox || action.type == Action::Type::Start) {
+        if (const QString hold = m_node.hold(); !hold.isEmpty())
+            co_return fail("Held", hold);
+    }
     switch (action.type) {
     case Action::Type::CreateSandbox:
         co_return co_await createSandbox();

@@ -15,6 +15,8 @@ struct NodeServices {
     Context context;
     nativeruntime::NativeRuntime &runtime;
     images::ImageService &images;
+    /// Why no pod may start; usually empty.
+    std::function<QString()> hold;
     /// The cache has been current once since the agent started.
     bool isSynced = false;
 };
@@ -37,7 +39,7 @@ public:
     void update(const QJsonObject &pod);
     /// The pod's object is gone: stops it and removes everything.
     void orphan();
-    /// A ConfigMap or Secret that the pod refers to has changed.
+    /// A ConfigMap or Secret that the pod refers to has changed, or the hold has ended.
     void noteInputChange();
     /// Takes a step soon.
     void schedule();

@@ -23,6 +23,7 @@ public:
     Task<AttachmentPtr> exec(QString uid, QString container, ExecOptions options) override;
     Result<QString> networkNamespace(const QString &uid) const override;
     Task<QMap<QString, containers::Counters>> counters(QString uid) override;
+    void followHold();
 
 private:
     void recover();
@@ -42,6 +43,7 @@ private:
     std::map<QString, std::unique_ptr<PodWorker>> m_workers; ///< by UID
     std::multimap<Key, QString> m_readers; ///< the UIDs of the pods that refer to an object
     std::set<QString> m_unreadable;        ///< UIDs that have remains but no stored pod
+    bool m_isHeld = !m_node.hold().isEmpty();
     bool m_needsSync = false;
     TaskHandle m_syncing;
 };
@@ -108,6 +110,14 @@ void Kubelet::handle(const Change &change)
         const auto [first, last] = m_readers.equal_range(key);
         for (auto reader = first; reader != last; ++reader)
             m_workers.at(reader->second)->noteInputChange();
+    }
+}
+
+void Kubelet::followHold()
+{
+    if (std::exchange(m_isHeld, !m_node.hold().isEmpty()) && !m_isHeld) {
+        for (const auto &[uid, worker] : m_workers)
+            worker->noteInputChange();
     }
 }
 
@@ -291,10 +301,13 @@ Task<QMap<QString, containers::Counters>> Kubelet::counters(QString uid)
 
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images)
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet)
 {
-    return std::make_unique<Kubelet>(
-        NodeServices{context, runtime, images}, agent.workloads.unavailable);
+    auto kubelet = std::make_unique<Kubelet>(
+        NodeServices{context, runtime, images, [&fleet] { return fleet.podHold(); }},
+        agent.workloads.unavailable);
+    QObject::connect(&fleet, &fleet::Service::stateChanged, kubelet.get(), &Kubelet::followHold);
+    return kubelet;
 }
 
 } // namespace qd::kube::kubelet

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/service.h"
 #include "agent/images/image_service.h"
 #include "agent/kube/core/context.h"
 #include "agent/kube/core/local_pods.h"
@@ -11,6 +12,6 @@ namespace qd::kube::kubelet {
 /// Runs the pods of this node until the result is destroyed, which leaves their containers running.
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images);
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet);
 
 } // namespace qd::kube::kubelet

@@ -14,6 +14,7 @@ namespace {
 constexpr qint64 kPassRetryMs = 500;
 constexpr qint64 kMaxSleepMs = 3'600'000;
 const QString kNodeComponent = QStringLiteral("node-controller");
+const Key kApiService{Kind::Service, QStringLiteral("default"), QStringLiteral("kubernetes")};
 const Key kApiEndpoints{Kind::Endpoints, QStringLiteral("default"), QStringLiteral("kubernetes")};
 
 /// An object that is gone needs no write.
@@ -94,7 +95,7 @@ void NodeController::followLeadership()
     for (const auto &entry : m_context.state().all(Kind::Pod))
         m_dirty.insert(entry.second->nodeName);
     m_dirty.remove(QString());
-    m_endpointsDirty = true;
+    m_endpointsDirty = m_needsActivation = true;
     schedule();
 }
 
@@ -125,7 +126,10 @@ void NodeController::followCache(const Change &change)
             markDirty(name);
         for (const QString &draining : std::as_const(m_draining))
             markDirty(draining); // it may wait for a replacement on another node
-    } else if (object.key == kApiEndpoints || change.kind() == Kind::Namespace) {
+    } else if (
+        object.key == kApiEndpoints || object.key == kApiService ||
+        change.kind() == Kind::Namespace) {
+        m_needsActivation |= !change.after;
         m_endpointsDirty = true;
         schedule();
     }
@@ -213,7 +217,7 @@ void NodeController::startPass()
         m_fleet.engine().planSoon();
     QSet<QString> names = std::exchange(m_dirty, {});
     names.removeIf([this](const QString &name) { return plan(name).isEmpty(); });
-    m_endpointsDirty = m_endpointsDirty && !areEndpointsCurrent();
+    m_endpointsDirty = m_needsActivation || (m_endpointsDirty && !areEndpointsCurrent());
     if (names.isEmpty() && !m_endpointsDirty)
         return schedule();
 
@@ -221,7 +225,7 @@ void NodeController::startPass()
         if (!result) {
             qCDebug(lcFleet).noquote() << "Node controller:" << result.error().text();
             m_dirty += names;
-            m_endpointsDirty = true;
+            m_endpointsDirty = m_needsActivation = true;
             m_retryAtMs = m_context.clock.monotonicMs() + kPassRetryMs;
         }
         schedule();
@@ -257,6 +261,8 @@ Task<> NodeController::runPass(QSet<QString> names)
         tasks.push_back(carryOut(m_context.state().find({Kind::Node, {}, name}), plan(name)));
     if (std::exchange(m_endpointsDirty, false))
         tasks.push_back(writeEndpoints());
+    if (std::exchange(m_needsActivation, false))
+        tasks.push_back(m_context.api.activate());
     auto all = runAll(std::move(tasks));
     co_return co_await all;
 }

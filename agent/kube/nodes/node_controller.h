@@ -9,7 +9,7 @@
 namespace qd::kube::nodes {
 
 /// On the leader: carries out planNode() for each node that has changed, and maintains the
-/// Endpoints of the API.
+/// system namespaces and the API's Service and Endpoints.
 class NodeController : public QObject {
 public:
     NodeController(const Context &context, Leadership &leadership, fleet::Service &fleet);
@@ -53,6 +53,7 @@ private:
     QSet<QString> m_draining;
     QSet<QString> m_dirty;
     bool m_endpointsDirty = false;
+    bool m_needsActivation = false; ///< an object that Api::activate() creates may be missing
     qint64 m_retryAtMs = 0;
     QTimer m_timer;
     TaskHandle m_pass;

@@ -28,13 +28,13 @@ Registration::Registration(
     : m_context(context)
     , m_fleet(fleet)
     , m_stateDirectory(settings.stateDirectory)
+    , m_unavailable(settings.unavailable)
     , m_key{Kind::Node, {}, context.nodeName}
     , m_report{
           .name = context.nodeName,
           .address = context.nodeIp,
           .apiPort = apiPort,
-          .capacity = fleet.capacity(),
-          .unavailable = settings.unavailable}
+          .capacity = fleet.capacity()}
 {
     m_timer.setSingleShot(true);
     connect(&m_timer, &QTimer::timeout, this, [this] {
@@ -70,6 +70,13 @@ void Registration::followPresence()
     const auto metadata = machine ? std::optional(machine->metadata) : std::nullopt;
     if (std::exchange(m_report.metadata, metadata) != metadata)
         checkSoon();
+    const QString hold = m_fleet.podHold();
+    const QString unavailable = hold.isEmpty() ? m_unavailable : hold;
+    if (std::exchange(m_report.unavailable, unavailable) == unavailable)
+        return;
+    checkSoon();
+    if (const ObjectPtr node = m_context.state().find(m_key); node && !hold.isEmpty())
+        m_context.events.record(*node, "kubelet", EventType::Warning, "Held", hold);
 }
 
 void Registration::describeMachine()

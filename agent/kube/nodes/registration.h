@@ -25,6 +25,7 @@ private:
     Context m_context;
     fleet::Service &m_fleet;
     QString m_stateDirectory;
+    QString m_unavailable;
     Key m_key;
     SelfReport m_report;
     QTimer m_timer;

@@ -7,7 +7,7 @@
 namespace qd::kube::nodes {
 namespace {
 
-/// The holder of fleet's scheduler lease leads.
+/// The holder of fleet's scheduler lease leads, unless pods are held after a restore.
 class FleetLeadership : public Leadership {
 public:
     FleetLeadership(const Context &context, fleet::Service &fleet)
@@ -32,7 +32,7 @@ private:
             m_fleet.engine().enablePods();
         const auto &lease = m_fleet.state().lease();
         const bool leads = isActive && m_fleet.isEngineLeader() && lease &&
-                           lease->machineId == m_context.machineId;
+                           lease->machineId == m_context.machineId && m_fleet.podHold().isEmpty();
         if (std::exchange(m_isLeader, leads) != leads)
             Q_EMIT changed();
     }

@@ -70,25 +70,29 @@ private Q_SLOTS:
     {
         PlannedNode cluster;
         const QString tolerates = ", 'tolerations': [{'operator': 'Exists'%1}]";
-        cluster.addReadyPod("plain");
+        cluster.addReadyPod("plain", "web");
+        cluster.addReadyPod("bare");
+        cluster.addReadyPod("job", "batch", {}, "Job");
         cluster.addReadyPod("minute", {}, tolerates.arg(", 'tolerationSeconds': 60"));
         cluster.addReadyPod("stays", {}, tolerates.arg(""));
         QCOMPARE(apiSubsets(cluster.state).size(), 1);
         cluster.input.member->presence = Member::Presence::Lost;
         QCOMPARE(cluster.evictedAt(0), "");
-        QCOMPARE(cluster.last.notReady.size(), size_t(3));
+        QCOMPARE(cluster.last.notReady.size(), size_t(5));
         QCOMPARE(cluster.last.wakeAtMs.value_or(0), kUnreachableToleranceMs);
         QVERIFY(isUnreachable(cluster.node("a")));
         QVERIFY(apiSubsets(cluster.state).isEmpty());
         QCOMPARE(cluster.evictedAt(kUnreachableToleranceMs - 1), "");
         QCOMPARE(cluster.evictedAt(kUnreachableToleranceMs), "plain");
         QCOMPARE(cluster.evictedAt(60'000), "minute plain");
+        QCOMPARE(cluster.evictedAt(299'999), "minute plain");
+        QCOMPARE(cluster.evictedAt(300'000), "bare job minute plain");
 
         cluster.input.holdsEvictions = true;
-        QCOMPARE(cluster.evictedAt(70'000), "");
+        QCOMPARE(cluster.evictedAt(310'000), "");
         cluster.input.holdsEvictions = false;
         cluster.input.member->presence = Member::Presence::Present; // the taint is still there
-        QCOMPARE(cluster.evictedAt(80'000), "");
+        QCOMPARE(cluster.evictedAt(320'000), "");
         QVERIFY(!cluster.last.watchesPods);
     }
 

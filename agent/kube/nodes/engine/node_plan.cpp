@@ -15,12 +15,23 @@ using scheduling::Taint;
 
 constexpr qint64 kMaxTolerationSeconds = qint64(1) << 32;
 
+/// Empty if the pod has no controller.
+QString controllerKind(const Object &pod)
+{
+    for (const QJsonObject &owner : objectsAt(pod.json, "metadata.ownerReferences")) {
+        if (boolAt(owner, "controller"))
+            return stringAt(owner, "kind");
+    }
+    return {};
+}
+
 /// Empty: the pod tolerates the taint for ever.
-std::optional<qint64> toleranceMs(const QList<scheduling::Toleration> &all, const Taint &taint)
+std::optional<qint64> toleranceMs(const Object &pod, const Taint &taint)
 {
     bool tolerated = false;
     std::optional<qint64> shortest;
-    for (const scheduling::Toleration &toleration : all) {
+    for (const scheduling::Toleration &toleration :
+         scheduling::tolerationsOf(objectAt(pod.json, "spec"))) {
         if (!toleration.tolerates(taint))
             continue;
         tolerated = true;
@@ -32,22 +43,17 @@ std::optional<qint64> toleranceMs(const QList<scheduling::Toleration> &all, cons
     }
     if (tolerated)
         return shortest;
-    if (taint.key == scheduling::kUnreachableTaint)
-        return kUnreachableToleranceMs;
+    if (taint.key == scheduling::kUnreachableTaint) {
+        const QString kind = controllerKind(pod);
+        return kind.isEmpty() || kind == u"Job" ? kUnreplicatedToleranceMs
+                                                : kUnreachableToleranceMs;
+    }
     return taint.key == scheduling::kNotReadyTaint ? kNotReadyToleranceMs : 0;
 }
 
 QString podPath(const Object &pod)
 {
     return pod.key.ns + u'/' + pod.key.name;
-}
-
-bool belongsToDaemonSet(const Object &pod)
-{
-    return std::ranges::any_of(
-        objectsAt(pod.json, "metadata.ownerReferences"), [](const QJsonObject &owner) {
-            return boolAt(owner, "controller") && stringAt(owner, "kind") == u"DaemonSet";
-        });
 }
 
 /// A terminating pod and its unready replacement count as one. Pods on unreachable nodes stay
@@ -175,8 +181,7 @@ private:
             for (const ObjectPtr &pod : pods()) {
                 if (pod->deleting || isPodTerminal(pod->json))
                     continue;
-                const auto tolerance =
-                    toleranceMs(scheduling::tolerationsOf(objectAt(pod->json, "spec")), taint);
+                const auto tolerance = toleranceMs(*pod, taint);
                 if (tolerance && isDue(taint.key + u' ' + pod->uid, *tolerance))
                     m_plan.evictions.push_back(
                         {pod, false, QStringLiteral("TaintManagerEviction"),
@@ -217,7 +222,8 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
     QHash<QString, int> unavailable; // by the controller's UID
     std::vector<DrainStep> steps;
     for (const ObjectPtr &pod : state.podsOnNode(node.key.name)) {
-        if (isPodTerminal(pod->json) || belongsToDaemonSet(*pod) || (pod->deleting && !canConfirm))
+        if (isPodTerminal(pod->json) || controllerKind(*pod) == u"DaemonSet" ||
+            (pod->deleting && !canConfirm))
             continue;
         DrainStep step{pod, UnitMove{.unit = kPodMovePrefix + podPath(*pod)}, !pod->deleting};
         const QString &controller = pod->controllerUid;

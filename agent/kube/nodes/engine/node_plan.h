@@ -10,6 +10,8 @@ namespace qd::kube::nodes {
 
 /// How long a pod without a toleration of its own stays on a node in each state.
 inline constexpr qint64 kUnreachableToleranceMs = 5'000;
+/// Replaces the above for a Job's pod or one without a controller, whose eviction loses work.
+inline constexpr qint64 kUnreplicatedToleranceMs = 300'000;
 inline constexpr qint64 kNotReadyToleranceMs = 300'000;
 inline constexpr qint64 kMissingNodeToleranceMs = 40'000;
 
