@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Who may use the Kubernetes API: roles, revocation, the audit log, tokens, the plain port and the raw store."""
 import base64
+import contextlib
 import hashlib
 import json
 import os
@@ -251,7 +252,12 @@ class KubeAccess(KubeCase):
         context.load_cert_chain(*self.credentials()[1:])
         renewed = Api(self.address, context)
         self.addCleanup(renewed.close)
-        self.assertIsNotNone(renewed.get("Secret", "password"))
+
+        def read():
+            with contextlib.suppress(ssl.SSLCertVerificationError):  # the serving certificate may follow later
+                return renewed.get("Secret", "password")
+            return None
+        self.assertEqual(wait_for(read, 30, "a certificate from the new CA")["data"], {"password": PASSWORD})
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import json
 import os
 import socket
 
-from kube_case import API_PORT, PATCH_TYPES, KubeCase, manifest, path_of, pod, service, workload
+from kube_case import API_PORT, PATCH_TYPES, KubeCase, manifest, path_of, pod, service, wait_for_api, workload
 from qdtest import main, proves, wait_for
 
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"}
@@ -41,7 +41,7 @@ class KubeApi(KubeCase):
     def test_activation(self):
         self.assertLessEqual({"default", "kube-system"}, set(names(self.api.list("Namespace"))))
         self.assertEqual(self.api.get("Service", "kubernetes")["spec"]["clusterIP"], "10.100.0.1")
-        wait_for(lambda: names(self.api.list("Node")) == ["node-1", "node-2"], 30, "both nodes are registered")
+        wait_for_api(lambda: names(self.api.list("Node")) == ["node-1", "node-2"], 30, "both nodes are registered")
         self.assertIn("/registry/minions/node-2",
                       self.cluster.ctl("store", "ls", "--quorum", "/registry/minions").stdout)
 

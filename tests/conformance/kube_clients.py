@@ -41,7 +41,7 @@ class Clients(KubeCase):
         return {each["metadata"]["name"]: each["spec"]["replicas"] for each in self.api.list("ReplicationController")
                 if each["spec"]["selector"]["app"] == app}
 
-    @proves("P102", "P189", "P191", "P195", "P196", "P198")
+    @proves("P102", "P189", "P190", "P191", "P195", "P196", "P197", "P198")
     def test_update_from_a_file(self):
         created = self.api.create(controller("a", "1", replicas=2))
         path = self.file("a.json", controller("a", "2"))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The kubelet, with the real runc and CNI plugins."""
 import base64
+import contextlib
 import json
 import os
 import pathlib
@@ -217,6 +218,7 @@ class Pods(PodCase):
         self.assertFalse(is_ready(self.api.get("Pod", "probed")))
         (self.shared / "ready").touch()
         self.wait_ready("probed")
+        self.wait_file("starts", "up\n")
         (self.shared / "dead").touch()
         self.wait_restarts("probed", 1)
         self.wait_file("starts", "up\nup\n")
@@ -266,9 +268,12 @@ class Pods(PodCase):
         self.wait_pods("", 0)
         state = pathlib.Path(self.cluster.dir, "node-1/state")
         wait_for(lambda: not [*state.glob("kube/pods/*"), *state.glob("native/*/*")], 30, "the pods' files are gone")
-        self.assertEqual(self.on_node("""cd /run/quarterdeck; find kube/pods native/bundles native/sandboxes -mindepth 1
+        leftovers = """cd /run/quarterdeck; find kube/pods native/bundles native/sandboxes -mindepth 1
             grep -E '/native/|/kube/' /proc/1/mountinfo; ip -o link show master qd0; iptables -t nat -S | grep CNI-DN-
-            systemctl list-units --no-legend --state=active 'container-*' 'kubepods-*'; true"""), "")
+            systemctl list-units --no-legend --state=active 'container-*' 'kubepods-*'; true"""
+        with contextlib.suppress(AssertionError):  # the units stop after the files are gone; the assertion names them
+            wait_for(lambda: not self.on_node(leftovers), 30, "the node is clean")
+        self.assertEqual(self.on_node(leftovers), "")
 
 
 if FULL:

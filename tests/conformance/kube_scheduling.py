@@ -5,7 +5,7 @@ import signal
 import time
 
 import qdtest
-from kube_case import KubeCase, condition, container, is_ready, manifest, pod, workload
+from kube_case import KubeCase, condition, container, is_ready, manifest, pod, wait_for_api, workload
 from qdtest import main, proves, time_bound, wait_for
 
 NAMES = ["node-1", "node-2", "node-3"]
@@ -26,6 +26,8 @@ def taints_of(node):
 class Scheduling(KubeCase):
     NODES = 3
     NETWORK = "own"
+    # The delays in the full tier and the claim of 15 s assume a local cluster's default.
+    PRESENCE_TTL = 5 if qdtest.FULL or qdtest.TIME_BOUNDS else KubeCase.PRESENCE_TTL
 
     def wait_nodes(self):
         return [self.wait_object("Node", name, lambda node: is_ready(node) and not taints_of(node)) for name in NAMES]
@@ -34,8 +36,8 @@ class Scheduling(KubeCase):
         return self.wait_object("Pod", name, lambda each: condition(each, "PodScheduled")["message"] == message)
 
     def wait_event(self, name, reason):
-        return wait_for(lambda: next((each for each in self.api.events(name) if each["reason"] == reason), None),
-                        30, f"the event {reason} of {name}")
+        return wait_for_api(lambda: next((each for each in self.api.events(name) if each["reason"] == reason), None),
+                            30, f"the event {reason} of {name}")
 
     def wait_web(self, without=None):
         """The three pods of the Deployment, once they are ready. Terminating pods are left out."""
@@ -43,7 +45,7 @@ class Scheduling(KubeCase):
             pods = [each for each in self.api.list("Pod", labelSelector="app=web")
                     if "deletionTimestamp" not in each["metadata"]]
             return len(pods) == 3 and all(is_ready(each) and node_of(each) != without for each in pods) and pods
-        return wait_for(check, 60, "three ready replicas")
+        return wait_for_api(check, 60, "three ready replicas")
 
     def wait_cordon(self, name, cordoned):
         self.wait_object("Node", name, lambda node: node["spec"].get("unschedulable", False) == cordoned
@@ -68,7 +70,7 @@ class Scheduling(KubeCase):
             self.assertEqual(node["status"]["nodeInfo"]["machineID"], members[name]["id"])
             self.assertEqual(node["metadata"]["labels"]["kubernetes.io/hostname"], name)
             self.assertEqual(node["status"]["allocatable"]["pods"], "110")
-        wait_for(lambda: self.api_nodes() == NAMES, 30, "the API's endpoints")
+        wait_for_api(lambda: self.api_nodes() == NAMES, 30, "the API's endpoints")
         uid = self.api.get("Node", "node-2")["metadata"]["uid"]
         self.api.delete("Node", "node-2")
         self.wait_object("Node", "node-2", lambda node: node["metadata"]["uid"] != uid and is_ready(node))
@@ -125,7 +127,7 @@ class Scheduling(KubeCase):
         self.wait_cordon("node-2", False)
         self.wait_object("Pod", "patient", node_of)
 
-    @proves("P55")
+    @proves("P51", "P55")
     def test_5_a_drain_evicts_pods(self):
         self.wait_nodes()
         self.api.create(workload("Deployment", "web", replicas=3))
@@ -154,12 +156,12 @@ class Scheduling(KubeCase):
         crashed = time.monotonic()
         self.wait_web(without="node-3")
         with time_bound():
-            self.assertLess(time.monotonic() - crashed, 15)
+            self.assertLess(time.monotonic() - crashed, self.PRESENCE_TTL + 10)
         node = self.api.get("Node", "node-3")
         self.assertEqual(condition(node, "Ready")["status"], "Unknown")
         self.assertEqual(taints_of(node), {"node.kubernetes.io/unreachable"})
         self.assertFalse(is_ready(self.api.get("Pod", victim)))
-        wait_for(lambda: self.api_nodes() == NAMES[:2], 30, "the API's endpoints")
+        wait_for_api(lambda: self.api_nodes() == NAMES[:2], 30, "the API's endpoints")
 
         self.cluster.ctl("node", "remove", "node-3")
         self.wait_gone("Node", "node-3")

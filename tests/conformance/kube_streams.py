@@ -13,7 +13,7 @@ import subprocess
 import urllib.parse
 
 import qdtest
-from kube_case import IDLE, TIMEOUT, ApiError, KubeCase, container, path_of, pod
+from kube_case import IDLE, TIMEOUT, ApiError, KubeCase, container, path_of, pod, wait_for_api
 from qdtest import proves, wait_for
 
 MIB = 1 << 20
@@ -98,7 +98,7 @@ class Streams(KubeCase):
     def setUp(self):
         self.wait_ready("web")
         self.wait_ready("pair")
-        wait_for(lambda: "three" in self.api.logs("web"), 30, "the servers listen")
+        wait_for_api(lambda: "three" in self.api.logs("web"), 30, "the servers listen")
 
     def execute(self, script, api=None, **options):
         return Channels(api or self.api, "web", "exec", command=["sh", "-c", script], stdout=True, **options)
@@ -224,11 +224,15 @@ class Streams(KubeCase):
     @proves()
     def test_metrics(self):
         nodes = r"node-1 +\d+m .*\nnode-2 +\d+m +\d+% +[1-9]\d*Mi"
-        wait_for(lambda: re.search(nodes, self.kubectl("top", "nodes").stdout), 30, "both nodes have figures")
+        wait_for(lambda: re.search(nodes, self.kubectl("top", "nodes", check=False).stdout), 30,
+                 "both nodes have figures")
         path = "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods"
-        items = wait_for(lambda: self.api.call("GET", path)["items"], 30, "the pods have figures")
-        usage = {(item["metadata"]["name"], each["name"]): each["usage"]
-                 for item in items for each in item["containers"]}
+
+        def complete_usage():
+            found = {(item["metadata"]["name"], each["name"]): each["usage"]
+                     for item in self.api.call("GET", path)["items"] for each in item["containers"]}
+            return len(found) >= 3 and found
+        usage = wait_for_api(complete_usage, 30, "every container has figures")
         self.assertEqual(set(usage), {("web", "main"), ("pair", "shell"), ("pair", "idle")})
         self.assertRegex(usage["web", "main"]["memory"], r"^[1-9]\d*Ki$")
 

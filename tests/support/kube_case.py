@@ -87,6 +87,18 @@ class ApiError(AssertionError):
         self.status = response.body if isinstance(response.body, dict) else {}
 
 
+def wait_for_api(check, seconds, what):
+    """As wait_for, but a server error counts as false: a stall or a crash can cause a leader election."""
+    def attempt():
+        try:
+            return check()
+        except ApiError as error:
+            if error.code < 500:
+                raise
+            return None
+    return wait_for(attempt, seconds, what)
+
+
 class Response:
     """`body` is the decoded JSON, or the text if the response is not JSON."""
 
@@ -243,12 +255,17 @@ class KubeCase(Case):
     NODES = 1
     NETWORK = "shared"
     FLAGS = ()  # of `quarterdeckd local up`
+    # A node that stalls for this long is lost, and so are its pods. Above 10 s, the leader also declares a peer lost
+    # after 2 s of silence, so only a single node gains from more.
+    PRESENCE_TTL = 10
+    SINGLE_NODE_PRESENCE_TTL = 3600
 
     @classmethod
     def setUpClass(cls):
         cls.cluster = LocalCluster(cls.NODES, network=cls.NETWORK)
         cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start(*cls.FLAGS)
+        ttl = cls.SINGLE_NODE_PRESENCE_TTL if cls.NODES == 1 else cls.PRESENCE_TTL
+        cls.cluster.start("--presence-ttl", str(ttl), *cls.FLAGS)
         if cls.NETWORK == "own":
             for node in range(1, cls.NODES + 1):  # a pull of an unknown image fails at once
                 cls.cluster.in_node(node, "sh", "-c", "echo nameserver 127.0.0.1 >/etc/resolv.conf")
@@ -339,12 +356,8 @@ class KubeCase(Case):
                 return last if last and predicate(last) else None
             except (KeyError, IndexError):
                 return None
-            except ApiError as error:
-                if error.code < 500:
-                    raise
-                return None
         try:
-            return wait_for(check, seconds, f"{kind} {name}: {what}")
+            return wait_for_api(check, seconds, f"{kind} {name}: {what}")
         except AssertionError as error:
             raise AssertionError(f"{error}; last seen: {json.dumps(last)}") from None
 
@@ -355,7 +368,7 @@ class KubeCase(Case):
         return self.wait_object("Pod", name, lambda each: each["status"]["phase"] == phase, phase, namespace, seconds)
 
     def wait_gone(self, kind, name, namespace="default", seconds=30):
-        wait_for(lambda: self.api.get(kind, name, namespace) is None, seconds, f"{kind} {name} is gone")
+        wait_for_api(lambda: self.api.get(kind, name, namespace) is None, seconds, f"{kind} {name} is gone")
 
     def wait_pods(self, selector, count, predicate=is_ready, namespace="default", seconds=30):
         """The pods that match the label selector, once there are exactly `count` and each satisfies the predicate."""
@@ -365,7 +378,7 @@ class KubeCase(Case):
             pods[:] = self.api.list("Pod", namespace, labelSelector=selector)
             return len(pods) == count and all(map(predicate, pods))
         try:
-            wait_for(check, seconds, f"{count} pods with {selector}")
+            wait_for_api(check, seconds, f"{count} pods with {selector}")
         except AssertionError as error:
             seen = {each["metadata"]["name"]: each.get("status") for each in pods}
             raise AssertionError(f"{error}; last seen: {seen}") from None
