@@ -70,6 +70,7 @@ private:
             const QPointer self(this);
             const QJsonObject list{
                 {"items", items}, {"metadata", QJsonObject{{"resourceVersion", "1"}}}};
+            // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): QPointer tests `this` for null
             Q_EMIT received(kube::toCompactJson(name.isEmpty() ? list : items.first().toObject()));
             if (self)
                 Q_EMIT ended({});

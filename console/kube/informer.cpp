@@ -160,7 +160,8 @@ void Informer::takeEvents(const QByteArray &bytes)
 
 void Informer::retry(const Error &error)
 {
-    const Error reason = error; // `error` may belong to the watch
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `error` may belong to the watch
+    const Error reason = error;
     m_watch.reset();
     const int status = kube::httpCodeOf(reason);
     if (status == 410)

@@ -183,7 +183,7 @@ Task<> ManifestDraft::submit(kubeclient::Client client, QList<QJsonObject> manif
     QStringList warnings;
     QStringList newNamespaces;
     for (qsizetype index = 0; index < manifests.size(); ++index) {
-        const QJsonObject manifest = manifests.at(index);
+        const QJsonObject &manifest = manifests.at(index);
         auto written = co_await write(client, manifest, stored.at(index), dryRun);
         if (!written && dryRun && kube::hasReason(written.error(), "NotFound") &&
             newNamespaces.contains(kube::stringAt(manifest, "metadata.namespace"))) {

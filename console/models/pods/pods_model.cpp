@@ -420,7 +420,7 @@ void PodsModel::write(
     const QString &key, const QString &success, const QString &failure, const Write &start)
 {
     const QStringList parts = key.split(u'/');
-    const QString name = parts.last();
+    const QString &name = parts.last();
     if (!m_client || parts.size() != 3)
         return Q_EMIT failed(failure.arg(name), tr("Not connected to a cluster."));
     start(resourceNamed(parts[0]), parts[1], name)

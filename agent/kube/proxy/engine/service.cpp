@@ -101,10 +101,10 @@ void sortBackends(std::vector<Backend> &backends)
     std::ranges::sort(backends, {}, [](const Backend &backend) {
         return std::tuple(backend.endpoint.address, backend.port, !backend.endpoint.isReady);
     });
-    const auto duplicates = std::ranges::unique(backends, {}, [](const Backend &backend) {
-        return std::pair(backend.endpoint.address, backend.port);
-    });
-    backends.erase(duplicates.begin(), duplicates.end());
+    const auto isSameTarget = [](const Backend &a, const Backend &b) {
+        return a.endpoint.address == b.endpoint.address && a.port == b.port;
+    };
+    backends.erase(std::unique(backends.begin(), backends.end(), isSameTarget), backends.end());
 }
 
 Key serviceOfSlice(const Object &slice)
