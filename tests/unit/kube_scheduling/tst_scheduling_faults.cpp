@@ -31,7 +31,7 @@ public:
     void step()
     {
         m_nowMs += qint64(m_random.below(500));
-        const QString name = kSimulatedNodes[qsizetype(m_random.below(3))];
+        const QString &name = kSimulatedNodes[qsizetype(m_random.below(3))];
         const quint64 act = m_random.below(100);
         if (act < 20)
             addRandomPod();
