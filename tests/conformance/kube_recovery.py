@@ -23,7 +23,7 @@ class Recovery(KubeCase):
         self.cluster.crash(1)
         os.rename(state, f"{state}.lost")
         os.rename(f"{state}.copy", state)
-        with mock.patch.dict(os.environ, QD_FORCE_NEW_CLUSTER="true"):
+        with mock.patch.dict(os.environ, ETCD_FORCE_NEW_CLUSTER="true"):
             self.cluster.start_node(1)
 
         def responds():
