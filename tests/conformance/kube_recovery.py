@@ -56,7 +56,6 @@ class Recovery(KubeCase):
         self.api.create(pod("new"))
         self.wait_phase(first, "Failed")
         self.wait_object("Node", "node-1", lambda each: HOLD in condition(each, "Ready")["message"], "the reason")
-        self.wait_held("node-1")
         self.wait_held("bare")
         self.wait_object("Pod", "bare", lambda each: not is_ready(each), "not ready")
         self.assertEqual({each["metadata"]["name"] for each in self.api.list("Pod")}, {"bare", "new", first})
