@@ -6,6 +6,8 @@
 namespace qd::kube {
 namespace {
 
+using Waiter = std::function<void(Result<void>)>;
+
 void collectObjects(const store::Node &node, const State &known, State &listed)
 {
     for (const store::Node &child : node.children)
@@ -35,7 +37,7 @@ Cache::Cache(store::StoreClient &store)
 
 Task<> Cache::reach(quint64 revision)
 {
-    return fromCallback<void>([this, revision](const auto &done) {
+    return fromCallback<void>([this, revision](const Waiter &done) {
         if (revision <= m_revision)
             done(Result<void>());
         else
@@ -56,7 +58,7 @@ Task<> Cache::sync()
     const quint64 index =
         result ? result->etcdIndex : result.error().detail.value("index").toULongLong();
     while (!m_isFollowing) {
-        auto listing = fromCallback<void>([this](const auto &done) {
+        auto listing = fromCallback<void>([this](const Waiter &done) {
             connect(
                 this, &Cache::listed, this, [done] { done(Result<void>()); },
                 Qt::SingleShotConnection);
