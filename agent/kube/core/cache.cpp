@@ -6,8 +6,6 @@
 namespace qd::kube {
 namespace {
 
-using Waiter = std::function<void(Result<void>)>;
-
 void collectObjects(const store::Node &node, const State &known, State &listed)
 {
     for (const store::Node &child : node.children)
@@ -35,14 +33,17 @@ Cache::Cache(store::StoreClient &store)
     m_mirror.start();
 }
 
+Task<> Cache::wakeAt(quint64 revision)
+{
+    return fromCallback<void>(
+        [this, revision](const auto &done) { m_waiters.emplace(revision, done); });
+}
+
 Task<> Cache::reach(quint64 revision)
 {
-    return fromCallback<void>([this, revision](const Waiter &done) {
-        if (revision <= m_revision)
-            done(Result<void>());
-        else
-            m_waiters.emplace(revision, done);
-    });
+    if (revision > m_revision)
+        co_await wakeAt(revision);
+    co_return {};
 }
 
 Task<> Cache::sync()
@@ -58,12 +59,7 @@ Task<> Cache::sync()
     const quint64 index =
         result ? result->etcdIndex : result.error().detail.value("index").toULongLong();
     while (!m_isFollowing) {
-        auto listing = fromCallback<void>([this](const Waiter &done) {
-            connect(
-                this, &Cache::listed, this, [done] { done(Result<void>()); },
-                Qt::SingleShotConnection);
-        });
-        co_await listing;
+        co_await wakeAt(0); // at the next listing
         if (m_revision < index)
             co_return co_await sync();
     }

@@ -50,6 +50,8 @@ private:
     void apply(const store::Event &event);
     void removeBelow(const QString &directory);
     void publish(const Change &change, qsizetype bytes);
+    /// Ends after the next change or listing that brings the cache to this revision.
+    Task<> wakeAt(quint64 revision);
     void wakeWaiters();
 
     store::StoreClient &m_store;
