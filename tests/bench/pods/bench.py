@@ -4,7 +4,9 @@
 Both sides get the same requests from the same client, one side after the other. It needs root.
 """
 import argparse
+import concurrent.futures
 import contextlib
+import http.client
 import os
 import ssl
 import sys
@@ -38,17 +40,35 @@ TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=5
 SETTLE_SECONDS = 5
 
 
+def seconds_to_ready(cluster):
+    """Starts the cluster, and returns the time until /readyz succeeded. `local up` waits for more than that."""
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the CA does not exist yet
+    api = Api(cluster.addresses[0], context)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.closing(api):
+        began = time.perf_counter()
+        starting = pool.submit(cluster.start)
+        while time.perf_counter() - began < 120 and not (starting.done() and starting.exception()):
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                if api.request("GET", "/readyz").code == 200:
+                    elapsed = time.perf_counter() - began
+                    starting.result()
+                    return elapsed
+            time.sleep(0.005)
+        raise starting.exception() or TimeoutError("the API server is not ready")
+
+
 @contextlib.contextmanager
 def local_cluster(nodes):
-    """The cluster, as a test class, and the milliseconds until its API has served the first request."""
+    """The cluster, as a test class, and the milliseconds to /readyz plus those of the request that activates it."""
     class Fixture(KubeCase):
         cluster = LocalCluster(nodes, network="own")
     try:
-        began = time.perf_counter()
-        Fixture.cluster.start()
+        ready = seconds_to_ready(Fixture.cluster)
         Fixture.api = Fixture.client()
+        began = time.perf_counter()
         Fixture.api.list("Namespace")
-        yield Fixture, 1000 * (time.perf_counter() - began)
+        yield Fixture, 1000 * (ready + time.perf_counter() - began)
     finally:
         Fixture.doClassCleanups()
         Fixture.cluster.stop()
