@@ -14,6 +14,9 @@ UNITS = {
                        "ExecStart=/bin/sh -c 'sleep 5004 & echo $! >/run/forking.pid'\n",
     "telling.service": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh -c "
                        "'while ! test -e /run/ready; do sleep 0.02; done; systemd-notify --ready --status=there; exec sleep 5005'\n",
+    "notifying.service": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh -c "
+                         "'until test -e /run/notifying; do sleep 0.02; done; "
+                         "systemd-notify --no-block --ready --status=ready; exec sleep 5014'\n",
     "done.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
     "steps.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\n" + "".join(
         f"ExecStart=/bin/sh -c 'echo {step} >>/run/steps; sleep 0.2'\n" for step in "abcd"),
@@ -182,6 +185,17 @@ class Takeover(MachineCase):
         self.kill()
         wanted = [str(number) for number in range(1, 501)]
         wait_for(lambda: [entry["MESSAGE"] for entry in self.machine.journal("-t", "unheard")] == wanted, 10, "each line")
+
+    @proves()
+    def test_4_a_start_survives_a_kill_while_its_notification_is_handled(self):
+        self.start("--no-block", "notifying")
+        self.await_sub("notifying.service", "start")
+        engine = self.machine.engine_pid()
+        # With a file size limit of 0, the next write of the state kills the unit engine.
+        self.sh(f"prlimit --pid {engine} --fsize=0 --core=0 && touch /run/notifying")
+        wait_for(lambda: self.machine.run("kill", "-0", str(engine)).returncode != 0, 10, "the unit engine to die")
+        self.await_sub("notifying.service", "running")
+        self.assertEqual(self.machine.show("notifying", "StatusText"), "ready")
 
     @proves("S7")
     def test_5_at_any_moment(self):

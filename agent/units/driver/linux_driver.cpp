@@ -185,8 +185,11 @@ Result<void> LinuxDriver::listenForNotifications(const QString &path)
         return open;
     keepNotifySocket(socket->file());
     connect(
-        socket.get(), &NotifySocket::received, this,
-        [this](qint32 pid, const QByteArray &message) { m_events->processNotified(pid, message); });
+        socket.get(), &NotifySocket::received, this, [this](qint32 pid, const QByteArray &message) {
+            m_events->processNotified(pid, message);
+            if (m_saveState)
+                m_saveState();
+        });
     m_notifications = std::move(socket);
     return {};
 }

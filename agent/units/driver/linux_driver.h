@@ -60,6 +60,8 @@ public:
     {
         m_keepEnd = std::move(keep);
     }
+    /// `save` is called after each notification, before the message is removed from the socket.
+    void setStateSaver(std::function<void()> save) { m_saveState = std::move(save); }
     /// This process is about to execute the engine anew: nothing more is read.
     void becomeAnother();
     /// The engine has stopped all units: there is nothing to keep.
@@ -259,6 +261,7 @@ private:
     std::map<pid_t, Stranger> m_strangers;
     QList<pid_t> m_ended; ///< until the engine has kept what followed
     std::function<void(qint32, const ProcessEnd &)> m_keepEnd;
+    std::function<void()> m_saveState;
 };
 
 } // namespace qd::units

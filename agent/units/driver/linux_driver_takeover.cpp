@@ -4,6 +4,7 @@
 #include "agent/units/driver/activation/listen_sockets.h"
 #include "agent/units/driver/exec/child.h"
 #include "agent/units/driver/linux_driver.h"
+#include "agent/units/driver/notify_socket.h"
 #include "agent/units/driver/output_stream.h"
 #include "agent/units/driver/proc.h"
 #include "agent/units/driver/process_end.h"
@@ -252,6 +253,8 @@ void LinuxDriver::askForEnd(pid_t pid, int patienceMs)
 
 void LinuxDriver::strangerEnded(pid_t pid, const ProcessEnd &end)
 {
+    if (m_notifications)
+        m_notifications->drain(); // a process's notifications precede its exit
     const auto found = m_strangers.find(pid);
     const QString group = found->second.group;
     if (found->second.notifier)

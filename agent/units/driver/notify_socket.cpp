@@ -99,7 +99,7 @@ bool NotifySocket::readOne()
     message.msg_iovlen = 1;
     message.msg_control = control;
     message.msg_controllen = sizeof control;
-    const ssize_t size = recvmsg(m_fd, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    const ssize_t size = recvmsg(m_fd, &message, MSG_PEEK | MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (size < 0)
         return false;
     ucred sender{};
@@ -109,6 +109,7 @@ bool NotifySocket::readOne()
     // A sender that waits until we have read its message (systemd-notify does) sees them closed.
     for (const int file : takeFiles())
         ::close(file);
+    (void)recv(m_fd, nullptr, 0, MSG_DONTWAIT); // removes the message, with its descriptors
     return true;
 }
 

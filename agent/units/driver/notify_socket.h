@@ -33,6 +33,8 @@ public:
     std::vector<int> takeFiles() { return std::exchange(m_files, {}); }
 
 Q_SIGNALS:
+    /// The message stays in the socket until the receivers have returned. If this process is killed
+    /// before that, the next unit engine receives it again.
     void received(qint32 pid, const QByteArray &message);
 
 private:

@@ -87,6 +87,8 @@ public:
     void takeInWhatRuns();
     /// Gives all that there is to know to the StateSink.
     void keepAll();
+    /// Writes the changes since the last call to the StateSink.
+    void keepState();
     /// When the first engine began, and when its first units were up; not set before.
     const Moment &began() const { return m_began; }
     const Moment &finished() const { return m_finished; }
@@ -272,7 +274,6 @@ private:
     // What the next engine goes on with (manager_state.cpp).
     OwnState ownState() const;
     QCborMap stateOf(const Unit &unit) const;
-    void keepState();
     QList<Unit *> allUnits() const;
     void goOnWith(Unit &unit, const SavedState &state, const QList<OldSpawn> &spawns);
     void endStrangers(bool takeIn);

@@ -328,6 +328,7 @@ Result<void> Daemon::start()
             serviceEnvironment(), machineSpecifiers(), bootUs(), m_options.hasPower(),
             unitDefaults()});
     m_driver->setEngine(m_manager.get(), [this] { m_manager->run(); });
+    m_driver->setStateSaver([this] { m_manager->keepState(); });
     goOn(before);
     bus::UnitFiles::Folders folders;
     folders.search = m_options.unitPaths + QStringList{builtinUnitDirectory(m_options.run)};
