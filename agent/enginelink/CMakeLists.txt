@@ -1,3 +1,3 @@
 # What the agent provides to the node's unit engine: its log, the store's readiness, etcdctl's settings.
 qd_library(qd_enginelink
-    LINKS qd_base qd_control qd_store Qt6::Core Qt6::Network)
+    LINKS qd_base qd_control qd_store qd_systemd Qt6::Core Qt6::Network)

@@ -19,11 +19,14 @@ constexpr int kProbeRetryMs = 250;
 
 class StoreReadyFile : public QObject {
 public:
-    StoreReadyFile(store::StoreClient &store, QString path)
+    StoreReadyFile(store::StoreClient &store, const fleet::UnitBackend &engine, QString path)
         : m_store(store)
+        , m_engine(engine)
         , m_path(std::move(path))
     {
         QFile::remove(m_path); // left by an agent that crashed
+        connect(
+            &engine, &fleet::UnitBackend::connectionChanged, this, &StoreReadyFile::createIfReady);
         probe();
     }
     ~StoreReadyFile() override { QFile::remove(m_path); }
@@ -35,32 +38,41 @@ private:
         request.key = QStringLiteral("/_ready"); // need not exist
         request.quorum = true;
         m_store.get(request, [self = QPointer(this)](const Result<store::Event> &event) {
-            if (self && (event || event.error().code == store::etcdErrorCode(kKeyNotFound)))
-                self->create();
-            else if (self)
+            if (!self)
+                return;
+            self->m_storeServes = event || event.error().code == store::etcdErrorCode(kKeyNotFound);
+            if (self->m_storeServes)
+                self->createIfReady();
+            else
                 QTimer::singleShot(kProbeRetryMs, self.data(), &StoreReadyFile::probe);
         });
     }
 
-    void create() const
+    void createIfReady() const
     {
+        if (!m_storeServes || !m_engine.isConnected())
+            return;
         QFile file(m_path);
         if (!file.open(QIODevice::WriteOnly) && QFileInfo(m_path).dir().exists())
             qCWarning(lcNode).noquote() << "Cannot create" << m_path + u':' << file.errorString();
     }
 
     store::StoreClient &m_store;
+    const fleet::UnitBackend &m_engine;
     QString m_path;
+    bool m_storeServes = false;
 };
 
 } // namespace
 
-control::Feature startStoreReadyFile(const control::FeatureContext &context)
+control::Feature
+startStoreReadyFile(const control::FeatureContext &context, const fleet::UnitBackend &engine)
 {
     if (context.journalDirectory.isEmpty()) // the unit engine is systemd
         return nullptr;
     return std::make_unique<StoreReadyFile>(
-        context.store, QFileInfo(context.engineSocket).path() + QStringLiteral("/store.ready"));
+        context.store, engine,
+        QFileInfo(context.engineSocket).path() + QStringLiteral("/store.ready"));
 }
 
 } // namespace qd::enginelink

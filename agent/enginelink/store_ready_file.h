@@ -2,11 +2,14 @@
 #pragma once
 
 #include "agent/control/feature.h"
+#include "agent/systemd/unit_backend.h"
 
 namespace qd::enginelink {
 
-/// Creates store.ready in the run directory after the store's first quorum read, and removes it
-/// when the agent stops. The built-in etcd2.service and fleet.service wait for this file.
-control::Feature startStoreReadyFile(const control::FeatureContext &context);
+/// Creates store.ready in the run directory once the store has served a quorum read and `engine` is
+/// connected, which implies that units get etcdctl's environment. Removes it when the agent stops.
+/// The built-in etcd2.service and fleet.service wait for this file.
+control::Feature
+startStoreReadyFile(const control::FeatureContext &context, const fleet::UnitBackend &engine);
 
 } // namespace qd::enginelink

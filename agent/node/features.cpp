@@ -66,7 +66,7 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
     features.push_back(startHandlers<control::JournalMethods>(
         context, context.journalDirectory,
         enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
-    features.push_back(enginelink::startStoreReadyFile(context));
+    features.push_back(enginelink::startStoreReadyFile(context, core.fleet.backend()));
     features.push_back(startNodeUnits(context));
     features.push_back(startWorkloads(context, core));
     return features;

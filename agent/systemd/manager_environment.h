@@ -8,7 +8,8 @@
 namespace qd::systemd {
 
 /// Adds NAME=value assignments to the environment of all units, until the machine reboots. An
-/// ETCDCTL_API that the administrator has set is kept.
-void setManagerEnvironment(Client &client, const QStringList &assignments);
+/// ETCDCTL_API that the administrator has set is kept. `done` gets the reply to the last call.
+void setManagerEnvironment(
+    Client &client, const QStringList &assignments, const Client::ReplyHandler &done);
 
 } // namespace qd::systemd

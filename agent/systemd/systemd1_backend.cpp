@@ -112,21 +112,28 @@ void Systemd1Backend::open()
     m_client.keepOpen();
 }
 
-/// The engine counts as connected when it has answered.
+/// The engine counts as connected when it has answered and has the environment for units.
 void Systemd1Backend::introduce()
 {
     resetState(); // calls made while disconnected have left entries
-    if (!systemd::isHostSystemd(m_setup.socket))
-        systemd::setManagerEnvironment(m_client, m_setup.environment);
-    m_client.managerProperty(QStringLiteral("Version"), [this](const Result<QVariantList> &answer) {
-        if (!answer) {
+    const bool setsEnvironment =
+        !systemd::isHostSystemd(m_setup.socket) && !m_setup.environment.isEmpty();
+    const auto done = [this, setsEnvironment](const Result<QVariantList> &answer) {
+        if (!answer && (!setsEnvironment || answer.error().code == code::unreachable)) {
             m_client.close();
             return;
         }
+        if (!answer)
+            qCWarning(lcFleet).noquote()
+                << "Cannot set etcdctl's environment for units:" << answer.error().text();
         m_connected = true;
         qCInfo(lcFleet) << "connected to the unit engine";
         Q_EMIT connectionChanged(true);
-    });
+    };
+    if (setsEnvironment)
+        systemd::setManagerEnvironment(m_client, m_setup.environment, done);
+    else
+        m_client.managerProperty(QStringLiteral("Version"), done);
 }
 
 void Systemd1Backend::resetState()

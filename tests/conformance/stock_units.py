@@ -5,7 +5,7 @@ import glob
 import socket
 from pathlib import Path
 
-from local_cluster import ETCDCTL_TIMEOUTS, LocalCluster, get
+from local_cluster import ETCDCTL_TIMEOUTS, LocalCluster, get, put
 from qdtest import SOURCE, Case, main, program, proves, wait_for
 
 STOCK_UNITS = ("etcd.service", "etcd2.service", "fleet.service")
@@ -127,6 +127,20 @@ class BundledEngine(AnyEngine, Case):
         self.cluster.crash(1)
         self.cluster.start_node(1)
         self.assertEqual(wait_for(lambda: get(self.cluster.endpoint(1), "/early"), 20, "the unit's key"), "yes")
+
+    @proves()
+    def test_8_the_store_unit_waits_for_etcdctls_environment(self):
+        # As at a boot where the store is up before the agent has reached the unit engine.
+        engine_socket, endpoint = "/run/quarterdeck/unitd.sock", self.cluster.endpoint(1)
+        self.node("systemctl", "stop", "early", "etcd2")
+        self.node("systemctl", "unset-environment", "ETCDCTL_API", "ETCDCTL_PEERS")
+        self.node("mv", engine_socket, engine_socket + ".hidden")
+        self.cluster.restart_agent(1)
+        wait_for(lambda: put(endpoint, "/early", "no"), 20, "the store")
+        self.node("systemctl", "start", "--no-block", "early")
+        self.assertNotIn("store.ready", self.node("ls", "/run/quarterdeck"))
+        self.node("mv", engine_socket + ".hidden", engine_socket)
+        wait_for(lambda: get(endpoint, "/early") == "yes", 20, "the unit's key")
 
 
 if __name__ == "__main__":
