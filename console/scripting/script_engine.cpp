@@ -86,6 +86,8 @@ void ScriptEngine::run(const QString &text, const QString &fileName)
 
 void ScriptEngine::interrupt(const QString &reason)
 {
+    if (m_interrupted.load())
+        return; // the script's thread may be reading the reason
     // Two threads: the reason is written before the flag that publishes it.
     m_interruptReason = reason;
     m_interrupted.store(true);

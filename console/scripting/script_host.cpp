@@ -22,6 +22,9 @@ ScriptHost::ScriptHost(session::Client &client, const ScriptLimits &limits, QObj
     , m_client(client)
     , m_limits(limits)
 {
+    // Qt 6.4's JIT code returns an arbitrary value when it is interrupted, and a promise reaction
+    // dereferences it. Qt reads this variable when the process creates its first engine.
+    qputenv("QV4_FORCE_INTERPRETER", "1");
     m_thread.setStackSize(kStackBytes);
     connect(&m_watchdog, &QTimer::timeout, this, &ScriptHost::watch);
 }
@@ -68,7 +71,8 @@ void ScriptHost::watch()
         QStringLiteral("the script was stopped: it ran for more than %1 s without waiting for "
                        "anything (an endless loop?)")
             .arg(m_limits.turnMs / 1000.0);
-    if (ranMs > m_limits.turnMs + kPatienceMs) {
+    // Counted in checks, so that a stall of the whole process does not use up the time.
+    if (++m_overdueChecks > kPatienceMs / kWatchEveryMs) {
         Q_EMIT output(reason, OutputKind::Error);
         Q_EMIT finished(1);
         ::_exit(1); // its thread cannot be stopped otherwise

@@ -36,6 +36,7 @@ private:
     Turn m_turn;
     QThread m_thread;
     QTimer m_watchdog;
+    int m_overdueChecks = 0;
     ScriptEngine *m_engine = nullptr; // owned by m_thread: deleted when it ends
 };
 

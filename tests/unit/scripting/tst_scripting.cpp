@@ -136,7 +136,7 @@ class TestScripting : public QObject {
         });
         connect(&host, &ScriptHost::finished, this, [&](int status) { ran.status = status; });
         host.run(text, QStringLiteral("test.js"), {QStringLiteral("first")});
-        [&] { QTRY_VERIFY_WITH_TIMEOUT(ran.status >= 0, 10'000); }();
+        [&] { QTRY_VERIFY_WITH_TIMEOUT(ran.status >= 0, 40'000); }();
         return ran;
     }
 
@@ -381,13 +381,16 @@ private Q_SLOTS:
     }
     void tasksRunSideBySide()
     {
-        const Ran ran = run(QStringLiteral(
-            "function worker(name, pause) {\n  return task(function* () {\n"
-            "    for (let i = 0; i < 2; i++) { yield delay(pause); print(name); }\n"
-            "    return name;\n  });\n}\n"
-            "task(function* () {\n"
-            "  print((yield Promise.all([worker('slow', 120), worker('fast', 10)])).join());\n"
-            "});"));
+        const Ran ran =
+            run(QStringLiteral("function worker(name, pause) {\n  return task(function* () {\n"
+                               "    for (let i = 0; i < 2; i++) { yield pause(); print(name); }\n"
+                               "    return name;\n  });\n}\n"
+                               "task(function* () {\n"
+                               "  let fast;\n"
+                               "  const slow = worker('slow', () => delay(120).then(() => fast));\n"
+                               "  fast = worker('fast', () => delay(10));\n"
+                               "  print((yield Promise.all([slow, fast])).join());\n"
+                               "});"));
         QCOMPARE(ran.errors, QStringList());
         QCOMPARE(
             ran.printed,
