@@ -25,6 +25,10 @@ JOBS_PER_CPU = 2.5
 # CTest options that select tests, apart from -L. Each takes one value.
 FILTER_OPTIONS = (
     ("-R", "--tests-regex"), ("-E", "--exclude-regex"), ("-LE", "--label-exclude"), ("-I", "--tests-information"))
+# The failures are repeated at the end, briefly enough for a CI system that keeps only the tail of a log.
+SUMMARY_CHARACTERS = 1800
+MIN_EXCERPT_CHARACTERS = 400
+EXCERPT_LINE_CHARACTERS = 160
 
 
 class UsageError(Exception):
@@ -150,8 +154,33 @@ def check_isolation() -> None:
                          "In a container, the tests need CAP_SYS_ADMIN and CAP_NET_ADMIN (docker run --privileged).")
 
 
-def run_ctest(options: Options, names: Sequence[str], jobs: int, environment: Mapping[str, str]) -> list[str]:
-    """Runs the named tests, appends the output to test.log and returns the failures. A skipped test is a failure."""
+def failure_excerpt(output: str) -> list[str]:
+    """The lines of a test's output that say why it failed, most important first."""
+    lines = []
+    # A crash of a Qt test: the signal, the test function and the top of the stack.
+    for pattern in (r"^Received signal.*\n.*", r"<signal handler called>\n((?:#.*\n){1,6})"):
+        for text in re.findall(pattern, output, re.MULTILINE)[:1]:
+            lines += re.sub(r"0x\w+ in |/\S+/", "", text).splitlines()
+    for text in re.findall(r"^(?:FAIL!|QFATAL) .*(?:\n .*){0,4}", output, re.MULTILINE):
+        lines += text.splitlines()
+    # A Python test: its name, the exception and the innermost frames.
+    traceback = r"^((?:FAIL|ERROR): \S+).*\n(?:.*\n){1,2}?Traceback.*\n((?: .*\n)+)(.*(?:\n(?![-=]{70}).+){0,2})"
+    for name, stack, exception in re.findall(traceback, output, re.MULTILINE):
+        frames = re.findall(r'File "(?:.*/)?(.*)", line (\d+)', stack)
+        lines += [name, "at " + ", ".join(f"{file}:{line}" for file, line in frames[::-1][:6]), *exception.splitlines()]
+    return [line.strip() for line in lines or output.splitlines()[-8:] if line.strip()]
+
+
+def report_failures(failures: Mapping[str, str]) -> None:
+    limit = max(SUMMARY_CHARACTERS // len(failures), MIN_EXCERPT_CHARACTERS)
+    for name, output in failures.items():
+        if excerpt := failure_excerpt(output):
+            report(f"{name}:")
+            print("\n".join(f"   {line[:EXCERPT_LINE_CHARACTERS]}" for line in excerpt)[:limit], flush=True)
+
+
+def run_ctest(options: Options, names: Sequence[str], jobs: int, environment: Mapping[str, str]) -> dict[str, str]:
+    """Runs the named tests and appends the output to test.log. Returns the output of each failed or skipped test."""
     results = options.build_dir / "test-results.xml"
     results.unlink(missing_ok=True)
     command = ["ctest", "--output-on-failure", "--no-tests=error", f"-j{jobs}", *options.ctest_arguments,
@@ -165,9 +194,11 @@ def run_ctest(options: Options, names: Sequence[str], jobs: int, environment: Ma
                 stream.flush()
     if not results.exists():
         raise SetupError(f"ctest exited with status {ctest.returncode} and wrote no results.")
-    passed = {case.get("name") for case in ElementTree.parse(results).iter("testcase") if case.get("status") == "run"}
-    failed = [name for name in names if name not in passed]
-    return failed or ([f"ctest (exit status {ctest.returncode})"] if ctest.returncode != 0 else [])
+    cases = list(ElementTree.parse(results).iter("testcase"))
+    passed = {case.get("name") for case in cases if case.get("status") == "run"}
+    outputs = {case.get("name"): case.findtext("system-out", "") for case in cases}
+    failed = {name: outputs.get(name, "") for name in names if name not in passed}
+    return failed or ({f"ctest (exit status {ctest.returncode})": ""} if ctest.returncode != 0 else {})
 
 
 def name_filter(names: Sequence[str]) -> str:
@@ -180,7 +211,7 @@ def read_missed_bounds(path: Path) -> dict[str, str]:
     return {name: bound for name, _, bound in (line.partition("\t") for line in lines)}
 
 
-def run_phases(options: Options, tests: Sequence[Test]) -> list[str]:
+def run_phases(options: Options, tests: Sequence[Test]) -> dict[str, str]:
     """Runs the parallel phase, then the serial phase with time bounds enforced. Returns the failures."""
     missed_file = options.build_dir / "missed-time-bounds.txt"
     missed_file.write_text("")
@@ -192,10 +223,10 @@ def run_phases(options: Options, tests: Sequence[Test]) -> list[str]:
     all_serial = os.environ.get("QD_TIME_BOUNDS") == "1"
     serial = [test.name for test in tests if test.serial or all_serial]
     parallel = [test.name for test in tests if test.name not in serial]
-    failed = []
+    failed: dict[str, str] = {}
     if parallel:
         jobs = int(JOBS_PER_CPU * int(os.environ.get("QD_JOBS") or len(os.sched_getaffinity(0))))
-        failed += run_ctest(options, parallel, jobs, environment)
+        failed |= run_ctest(options, parallel, jobs, environment)
     for name, bound in read_missed_bounds(missed_file).items():
         if name not in failed:
             report(f"{name} missed a time bound{'' if options.full else ' (enforced only with --full)'}: {bound}")
@@ -203,7 +234,7 @@ def run_phases(options: Options, tests: Sequence[Test]) -> list[str]:
                 serial.append(name)
     if serial:
         report(f"Running {len(serial)} test(s) one at a time, with time bounds enforced")
-        failed += run_ctest(options, serial, 1, {**environment, "QD_TIME_BOUNDS": "1"})
+        failed |= run_ctest(options, serial, 1, {**environment, "QD_TIME_BOUNDS": "1"})
     return failed
 
 
@@ -229,9 +260,10 @@ def run(options: Options) -> int:
     log.unlink(missing_ok=True)
     failed = run_phases(options, tests)
     if not failed and options.full and not options.labels and not options.filters and not features_are_current(proofs):
-        failed.append("docs/features.md")
+        failed["docs/features.md"] = ""
     minutes, seconds = divmod(round(time.monotonic() - began), 60)
     if failed:
+        report_failures(failed)
         report(f"Failed or skipped after {minutes} min {seconds} s: {', '.join(failed)} (log: {log})")
         return 1
     report(f"{len(tests)} test(s) passed in {minutes} min {seconds} s")

@@ -20,6 +20,19 @@ with open("runs", "a+") as runs:
 with qdtest.time_bound():
     assert count > int(sys.argv[1]), "too slow"
 """
+FAILING_TEST = """import qdtest
+class Failing(qdtest.Case):
+    def test_it(self):
+        self.fail("the reason")
+qdtest.main()
+"""
+QT_CRASH = """FAIL!  : TestIt::compares() Compared values are not the same
+   Loc: [tst_it.cpp(7)]
+Received signal 11 (SIGSEGV)
+         crashes function time: 3ms
+#3  <signal handler called>
+#4  0x00007f6fbb73d203 in culprit () at /src/it.cpp:9
+""" + "other output\n" * 20
 
 
 class Runner(Case):
@@ -79,6 +92,17 @@ class Runner(Case):
         result = self.run_tests()
         self.assertEqual(result.returncode, 1)
         self.assertIn(": skips, disabled (log:", result.stdout)
+
+    @proves()
+    def test_the_output_ends_with_the_reason_for_each_failure(self):
+        self.add("python", "unit;store", sys.executable, "-c", FAILING_TEST)
+        self.add("qt", "unit;store", "sh", "-c", 'echo "$0"; exit 1', QT_CRASH)
+        self.add("other", "unit;store", "sh", "-c", "seq 100; exit 1")
+        summary = self.run_tests().stdout.partition("Errors while running CTest")[2]
+        for text in ("== python:\n   FAIL: test_it\n   at <string>:4\n   AssertionError: the reason\n",
+                     "crashes function time", "#4  culprit () at it.cpp:9", "Loc: [tst_it.cpp(7)]", "   100\n"):
+            self.assertIn(text, summary)
+        self.assertNotIn("other output", summary)
 
     @proves()
     def test_the_default_tier_only_reports_a_missed_bound(self):
