@@ -10,6 +10,7 @@ from qdtest import Case, main, proves, time_bound, wait_for
 from wires import alone, figures, leaders, own_network, wired_members
 
 SECONDS_WITHOUT_LEADER = 2  # of the acceptance scenario: one time-out and one election
+ELECTION_TIMEOUT = 0.9  # seconds: the default, less one tick
 
 
 def roles(agents):
@@ -24,18 +25,26 @@ class Roles(Case):
     def setUpClass(cls):
         own_network()
 
+    def start_as_follower(self, agent):
+        """Returns the first state seen. Another state than follower is correct only after an election timeout."""
+        began = time.monotonic()
+        agent.start_as_etcd(*agent.flags)
+        state = wait_for(lambda: figures(agent), 20, "it speaks")[0]
+        if time.monotonic() - began < ELECTION_TIMEOUT:
+            self.assertEqual(state, "StateFollower")
+        with time_bound():
+            self.assertEqual(state, "StateFollower")
+        return state
+
     @proves("E7")
     def test_1_the_life_of_a_role(self):
         agents = wired_members(3, self.addCleanup)
         first, *others = agents
-        first.start_as_etcd(*first.flags)
-        seen = [wait_for(lambda: figures(first), 20, "it speaks")[0]]
-        wait_for(lambda: seen.append(figures(first)[0]) or seen[-1] == "StateCandidate", 20, "it asks for votes")
-        self.assertEqual(seen[0], "StateFollower")
+        seen = [self.start_as_follower(first)]
+        wait_for(lambda: seen.append((figures(first) or ("",))[0]) or seen[-1] == "StateCandidate", 20, "it asks for votes")
         self.assertNotIn("StateLeader", seen)
         for agent in others:
-            agent.start_as_etcd(*agent.flags)
-            self.assertEqual(wait_for(lambda a=agent: figures(a), 20, "it speaks")[0], "StateFollower")
+            self.start_as_follower(agent)
         leader, = wait_for(lambda: leaders(agents), 20, "a leader")
         self.assertEqual(wait_for(lambda: roles(agents), 10, "one term everywhere"),
                          ["StateFollower", "StateFollower", "StateLeader"])
