@@ -72,7 +72,8 @@ class Drain(QdctlCase):
     def test_2_what_fits_nowhere_else_stays_and_is_named(self):
         self.submit("pinned.service", f"MachineID={self.cluster.nodes()['node-1']['id']}\n")
         self.expect(DONE, "unit", "start", "pinned.service")
-        run = self.expect(FAILED, "node", "drain", "node-1", "--deadline", "3s")
+        # The scheduler must see the drain before the deadline, even if a stall causes an election.
+        run = self.expect(FAILED, "node", "drain", "node-1", "--deadline", "8s")
         self.assertIn("pinned.service can run nowhere else: ", run.stdout)
         # On a slow machine others are under way still.
         self.assertRegex(run.stderr, r"node-1 was not drained in time: (.*, )?pinned\.service")
