@@ -20,7 +20,8 @@ class DockerCase(FleetCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(cls.NODES, cls.BASE, network="own").start()
+        # With the default of 5 s, a short stall makes a node lose its units.
+        cls.cluster = LocalCluster(cls.NODES, cls.BASE, network="own").start("--presence-ttl", "10")
         cls.fleetctl = os.path.join(cls.cluster.dir, "fleetctl")
         os.symlink(program("qdctl"), cls.fleetctl)
         cls.ids = {int(name.rsplit("-", 1)[1]): node["id"] for name, node in cls.cluster.nodes().items()}
