@@ -364,19 +364,22 @@ private Q_SLOTS:
         limits.stalledMs = 200;
         limits.unsentBytes = 1024 * 1024;
         std::vector<Answer> answers;
-        const auto server = start(
+        int connectionsWhenAnswered = 0;
+        std::unique_ptr<Server> server;
+        server = start(
             [&](const Request &request, const Answer &answer) {
                 if (request.path == QByteArrayView("/stream")) {
                     answer.begin(200, {});
                     answers.push_back(answer);
                 } else {
                     answer.send(ok(QByteArray(64 * 1024 * 1024, 'x')));
+                    connectionsWhenAnswered = int(server->connections());
                 }
             },
             limits);
         DeafTalk once(*server);
         once.get("/once");
-        QTRY_COMPARE(server->connections(), 1);
+        QTRY_COMPARE(connectionsWhenAnswered, 1);
         QTRY_COMPARE(server->connections(), 0);
         DeafTalk stream(*server);
         stream.get("/stream");
