@@ -24,6 +24,7 @@ pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
 pkg_check_modules(NETLINK REQUIRED IMPORTED_TARGET libnl-route-3.0)
 pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
 pkg_check_modules(CONNTRACK REQUIRED IMPORTED_TARGET libnetfilter_conntrack)
+pkg_check_modules(FDISK REQUIRED IMPORTED_TARGET fdisk)
 find_library(WSLAY_LIBRARY wslay REQUIRED)
 
 qd_precompiled_headers()

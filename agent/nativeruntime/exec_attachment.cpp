@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/exec_attachment.h"
 
-#include "agent/nativeruntime/async.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/container_files.h"
 #include "agent/nativeruntime/monitor/descriptor_passing.h"
 #include "agent/nativeruntime/root_directory.h"
+#include "shared/base/async.h"
 #include "shared/base/random.h"
 
 #include <QJsonDocument>

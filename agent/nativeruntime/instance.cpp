@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/instance.h"
 
-#include "agent/nativeruntime/async.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/container_files.h"
+#include "shared/base/async.h"
 #include "shared/base/log.h"
 
 #include <QFileInfo>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/native_runtime.h"
 
-#include "agent/nativeruntime/async.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/container_files.h"
 #include "agent/nativeruntime/counters.h"
@@ -9,6 +8,7 @@
 #include "agent/nativeruntime/instance.h"
 #include "agent/nativeruntime/log_attachment.h"
 #include "agent/nativeruntime/run_attachment.h"
+#include "shared/base/async.h"
 #include "shared/base/random.h"
 #include "shared/base/text_file.h"
 

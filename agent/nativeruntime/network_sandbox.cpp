@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/network_sandbox.h"
 
-#include "agent/nativeruntime/async.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/monitor/protocol.h"
+#include "shared/base/async.h"
 #include "shared/base/log.h"
 #include "shared/base/text_file.h"
 

@@ -3,9 +3,9 @@
 
 #include "agent/images/engine/reference.h"
 #include "agent/kube/kubelet/handlers.h"
-#include "agent/nativeruntime/async.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/log_reader.h"
+#include "shared/base/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/kube/labels.h"
@@ -16,8 +16,6 @@
 
 namespace qd::kube::kubelet {
 namespace {
-
-using nativeruntime::inWorker;
 
 constexpr std::chrono::seconds kWriteRetryDelay{1};
 constexpr std::chrono::seconds kRemovalRetryDelay{10};

@@ -5,8 +5,8 @@
 #include "agent/kube/proxy/conntrack.h"
 #include "agent/kube/proxy/engine/table.h"
 #include "agent/kube/proxy/nftables.h"
-#include "agent/nativeruntime/async.h"
 #include "agent/network/driver/socket_address.h"
+#include "shared/base/async.h"
 #include "shared/base/log.h"
 
 namespace qd::kube::proxy {
@@ -143,7 +143,7 @@ private:
         const UdpRoutes routes = m_table.takeUdpChanges();
         if (routes.empty())
             return;
-        nativeruntime::inWorker(m_conntrackWorker, deleteStaleFlows, routes, m_nodeIp)
+        inWorker(m_conntrackWorker, deleteStaleFlows, routes, m_nodeIp)
             .spawn(this, [this](const Result<void> &deleted) {
                 if (!deleted)
                     report(Severity::Warning, "services.failed", deleted.error().text());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/nativeruntime/async.h"
 #include "agent/nativeruntime/instance.h"
+#include "shared/base/async.h"
 #include "tests/support/proof.h"
 
 #include <QDir>

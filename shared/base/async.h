@@ -7,7 +7,7 @@
 #include <QPromise>
 #include <QThreadPool>
 
-namespace qd::nativeruntime {
+namespace qd {
 
 /// Runs `function(arguments...)`, which returns a Result, on a thread of `pool`. The arguments are
 /// copied, and it starts at once, not when the task is awaited.
@@ -54,4 +54,4 @@ Task<T> shielded(QObject *owner, Task<T> task)
     co_return co_await outcome;
 }
 
-} // namespace qd::nativeruntime
+} // namespace qd

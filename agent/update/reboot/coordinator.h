@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/control/feature.h"
+#include "agent/update/settings/settings.h"
+
+namespace qd::fleet {
+class Service;
+}
+
+namespace qd::update {
+
+class Rebooter;
+
+struct RebootStatus {
+    enum class Phase {
+        None,
+        Pending,   ///< waits for an operator, the window, the lock or a safe quorum
+        Rebooting, ///< holds the lock: drains, gives notice, hands over leadership, reboots
+    };
+    Phase phase = Phase::None;
+    QString reason; ///< a sentence for the operator
+
+    bool operator==(const RebootStatus &) const = default;
+};
+
+/// Reboots this node without harming the cluster, and holds the lock until it is healthy again.
+/// It also serves /run/reboot-required.
+class Coordinator : public QObject {
+    Q_OBJECT
+public:
+    /// A staged version needs a reboot, by the strategy and in the window. Empty: none any more.
+    virtual void setStagedVersion(const QString &version) = 0;
+    /// Queues a coordinated reboot whatever the strategy and the window.
+    virtual void requestReboot(const QString &cause) = 0;
+    /// Reboots at once, to leave a version that is not healthy. A lock that it holds stays held.
+    virtual void rebootImmediately(const QString &cause) = 0;
+    /// While true, the lock stays held and the node stays cordoned. The update engine sets it
+    /// before the event loop runs, and clears it when it has marked the slot successful.
+    virtual void setTrialBoot(bool isTrial) = 0;
+    /// Checks the node's health once. The error names what is not healthy.
+    virtual void checkHealth(std::function<void(const Result<void> &)> done) = 0;
+    virtual RebootStatus status() const = 0;
+
+Q_SIGNALS:
+    void changed();
+};
+
+/// Also serves the methods and collections of shared/api/methods/reboots.h.
+std::unique_ptr<Coordinator> startCoordinator(
+    const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
+    fleet::Service &fleet);
+
+} // namespace qd::update

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/control/feature.h"
+#include "agent/update/omaha/omaha.h"
+#include "shared/base/task.h"
+#include "shared/http/server.h"
+
+namespace qd::update {
+
+/// The cluster's update server, as this node's update engine and HTTP listeners use it.
+class UpdateServer : public QObject {
+    Q_OBJECT
+public:
+    /// Whether any release has been published. Until then the server writes nothing.
+    virtual bool hasReleases() const = 0;
+    /// Handles a request of this node, which is trusted to speak for its own machine ID.
+    virtual Task<omaha::Response> exchange(omaha::Request request) = 0;
+    /// Reads part of a release file, from this node or from one that has a copy. It may return
+    /// fewer bytes than requested, and returns none only at the end of the file.
+    virtual Task<QByteArray> read(QByteArray sha256, qint64 offset, qint64 size) = 0;
+    /// Handles a request below /v1/update. Returns false for any other path.
+    virtual bool handleHttp(const http::Request &request, const http::Answer &answer) = 0;
+
+Q_SIGNALS:
+    /// A check by a node of this group might now get another answer.
+    void offerChanged(const QString &group);
+};
+
+struct ServerSettings {
+    QString listen;             ///< HOST:PORT of a listener for Omaha alone; empty: none
+    QStringList keyDirectories; ///< a published release must be signed by one of these keys
+};
+
+/// Also serves the methods and collections of shared/api/methods/releases.h.
+std::unique_ptr<UpdateServer>
+startUpdateServer(const control::FeatureContext &context, const ServerSettings &settings);
+
+} // namespace qd::update
