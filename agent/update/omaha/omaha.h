@@ -11,6 +11,7 @@ namespace qd::update::omaha {
 
 inline constexpr qint64 kMaxMessageBytes = 1 << 20;
 inline constexpr int kMaxDepth = 16;
+inline constexpr int kMaxElements = 1024;
 inline const QString kAppId = QStringLiteral("{e96281a6-d1af-4bde-9a0a-97b76e56dc57}");
 
 inline constexpr int kEventUpdateComplete = 3;
@@ -78,7 +79,9 @@ struct Response {
 
 QByteArray encode(const Request &request);
 QByteArray encode(const Response &response);
+/// Both read only the first `app`. Errors: code::badInput, code::limit, code::unsupported.
 Result<Request> parseRequest(const QByteArray &xml);
+/// A response whose check status is "ok" has a complete `update`.
 Result<Response> parseResponse(const QByteArray &xml);
 
 } // namespace qd::update::omaha
