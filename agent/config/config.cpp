@@ -57,6 +57,18 @@ Result<void> address(QString &target, const QString &value)
     return {};
 }
 
+Result<void> addressWithPort(QString &target, const QString &value)
+{
+    const auto parsed = parseHostPort(value, 0);
+    if (!value.isEmpty() && (!parsed || parsed->port == 0 || QHostAddress(parsed->host).isNull()))
+        return fail(
+            code::badInput,
+            QStringLiteral("\"%1\" is not an IP address with a port, such as 0.0.0.0:8000")
+                .arg(value));
+    target = parsed ? formatHostPort(parsed->host, parsed->port) : QString();
+    return {};
+}
+
 Result<void> machineId(QString &target, const QString &value)
 {
     static const QRegularExpression form(QStringLiteral("^[0-9a-f]{32}$"));
@@ -344,6 +356,10 @@ QList<Setting> workloadSettings()
          [](Config &c, const QString &v) {
              return oneOf(c.overlay, v, {"auto", "on", "off"});
          }},
+        {QStringLiteral("update-listen"), own("QD_UPDATE_LISTEN"),
+         QStringLiteral("IP:PORT at which machines outside the cluster reach the update server\n"
+                        "(default: none; it is also served on the etcd API's listeners)"),
+         [](Config &c, const QString &v) { return addressWithPort(c.updateListen, v); }},
         {QStringLiteral("kube-port"), own("QD_KUBE_PORT"),
          QStringLiteral("port of the Kubernetes API, with TLS (default: 6443; 0 disables)"),
          [](Config &c, const QString &v) { return wholeNumber(c.kubePort, v, 0, 65535); }},

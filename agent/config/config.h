@@ -51,6 +51,7 @@ struct Config {
     QString nodeIp;               ///< for containers and the overlay; empty: `address`
     bool containers = true;
     QString overlay = QStringLiteral("auto");
+    QString updateListen;          ///< IP:PORT of a listener for Omaha alone; empty: none
     bool isControlPortSet = false; ///< by the operator, as opposed to the default
     bool isMachineIdSet = false;   ///< likewise
 };

@@ -210,7 +210,8 @@ void Service::routePage(const Request &request, QByteArrayView path, const Answe
             return answer.send(notAllowed(page.allowedText));
         return (this->*page.show)(request, answer);
     }
-    answer.send(notFound());
+    if (!m_fallback || !m_fallback(request, answer))
+        answer.send(notFound());
 }
 
 void Service::version(const Request &, const Answer &answer) const

@@ -72,6 +72,9 @@ public:
     /// `observer` is called with the final status of every request, refused or not, that changes
     /// protected keys, members, users, roles or settings.
     void setChangeObserver(std::function<void(const http::Change &)> observer);
+    /// `handler` gets the requests that match none of etcd's routes, and returns false for 404.
+    using FallbackHandler = std::function<bool(const http::Request &, const http::Answer &)>;
+    void setFallbackHandler(FallbackHandler handler) { m_fallback = std::move(handler); }
 
 private:
     struct Page;
@@ -115,6 +118,7 @@ private:
     mutable HealthFigures m_health;
     RequestFigures m_requests;
     http::ChangeReporter m_changes;
+    FallbackHandler m_fallback;
     QByteArray m_clusterField;
     QByteArray m_errorFields;
     std::shared_ptr<EventTexts> m_texts = std::make_shared<EventTexts>();
