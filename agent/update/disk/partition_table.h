@@ -5,6 +5,7 @@
 #include "shared/base/result.h"
 
 #include <QString>
+#include <functional>
 
 /// GPT, through libfdisk. `disk` is a block device or an image file. All calls block.
 namespace qd::update {
@@ -43,5 +44,10 @@ Result<void> createPartitionTable(const QString &disk, const QList<Partition> &p
 /// either the old flags or the new ones.
 using FlagEdit = std::function<Result<QList<BootFlags>>(const QList<Partition> &system)>;
 Result<void> editBootFlags(const QString &disk, const FlagEdit &edit);
+/// The same for an edit that concerns one partition, whose position in `all` is `index`.
+using SlotFlagEdit = std::function<Result<void>(QList<BootFlags> &all, qsizetype index)>;
+Result<void> editBootFlags(const QString &disk, int number, const SlotFlagEdit &edit);
+
+QList<BootFlags> flagsOf(const QList<Partition> &partitions);
 
 } // namespace qd::update
