@@ -12,7 +12,7 @@ namespace {
 constexpr qint64 kUploadChunkBytes = 256 * 1024;
 const CallOptions kWorkloadCall{kWorkloadDeadlineMs, {}};
 
-tl::unexpected<Error> unreadableArchive(const QString &path, const QString &cause)
+tl::unexpected<Error> unreadableUpload(const QString &path, const QString &cause)
 {
     return fail(code::io, QStringLiteral("Cannot read %1: %2.").arg(path, cause));
 }
@@ -57,6 +57,45 @@ void JsonLineStream::end(const Result<void> &result)
     if (!std::exchange(m_hasEnded, true))
         QMetaObject::invokeMethod(
             this, [this, result] { reportEnd(result); }, Qt::QueuedConnection);
+}
+
+void JsonLineStream::upload(std::unique_ptr<QFile> file)
+{
+    m_file = std::move(file);
+    m_remainingBytes = m_file->size();
+    m_uploadTimer.setSingleShot(true);
+    connect(&m_uploadTimer, &QTimer::timeout, this, &JsonLineStream::uploadChunk);
+    connect(&bytes(), &ByteStream::drained, &m_uploadTimer, qOverload<>(&QTimer::start));
+    m_uploadTimer.start();
+}
+
+void JsonLineStream::uploadChunk()
+{
+    if (m_hasEnded || m_remainingBytes == 0 || bytes().queued() >= kUploadChunkBytes)
+        return;
+    const QByteArray chunk = m_file->read(std::min(kUploadChunkBytes, m_remainingBytes));
+    if (chunk.isEmpty()) {
+        const bool wasTruncated = m_file->error() == QFile::NoError;
+        return end(unreadableUpload(
+            m_file->fileName(), wasTruncated ? QStringLiteral("it was truncated during the upload")
+                                             : m_file->errorString()));
+    }
+    m_remainingBytes -= chunk.size();
+    bytes().write(chunk);
+    m_uploadTimer.start();
+}
+
+Result<std::unique_ptr<QFile>> openUpload(const QString &path)
+{
+    // Checked first, because opening a named pipe blocks.
+    if (const QFileInfo info(path); info.exists() && !info.isFile())
+        return unreadableUpload(path, QStringLiteral("it is not a regular file"));
+    auto file = std::make_unique<QFile>(path);
+    if (!file->open(QIODevice::ReadOnly))
+        return unreadableUpload(path, file->errorString());
+    if (file->size() == 0)
+        return unreadableUpload(path, QStringLiteral("it is empty"));
+    return file;
 }
 
 ContainerStream::ContainerStream(Client &client, const api::ContainerLogs &request)
@@ -118,44 +157,17 @@ ImageTransfer::ImageTransfer(Client &client, const api::ImagePull &request)
 
 ImageTransfer::ImageTransfer(Client &client, std::unique_ptr<QFile> archive, const QString &name)
     : JsonLineStream(openStream(client, api::kImageImport, {name, archive->size()}, kWorkloadCall))
-    , m_archive(std::move(archive))
-    , m_remainingBytes(m_archive->size())
 {
-    m_uploadTimer.setSingleShot(true);
-    connect(&m_uploadTimer, &QTimer::timeout, this, &ImageTransfer::upload);
-    connect(&bytes(), &ByteStream::drained, &m_uploadTimer, qOverload<>(&QTimer::start));
-    m_uploadTimer.start();
+    upload(std::move(archive));
 }
 
 Result<std::unique_ptr<ImageTransfer>>
 ImageTransfer::importFile(Client &client, const QString &path, const QString &name)
 {
-    // Checked first, because opening a named pipe blocks.
-    if (const QFileInfo info(path); info.exists() && !info.isFile())
-        return unreadableArchive(path, QStringLiteral("it is not a regular file"));
-    auto archive = std::make_unique<QFile>(path);
-    if (!archive->open(QIODevice::ReadOnly))
-        return unreadableArchive(path, archive->errorString());
-    if (archive->size() == 0)
-        return unreadableArchive(path, QStringLiteral("it is empty"));
-    return std::make_unique<ImageTransfer>(client, std::move(archive), name);
-}
-
-void ImageTransfer::upload()
-{
-    if (m_remainingBytes == 0 || bytes().queued() >= kUploadChunkBytes)
-        return;
-    const QByteArray chunk = m_archive->read(std::min(kUploadChunkBytes, m_remainingBytes));
-    if (chunk.isEmpty()) {
-        const bool wasTruncated = m_archive->error() == QFile::NoError;
-        return end(unreadableArchive(
-            m_archive->fileName(), wasTruncated
-                                       ? QStringLiteral("it was truncated during the upload")
-                                       : m_archive->errorString()));
-    }
-    m_remainingBytes -= chunk.size();
-    bytes().write(chunk);
-    m_uploadTimer.start();
+    auto archive = openUpload(path);
+    if (!archive)
+        return fail(archive.error());
+    return std::make_unique<ImageTransfer>(client, std::move(*archive), name);
 }
 
 Result<void> ImageTransfer::takeLine(const QCborMap &line)
@@ -170,7 +182,6 @@ Result<void> ImageTransfer::takeLine(const QCborMap &line)
 
 void ImageTransfer::reportEnd(const Result<void> &end)
 {
-    m_remainingBytes = 0;
     Q_EMIT finished(end.map([this] { return m_last; }));
 }
 

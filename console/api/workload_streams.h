@@ -31,14 +31,23 @@ protected:
     /// Called once, from the event loop.
     virtual void reportEnd(const Result<void> &end) = 0;
     void end(const Result<void> &result);
+    /// Writes the open file to the stream, as fast as the agent reads it.
+    void upload(std::unique_ptr<QFile> file);
 
 private:
     void receive(const QByteArray &bytes);
+    void uploadChunk();
 
     std::unique_ptr<ByteStream> m_stream;
     api::JsonLineReader m_reader;
     bool m_hasEnded = false;
+    std::unique_ptr<QFile> m_file;
+    qint64 m_remainingBytes = 0;
+    QTimer m_uploadTimer;
 };
+
+/// Fails unless `path` is a readable regular file that is not empty.
+Result<std::unique_ptr<QFile>> openUpload(const QString &path);
 
 /// A container's log or output, or a command in a container.
 class ContainerStream final : public JsonLineStream {
@@ -86,11 +95,7 @@ Q_SIGNALS:
 private:
     Result<void> takeLine(const QCborMap &line) override;
     void reportEnd(const Result<void> &end) override;
-    void upload();
 
-    std::unique_ptr<QFile> m_archive;
-    qint64 m_remainingBytes = 0;
-    QTimer m_uploadTimer;
     api::ImageProgress m_last;
 };
 

@@ -101,6 +101,18 @@ Result<qsizetype> signedLength(const QByteArray &header)
 
 } // namespace
 
+QJsonObject Manifest::toJson() const
+{
+    return {
+        {"version", version},
+        {"board", board},
+        {"imageBytes", imageBytes},
+        {"imageSha256", QString::fromLatin1(imageSha256)},
+        {"created", created.toUTC().toString(Qt::ISODate)},
+        {"notes", notes},
+        {"components", QJsonArray::fromStringList(components)}};
+}
+
 bool isReleaseHeader(QByteArrayView bytes)
 {
     return bytes.startsWith(kReleaseMagic);
@@ -151,15 +163,7 @@ Result<QByteArray> signHeader(const Manifest &manifest, const QByteArray &privat
 {
     if (const auto valid = validateManifest(manifest); !valid)
         return fail(valid.error());
-    const QJsonObject json{
-        {"version", manifest.version},
-        {"board", manifest.board},
-        {"imageBytes", manifest.imageBytes},
-        {"imageSha256", QString::fromLatin1(manifest.imageSha256)},
-        {"created", manifest.created.toUTC().toString(Qt::ISODate)},
-        {"notes", manifest.notes},
-        {"components", QJsonArray::fromStringList(manifest.components)}};
-    const QByteArray text = QJsonDocument(json).toJson(QJsonDocument::Compact);
+    const QByteArray text = QJsonDocument(manifest.toJson()).toJson(QJsonDocument::Compact);
     if (text.size() > kMaxManifestBytes)
         return fail(
             code::limit,

@@ -4,6 +4,7 @@
 #include "shared/base/result.h"
 
 #include <QDateTime>
+#include <QJsonObject>
 #include <QStringList>
 
 /// A release file is a header of kHeaderBytes, then the image. The header holds the magic number,
@@ -27,6 +28,7 @@ struct Manifest {
     QString notes;
     QStringList components; ///< each "NAME VERSION"
 
+    QJsonObject toJson() const;
     bool operator==(const Manifest &) const = default;
 };
 

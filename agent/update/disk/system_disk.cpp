@@ -129,6 +129,26 @@ Result<Slot> SystemDisk::selectForBoot() const
     return slot(chosen.number);
 }
 
+Result<Slot> SystemDisk::selectForBoot(const std::function<Result<void>(const Slot &)> &check) const
+{
+    auto first = selectForBoot();
+    const auto checked = first.and_then(check);
+    if (!first || checked)
+        return first;
+    const Error error = checked.error().during("Cannot boot " + first->partition.label);
+    const auto other = otherSlot(first->partition.number);
+    if (!other || !other->partition.flags().isBootable() || !check(*other))
+        return fail(error);
+    qWarning("%s", qUtf8Printable(error.text()));
+    return editBootFlags(
+               m_path, first->partition.number,
+               [](QList<BootFlags> &all, qsizetype index) {
+                   all[index] = {all[index].priority, 0, false};
+                   return Result<void>();
+               })
+        .and_then([this] { return selectForBoot(); });
+}
+
 Result<void> SystemDisk::markSuccessful(int number) const
 {
     return editBootFlags(m_path, number, [](QList<BootFlags> &all, qsizetype index) {

@@ -35,6 +35,9 @@ public:
     /// The boot loader's step: chooses a slot and uses up one of its tries. Error code::notFound if
     /// none is bootable.
     Result<Slot> selectForBoot() const;
+    /// The same, but passes over a slot that fails `check` and makes it unbootable, if another one
+    /// passes.
+    Result<Slot> selectForBoot(const std::function<Result<void>(const Slot &)> &check) const;
     /// Sets successful and clears tries. The priority stays, so a staged update remains first.
     Result<void> markSuccessful(int number) const;
     /// Makes a slot the next to boot. Error code::conflict if it has never booted successfully.

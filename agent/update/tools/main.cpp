@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/tools/commands.h"
+#include "shared/base/terminal_filter.h"
+
+#include <QCoreApplication>
+#include <QFileInfo>
+#include <cstdio>
+
+namespace {
+
+struct Command {
+    const char *name;
+    const char *summary;
+    int (*run)(const QStringList &);
+};
+
+constexpr Command kCommands[] = {
+    {"cgpt", "show and change the boot flags of the slots", qd::update::tools::runCgpt},
+    {"release", "sign, inspect, install and boot releases", qd::update::tools::runReleaseTool},
+};
+
+} // namespace
+
+int main(int argc, char *argv[])
+{
+    qd::filterTerminalOutput();
+    const QCoreApplication application(argc, argv);
+    const QStringList arguments = QCoreApplication::arguments();
+    for (const Command &command : kCommands) {
+        if (QFileInfo(arguments.first()).fileName() == command.name)
+            return command.run(arguments.mid(1));
+    }
+    for (const Command &command : kCommands) {
+        if (arguments.value(1) == command.name)
+            return command.run(arguments.mid(2));
+    }
+    const bool wantsHelp = arguments.value(1) == "--help" || arguments.value(1) == "-h";
+    FILE *const out = wantsHelp ? stdout : stderr;
+    fprintf(out, "usage: quarterdeck-update COMMAND [ARGUMENTS]\n\n");
+    for (const Command &command : kCommands)
+        fprintf(out, "  %-22s%s\n", command.name, command.summary);
+    return wantsHelp ? 0 : 2;
+}

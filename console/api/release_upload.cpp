@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/release_upload.h"
+
+#include "console/session/calls.h"
+
+namespace qd::session {
+
+Result<std::unique_ptr<ReleaseUpload>>
+ReleaseUpload::start(Client &client, const QString &path, api::ReleasePublish request)
+{
+    auto file = openUpload(path);
+    if (!file)
+        return fail(file.error());
+    request.sizeBytes = (*file)->size();
+    return std::make_unique<ReleaseUpload>(client, std::move(*file), request);
+}
+
+ReleaseUpload::ReleaseUpload(
+    Client &client, std::unique_ptr<QFile> file, const api::ReleasePublish &request)
+    : JsonLineStream(openStream(client, api::kReleasePublish, request, {kWorkloadDeadlineMs, {}}))
+    , m_totalBytes(request.sizeBytes)
+{
+    upload(std::move(file));
+}
+
+Result<void> ReleaseUpload::takeLine(const QCborMap &line)
+{
+    const auto step = api::fromCbor<api::ReleaseProgress>(line);
+    if (!step)
+        return fail(step.error());
+    if (step->release)
+        m_release = step->release;
+    else
+        Q_EMIT progress(step->message, step->doneBytes, m_totalBytes);
+    return {};
+}
+
+void ReleaseUpload::reportEnd(const Result<void> &end)
+{
+    Q_EMIT finished(end.and_then([this]() -> Result<Release> {
+        if (m_release)
+            return *m_release;
+        return fail(code::unknownOutcome, QStringLiteral("The agent did not confirm the release."));
+    }));
+}
+
+} // namespace qd::session
