@@ -2,6 +2,7 @@
 #include "agent/units/engine/builtin_units.h"
 
 #include "agent/units/engine/flannel_units.h"
+#include "agent/units/engine/update_units.h"
 
 #include <QMap>
 
@@ -54,6 +55,8 @@ ExecStart=/bin/sh -c 'until test -e "$$0"; do sleep 0.1; done' "@RUN@/store.read
 ExecStop=/bin/echo "The scheduler keeps running: it is part of quarterdeckd."
 )"},
     {"flanneld.service", kFlanneldService},
+    {kUpdateUnits[0], kUpdateService},
+    {kUpdateUnits[1], kUpdateService},
     {"early-docker.target", kEarlyDockerTarget},
     {"basic.target", "[Unit]\nDescription=Basic System\nRequires=sysinit.target\n"
                      "Wants=sockets.target timers.target paths.target slices.target\n"

@@ -209,6 +209,8 @@ Q_SIGNALS:
     void jobAdded(quint32 id, const QString &unit);
     void jobChanged(quint32 id);
     void jobRemoved(quint32 id, const QString &unit, qd::units::JobResult result);
+    /// Precedes jobRemoved() of a successful stop job, also if the unit was inactive.
+    void stopJobDone(const QString &unit);
     void reloading(bool active);
     /// poweroff.target or its like has been reached; it may be over by now. What the machine is to
     /// be told at a reboot follows the word, and so does the status with which it ends.
@@ -290,7 +292,7 @@ private:
 
     /// A change to tell of, in order.
     struct News {
-        enum Kind { UnitIn, JobIn, JobOther, JobOut, Power, ForcedPower };
+        enum Kind { UnitIn, JobIn, JobOther, JobOut, StopDone, Power, ForcedPower };
         Kind kind;
         QString unit;
         JobId job = 0;

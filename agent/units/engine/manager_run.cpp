@@ -221,6 +221,8 @@ void Manager::jobWasRemoved(const Job &job, JobResult result)
                           .arg(job.id)
                           .arg(job.unit->id, toText(job.type), toText(result)),
                       {}});
+    if (job.type == JobType::Stop && result == JobResult::Done)
+        m_news.append(News{News::StopDone, job.unit->id});
     m_news.append(News{News::JobOut, job.unit->id, job.id, result});
     m_unkeptJobs.insert(job.id);
     dropStored(*job.unit);
@@ -256,6 +258,9 @@ void Manager::flush()
             break;
         case News::ForcedPower:
             Q_EMIT powerForced(withArgument(item.unit));
+            break;
+        case News::StopDone:
+            Q_EMIT stopJobDone(item.unit);
             break;
         case News::JobOut:
             flushChange(find(item.unit));

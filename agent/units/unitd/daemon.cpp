@@ -2,6 +2,7 @@
 #include "agent/units/unitd/daemon.h"
 
 #include "agent/units/engine/unit_types/timer_machine.h"
+#include "agent/units/engine/update_units.h"
 #include "agent/units/unitd/builtin_files.h"
 #include "agent/units/unitd/host_power.h"
 #include "agent/units/unitd/machine_facts.h"
@@ -11,6 +12,7 @@
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
+#include <QSaveFile>
 #include <cerrno>
 #include <climits>
 #include <csignal>
@@ -373,6 +375,14 @@ void Daemon::connectManager()
     keepLogRules();
     obeyFiles();
     connect(m_manager.get(), &Manager::jobRemoved, this, [this] { onJobRemoved(); });
+    // These units run inside the agent while they are inactive, and then a stop runs no ExecStop=.
+    connect(m_manager.get(), &Manager::stopJobDone, this, [this](const QString &unit) {
+        if (unit != QLatin1String(kUpdateUnits[0]) && unit != QLatin1String(kUpdateUnits[1]))
+            return;
+        QSaveFile file(m_options.run + u'/' + unit + QStringLiteral(".env"));
+        if (!file.open(QIODevice::WriteOnly) || file.write("stopped\n") < 0 || !file.commit())
+            qCWarning(lcUnits).noquote() << "cannot stop" << unit + u':' << file.errorString();
+    });
     connect(m_manager.get(), &Manager::unitChanged, this, [this] {
         if (m_stopping)
             goOnStopping();
@@ -398,6 +408,11 @@ void Daemon::startTarget()
         if (const auto job = m_manager->enqueue(request); !job)
             qCWarning(lcUnits).noquote()
                 << "cannot start" << m_options.target << ':' << job.error().text();
+    }
+    for (const char *name : kUpdateUnits) { // to pass the drop-ins' environment to the agent
+        request.unit = QLatin1String(name);
+        if (!m_options.target.isEmpty() && !m_source.find(request.unit).dropIns.isEmpty())
+            (void)m_manager->enqueue(request);
     }
 }
 

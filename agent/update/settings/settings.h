@@ -15,7 +15,7 @@ enum class Strategy { BestEffort, EtcdLock, Reboot, Off };
 struct Settings {
     QString group = QStringLiteral("stable"); ///< GROUP
     QString server;                           ///< SERVER; empty: the cluster's own
-    QString proxy;                            ///< ALL_PROXY and its relatives
+    QString proxy;                            ///< for SERVER, by ALL_PROXY and its relatives
     qint64 rateLimit = 0;                     ///< RATE_LIMIT, in bytes per second; 0: none
     bool allowDowngrade = false;              ///< ALLOW_DOWNGRADE: by another server
     /// REBOOT_STRATEGY. The default is BestEffort on a node with slots, and Off on any other.
@@ -51,6 +51,10 @@ Q_SIGNALS:
     void changed();
 };
 
+/// Reads the files and the units' state once.
+Settings loadSettings(const BootRecord &boot, const QString &runDirectory);
+
+std::unique_ptr<SettingsSource> startSettings(const BootRecord &boot, const QString &runDirectory);
 std::unique_ptr<SettingsSource>
 startSettings(const control::FeatureContext &context, const BootRecord &boot);
 

@@ -8,6 +8,11 @@
 
 namespace qd::update {
 
+inline constexpr qsizetype kMaxDurationLength = 64;
+
+/// Parses a Go duration such as "1h30m", rounded to seconds.
+std::optional<qint64> parseDurationSeconds(const QString &text);
+
 /// A daily or weekly maintenance window, as locksmith defines it. Pure.
 struct Window {
     std::optional<int> dayOfWeek; ///< 1 is Monday; none: daily
