@@ -3,6 +3,8 @@
 
 #include "console/session/calls.h"
 
+#include <QPromise>
+
 namespace qd::session {
 
 Result<std::unique_ptr<ReleaseUpload>>
@@ -42,6 +44,26 @@ void ReleaseUpload::reportEnd(const Result<void> &end)
             return *m_release;
         return fail(code::unknownOutcome, QStringLiteral("The agent did not confirm the release."));
     }));
+}
+
+QFuture<Result<Release>>
+publishRelease(Client &client, const QString &path, const api::ReleasePublish &request)
+{
+    const auto promise = std::make_shared<QPromise<Result<Release>>>();
+    const auto finish = [promise](const Result<Release> &release) {
+        promise->addResult(release);
+        promise->finish();
+    };
+    promise->start();
+    if (auto started = ReleaseUpload::start(client, path, request)) {
+        ReleaseUpload *const upload = started->release();
+        upload->setParent(&client);
+        QObject::connect(upload, &ReleaseUpload::finished, upload, finish);
+        QObject::connect(upload, &ReleaseUpload::finished, upload, &QObject::deleteLater);
+    } else {
+        finish(fail(started.error()));
+    }
+    return promise->future();
 }
 
 } // namespace qd::session

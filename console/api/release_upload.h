@@ -28,4 +28,8 @@ private:
     std::optional<Release> m_release;
 };
 
+/// The same without progress reports. The upload ends with the client at the latest.
+QFuture<Result<Release>>
+publishRelease(Client &client, const QString &path, const api::ReleasePublish &request);
+
 } // namespace qd::session

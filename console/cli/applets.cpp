@@ -22,7 +22,8 @@ const QList<Applet> &applets()
         QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
         systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets() +
-        containerApplets() + imageApplets() + networkApplets() + kubeconfigApplets() + podApplets();
+        containerApplets() + imageApplets() + networkApplets() + kubeconfigApplets() +
+        podApplets() + releaseApplets() + rolloutApplets() + updateApplets() + cloudConfigApplets();
     return all;
 }
 

@@ -63,6 +63,11 @@ QList<Applet> imageApplets();
 QList<Applet> networkApplets();
 QList<Applet> kubeconfigApplets();
 QList<Applet> podApplets();
+QList<Applet> releaseApplets();
+QList<Applet> rolloutApplets();
+QList<Applet> updateApplets();
+Applet updateStatusApplet();
+QList<Applet> cloudConfigApplets();
 /// fleetctl, as an applet of its own.
 Applet fleetApplet();
 Applet runApplet();

@@ -223,6 +223,8 @@
     function follow(method, params, onLine) {
         if (method === "image.import")
             checks.reject("image.import: scripts cannot read files; use qdctl image import");
+        if (method === "release.publish")
+            checks.reject("release.publish: use cluster.publishRelease(path, options)");
         const stream = __host.stream(method, encode(method, params), function (text) {
             onLine(freeze(JSON.parse(text)));
         });
@@ -481,6 +483,20 @@
         container: { name: is.string, node: optional(is.string) },
         runContainer: { request: is.object },
         pullImage: { name: is.string, options: optionsOf("image.pull", ["node", "runtime"]) }
+    }));
+
+    Object.assign(cluster, checks.guard({
+        updates: function () { return itemsOf(call("update.status")); },
+        /** Uploads a release file, and returns the release. */
+        publishRelease: function (path, options) {
+            return freeze(JSON.parse(
+                __host.publishRelease(path, encode("release.publish", options || {}))));
+        }
+    }, "cluster.", {
+        updates: {},
+        publishRelease: {
+            path: is.string, options: optionsOf("release.publish", ["channel", "version", "board"])
+        }
     }));
 
     /** A function for each declared control method: cluster.api.unit.start({name: "a.service"}). */

@@ -3,6 +3,7 @@
 
 #include "console/api/node_units_api.h"
 #include "console/api/quorum_watch.h"
+#include "console/api/release_upload.h"
 #include "console/api/rolling_restart.h"
 #include "console/api/snapshot.h"
 #include "console/api/startup_plan.h"
@@ -384,6 +385,18 @@ QStringList ScriptBridge::readStream(const QString &method, const QString &param
     if (!error.code.isEmpty())
         raise(error);
     return lines;
+}
+
+QString ScriptBridge::publishRelease(const QString &path, const QString &params)
+{
+    const auto request = api::fromCbor<api::ReleasePublish>(parsed(params));
+    if (!request) {
+        raise(request.error());
+        return {};
+    }
+    const auto release =
+        halt<Release>([&] { return session::publishRelease(m_client, path, *request); });
+    return release ? toScriptJson(codec::toCbor(*release)) : QString();
 }
 
 QString ScriptBridge::exportStore(const QString &key)

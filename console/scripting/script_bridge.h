@@ -38,6 +38,8 @@ public:
     Q_INVOKABLE int stream(const QString &method, const QString &params, const QJSValue &onLine);
     /// Blocks until the stream ends; its lines.
     Q_INVOKABLE QStringList readStream(const QString &method, const QString &params);
+    /// Blocks until the release is published, and returns its row.
+    Q_INVOKABLE QString publishRelease(const QString &path, const QString &params);
     /// A subtree as a file of JSON.
     Q_INVOKABLE QString exportStore(const QString &key);
     /// What a file would change below `target` (empty: where it comes from), and, with `write`,

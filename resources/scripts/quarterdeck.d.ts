@@ -142,6 +142,11 @@ interface Cluster {
     /** Pulls an image to one node, and returns its names. */
     pullImage(name: string, options?: {node?: string, runtime?: string}): readonly string[];
 
+    /** Returns the update state of all nodes; raises an alert for each node that is missing. */
+    updates(): readonly NodeUpdate[];
+    /** Uploads a release file. With a channel, its rollout starts. */
+    publishRelease(path: string, options?: {channel?: string, version?: string, board?: string}): Release;
+
     /** The Kubernetes API. */
     readonly kube: Kube;
 }

@@ -2,6 +2,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/health.h"
 #include "console/cli/invocation.h"
+#include "console/cli/live_rows.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/model/quorum_tracker.h"
 
@@ -13,41 +14,6 @@ namespace {
 
 constexpr int kAskAgainMs = 1'000;
 const QString kKeyNotFound = QStringLiteral("etcd.100");
-
-/// The rows of a live collection, by key.
-template <class T>
-class Rows {
-public:
-    Rows(std::unique_ptr<session::Subscription> live, QString T::*key)
-        : m_live(std::move(live))
-        , m_key(key)
-    {
-    }
-    session::Subscription *live() { return m_live.get(); }
-    bool arrived() const { return m_arrived; }
-    QList<T> values() const { return m_rows.values(); }
-    void reset(const QList<QCborMap> &rows)
-    {
-        m_arrived = true;
-        m_rows.clear();
-        change(rows, {});
-    }
-    void change(const QList<QCborMap> &rows, const QStringList &removed)
-    {
-        for (const QCborMap &row : rows) {
-            if (const auto noun = codec::fromCbor<T>(row))
-                m_rows.insert((*noun).*m_key, *noun);
-        }
-        for (const QString &key : removed)
-            m_rows.remove(key);
-    }
-
-private:
-    std::unique_ptr<session::Subscription> m_live;
-    QString T::*m_key;
-    QMap<QString, T> m_rows;
-    bool m_arrived = false;
-};
 
 /// Watches nodes and consensus until they are well, or until the time is over.
 class HealthWatch : public QObject {
@@ -77,20 +43,10 @@ public:
 
 private:
     template <class T>
-    void follow(Rows<T> &rows)
+    void follow(LiveRows<T> &rows)
     {
-        using session::Subscription;
-        connect(rows.live(), &Subscription::reset, this, [this, &rows](const auto &all) {
-            rows.reset(all);
-            judge();
-        });
-        connect(
-            rows.live(), &Subscription::changed, this,
-            [this, &rows](const auto &some, const QStringList &removed) {
-                rows.change(some, removed);
-                judge();
-            });
-        connect(rows.live(), &Subscription::failed, this, [this](const Error &error) {
+        rows.follow(this, [this] { judge(); });
+        connect(rows.live(), &session::Subscription::failed, this, [this](const Error &error) {
             m_run.fail(error);
         });
     }
@@ -178,8 +134,8 @@ private:
     }
 
     Invocation &m_run;
-    Rows<Node> m_nodes;
-    Rows<RaftStatus> m_raft;
+    LiveRows<Node> m_nodes;
+    LiveRows<RaftStatus> m_raft;
     int m_wanted;
     bool m_waits;
     bool m_asking = false;
