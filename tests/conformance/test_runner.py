@@ -22,7 +22,7 @@ with qdtest.time_bound():
 """
 FAILING_TEST = """import qdtest
 class Failing(qdtest.Case):
-    def test_it(self):
+    def runTest(self):
         self.fail("the reason")
 qdtest.main()
 """
@@ -99,7 +99,7 @@ class Runner(Case):
         self.add("qt", "unit;store", "sh", "-c", 'echo "$0"; exit 1', QT_CRASH)
         self.add("other", "unit;store", "sh", "-c", "seq 100; exit 1")
         summary = self.run_tests().stdout.partition("Errors while running CTest")[2]
-        for text in ("== python:\n   FAIL: test_it\n   at <string>:4\n   AssertionError: the reason\n",
+        for text in ("== python:\n   FAIL: runTest\n   at <string>:4\n   AssertionError: the reason\n",
                      "crashes function time", "#4  culprit () at it.cpp:9", "Loc: [tst_it.cpp(7)]", "   100\n"):
             self.assertIn(text, summary)
         self.assertNotIn("other output", summary)
