@@ -47,7 +47,13 @@ int priorityOf(QtMsgType type)
 /// journald's native protocol. visible() escapes line breaks, which would start another field.
 QByteArray datagramOf(QtMsgType type, const QString &message)
 {
-    return "SYSLOG_IDENTIFIER=quarterdeckd\nPRIORITY=" + QByteArray::number(priorityOf(type)) +
+    // These parts of the agent have a unit of their own, so `journalctl -u` must find them there.
+    QByteArray unit;
+    if (message.startsWith(u"qd.update-engine: "))
+        unit = "OBJECT_SYSTEMD_UNIT=update-engine.service\n";
+    else if (message.startsWith(u"qd.locksmithd: "))
+        unit = "OBJECT_SYSTEMD_UNIT=locksmithd.service\n";
+    return unit + "SYSLOG_IDENTIFIER=quarterdeckd\nPRIORITY=" + QByteArray::number(priorityOf(type)) +
            "\nMESSAGE=" + visible(message.left(kMaxMessageLength)).toUtf8() + '\n';
 }
 

@@ -21,7 +21,7 @@ namespace qd::update::tools {
 /// Errors: code::unreachable if the agent or the engine is not running; code::denied; others.
 Result<QJsonObject> callAgent(const QByteArray &method, const QByteArray &path);
 
-/// Passes each object of the response to `received`, until that returns false or the response ends.
+/// Passes each object of the response to `received`, until that returns false. An end is an error.
 /// After `idleMs` without one, it passes the last object again; -1: never.
 Result<void> streamFromAgent(
     const QByteArray &method, const QByteArray &path, int idleMs,

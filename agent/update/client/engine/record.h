@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/update/disk/system_disk.h"
+#include "agent/update/omaha/omaha.h"
+#include "shared/model/cluster_event.h"
+
+namespace qd::update::client {
+
+inline constexpr qsizetype kMaxRecordBytes = 65'536;
+inline constexpr qsizetype kMaxSkippedVersions = 32;
+inline constexpr qsizetype kMaxReasonLength = 1'000;
+
+/// What the engine keeps in STATE/update/engine.json. Where they disagree, the slots' flags win.
+struct Record {
+    /// The release that is being installed, or that has been installed but is not yet confirmed.
+    struct Target {
+        QString version;
+        QString headerSha256;
+        qint64 syncedBytes = 0; ///< of the image; a download resumes here
+        bool isStaged = false;
+        QString healthError; ///< why its trial boot gave up
+
+        bool operator==(const Target &) const = default;
+    };
+
+    QString firstVersion; ///< Omaha's aleph version, and the version of a slot without a header
+    QString goodVersion;  ///< the last one that ran from a successful slot
+    Target target;
+    QStringList skippedVersions;
+    QString rolledBackVersion;
+    QString rollbackReason;
+    /// The latest outcome, until the server accepts it.
+    std::optional<omaha::Event> report;
+
+    bool operator==(const Record &) const = default;
+};
+
+QByteArray encodeRecord(const Record &record);
+/// Errors: code::corrupt; code::unsupported for a later format.
+Result<Record> parseRecord(const QByteArray &json);
+
+/// The two slots, as seen from the one that runs.
+struct DiskView {
+    Slot running;
+    Slot other;
+    bool isOtherNext = false;
+
+    static Result<DiskView> of(const QList<Slot> &all, int runningPartition);
+
+    bool isTrial() const { return !running.partition.flags().successful; }
+    /// Empty if no update waits for its first boot.
+    QString stagedVersion() const;
+    /// An operator has selected the previous version for the next boot.
+    bool isRollbackPending() const { return isOtherNext && other.partition.flags().successful; }
+    /// Empty if the slot holds no complete system.
+    QString otherVersion(const Record &record) const;
+};
+
+/// Derives from the slots what has happened since `record` was written: an update was staged or
+/// confirmed, or a version was left. Returns the event for that, if any. Idempotent.
+std::optional<ClusterEvent>
+reconcile(Record &record, const DiskView &disk, const QString &runningVersion);
+
+} // namespace qd::update::client
