@@ -53,7 +53,8 @@ QByteArray datagramOf(QtMsgType type, const QString &message)
         unit = "OBJECT_SYSTEMD_UNIT=update-engine.service\n";
     else if (message.startsWith(u"qd.locksmithd: "))
         unit = "OBJECT_SYSTEMD_UNIT=locksmithd.service\n";
-    return unit + "SYSLOG_IDENTIFIER=quarterdeckd\nPRIORITY=" + QByteArray::number(priorityOf(type)) +
+    return unit +
+           "SYSLOG_IDENTIFIER=quarterdeckd\nPRIORITY=" + QByteArray::number(priorityOf(type)) +
            "\nMESSAGE=" + visible(message.left(kMaxMessageLength)).toUtf8() + '\n';
 }
 

@@ -186,7 +186,8 @@ Task<omaha::Response> UpdateEngine::query(Source &source)
     const auto response = co_await source.exchange(request);
     if (!response)
         co_return response;
-    const QString status = response->appStatus == u"ok" ? response->checkStatus : response->appStatus;
+    const QString status =
+        response->appStatus == u"ok" ? response->checkStatus : response->appStatus;
     if (status != u"noupdate" && !(status == u"ok" && response->update)) {
         const QString text = QStringLiteral("status \"%1\" %2").arg(status, response->reason);
         co_return fail(code::badInput, text.trimmed());
@@ -216,7 +217,8 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
         co_return {};
     }
     if (!m_isOnDemand && m_schedule.isBackedOff(offer.version, m_setup.clock.monotonicMs())) {
-        const QString reason = QStringLiteral("Version %1 failed to install; check manually to retry");
+        const QString reason =
+            QStringLiteral("Version %1 failed to install; check manually to retry");
         if (m_status.outcome != Outcome::Failed)
             setOutcome(Outcome::Failed, reason.arg(m_status.offeredVersion));
         co_return {};
@@ -231,8 +233,8 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
         m_status.offeredVersion.clear();
         co_return co_await sendReport(source);
     }
-    const Error error =
-        installed.error().during(QStringLiteral("Cannot install version ") + offer.version.left(64));
+    const Error error = installed.error().during(
+        QStringLiteral("Cannot install version ") + offer.version.left(64));
     const qint64 errorCode = omahaErrorCode(error);
     m_ending.hasInstallFailed = true;
     m_ending.isUnfinished = error.code == code::unreachable;
@@ -314,7 +316,6 @@ Task<> UpdateEngine::clearSlot(Record::Target target)
 
 Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
 {
-    slot.partition.attributes = BootFlags().intoAttributes(slot.partition.attributes);
     qint64 &synced = m_status.record.target.syncedBytes;
     const qint64 size = m_status.totalBytes - kHeaderBytes;
     const qint64 step = std::max(size / kCheckpoints, kMinCheckpointBytes);
@@ -325,7 +326,8 @@ Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
         const auto bytes = co_await download.read(kHeaderBytes + offset, size - offset);
         if (!bytes)
             co_return fail(bytes.error());
-        auto done = co_await inWorker(m_worker, &SystemDisk::writeImage, m_disk, slot, offset, *bytes);
+        auto done =
+            co_await inWorker(m_worker, &SystemDisk::writeImage, m_disk, slot, offset, *bytes);
         offset += bytes->size();
         if (done && offset - synced >= step) {
             done = co_await inWorker(m_worker, &SystemDisk::sync, m_disk);

@@ -178,7 +178,8 @@ qd::control::Feature qd::update::startUpdateClient(
     UpdateServer &server, Coordinator &coordinator, const LocalAccess &access)
 {
     const client::UpdateEngine::Setup setup{
-        boot,   context.machineId, context.nodeName, context.workloads.stateDirectory,
-        context.clock, settings, server, coordinator, context.events};
+        boot,          context.machineId, context.nodeName, context.workloads.stateDirectory,
+        context.clock, settings,          server,           coordinator,
+        context.events};
     return std::make_unique<client::UpdateClient>(context, setup, access);
 }

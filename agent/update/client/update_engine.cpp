@@ -121,9 +121,8 @@ void UpdateEngine::apply(const Result<QList<Slot>> &all)
         announce(*event);
     if (disk->isTrial() && !m_trial.isRunning()) {
         m_setup.coordinator.setTrialBoot(true);
-        m_trial = verifyTrialBoot().spawn(&m_tasks, [this](const Result<void> &) {
-            m_setup.coordinator.setTrialBoot(false);
-        });
+        m_trial = verifyTrialBoot().spawn(
+            &m_tasks, [this](const Result<void> &) { m_setup.coordinator.setTrialBoot(false); });
     }
     const QString staged = m_status.stagedVersion();
     if (std::exchange(m_announcedVersion, staged) != staged)
@@ -174,7 +173,8 @@ Task<> UpdateEngine::verifyTrialBoot()
     m_status.trialReason = QStringLiteral("Checking the health of the new version");
     while (m_status.isTrial()) {
         co_await sleepFor(std::chrono::milliseconds(kHealthIntervalMs));
-        auto probe = fromCallback<void>([this](auto done) { m_setup.coordinator.checkHealth(done); });
+        auto probe =
+            fromCallback<void>([this](auto done) { m_setup.coordinator.checkHealth(done); });
         auto health = co_await probe;
         const qint64 now = clock.monotonicMs();
         const qint64 delaySeconds = settings().healthDelaySeconds;
@@ -313,7 +313,8 @@ Task<> UpdateEngine::rollBack(bool reboot)
     }
     cancelAttempt();
     const Exclusive exclusive(*this);
-    const auto selected = co_await inWorker(m_worker, &SystemDisk::prioritize, m_disk, other.number);
+    const auto selected =
+        co_await inWorker(m_worker, &SystemDisk::prioritize, m_disk, other.number);
     co_await reload();
     if (!selected)
         co_return fail(selected.error().during(QStringLiteral("Cannot roll back")));

@@ -17,6 +17,8 @@ struct Command {
 constexpr Command kCommands[] = {
     {"cgpt", "show and change the boot flags of the slots", qd::update::tools::runCgpt},
     {"release", "sign, inspect, install and boot releases", qd::update::tools::runReleaseTool},
+    {"update_engine_client", "check for and install updates",
+     qd::update::tools::runUpdateEngineClient},
 };
 
 } // namespace

@@ -80,7 +80,8 @@ int waitForUpdate(qint64 attempt)
     QElapsedTimer printed;
     const auto isStaged = [&last] { return last.value("operation").toString().endsWith("REBOOT"); };
     const auto followed = streamFromAgent("GET", "/watch", 1'000, [&](const QJsonObject &status) {
-        if (status["operation"] != last.value("operation") || printed.hasExpired(kStatusIntervalMs)) {
+        if (status["operation"] != last.value("operation") ||
+            printed.hasExpired(kStatusIntervalMs)) {
             printStatusBlock(status);
             printed.start();
         }
@@ -116,8 +117,8 @@ int watchForUpdates()
 
 int runUpdateEngineClient(const QStringList &arguments)
 {
-    const QStringList known{"status", "check_for_update", "update", "watch_for_updates",
-                            "reset_status"};
+    const QStringList known{
+        "status", "check_for_update", "update", "watch_for_updates", "reset_status"};
     QStringList flags;
     for (const QString &argument : arguments) {
         const QString flag = argument.mid(argument.startsWith(u"--") ? 2 : 1);
@@ -125,7 +126,8 @@ int runUpdateEngineClient(const QStringList &arguments)
             return std::fputs(kEngineClientUsage, stdout) < 0;
         if (!argument.startsWith(u'-') || !known.contains(flag)) {
             std::fprintf(
-                stderr, "Unknown argument \"%s\"\n%s", qUtf8Printable(argument), kEngineClientUsage);
+                stderr, "Unknown argument \"%s\"\n%s", qUtf8Printable(argument),
+                kEngineClientUsage);
             return 1;
         }
         flags.append(flag);

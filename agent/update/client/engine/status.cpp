@@ -86,8 +86,15 @@ Summary summarize(const Status &status, const Settings &settings, const RebootSt
 SystemSlot describeSlot(const Slot &slot, const QString &version, bool isRunning, bool isNext)
 {
     const BootFlags flags = slot.partition.flags();
-    return {slot.partition.label, version,   flags.priority,               flags.tries,
-            flags.successful,     isRunning, isNext && flags.isBootable(), slot.partition.sizeBytes};
+    return {
+        slot.partition.label,
+        version,
+        flags.priority,
+        flags.tries,
+        flags.successful,
+        isRunning,
+        isNext && flags.isBootable(),
+        slot.partition.sizeBytes};
 }
 
 } // namespace
@@ -128,7 +135,8 @@ Result<void> mayInstall(const Status &status, const Settings &settings, const om
         return decline(QStringLiteral("which this node skips after a rollback"));
     if (!isNewer(offer.version, status.version) && !mayDowngrade)
         return decline(QStringLiteral("which is not newer than the running version"));
-    if (offer.version == staged || (isNewer(staged, offer.version) && !isOwnServer && !mayDowngrade))
+    if (offer.version == staged ||
+        (isNewer(staged, offer.version) && !isOwnServer && !mayDowngrade))
         return decline(QStringLiteral("but %1 is already installed").arg(staged));
     return {};
 }
@@ -189,9 +197,9 @@ NodeUpdate describe(const Status &status, const Settings &settings, const Reboot
 
 QString operationName(const Status &status)
 {
-    static constexpr const char *kNames[] = {"IDLE",        "CHECKING_FOR_UPDATE",
-                                             "UPDATE_AVAILABLE", "DOWNLOADING",
-                                             "FINALIZING",  "REPORTING_ERROR_EVENT"};
+    static constexpr const char *kNames[] = {
+        "IDLE",        "CHECKING_FOR_UPDATE", "UPDATE_AVAILABLE",
+        "DOWNLOADING", "FINALIZING",          "REPORTING_ERROR_EVENT"};
     const bool needsReboot = status.phase <= Phase::Checking && !status.stagedVersion().isEmpty();
     return QStringLiteral("UPDATE_STATUS_") +
            QLatin1String(needsReboot ? "UPDATED_NEED_REBOOT" : kNames[int(status.phase)]);
@@ -200,8 +208,8 @@ QString operationName(const Status &status)
 qint64 omahaErrorCode(const Error &error)
 {
     const QMap<QString, qint64> codes{
-        {code::unreachable, 9}, {code::notFound, 9}, {code::corrupt, 10},
-        {code::limit, 11},      {code::denied, 12},  {code::noSpace, 14},
+        {code::unreachable, 9}, {code::notFound, 9},     {code::corrupt, 10},
+        {code::limit, 11},      {code::denied, 12},      {code::noSpace, 14},
         {code::io, 14},         {code::unsupported, 21}, {code::badInput, 34}};
     return codes.value(error.code, 1);
 }
