@@ -14,6 +14,9 @@ constexpr int kKeyNotFound = 100;
 constexpr int kCompareFailed = 101;
 constexpr int kExists = 105;
 
+/// The reason of a drain whose cordon ends after the reboot. It is stored, so do not change it.
+const QString kRebootDrainReason = QStringLiteral("coordinated reboot");
+
 using Stage = FleetTask::Stage;
 
 bool lostRace(const Error &error)
@@ -94,8 +97,12 @@ void TaskRegistry::write(
 void TaskRegistry::cordon(const QString &machineId, Done done)
 {
     const auto edit = [machineId, since = now()](const std::optional<FleetTask> &now) {
-        if (now && now->cordonsNode())
-            return *now;
+        if (now && now->cordonsNode()) {
+            FleetTask kept = *now;
+            if (kept.reason == kRebootDrainReason)
+                kept.reason.clear(); // the cordon is the operator's now
+            return kept;
+        }
         FleetTask task;
         task.id = machineId;
         task.since = since;
@@ -138,6 +145,40 @@ void TaskRegistry::cancel(const QString &id, Done done)
         return task;
     };
     change(id, edit, done, kTries);
+}
+
+void TaskRegistry::drainForReboot(const QString &machineId, qint64 deadlineS, const Done &done)
+{
+    const auto edit = [machineId, deadlineS, since = now()](const std::optional<FleetTask> &now) {
+        const bool isOperators = now && now->cordonsNode() && now->reason != kRebootDrainReason;
+        if (isOperators && now->kind == FleetTask::Kind::Drain && now->stage == Stage::Running)
+            return *now;
+        FleetTask task;
+        task.id = machineId;
+        task.kind = FleetTask::Kind::Drain;
+        task.since = since;
+        task.deadline = since.addSecs(deadlineS);
+        task.reason = isOperators ? QString() : kRebootDrainReason;
+        return task;
+    };
+    change(machineId, edit, done, kTries);
+}
+
+void TaskRegistry::uncordonAfterReboot(const QString &machineId, const Done &done)
+{
+    const auto edit = [ended = now()](const std::optional<FleetTask> &now) {
+        FleetTask task = now.value_or(FleetTask{});
+        if (now && (!task.cordonsNode() || task.reason != kRebootDrainReason))
+            return task;
+        if (task.stage == Stage::Running) {
+            task.stage = Stage::Cancelled;
+            task.ended = ended;
+        } else {
+            task.uncordoned = true;
+        }
+        return task;
+    };
+    change(machineId, edit, done, kTries);
 }
 
 void TaskRegistry::setRebalancePolicy(

@@ -12,7 +12,13 @@ namespace qd::access {
 class Service;
 }
 
+namespace qd::etcd {
+class Service;
+}
+
 namespace qd::node {
+
+class ClusterMembership;
 
 /// The services that the node itself drives at startup and shutdown.
 struct CoreServices {
@@ -23,6 +29,8 @@ struct CoreServices {
     const Config &config;
     QString address; ///< the node's cluster address
     std::function<void(const http::Change &)> audit;
+    ClusterMembership &membership;
+    etcd::Service &etcd;
 };
 
 /// Starts every feature and registers its control methods.

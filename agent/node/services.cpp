@@ -237,6 +237,8 @@ Services::Services(
 
 Services::~Services()
 {
+    while (!m_features.empty()) // before the services that they use, and in reverse order
+        m_features.pop_back();
     m_core.membership.setCallNode({});
 }
 
@@ -248,7 +250,8 @@ Result<void> Services::start(access::Service &access)
          m_journalFolder, engineSocket(m_config), m_events, m_self.name, m_core.membership,
          workloadSettings(m_config, m_self.address)},
         {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
-         [this](const http::Change &change) { m_events.audit(change); }});
+         [this](const http::Change &change) { m_events.audit(change); }, m_core.membership,
+         m_etcd});
     m_events.start();
     addAgentMethods();
     watchBoot();

@@ -65,6 +65,11 @@ void Rebooter::wait(const Claim &claim, int delayMs, const Done &done)
     });
 }
 
+void Rebooter::rebootHolding(const Claim &claim, const Done &done)
+{
+    act(claim, done, kLooks);
+}
+
 void Rebooter::act(const Claim &claim, const Done &done, int looksLeft)
 {
     const Moment asked{m_world.clock.monotonicMs(), m_world.clock.wallUs()};
@@ -103,8 +108,16 @@ void Rebooter::refuse(const Error &why, const Done &done)
 void Rebooter::releaseAfterBoot()
 {
     m_isOfBefore = true;
-    if (!std::exchange(m_isGivingBack, true))
+    m_isReleaseDue = m_isReleaseDeferred;
+    if (!m_isReleaseDeferred && !std::exchange(m_isGivingBack, true))
         giveBack();
+}
+
+void Rebooter::deferRelease(bool isDeferred)
+{
+    m_isReleaseDeferred = isDeferred;
+    if (m_isReleaseDue)
+        releaseAfterBoot();
 }
 
 void Rebooter::giveBack()

@@ -37,6 +37,13 @@ public:
     /// One attempt to take a slot, as locksmithctl makes it. `done` when the reboot is under way,
     /// or why it is not. The slot is not given back when the reboot fails.
     void reboot(const QString &group, int delayMs, Done done);
+    /// Reboots if the slot has been held without interruption since it was claimed.
+    void rebootHolding(const Claim &claim, const Done &done);
+    void rebootWithoutLock(const Done &done) { m_world.power.reboot(done); }
+    /// While deferred, releaseAfterBoot() has no effect. It takes effect afterwards.
+    void deferRelease(bool isDeferred);
+    /// True from beginBoot() until released().
+    bool isReleasePending() const { return m_isOfBefore; }
     /// The machine has booted: until releaseAfterBoot() is done it holds slots of before, and takes
     /// no other.
     void beginBoot() { m_isOfBefore = true; }
@@ -70,6 +77,8 @@ private:
     QTimer m_again;
     bool m_isOfBefore = false;
     bool m_isGivingBack = false;
+    bool m_isReleaseDeferred = false;
+    bool m_isReleaseDue = false;
     int m_waiting = 0;
 };
 

@@ -4,46 +4,18 @@
 The first run builds that qdctl and caches it. QD_OLD_QDCTL names an existing binary instead.
 """
 import json
-import os
-import platform
-import shutil
 import subprocess
-import tempfile
 from pathlib import Path
 
+from baseline import old_program
 from local_cluster import LocalCluster
-from qdtest import SOURCE, Case, main, wait_for
-
-BASELINE = "bd92175"
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "quarterdeck"
-
-
-def old_qdctl():
-    if os.environ.get("QD_OLD_QDCTL"):
-        return Path(os.environ["QD_OLD_QDCTL"]).resolve(strict=True)
-    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
-    binary = CACHE / f"{BASELINE}-{release}-{platform.machine()}" / "qdctl"
-    if binary.exists():
-        return binary
-    with tempfile.TemporaryDirectory(prefix="qd-baseline-") as source:
-        archive = subprocess.run(["git", "archive", BASELINE], cwd=SOURCE, stdout=subprocess.PIPE, check=False)
-        assert archive.returncode == 0, (
-            f"Cannot read commit {BASELINE}. Run `git fetch --unshallow`, or set QD_OLD_QDCTL.")
-        subprocess.run(["tar", "--extract"], input=archive.stdout, cwd=source, check=True)
-        # -w: that commit has -Werror, and a newer compiler has more warnings.
-        subprocess.run(["cmake", "-S", ".", "-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None",
-                        "-DCMAKE_CXX_FLAGS=-O0 -w"], cwd=source, check=True)
-        subprocess.run(["cmake", "--build", "build", "--target", "qdctl", "--parallel",
-                        str(len(os.sched_getaffinity(0)))], cwd=source, check=True)
-        binary.parent.mkdir(parents=True, exist_ok=True)
-        Path(shutil.copy(f"{source}/build/bin/qdctl", binary.with_suffix(".partial"))).rename(binary)
-    return binary
+from qdtest import Case, main, wait_for
 
 
 class OldQdctl(Case):
     @classmethod
     def setUpClass(cls):
-        binary = old_qdctl()
+        binary = old_program("qdctl")
         cls.cluster = LocalCluster()
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()

@@ -8,6 +8,10 @@ namespace qd::fleet {
 class Service;
 }
 
+namespace qd::node {
+class ClusterMembership;
+}
+
 namespace qd::update {
 
 class Rebooter;
@@ -31,7 +35,7 @@ class Coordinator : public QObject {
 public:
     /// A staged version needs a reboot, by the strategy and in the window. Empty: none any more.
     virtual void setStagedVersion(const QString &version) = 0;
-    /// Queues a coordinated reboot whatever the strategy and the window.
+    /// Queues a coordinated reboot whatever the strategy and the window, without a notice.
     virtual void requestReboot(const QString &cause) = 0;
     /// Reboots at once, to leave a version that is not healthy. A lock that it holds stays held.
     virtual void rebootImmediately(const QString &cause) = 0;
@@ -49,6 +53,6 @@ Q_SIGNALS:
 /// Also serves the methods and collections of shared/api/methods/reboots.h.
 std::unique_ptr<Coordinator> startCoordinator(
     const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
-    fleet::Service &fleet);
+    fleet::Service &fleet, node::ClusterMembership &membership);
 
 } // namespace qd::update

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/reboot/lock_board.h"
+
+#include "agent/control/event_sink.h"
+#include "agent/control/node_links.h"
+#include "agent/fleet/service.h"
+#include "agent/membership/membership.h"
+#include "shared/api/methods/membership.h"
+#include "shared/api/methods/reboots.h"
+#include "shared/rpc/serve.h"
+
+namespace qd::update {
+
+namespace {
+
+constexpr int kVoterProbeMs = 5'000;
+constexpr qint64 kMaxVoterLag = 1'000; ///< log entries
+constexpr int kBoardRefreshMs = 2'000;
+
+bool isMissingKey(const Error &error)
+{
+    return error.code == store::etcdErrorCode(100);
+}
+
+bool isHealthyVoter(const Result<QCborMap> &response, quint64 raftIndex)
+{
+    const auto status = response.and_then(codec::fromCbor<RaftStatus>);
+    return status && !status->leader.isEmpty() &&
+           status->lastIndex + kMaxVoterLag >= qint64(raftIndex) &&
+           std::none_of(status->alarms.begin(), status->alarms.end(), [&](const Alarm &alarm) {
+               return alarm.member == status->raftId;
+           });
+}
+
+} // namespace
+
+LockBoard::LockBoard(
+    const control::FeatureContext &context, RebootLock &lock, fleet::Service &fleet,
+    const node::ClusterMembership &membership)
+    : m_store(context.store)
+    , m_links(context.links)
+    , m_events(context.events)
+    , m_lock(lock)
+    , m_fleet(fleet)
+    , m_membership(membership)
+    , m_self(context.machineId)
+    , m_locks(m_store, {kLockFolder}, callbacksFor(kLockFolder))
+    , m_tickets(m_store, {kTicketDirectory}, callbacksFor(kTicketDirectory))
+{
+    m_refresh.setSingleShot(true);
+    connect(&m_refresh, &QTimer::timeout, this, &LockBoard::refresh);
+    rpc::serve(context.methods, api::kRebootQueues, m_queues);
+    rpc::serve(context.methods, api::kRebootLockQueues, [this](const auto &call) {
+        refresh();
+        m_queues.flush();
+        call.reply(rpc::listingOf(m_queues));
+    });
+    m_locks.start();
+    m_tickets.start();
+}
+
+store::Mirror::Callbacks LockBoard::callbacksFor(const QString &key)
+{
+    const auto replace = [this](const QString &removed, const store::Node *added) {
+        if (!removed.isEmpty())
+            m_mirrored.remove(removed);
+        if (added)
+            m_mirrored.add(*added);
+        m_refresh.start(0);
+        Q_EMIT changed();
+    };
+    const auto apply = [replace](const store::Event &event) {
+        if (store::isRemoval(event))
+            replace(event.node.key, nullptr);
+        else
+            replace({}, &event.node);
+    };
+    return {[key, replace](const store::Node *root) { replace(key, root); }, apply, {}};
+}
+
+RebootFacts LockBoard::withMembers(RebootFacts facts) const
+{
+    for (const node::MemberInfo &member : m_membership.known()) {
+        // A voter of the initial cluster that has never started has no machine ID, but it counts.
+        const QString id = member.machineId.isEmpty() ? node::idText(member.id) : member.machineId;
+        facts.members.insert(id, member.name.isEmpty() ? id : member.name);
+        if (!member.learner)
+            facts.voters.insert(id);
+        if (!m_fleet.state().machines().contains(id))
+            facts.absent.insert(id);
+    }
+    return facts;
+}
+
+Task<RebootFacts> LockBoard::read()
+{
+    RebootFacts facts;
+    const QStringList keys{kTicketDirectory, kLockFolder};
+    for (const QString &key : keys) {
+        const store::GetRequest request{key, true, false, true};
+        auto get = fromCallback<store::Event>([&](auto done) { m_store.get(request, done); });
+        const auto event = co_await get;
+        if (!event && !isMissingKey(event.error()))
+            co_return fail(event.error());
+        if (event) {
+            facts.add(event->node);
+            m_raftIndex = event->raftIndex;
+        }
+    }
+    co_return withMembers(facts);
+}
+
+Task<RebootFacts> LockBoard::probeVoters(RebootFacts facts)
+{
+    QSet<QString> others = facts.voters;
+    others.remove(m_self);
+    if (others.isEmpty())
+        co_return facts;
+    const auto pending = std::make_shared<qsizetype>(others.size());
+    const auto unhealthy = std::make_shared<QSet<QString>>();
+    auto probes = fromCallback<void>([&](const auto &done) {
+        for (const QString &voter : std::as_const(others)) {
+            const auto take = [=, index = m_raftIndex](const Result<QCborMap> &response) {
+                if (!isHealthyVoter(response, index))
+                    unhealthy->insert(voter);
+                if (--*pending == 0)
+                    done(Result<void>());
+            };
+            m_links.call(voter, QLatin1String(api::kRaftLocal.name), {}, kVoterProbeMs, take);
+        }
+    });
+    co_await probes;
+    facts.unhealthy = *unhealthy;
+    co_return facts;
+}
+
+Task<store::Event> LockBoard::write(store::WriteRequest request)
+{
+    return fromCallback<store::Event>(
+        [this, request = std::move(request)](auto done) { m_store.write(request, done); });
+}
+
+Task<quint64> LockBoard::writeTicket(QString machine, Ticket ticket)
+{
+    const auto request = fleet::putRequest(kTicketDirectory + u'/' + machine, encodeTicket(ticket));
+    const auto event = co_await write(request);
+    if (!event)
+        co_return fail(event.error());
+    co_return event->node.modifiedIndex;
+}
+
+Task<> LockBoard::deleteTicket(QString machine)
+{
+    const auto request = fleet::deleteRequest(kTicketDirectory + u'/' + machine);
+    const auto event = co_await write(request);
+    if (!event && !isMissingKey(event.error()))
+        co_return fail(event.error());
+    co_return {};
+}
+
+Task<> LockBoard::releaseSlot(QString group, QString machine)
+{
+    auto release =
+        fromCallback<RebootLock::State>([&](auto done) { m_lock.release(group, machine, done); });
+    const auto state = co_await release;
+    if (!state && state.error().code != code::notFound && state.error().code != code::corrupt)
+        co_return fail(state.error());
+    co_return {};
+}
+
+/// Membership has no signal, so this repeats while a member holds a slot or has a ticket.
+void LockBoard::refresh()
+{
+    const RebootFacts now = facts();
+    m_queues.assign(rebootQueues(now));
+    QMap<QString, QString> known;
+    for (const QString &machine : now.leaving().values() + now.tickets.keys()) {
+        // Only members write tickets. Any machine may hold a slot.
+        if (now.members.contains(machine) || now.tickets.contains(machine) ||
+            m_knownMembers.contains(machine))
+            known[machine] = now.members.value(machine, m_knownMembers.value(machine, machine));
+    }
+    m_knownMembers = known;
+    for (auto machine = known.keyBegin(); machine != known.keyEnd(); ++machine) {
+        if (!now.members.contains(*machine) && m_store.isLeader() && !m_eviction.isRunning())
+            m_eviction = evict(*machine).spawn(this, [](const Result<void> &) {});
+    }
+    if (!known.isEmpty())
+        m_refresh.start(kBoardRefreshMs);
+}
+
+Task<> LockBoard::evict(QString machine)
+{
+    const QString name = m_knownMembers.value(machine);
+    const auto now = co_await read();
+    if (!now || now->members.contains(machine))
+        co_return {};
+    const auto group = now->heldGroup(machine);
+    if (!group)
+        co_return co_await deleteTicket(machine); // last: it proves the former membership
+    const auto released = co_await releaseSlot(*group, machine);
+    if (released) {
+        ClusterEvent event;
+        event.kind = QStringLiteral("reboot.lockFreed");
+        event.subject = event.node = name;
+        event.message = QStringLiteral("Freed the reboot lock of the removed node ") + name;
+        m_events.record(event);
+    }
+    co_return released;
+}
+
+} // namespace qd::update

@@ -1,0 +1,427 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/reboot/procedure.h"
+
+#include "agent/fleet/service.h"
+#include "agent/membership/membership.h"
+#include "agent/update/rebooter.h"
+
+namespace qd::update {
+
+namespace {
+
+constexpr qint64 kRebootIdleMs = 60'000;
+/// For what cannot be watched: the health of this node and of the other voters.
+constexpr qint64 kRebootPollMs = 1'000;
+constexpr qint64 kMaxRebootRetryMs = 300'000;
+/// After this long, a waiter that could go but does not is passed over.
+constexpr qint64 kQueuePatienceMs = 60'000;
+/// After this long without a quorum, the strategies that allow it reboot without the store.
+constexpr qint64 kStoreOutageMs = 60'000;
+/// The last check outlasts an election.
+constexpr qint64 kLastCheckMs = 30'000;
+constexpr qint64 kShutdownMs = 900'000;
+
+} // namespace
+
+Task<> RebootProcedure::run()
+{
+    for (;;) {
+        const auto outcome = co_await step();
+        if (outcome)
+            continue;
+        if (m_ticket || !cause().isEmpty())
+            setStatus(
+                m_isVerifying ? Phase::None : Phase::Pending,
+                QStringLiteral("Waiting for the store: ") + outcome.error().text());
+        co_await sleepFor(std::chrono::milliseconds(m_isRecovered ? kRebootPollMs : 250));
+    }
+}
+
+/// Does the next thing that is due, or waits for a change. Errors are those of the store.
+Task<> RebootProcedure::step()
+{
+    if (!m_isRecovered)
+        co_return co_await recover();
+    if (m_isVerifying && m_request.isEmpty())
+        co_return co_await verify();
+    m_rebooter.deferRelease(m_isVerifying || m_isTrial);
+
+    const bool hasBegun = m_ticket && m_ticket->phase != Ticket::Phase::Waiting;
+    const bool isStale = !m_ticket && m_board.facts().tickets.contains(m_self);
+    if (!m_isVerifying && (hasBegun || ((m_ticket || isStale) && !isWanted()))) {
+        const auto undone = co_await standDown(isWanted());
+        if (!undone || !isStale)
+            co_return undone;
+    }
+    if (!isWanted()) {
+        m_outageSinceMs = m_queuedSinceMs = std::nullopt;
+        m_retryMs = 0;
+        const bool isNeeded = !cause().isEmpty();
+        if (isNeeded || m_staged.isEmpty())
+            setStatus(
+                isNeeded ? Phase::Pending : Phase::None, isNeeded ? scheduleObstacle() : QString());
+        else
+            setStatus(
+                Phase::Pending, QStringLiteral("Waiting for an operator: reboot was cancelled"));
+        // Windows open on the minute.
+        co_return co_await pause(kRebootIdleMs - m_clock.wallUs() / 1000 % kRebootIdleMs);
+    }
+    const auto isTurn = co_await awaitTurn();
+    if (!isTurn)
+        co_return fail(isTurn.error());
+    if (!*isTurn)
+        co_return {};
+
+    const auto failure = co_await attempt(); // it returns only if the node does not reboot
+    m_isCommitted = false;
+    m_claim.reset();
+    if (!isWanted())
+        co_return {};
+    m_retryMs = std::clamp(m_retryMs * 2, kRebootPollMs, kMaxRebootRetryMs);
+    record("reboot.postponed", failure.error().text(), m_retryMs > kRebootPollMs);
+    if (!m_isVerifying)
+        co_await standDown(true); // if it fails, the next step repeats it
+    setStatus(Phase::Pending, QStringLiteral("Waiting to try again: ") + failure.error().text());
+    const qint64 since = m_clock.monotonicMs();
+    while (isWanted() && m_clock.monotonicMs() < since + m_retryMs)
+        co_await pause(since + m_retryMs - m_clock.monotonicMs());
+    co_return {};
+}
+
+/// Continues from the ticket that an earlier process has left.
+Task<> RebootProcedure::recover()
+{
+    const auto facts = co_await m_board.read();
+    if (!facts)
+        co_return co_await survive(facts.error());
+    m_isRecovered = true;
+    if (!facts->tickets.contains(m_self))
+        co_return {};
+    m_ticket = facts->tickets.value(m_self);
+    const bool isSameBoot = m_ticket->bootId == m_bootId;
+    m_isVerifying = !isSameBoot && m_ticket->phase != Ticket::Phase::Waiting;
+    // After Rebooting was stored, the shutdown may be in progress, and the slot must stay held.
+    if (isSameBoot && m_ticket->phase == Ticket::Phase::Rebooting) {
+        m_request = m_ticket->cause;
+        co_await attempt();
+        m_isCommitted = false;
+        m_claim.reset();
+    } else if (isSameBoot && m_ticket->isRequested && m_request.isEmpty()) {
+        m_request = m_ticket->cause;
+    } else if (!isSameBoot && !m_isVerifying) {
+        co_await standDown(false); // another reboot has made it obsolete
+    }
+    co_return {};
+}
+
+/// One round of the health check after a boot.
+Task<> RebootProcedure::verify()
+{
+    if (m_ticket->phase != Ticket::Phase::Verifying)
+        co_await setPhase(Ticket::Phase::Verifying); // only for display
+    const auto healthy = co_await health();
+    if (!m_isVerifying || !m_request.isEmpty())
+        co_return {};
+    if (!healthy || m_isTrial) {
+        setStatus(
+            Phase::None,
+            healthy ? QStringLiteral("Rebooted; waiting for the end of the trial boot")
+                    : QStringLiteral("Rebooted; waiting for health: ") + healthy.error().text());
+        co_return co_await pause(kRebootPollMs);
+    }
+    const auto finished = co_await standDown(false);
+    if (finished) {
+        m_isVerifying = false;
+        record("reboot.finished", QStringLiteral("The node has rebooted and is healthy"));
+    }
+    co_return finished;
+}
+
+/// True if the store had the ticket as it should be. Otherwise it has been written.
+Task<bool> RebootProcedure::enqueue(RebootFacts facts)
+{
+    if (m_isVerifying)
+        co_return true;
+    const Settings &settings = m_settings.current();
+    const auto held = facts.heldGroup(m_self);
+    const bool isNew = !m_ticket;
+    Ticket ticket = m_ticket.value_or(Ticket());
+    ticket.isRequested = !m_request.isEmpty();
+    ticket.usesLock = held || ticket.isRequested || settings.strategy != Strategy::Reboot;
+    ticket.group = held.value_or(settings.lockGroup);
+    ticket.cause = cause();
+    ticket.bootId = m_bootId;
+    if (ticket == m_ticket && ticket.order > 0 && facts.tickets.contains(m_self))
+        co_return true;
+    m_ticket = ticket;
+    if (isNew)
+        record("reboot.queued", ticket.cause);
+    const auto written = co_await setPhase(Ticket::Phase::Waiting);
+    co_return written.map([] { return false; });
+}
+
+/// True if this node may begin. Otherwise it has waited for a change.
+Task<bool> RebootProcedure::awaitTurn()
+{
+    // A slot taken now would be mistaken for that of the last boot, or for the other reboot's.
+    const bool awaitsRelease = m_rebooter.isReleasePending() && !m_isVerifying && !m_isTrial;
+    if (awaitsRelease || m_rebooter.isWaiting() || (m_isTrial && m_request.isEmpty())) {
+        setStatus(Phase::Pending, QStringLiteral("Waiting for another reboot of this node to end"));
+        co_await pause(kRebootPollMs);
+        co_return false;
+    }
+    auto facts = co_await m_board.read();
+    if (!facts) {
+        const auto outage = co_await survive(facts.error());
+        co_return fail(outage.error());
+    }
+    m_outageSinceMs.reset();
+    if (!isWanted())
+        co_return false;
+    const auto isCurrent = co_await enqueue(*facts);
+    if (!isCurrent || !*isCurrent)
+        co_return isCurrent; // the next read shows all older tickets
+    Admission admission = admit(*facts, m_self, *m_ticket);
+    const bool isLocked = admission.obstacle == Admission::Obstacle::Lock;
+    if (!isLocked) {
+        facts = co_await m_board.probeVoters(*facts);
+        admission = admit(*facts, m_self, *m_ticket);
+    }
+    const qint64 time = m_clock.monotonicMs();
+    const bool isQueued = admission.obstacle == Admission::Obstacle::Queue;
+    m_queuedSinceMs = isQueued ? std::optional(m_queuedSinceMs.value_or(time)) : std::nullopt;
+    if (admission.obstacle == Admission::Obstacle::None ||
+        (isQueued && time - *m_queuedSinceMs > kQueuePatienceMs))
+        co_return isWanted();
+    setStatus(Phase::Pending, admission.reason);
+    co_await pause(isLocked ? kRebootIdleMs : 2 * kRebootPollMs);
+    co_return false;
+}
+
+/// Reboots without the store if the strategy allows it, and the outage is not known to be another
+/// node's reboot. Otherwise it returns `outage`.
+Task<> RebootProcedure::survive(Error outage)
+{
+    const auto isAllowed = [this] {
+        const RebootFacts known = m_board.facts();
+        return isWanted() && m_request.isEmpty() && !m_isTrial && !m_isVerifying &&
+               m_settings.current().strategy != Strategy::EtcdLock &&
+               (known.leaving() & known.voters).isEmpty();
+    };
+    const qint64 time = m_clock.monotonicMs();
+    m_outageSinceMs = isAllowed() ? std::optional(m_outageSinceMs.value_or(time)) : std::nullopt;
+    if (!m_outageSinceMs || time - *m_outageSinceMs < kStoreOutageMs)
+        co_return fail(outage);
+    co_await giveNotice();
+    const auto facts = co_await m_board.read();
+    if (!facts && isAllowed()) {
+        record("reboot.uncoordinated", QStringLiteral("The store has no quorum"), true);
+        co_await reboot();
+        m_isCommitted = false;
+    }
+    m_outageSinceMs.reset();
+    co_return fail(outage);
+}
+
+/// From the announcement to the reboot. It never succeeds.
+Task<> RebootProcedure::attempt()
+{
+    m_queuedSinceMs.reset();
+    m_isClaimLost = false;
+    auto done = co_await setPhase(std::max(m_ticket->phase, Ticket::Phase::Draining));
+    if (done && m_ticket->usesLock)
+        done = co_await takeSlot();
+    if (!done)
+        co_return done;
+    auto facts = co_await confirm(0);
+    if (!facts)
+        co_return fail(facts.error());
+    record("reboot.started", cause());
+
+    done = co_await drain();
+    if (done)
+        done = co_await giveNotice();
+    if (done)
+        done = co_await setPhase(Ticket::Phase::Rebooting);
+    if (!done)
+        co_return done;
+    facts = co_await confirm(kLastCheckMs);
+    const QString successor = facts ? chooseSuccessor(*facts, m_self) : QString();
+    if (m_store.isLeader() && !successor.isEmpty()) {
+        setStatus(
+            Phase::Rebooting,
+            QStringLiteral("Transferring leadership to ") + facts->members.value(successor));
+        auto transfer = fromCallback<QString>(
+            [&](auto reply) { m_membership.transferLeadership(successor, reply); });
+        const auto leader = co_await transfer;
+        if (!leader) // the others then hold an election
+            record("reboot.transferFailed", leader.error().text(), true);
+        facts = co_await confirm(kLastCheckMs);
+    }
+    if (!facts)
+        co_return fail(facts.error());
+    co_return co_await reboot();
+}
+
+Task<> RebootProcedure::takeSlot()
+{
+    RebootLock &lock = m_rebooter.lock();
+    auto peek =
+        fromCallback<RebootLock::State>([&](auto done) { lock.peek(m_ticket->group, done); });
+    const auto state = co_await peek;
+    if (state && state->semaphore.holds(m_self)) {
+        m_claim = Claim{state->key, m_self, state->index};
+        co_return {};
+    }
+    auto take = fromCallback<Claim>([&](auto done) { lock.take(m_ticket->group, m_self, done); });
+    const auto claim = co_await take;
+    if (!claim)
+        co_return fail(claim.error().during(QStringLiteral("Cannot take the reboot lock")));
+    m_claim = *claim;
+    co_return {};
+}
+
+Result<void> RebootProcedure::mayContinue() const
+{
+    if (m_isClaimLost)
+        return fail(code::conflict, QStringLiteral("This node's reboot slot was taken away"));
+    if (!isWanted())
+        return fail(code::cancelled, QStringLiteral("The reboot is no longer wanted"));
+    return {};
+}
+
+/// Checks, after the announcement, that the cluster can do without this node.
+Task<RebootFacts> RebootProcedure::confirm(qint64 patienceMs)
+{
+    const qint64 until = m_clock.monotonicMs() + patienceMs;
+    for (;;) {
+        auto facts = co_await m_board.read();
+        if (facts)
+            facts = co_await m_board.probeVoters(*facts);
+        if (const auto may = mayContinue(); !may)
+            co_return fail(may.error());
+        const QString obstacle =
+            facts ? admit(*facts, m_self, *m_ticket).reason
+                  : QStringLiteral("Waiting for the store: ") + facts.error().text();
+        if (obstacle.isEmpty())
+            co_return facts;
+        if (m_clock.monotonicMs() >= until)
+            co_return fail(code::conflict, obstacle);
+        setStatus(Phase::Rebooting, obstacle);
+        co_await pause(kRebootPollMs);
+    }
+}
+
+Task<> RebootProcedure::drain()
+{
+    const int timeoutSeconds = m_settings.current().drainTimeoutSeconds;
+    if (timeoutSeconds <= 0)
+        co_return {};
+    setStatus(Phase::Rebooting, QStringLiteral("Draining"));
+    auto begin = fromCallback<FleetTask>(
+        [&](auto done) { m_fleet.tasks().drainForReboot(m_self, timeoutSeconds, done); });
+    const auto begun = co_await begin;
+    if (!begun)
+        co_return fail(begun.error().during(QStringLiteral("Cannot drain the node")));
+    const qint64 until = m_clock.monotonicMs() + timeoutSeconds * qint64(1000);
+    for (;;) {
+        if (const auto may = mayContinue(); !may)
+            co_return may;
+        const FleetTask task = m_fleet.state().tasks().value(m_self);
+        const auto awaited = awaitedMoves(task);
+        if ((awaited && awaited->isEmpty()) || m_clock.monotonicMs() >= until) {
+            const QString shortfall = drainShortfall(task);
+            if (!shortfall.isEmpty())
+                record("reboot.drainIncomplete", QStringLiteral("Drain: ") + shortfall, true);
+            co_return {};
+        }
+        if (awaited)
+            setStatus(
+                Phase::Rebooting, QStringLiteral("Draining: waiting for ") + awaited->first());
+        co_await pause(until - m_clock.monotonicMs());
+    }
+}
+
+Task<> RebootProcedure::giveNotice()
+{
+    const int seconds = m_settings.current().noticeSeconds;
+    if (m_request.isEmpty() && m_files.broadcast(seconds, now())) {
+        const qint64 until = m_clock.monotonicMs() + seconds * qint64(1000);
+        setStatus(
+            Phase::Rebooting, QStringLiteral("Users are logged in; waiting until ") +
+                                  now().addSecs(seconds).toString(QStringLiteral("HH:mm:ss t")));
+        while (m_request.isEmpty() && mayContinue() && m_clock.monotonicMs() < until)
+            co_await pause(until - m_clock.monotonicMs());
+    }
+    co_return mayContinue();
+}
+
+Task<> RebootProcedure::reboot()
+{
+    m_isCommitted = true;
+    setStatus(Phase::Rebooting, QStringLiteral("Rebooting"));
+    record("reboot.rebooting", cause());
+    auto start = fromCallback<void>([this](auto done) {
+        if (m_claim)
+            m_rebooter.rebootHolding(*m_claim, done);
+        else
+            m_rebooter.rebootWithoutLock(done);
+    });
+    const auto started = co_await start;
+    // The unit engine may have ended before it could respond.
+    if (!started && started.error().code == code::conflict)
+        co_return started;
+    co_await sleepFor(std::chrono::milliseconds(started ? kShutdownMs : kLastCheckMs));
+    if (!started)
+        co_return started;
+    co_return fail(code::deadline, QStringLiteral("The machine did not shut down"));
+}
+
+Task<> RebootProcedure::setPhase(Ticket::Phase phase)
+{
+    Ticket ticket = *m_ticket;
+    if (ticket.phase != phase || !ticket.since.isValid())
+        ticket.since = now();
+    ticket.phase = phase;
+    if (phase != Ticket::Phase::Waiting)
+        m_ticket = ticket; // a write that fails may still have happened
+    const auto index = co_await m_board.writeTicket(m_self, ticket);
+    if (!index)
+        co_return fail(index.error());
+    ticket.order = ticket.order > 0 ? ticket.order : *index;
+    m_ticket = ticket;
+    co_return {};
+}
+
+/// Returns the cordon and the slot. The ticket changes last, so that a crash repeats the rest.
+Task<> RebootProcedure::standDown(bool keepsPlace)
+{
+    const auto facts = co_await m_board.read();
+    if (!facts)
+        co_return fail(facts.error());
+    if (!m_ticket && !facts->tickets.contains(m_self))
+        co_return {};
+    m_ticket = m_ticket.value_or(facts->tickets.value(m_self));
+    const bool hasBegun = m_ticket->phase != Ticket::Phase::Waiting;
+    if (hasBegun) {
+        auto uncordon = fromCallback<FleetTask>(
+            [this](auto done) { m_fleet.tasks().uncordonAfterReboot(m_self, done); });
+        const auto task = co_await uncordon;
+        if (!task)
+            co_return fail(task.error());
+    }
+    // `locksmithctl reboot` takes the slot before it makes the request.
+    const bool ownsSlot = hasBegun || (m_ticket->isRequested && m_ticket->bootId == m_bootId);
+    Result<void> done;
+    if (ownsSlot && facts->locks.value(m_ticket->group).semaphore.holds(m_self))
+        done = co_await m_board.releaseSlot(m_ticket->group, m_self);
+    if (done && keepsPlace)
+        co_return co_await setPhase(Ticket::Phase::Waiting);
+    if (done)
+        done = co_await m_board.deleteTicket(m_self);
+    if (done)
+        m_ticket.reset();
+    co_return done;
+}
+
+} // namespace qd::update

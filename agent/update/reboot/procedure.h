@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/update/reboot/coordinator.h"
+#include "agent/update/reboot/lock_board.h"
+#include "agent/update/reboot/run_files.h"
+
+namespace qd::update {
+
+/// The Coordinator: one coroutine, run(), that takes this node through a reboot. Its inputs only
+/// set a member and wake it, so it is never interrupted between a write and the record of it.
+class RebootProcedure final : public Coordinator {
+public:
+    RebootProcedure(
+        const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
+        fleet::Service &fleet, node::ClusterMembership &membership);
+    ~RebootProcedure() override;
+
+    void setStagedVersion(const QString &version) override;
+    void requestReboot(const QString &cause) override;
+    void rebootImmediately(const QString &cause) override;
+    void setTrialBoot(bool isTrial) override;
+    void checkHealth(std::function<void(const Result<void> &)> done) override;
+    RebootStatus status() const override { return m_status; }
+    Result<void> cancelReboot();
+
+private:
+    using Phase = RebootStatus::Phase;
+
+    // coordinator.cpp: inputs, status and health
+    QString cause() const;
+    QString scheduleObstacle() const;
+    bool isWanted() const;
+    void setStatus(Phase phase, const QString &reason);
+    void record(const char *kind, const QString &message, bool isWarning = false);
+    void followClaim();
+    void wake();
+    Task<> pause(qint64 ms);
+    Task<> health();
+    QDateTime now() const;
+
+    // procedure.cpp: the steps
+    Task<> run();
+    Task<> recover();
+    Task<> step();
+    Task<> verify();
+    Task<bool> enqueue(RebootFacts facts);
+    Task<bool> awaitTurn();
+    Task<> survive(Error outage);
+    Task<> attempt();
+    Task<> takeSlot();
+    Task<RebootFacts> confirm(qint64 patienceMs);
+    Task<> drain();
+    Task<> giveNotice();
+    Task<> reboot();
+    Task<> setPhase(Ticket::Phase phase);
+    Task<> standDown(bool keepsPlace);
+    Result<void> mayContinue() const;
+
+    const Clock &m_clock;
+    store::StoreClient &m_store;
+    control::EventSink &m_events;
+    SettingsSource &m_settings;
+    Rebooter &m_rebooter;
+    fleet::Service &m_fleet;
+    node::ClusterMembership &m_membership;
+    QString m_self;
+    QString m_name;
+    QString m_bootId;
+    LockBoard m_board;
+    RunFiles m_files;
+
+    QString m_staged;
+    QString m_request; ///< the cause of a reboot that ignores the strategy and the window
+    bool m_isTrial = false;
+    bool m_isRecovered = false; ///< the ticket of an earlier process has been read
+    bool m_isVerifying = false; ///< the ticket is from before this boot, and health is unconfirmed
+    bool m_isCommitted = false; ///< the reboot can no longer be cancelled
+    bool m_isImmediate = false;
+    std::optional<Ticket> m_ticket; ///< what the store has, or may have, for this node
+    std::optional<Claim> m_claim;
+    bool m_isClaimLost = false;
+    std::optional<qint64> m_outageSinceMs;
+    std::optional<qint64> m_queuedSinceMs; ///< since when only the queue has been in the way
+    qint64 m_retryMs = 0;
+    RebootStatus m_status;
+
+    QTimer m_alarm;
+    bool m_isWoken = false;
+    std::function<void(Result<void>)> m_resume;
+    TaskHandle m_run;
+};
+
+} // namespace qd::update

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QDateTime>
+#include <QFileSystemWatcher>
+#include <QTimer>
+#include <memory>
+
+namespace qd::update {
+
+inline constexpr qsizetype kMaxUtmpBytes = 4 << 20;
+
+/// The coordinator's files in /run, which here means the parent of the agent's run directory.
+class RunFiles : public QObject {
+    Q_OBJECT
+public:
+    explicit RunFiles(const QString &runDirectory);
+
+    /// Whether reboot-required exists, and has been touched since the last cancel().
+    bool isRebootRequired() const;
+    /// Otherwise reboot-required is checked once a minute.
+    void setWatching(bool isWatching);
+    /// Until the next boot, or until reboot-required is touched or another version is staged.
+    void cancel(const QString &stagedVersion);
+    QString cancelledVersion() const;
+
+    /// Writes update-engine/coordinator.conf.
+    void publishState(const QString &strategy, const QString &state);
+    /// Writes the reboot notice to the terminals in utmp. Whether any user is logged in.
+    bool broadcast(int delaySeconds, const QDateTime &now) const;
+
+Q_SIGNALS:
+    void rebootRequiredChanged();
+
+private:
+    void check();
+
+    QString m_run;
+    QString m_cancelFile;
+    QByteArray m_published;
+    bool m_wasRequired = false;
+    std::unique_ptr<QFileSystemWatcher> m_watcher;
+    QTimer m_timer;
+};
+
+} // namespace qd::update
