@@ -28,6 +28,7 @@ struct Target {
 std::vector<Target> targets();
 
 Target walTarget();
+Target releaseHeaderTarget();
 Target sshFilesTarget();
 Target imageNameTarget();
 Target imageDocumentTarget();

@@ -5,18 +5,18 @@ namespace qd::fuzz {
 
 std::vector<Target> targets()
 {
-    return {walTarget(),          walSnapshotTarget(),      peerFrameTarget(),
-            snapshotShipTarget(), raftMessageTarget(),      httpRequestTarget(),
-            formTarget(),         storeCommandTarget(),     keyspaceTarget(),
-            rpcFrameTarget(),     unitFileTarget(),         cloudConfigTarget(),
-            logMessageTarget(),   notificationTarget(),     busCallTarget(),
-            commandLineTarget(),  userTextTarget(),         logSegmentTarget(),
-            sshFilesTarget(),     containerRequestTarget(), nativeContainerTarget(),
-            imageNameTarget(),    imageDocumentTarget(),    overlayValuesTarget(),
-            dockerApiTarget(),    kubeRequestTarget(),      kubeValuesTarget(),
-            podStreamTarget(),    podSpecTarget(),          kubeProtobufTarget(),
-            kubePatchTarget(),    kubeYamlTarget(),         kubeconfigTarget(),
-            clusterDnsTarget()};
+    return {releaseHeaderTarget(),   walTarget(),          walSnapshotTarget(),
+            peerFrameTarget(),       snapshotShipTarget(), raftMessageTarget(),
+            httpRequestTarget(),     formTarget(),         storeCommandTarget(),
+            keyspaceTarget(),        rpcFrameTarget(),     unitFileTarget(),
+            cloudConfigTarget(),     logMessageTarget(),   notificationTarget(),
+            busCallTarget(),         commandLineTarget(),  userTextTarget(),
+            logSegmentTarget(),      sshFilesTarget(),     containerRequestTarget(),
+            nativeContainerTarget(), imageNameTarget(),    imageDocumentTarget(),
+            overlayValuesTarget(),   dockerApiTarget(),    kubeRequestTarget(),
+            kubeValuesTarget(),      podStreamTarget(),    podSpecTarget(),
+            kubeProtobufTarget(),    kubePatchTarget(),    kubeYamlTarget(),
+            kubeconfigTarget(),      clusterDnsTarget()};
 }
 
 } // namespace qd::fuzz
