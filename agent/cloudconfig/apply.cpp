@@ -1,91 +1,33 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cloudconfig/apply.h"
 
-#include "agent/cloudconfig/content.h"
-#include "agent/cloudconfig/file_owner.h"
+#include "agent/cloudconfig/accounts.h"
+#include "agent/cloudconfig/files.h"
+#include "shared/base/random.h"
 
-#include <QDir>
-#include <QFile>
-#include <QFileInfo>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <QRegularExpression>
 
 namespace qd::cloudconfig {
 
 namespace {
 
-tl::unexpected<Error> system(const QString &what)
-{
-    const int number = errno;
-    return fail(
-        number == ENOSPC || number == EDQUOT ? code::noSpace : code::io,
-        QStringLiteral("%1: %2").arg(what, QString::fromLocal8Bit(strerror(number))));
-}
-
-/// A file under a name of its own until it is whole; removed if it does not come to that.
-class NewFile {
-public:
-    explicit NewFile(const QString &target)
-        : m_path(QFile::encodeName(target + QStringLiteral(".XXXXXX")))
-        , m_fd(mkostemp(m_path.data(), O_CLOEXEC))
-    {
-    }
-    ~NewFile()
-    {
-        if (m_fd < 0)
-            return;
-        close(m_fd);
-        if (!m_renamed)
-            unlink(m_path.constData());
-    }
-    NewFile(const NewFile &) = delete;
-    NewFile &operator=(const NewFile &) = delete;
-    bool isOpen() const { return m_fd >= 0; }
-    bool write(const QByteArray &bytes);
-    bool give(const Owner &owner, int mode)
-    {
-        return fchown(m_fd, owner.user, owner.group) == 0 && fchmod(m_fd, mode_t(mode)) == 0;
-    }
-    bool become(const QByteArray &target)
-    {
-        m_renamed = fsync(m_fd) == 0 && rename(m_path.constData(), target.constData()) == 0;
-        return m_renamed;
-    }
-
-private:
-    QByteArray m_path;
-    int m_fd;
-    bool m_renamed = false;
-};
-
-bool NewFile::write(const QByteArray &bytes)
-{
-    for (qsizetype done = 0; done < bytes.size();) {
-        const ssize_t n = ::write(m_fd, bytes.constData() + done, size_t(bytes.size() - done));
-        if (n < 0 && errno != EINTR)
-            return false;
-        done += n > 0 ? n : 0;
-    }
-    return true;
-}
-
 Result<void> writeFile(const QString &root, const FileWrite &file)
 {
-    const QString path = root + cleaned(file.path); // ".." stays below the root
     const auto owner = ownerOf(file.owner);
     if (!owner)
-        return fail(owner.error().during(path));
-    if (!QDir().mkpath(QFileInfo(path).path()))
-        return system(QFileInfo(path).path());
-    NewFile fresh(path);
-    if (!fresh.isOpen() || !fresh.write(file.content) || !fresh.give(*owner, file.mode) ||
-        !fresh.become(QFile::encodeName(path)))
-        return system(path);
-    return {};
+        return fail(owner.error().during(root + file.path));
+    return replaceFile(root, file.path, file.content, file.mode, *owner);
+}
+
+/// On CoreOS, /bin/sh is Bash, and scripts rely on that.
+QStringList scriptCommand(const QByteArray &script, const QString &path)
+{
+    static const QRegularExpression shell(QStringLiteral(R"(^#!\s*(?:/usr)?/bin/sh(?:\s+(.*))?$)"));
+    const auto match = shell.match(QString::fromUtf8(script.left(script.indexOf('\n'))));
+    if (!match.hasMatch())
+        return {path};
+    return QStringList{"/bin/bash"} + match.captured(1).split(u' ', Qt::SkipEmptyParts) +
+           QStringList{path};
 }
 
 /// One run over a plan.
@@ -97,24 +39,98 @@ public:
         , m_say(say)
     {
     }
-    Result<void> file(const FileWrite &file)
-    {
-        m_say(QStringLiteral("Writing file to \"%1\"").arg(file.path));
-        return writeFile(m_root, file);
-    }
+    Result<void> hostName(const QString &name);
+    Result<void> user(const UserChange &user);
+    Result<void> keys(const Plan &plan, const QString &keySet);
+    Result<void> file(FileWrite file);
     Result<void> unit(const UnitChange &unit);
-    Result<void> finish(const QList<UnitChange> &units);
+    Result<void> finish(const QList<UnitCommand> &commands);
+    Result<void> script(const QByteArray &text, const QString &name);
 
 private:
     Result<void> unitFiles(const UnitChange &unit);
-    Result<void> command(const UnitChange &unit);
+    Result<void> command(const UnitCommand &command);
 
     const QString &m_root;
     UnitEngine &m_engine;
     const std::function<void(const QString &)> &m_say;
-    bool m_written = false; ///< something that the engine must read
-    bool m_network = false;
+    bool m_written = false;                             ///< something that the engine must read
+    QStringList m_skippedUsers{QStringLiteral("core")}; ///< below a root, these may not exist
 };
+
+Result<void> Run::hostName(const QString &name)
+{
+    if (name.isEmpty())
+        return {};
+    const QByteArray bytes = name.toLatin1();
+    if (m_root.isEmpty() && sethostname(bytes.constData(), size_t(bytes.size())) != 0)
+        return systemFailure(QStringLiteral("Cannot set the host name"));
+    if (m_root.isEmpty())
+        m_say(QStringLiteral("Set hostname to %1").arg(name));
+    return file({QStringLiteral("/etc/hostname"), bytes + '\n', 0644, {}});
+}
+
+Result<void> Run::user(const UserChange &user)
+{
+    if (m_root.isEmpty())
+        return ensureUser(user, m_say);
+    m_say(QStringLiteral("Not creating user '%1' because of -root").arg(user.name));
+    m_skippedUsers.append(user.name);
+    return {};
+}
+
+Result<void> Run::keys(const Plan &plan, const QString &keySet)
+{
+    Result<void> outcome;
+    for (auto it = plan.sshKeys.cbegin(); it != plan.sshKeys.cend(); ++it) {
+        const QString &name = it.key();
+        if (!m_root.isEmpty()) {
+            m_say(QStringLiteral("Not authorizing SSH keys for '%1' because of -root").arg(name));
+        } else if (!userExists(name)) {
+            m_say(QStringLiteral("warning: SSH keys are skipped: there is no user '%1'; add it to "
+                                 "\"users\"")
+                      .arg(name));
+        } else if (const auto good = authorizeKeys(name, keySet, *it); !good) {
+            outcome = fail(good.error().during(
+                QStringLiteral("Cannot authorize SSH keys for '%1'").arg(name)));
+            m_say(outcome.error().text());
+        } else {
+            m_say(QStringLiteral("Authorized SSH keys for %1 user").arg(name));
+        }
+    }
+    return outcome;
+}
+
+Result<void> Run::file(FileWrite file)
+{
+    m_say(QStringLiteral("Writing file to \"%1\"").arg(file.path));
+    if (!m_root.isEmpty() && m_skippedUsers.contains(file.owner.section(u':', 0, 0)) &&
+        !ownerOf(file.owner))
+        m_say(QStringLiteral("Not setting the owner '%1' because of -root")
+                  .arg(std::exchange(file.owner, {})));
+    return writeFile(m_root, file);
+}
+
+Result<void> Run::script(const QByteArray &text, const QString &name)
+{
+    if (text.isEmpty())
+        return {};
+    const QString directory = QStringLiteral("/var/lib/coreos-cloudinit/scripts/");
+    const QByteArray unit = "coreos-cloudinit-" + SystemRandom::bytes(6).toHex() + ".service";
+    auto written = file({directory + name + QStringLiteral(".script"), text, 0700, {}});
+    if (written)
+        written = file({directory + QStringLiteral("unit-name"), unit + '\n', 0644, {}});
+    if (!written)
+        return written;
+    const QString unitName = QString::fromLatin1(unit);
+    m_say(QStringLiteral("Creating transient systemd unit '%1'").arg(unitName));
+    const auto result = m_engine.startTransient(
+        unitName, scriptCommand(text, directory + name + QStringLiteral(".script")));
+    if (!result)
+        return fail(result.error().during(unitName));
+    m_say(QStringLiteral("Result of \"start\" on \"%1\": %2").arg(unitName, *result));
+    return {};
+}
 
 Result<void> Run::unitFiles(const UnitChange &unit)
 {
@@ -139,10 +155,9 @@ Result<void> Run::unit(const UnitChange &unit)
 {
     if (const auto good = unitFiles(unit); !good)
         return good;
-    if (unit.isNetwork()) {
-        m_network = true; // networkd reads it; command and enable mean nothing
-        return {};
-    }
+    if (unit.isNetwork())
+        return {}; // networkd reads it; command and enable mean nothing
+    m_written = m_written || unit.mask || unit.runtime;
     Result<void> done;
     if (unit.mask) {
         m_say(QStringLiteral("Masking unit file \"%1\"").arg(unit.name));
@@ -159,31 +174,25 @@ Result<void> Run::unit(const UnitChange &unit)
     return done;
 }
 
-Result<void> Run::command(const UnitChange &unit)
+Result<void> Run::command(const UnitCommand &command)
 {
-    m_say(QStringLiteral("Calling unit command \"%1\" on \"%2\"'").arg(unit.command, unit.name));
-    const auto result = m_engine.run(unit.command, unit.name);
+    const auto &[verb, unit] = command;
+    m_say(QStringLiteral("Calling unit command \"%1\" on \"%2\"'").arg(verb, unit));
+    const auto result = m_engine.run(verb, unit);
     if (!result)
-        return fail(result.error().during(unit.name));
-    m_say(QStringLiteral("Result of \"%1\" on \"%2\": %3").arg(unit.command, unit.name, *result));
+        return fail(result.error().during(unit));
+    m_say(QStringLiteral("Result of \"%1\" on \"%2\": %3").arg(verb, unit, *result));
     return {};
 }
 
-Result<void> Run::finish(const QList<UnitChange> &units)
+Result<void> Run::finish(const QList<UnitCommand> &commands)
 {
     if (m_written) {
         if (const auto good = m_engine.reload(); !good)
             return good;
     }
-    QList<UnitChange> all = units;
-    if (m_network)
-        all.prepend(
-            {.name = QStringLiteral("systemd-networkd.service"),
-             .command = QStringLiteral("restart")});
-    for (const UnitChange &unit : std::as_const(all)) {
-        if (unit.command.isEmpty() || unit.isNetwork())
-            continue;
-        if (const auto good = command(unit); !good)
+    for (const UnitCommand &each : commands) {
+        if (const auto good = command(each); !good)
             return good;
     }
     return {};
@@ -193,11 +202,20 @@ Result<void> Run::finish(const QList<UnitChange> &units)
 
 Result<void> apply(
     const Plan &plan, const QString &root, UnitEngine &engine,
-    const std::function<void(const QString &)> &say)
+    const std::function<void(const QString &)> &say, const QString &keySet)
 {
     for (const QString &remark : plan.remarks)
         say(remark);
+    for (const Finding &finding : plan.findings)
+        say(finding.text());
     Run run(root, engine, say);
+    if (const auto good = run.hostName(plan.hostName); !good)
+        return good;
+    for (const UserChange &user : plan.users) {
+        if (const auto good = run.user(user); !good)
+            return fail(good.error().during(QStringLiteral("user '%1'").arg(user.name)));
+    }
+    const auto authorized = run.keys(plan, keySet);
     for (const FileWrite &file : plan.files) {
         if (const auto good = run.file(file); !good)
             return good;
@@ -206,7 +224,10 @@ Result<void> apply(
         if (const auto good = run.unit(unit); !good)
             return fail(good.error().during(unit.name));
     }
-    return run.finish(plan.units);
+    auto done = run.finish(plan.commands());
+    if (done)
+        done = run.script(plan.script, keySet);
+    return done ? authorized : done;
 }
 
 } // namespace qd::cloudconfig

@@ -17,13 +17,20 @@ public:
     virtual Result<void> unmask(const QString &unit, bool runtime) = 0;
     /// One of the seven verbs of coreos.units; gives the job's result, such as "done".
     virtual Result<QString> run(const QString &verb, const QString &unit) = 0;
+    /// Starts a transient service, and does not wait for its end.
+    virtual Result<QString> startTransient(const QString &unit, const QStringList &command) = 0;
 };
+
+inline const QString kDefaultKeySet = QStringLiteral("coreos-cloudinit");
 
 /// Carries a plan out below the folder `root` ("" on a real node). The first step that fails ends
 /// it: what comes after it is not done (ch7 5.4). A command whose job fails is no such step, it is
 /// said. `say` gets a line for each step. Doing it again changes nothing.
+///
+/// Below a root, the host name, accounts and keys are only reported. A failure to write SSH keys is
+/// returned after the other steps, because any user can cause it in their own home directory.
 Result<void> apply(
     const Plan &plan, const QString &root, UnitEngine &engine,
-    const std::function<void(const QString &)> &say);
+    const std::function<void(const QString &)> &say, const QString &keySet = kDefaultKeySet);
 
 } // namespace qd::cloudconfig

@@ -2,6 +2,7 @@
 #include "agent/cloudconfig/engine_bus.h"
 
 #include "agent/systemd/blocking_client.h"
+#include "agent/systemd/setting_types.h"
 
 #include <QFileInfo>
 #include <QHash>
@@ -94,9 +95,28 @@ Result<QString> EngineBus::run(const QString &verb, const QString &unit)
     const QString method = QLatin1String(methods.value(verb, nullptr));
     if (method.isEmpty())
         return fail(code::badInput, QStringLiteral("invalid value %1").arg(verb));
+    return runJob(method, {unit, QStringLiteral("replace")});
+}
+
+Result<QString> EngineBus::startTransient(const QString &unit, const QStringList &command)
+{
+    using namespace nodeunits;
+    registerSettingTypes();
+    const QList<CommandSetting> commands{{command.first(), command}};
+    const QList<Setting> settings{
+        {QStringLiteral("Description"), QDBusVariant(QStringLiteral("User data script"))},
+        {QStringLiteral("ExecStart"), QDBusVariant(QVariant::fromValue(commands))}};
+    return runJob(
+        QStringLiteral("StartTransientUnit"),
+        {unit, QStringLiteral("fail"), QVariant::fromValue(settings),
+         QVariant::fromValue(QList<Companion>())});
+}
+
+Result<QString> EngineBus::runJob(const QString &method, const QVariantList &arguments)
+{
     if (const auto connected = ensureConnected(); !connected)
         return fail(connected.error());
-    const auto result = m_client->runJob(method, {unit, QStringLiteral("replace")});
+    const auto result = m_client->runJob(method, arguments);
     if (result)
         return result;
     if (result.error().code == code::unknownOutcome)

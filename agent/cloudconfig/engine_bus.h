@@ -25,8 +25,10 @@ public:
     Result<void> mask(const QString &unit, bool runtime) override;
     Result<void> unmask(const QString &unit, bool runtime) override;
     Result<QString> run(const QString &verb, const QString &unit) override;
+    Result<QString> startTransient(const QString &unit, const QStringList &command) override;
 
 private:
+    Result<QString> runJob(const QString &method, const QVariantList &arguments);
     Result<void> ensureConnected();
     Result<void> call(const QString &method, const QVariantList &arguments);
 

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeck-cloudinit, also called coreos-cloudinit: applies or checks a node's user-data (ch7
 // 5).
-#include "agent/cloudconfig/apply.h"
+#include "agent/cloudconfig/accounts.h"
 #include "agent/cloudconfig/engine_bus.h"
+#include "agent/cloudconfig/node_facts.h"
 #include "agent/cloudconfig/options.h"
-#include "agent/cloudconfig/validate.h"
+#include "agent/cloudconfig/preview.h"
 #include "shared/base/log.h"
 #include "shared/base/terminal_filter.h"
-#include "shared/base/text_file.h"
 
 #include <QCoreApplication>
-#include <QSysInfo>
 #include <cstdio>
 #include <sys/stat.h>
+#include <unistd.h>
 
 using namespace qd;
 using namespace qd::cloudconfig;
@@ -42,6 +42,10 @@ public:
     {
         return QStringLiteral("not done");
     }
+    Result<QString> startTransient(const QString &unit, const QStringList &) override
+    {
+        return run({}, unit);
+    }
 };
 
 int tellFindings(const QByteArray &userData)
@@ -52,81 +56,141 @@ int tellFindings(const QByteArray &userData)
     return findings.isEmpty() ? 0 : 1;
 }
 
-Result<NodeFacts> factsOf(const QString &root)
+Result<NodeFacts> factsOf(const Metadata &metadata, const CloudinitOptions &options)
 {
-    NodeFacts facts;
-    facts.hostName = QSysInfo::machineHostName();
-    facts.addresses = {
+    auto facts = readNodeFacts(options.root);
+    if (!facts)
+        return facts;
+    const NodeAddresses variables{
         qgetenv("COREOS_PRIVATE_IPV4"), qgetenv("COREOS_PUBLIC_IPV4"),
         qgetenv("COREOS_PRIVATE_IPV6"), qgetenv("COREOS_PUBLIC_IPV6")};
-    const auto environment =
-        readFileBytes(root + QStringLiteral("/etc/environment"), kMaxConfigFileBytes);
-    if (!environment && environment.error().code == code::limit)
-        return fail(environment.error());
-    facts.environment = environment.value_or(QByteArray());
+    // During a boot, an earlier stage may have changed the file since the process started.
+    facts->addresses = withFallback(
+        metadata.addresses, options.boot ? withFallback(facts->addresses, variables)
+                                         : withFallback(variables, facts->addresses));
+    facts->metadata = metadata;
     return facts;
 }
 
-Result<void> applyDocument(const QByteArray &text, const QString &root)
+int printPreview(const Fetched &fetched, const CloudinitOptions &options)
 {
-    const auto facts = factsOf(root);
+    const auto facts = factsOf(fetched.metadata, options);
     if (!facts)
-        return fail(facts.error());
-    for (const QString &warning : emptyAddressWarnings(text, facts->addresses))
-        say(warning);
-    const auto tree = readYaml(substituted(text, facts->addresses));
-    if (!tree)
-        return fail(
-            code::badInput,
-            Finding{tree.error().line, Finding::Kind::Error, tree.error().text()}.text());
-    const auto plan = planOf(*tree, *facts);
-    if (!plan)
-        return fail(plan.error());
-    if (!root.isEmpty()) {
-        NoEngine none;
-        return apply(*plan, root, none, say);
-    }
-    EngineBus engine;
-    return apply(*plan, root, engine, say);
+        return refuse(facts.error(), options);
+    const api::CloudConfigPreview result = preview(fetched.userData, *facts);
+    for (const api::CloudConfigFinding &each : result.findings)
+        say(QStringLiteral("line %1: %2: %3").arg(each.line).arg(each.severity, each.message));
+    for (const api::CloudConfigStep &step : result.steps)
+        say(QStringLiteral("%1 %2: %3").arg(step.kind, step.target, step.summary));
+    return firstError(result) == nullptr ? 0 : 1;
 }
 
-int applyUserData(const QByteArray &userData, const CloudinitOptions &options)
+Result<void> applyPlan(const Plan &plan, const QString &root, const QString &keySet)
 {
-    const auto text = userDataText(userData);
+    if (!root.isEmpty()) {
+        NoEngine none;
+        return apply(plan, root, none, say, keySet);
+    }
+    const bool changesSystem =
+        !plan.hostName.isEmpty() || !plan.users.isEmpty() || !plan.sshKeys.isEmpty() ||
+        !plan.script.isEmpty() ||
+        std::ranges::count(plan.files, kUpdateConfPath, &FileWrite::path) > 0;
+    if (changesSystem && sharesHostFiles())
+        return fail(
+            code::unsupported,
+            QStringLiteral("this node shares the host's files; hostname, users, SSH keys, update "
+                           "settings and scripts need a cluster with --network own"));
+    EngineBus engine;
+    return apply(plan, root, engine, say, keySet);
+}
+
+int applyUserData(const Fetched &fetched, const QString &keySet, const CloudinitOptions &options)
+{
+    const auto text = userDataText(fetched.userData);
     if (!text)
         return refuse(text.error(), options);
-    switch (kindOf(*text)) {
-    case UserDataKind::Empty:
+    const UserDataKind kind = kindOf(*text);
+    if (kind == UserDataKind::Empty && fetched.metadata == Metadata())
         return 0;
-    case UserDataKind::Ignition:
+    if (kind == UserDataKind::Ignition) {
         say(QStringLiteral("Detected an Ignition config. Exiting..."));
         return 0;
-    case UserDataKind::Script:
-        return refuse(
-            {code::unsupported, QStringLiteral("scripts are not run by this version"), {}, nullptr},
-            options);
-    case UserDataKind::Unknown:
+    }
+    if (kind == UserDataKind::Unknown) {
         fprintf(
             stderr, "Failed to parse user-data: must be \"#cloud-config\" or begin with \"#!\"\n");
         return options.ignoreFailure ? 0 : 1;
-    case UserDataKind::CloudConfig:
-        break;
     }
-    const auto done = applyDocument(*text, options.root);
+    const auto facts = factsOf(fetched.metadata, options);
+    const auto plan = facts ? planUserData(fetched.userData, *facts) : fail(facts.error());
+    const auto done = plan ? applyPlan(*plan, options.root, keySet) : fail(plan.error());
     return done ? 0 : refuse(done.error(), options);
 }
 
-int finish(const Result<QByteArray> &userData, const CloudinitOptions &options)
+int finish(const Result<Fetched> &fetched, const Source &source, const CloudinitOptions &options)
 {
-    if (userData)
-        return options.validateOnly ? tellFindings(*userData) : applyUserData(*userData, options);
-    if (userData.error().code == code::deadline)
-        say(userData.error().message);
+    if (fetched && options.validateOnly)
+        return tellFindings(fetched->userData);
+    if (fetched && options.preview)
+        return printPreview(*fetched, options);
+    if (fetched)
+        return applyUserData(*fetched, options.keySet + source.keySet, options);
+    if (fetched.error().code == code::deadline)
+        say(fetched.error().message);
     else
         fprintf(
             stderr, "Failed fetching user-data from datasource: %s\n",
-            qPrintable(userData.error().text()));
+            qPrintable(fetched.error().text()));
     return 1;
+}
+
+/// Gives the exit status. A source that fails does not prevent the later ones.
+Task<int> useSources(CloudinitOptions options)
+{
+    const FetchProgress progress{
+        say, [](const QString &reason) { fprintf(stderr, "%s\n", qPrintable(reason)); }};
+    QList<Source> sources;
+    if (options.boot)
+        sources = bootSources(options.root);
+    else
+        sources.append({options.sources.firstKey(), options.sources.first()});
+    int status = 0;
+    for (const Source &source : std::as_const(sources)) {
+        if (options.boot)
+            say(QStringLiteral("Reading %1").arg(source.location));
+        const auto fetched = co_await fetch(source, options.patienceMs, progress);
+        status = std::max(status, finish(fetched, source, options));
+    }
+    co_return status;
+}
+
+/// Reads a line of standard input, without echo on a terminal.
+QByteArray readSecret(const char *prompt)
+{
+    if (isatty(STDIN_FILENO) != 0)
+        return getpass(prompt); // NOLINT(concurrency-mt-unsafe): no other thread uses it
+    char buffer[1024] = {};
+    QByteArray line = fgets(buffer, sizeof buffer, stdin);
+    while (line.endsWith('\n') || line.endsWith('\r'))
+        line.chop(1);
+    return line;
+}
+
+int usePassword(const CloudinitOptions &options)
+{
+    const QByteArray setting = options.checkPassword ? readSecret("Hash: ") : options.salt.toUtf8();
+    const QByteArray password = readSecret("Password: ");
+    const auto hash = password.isEmpty() ? fail(code::badInput, "The password is empty")
+                                         : hashPassword(password, setting);
+    if (!hash) {
+        fprintf(stderr, "%s\n", qPrintable(hash.error().text()));
+        return 1;
+    }
+    if (options.checkPassword)
+        say(*hash == setting ? "The password matches" : "The password does not match");
+    else
+        say(QString::fromLatin1(*hash));
+    return options.checkPassword && *hash != setting ? 1 : 0;
 }
 
 } // namespace
@@ -149,13 +213,11 @@ int main(int argc, char **argv)
                                 : "coreos-cloudinit (Quarterdeck) " QD_VERSION "\n");
         return 0;
     }
-    Fetching fetching(
-        options->source, options->patienceMs, say, [&](const Result<QByteArray> &userData) {
-            QCoreApplication::exit(finish(userData, *options));
-        });
-    QObject::connect(&fetching, &Fetching::unavailable, [](const QString &reason) {
-        fprintf(stderr, "%s\n", qPrintable(reason));
+    if (options->hashPassword || options->checkPassword)
+        return usePassword(*options);
+    QTimer::singleShot(0, &app, [&] {
+        useSources(*options).spawn(
+            &app, [](const Result<int> &status) { QCoreApplication::exit(status.value_or(1)); });
     });
-    fetching.start();
     return QCoreApplication::exec();
 }

@@ -3,7 +3,7 @@
 
 #include "shared/options/go_parser.h"
 
-#include <QMap>
+#include <QRegularExpression>
 
 namespace qd::cloudconfig {
 
@@ -31,6 +31,25 @@ Result<void> setText(QString &target, const QString &value)
     return {};
 }
 
+template <Source::Kind kKind>
+Result<void> setSource(CloudinitOptions &options, const QString &value)
+{
+    return setText(options.sources[kKind], value);
+}
+
+template <bool CloudinitOptions::*kMember>
+Result<void> setOption(CloudinitOptions &options, const QString &value)
+{
+    return setSwitch(options.*kMember, value);
+}
+
+Result<void> setKeySet(CloudinitOptions &options, const QString &value)
+{
+    if (!QRegularExpression(QStringLiteral("^[A-Za-z0-9_.-]+\\z")).match(value).hasMatch())
+        return fail(code::badInput, QStringLiteral("expected letters, digits, '_', '.' and '-'"));
+    return setText(options.keySet, value);
+}
+
 const QMap<QString, Flag> &flags()
 {
     using Options = CloudinitOptions;
@@ -38,12 +57,26 @@ const QMap<QString, Flag> &flags()
         {QStringLiteral("validate"),
          {nullptr, "validate the user-data without applying it",
           [](Options &o, const QString &v) { return setSwitch(o.validateOnly, v); }}},
-        {QStringLiteral("from-file"),
-         {"PATH", "read user-data from a file",
-          [](Options &o, const QString &v) { return setText(o.source.file, v); }}},
-        {QStringLiteral("from-url"),
-         {"URL", "download user-data from a URL",
-          [](Options &o, const QString &v) { return setText(o.source.url, v); }}},
+        {"preview", {nullptr, "list what applying would do", setOption<&Options::preview>}},
+        {"from-file", {"PATH", "read user-data from a file", setSource<Source::Kind::File>}},
+        {"from-url", {"URL", "download user-data from a URL", setSource<Source::Kind::Url>}},
+        {"from-configdrive",
+         {"DIR", "read a mounted config drive", setSource<Source::Kind::ConfigDrive>}},
+        {"from-ec2-metadata",
+         {"URL", "read an EC2-style metadata service", setSource<Source::Kind::Ec2Metadata>}},
+        {"from-proc-cmdline",
+         {nullptr, "download the kernel's cloud-config-url", setOption<&Options::fromCommandLine>}},
+        {"boot", {nullptr, "use each source of a boot in turn", setOption<&Options::boot>}},
+        {"ssh-key-name",
+         {"NAME", "name of the SSH key set (default: coreos-cloudinit)", setKeySet}},
+        {"hash-password",
+         {nullptr, "read a password and print its hash", setOption<&Options::hashPassword>}},
+        {"check-password",
+         {nullptr, "read a hash, then a password; exit with status 0 if they match",
+          setOption<&Options::checkPassword>}},
+        {"salt",
+         {"SALT", "for -hash-password, such as '$6$rounds=4096$salt' (default: random)",
+          [](Options &o, const QString &v) { return setText(o.salt, v); }}},
         {QStringLiteral("ignore-failure"),
          {nullptr, "exit with status 0 even if the user-data is invalid",
           [](Options &o, const QString &v) { return setSwitch(o.ignoreFailure, v); }}},
@@ -69,14 +102,19 @@ const QMap<QString, Flag> &flags()
 
 Result<void> checkSource(const CloudinitOptions &options)
 {
-    const int sources = int(!options.source.file.isEmpty()) + int(!options.source.url.isEmpty());
-    if (options.help || options.version || sources == 1)
+    const qsizetype modes = options.sources.size() + int(options.boot) + int(options.hashPassword) +
+                            int(options.checkPassword);
+    if (options.help || options.version || modes == 1)
         return {};
-    if (sources == 2)
+    if (options.sources.contains(Source::Kind::File) && options.sources.contains(Source::Kind::Url))
         return fail(code::badInput, QStringLiteral("-from-file and -from-url: say one of them"));
+    if (modes > 1)
+        return fail(code::badInput, QStringLiteral("Provide only one source or password flag"));
     return fail(
         code::badInput,
-        QStringLiteral("Provide at least one of -from-file, -from-url\n") + cloudinitHelp());
+        QStringLiteral("Provide at least one of -from-file, -from-url, -from-configdrive, "
+                       "-from-ec2-metadata, -from-proc-cmdline, -boot\n") +
+            cloudinitHelp());
 }
 
 } // namespace
@@ -103,6 +141,8 @@ Result<CloudinitOptions> parseCloudinitOptions(const QStringList &words)
         if (const auto good = flags().value(token.name).apply(options, token.value); !good)
             return fail(good.error().during(QStringLiteral("-") + token.name));
     }
+    if (options.fromCommandLine)
+        options.sources[Source::Kind::KernelCommandLine] = options.root + "/proc/cmdline";
     if (const auto good = checkSource(options); !good)
         return fail(good.error());
     return options;
@@ -115,7 +155,7 @@ QString cloudinitHelp()
         QString left = QStringLiteral("-") + it.key();
         if (it->value != nullptr)
             left += u'=' + QLatin1String(it->value);
-        out += QStringLiteral("  %1 %2\n").arg(left, -22).arg(QLatin1String(it->help));
+        out += QStringLiteral("  %1 %2\n").arg(left, -24).arg(QLatin1String(it->help));
     }
     return out;
 }

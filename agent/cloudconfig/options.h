@@ -1,15 +1,24 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/cloudconfig/apply.h"
 #include "agent/cloudconfig/source.h"
 
+#include <QMap>
 #include <QStringList>
 
 namespace qd::cloudconfig {
 
 /// What coreos-cloudinit is called with (ch7 5.2).
 struct CloudinitOptions {
-    Source source;
+    QMap<Source::Kind, QString> sources; ///< their locations
+    bool fromCommandLine = false;
+    bool boot = false;
+    bool preview = false;
+    bool hashPassword = false;
+    bool checkPassword = false;
+    QString salt;
+    QString keySet = kDefaultKeySet;
     bool validateOnly = false;
     bool ignoreFailure = false;
     bool help = false;

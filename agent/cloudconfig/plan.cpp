@@ -2,11 +2,11 @@
 #include "agent/cloudconfig/plan.h"
 
 #include "agent/cloudconfig/content.h"
+#include "agent/cloudconfig/notes.h"
 #include "agent/cloudconfig/schema.h"
-#include "agent/cloudconfig/validate.h"
+#include "shared/base/text_file.h"
 
-#include <QFileInfo>
-#include <QMap>
+#include <QRegularExpression>
 
 namespace qd::cloudconfig {
 
@@ -92,25 +92,35 @@ QByteArray dropInOf(const QMap<QString, QByteArray> &variables)
     return out;
 }
 
-/// Puts NAME=VALUE lines in a file of such lines: in place of an old one, or at the end.
-QByteArray merged(const QByteArray &old, const QList<std::pair<QByteArray, QByteArray>> &values)
+using Assignments = QList<std::pair<QByteArray, QByteArray>>;
+
+/// Puts NAME=VALUE lines in a file of such lines: in place of the old ones, or at the end.
+QByteArray merged(const QByteArray &old, const Assignments &values)
 {
-    QByteArrayList lines = old.split('\n');
-    if (!lines.isEmpty() && lines.last().isEmpty())
+    QByteArrayList lines = decodeText(old).value_or(old).split('\n');
+    if (lines.last().isEmpty())
         lines.removeLast();
     for (const auto &[name, value] : values) {
         if (value.isEmpty())
             continue;
-        const QByteArray head = name + '=';
-        const auto same = std::find_if(lines.begin(), lines.end(), [&](const QByteArray &line) {
-            return line.startsWith(head);
-        });
-        if (same != lines.end())
-            *same = head + value;
-        else
-            lines.append(head + value);
+        const QByteArray assignment = name + '=' + value;
+        for (QByteArray &line : lines) {
+            if (line.left(line.indexOf('=')).trimmed() == name)
+                line = assignment;
+        }
+        if (!lines.contains(assignment))
+            lines.append(assignment);
     }
     return lines.isEmpty() ? QByteArray() : lines.join('\n') + '\n';
+}
+
+/// In double quotes, for a file that shells read too.
+QByteArray shellQuoted(const QByteArray &value)
+{
+    QByteArray out = value.simplified();
+    for (const char special : {'\\', '"', '$', '`'})
+        out.replace(special, QByteArray("\\") + special);
+    return '"' + out + '"';
 }
 
 /// Makes the plan of one document.
@@ -123,21 +133,113 @@ public:
     Result<Plan> plan(const YamlNode &root);
 
 private:
+    void addHostName(const YamlNode &root);
+    void addUsers(const YamlNode *users);
+    void addKeys(const QString &user, const YamlNode *list);
+    void addKey(const QString &user, const QByteArray &text, int line);
     Result<void> addFiles(const YamlNode *files);
     Result<void> addFile(const YamlNode &item, qsizetype at);
     void addOem(const YamlNode *oem);
     Result<void> addHosts(const YamlNode *value);
-    void addFlannel(const YamlNode *flannel);
+    Result<void> addUpdateConf(const YamlNode *update);
+    Result<void> addFlannel(const YamlNode *flannel);
     void addEnvironment();
     Result<void> addUnits(const YamlNode *units);
     Result<void> addUnit(const YamlNode &source, qsizetype at);
     void addServices(const YamlNode &coreos);
     void addService(const QString &unit, const QMap<QString, QByteArray> &variables);
-    void passOver(const YamlNode *section, const char *name);
+    void addUpdateUnits(const YamlNode *update);
+    const FileWrite *plannedFile(const QString &path) const;
+    void warn(int line, const QString &message)
+    {
+        m_plan.findings.append({line, Finding::Kind::Warning, message});
+    }
 
     const NodeFacts &m_facts;
     Plan m_plan;
 };
+
+const FileWrite *Planner::plannedFile(const QString &path) const
+{
+    const auto last =
+        std::find_if(m_plan.files.crbegin(), m_plan.files.crend(), [&](const FileWrite &file) {
+            return cleaned(file.path) == path;
+        });
+    return last == m_plan.files.crend() ? nullptr : &*last;
+}
+
+void Planner::addHostName(const YamlNode &root)
+{
+    const QString own = QString::fromUtf8(text(root, "hostname"));
+    const QString &platform = m_facts.metadata.hostName;
+    m_plan.hostName = own.isEmpty() ? platform : own;
+    if (!platform.isEmpty() && platform != m_plan.hostName)
+        warn(
+            child(&root, "hostname")->line,
+            QStringLiteral("the host name %1 overrides %2 from the metadata").arg(own, platform));
+}
+
+void Planner::addUsers(const YamlNode *users)
+{
+    for (const auto &[at, item] : mapsIn(users)) {
+        const YamlNode &source = *item;
+        const auto field = [&source](const char *key) {
+            return QString::fromUtf8(text(source, key)).trimmed();
+        };
+        UserChange user{
+            field("name"), field("gecos"), field("homedir"), field("shell"),
+            field("primary_group")};
+        if (user.name.isEmpty()) {
+            warn(source.line, QStringLiteral("users[%1] has no name and is skipped").arg(at));
+            continue;
+        }
+        const YamlNode *const groups = child(item, "groups");
+        if (groups != nullptr && groups->kind == Kind::List) {
+            for (const YamlNode &group : groups->items)
+                user.groups +=
+                    QString::fromUtf8(group.text).remove(u' ').split(u',', Qt::SkipEmptyParts);
+        }
+        user.passwordHash = text(source, "passwd").trimmed();
+        if (!user.passwordHash.isEmpty() && !QByteArrayView("$*!").contains(user.passwordHash[0]))
+            warn(
+                child(item, "passwd")->line,
+                QStringLiteral("passwd does not look like a hash; see --hash-password"));
+        user.noCreateHome = flag(source, "no_create_home");
+        user.noUserGroup = flag(source, "no_user_group");
+        user.noLogInit = flag(source, "no_log_init");
+        user.isSystem = flag(source, "system");
+        m_plan.users.append(user);
+        addKeys(user.name, child(item, "ssh_authorized_keys"));
+    }
+}
+
+void Planner::addKeys(const QString &user, const YamlNode *list)
+{
+    if (list == nullptr || list->kind != Kind::List)
+        return;
+    if (list->items.empty() && !m_plan.sshKeys.contains(user))
+        m_plan.sshKeys.insert(user, {});
+    for (const YamlNode &item : list->items)
+        addKey(user, item.text, item.line);
+}
+
+void Planner::addKey(const QString &user, const QByteArray &text, int line)
+{
+    static const QRegularExpression publicKey(
+        QStringLiteral(R"((^|\s)(ssh|ecdsa|sk)-\S{1,60}\s+AAAA\S)"));
+    bool hasOtherLines = false;
+    for (const QByteArray &each : text.split('\n')) {
+        const QByteArray key = each.trimmed();
+        if (key.isEmpty() || key.startsWith('#'))
+            continue;
+        if (publicKey.match(QString::fromUtf8(key)).hasMatch())
+            m_plan.sshKeys[user].append(key);
+        else
+            hasOtherLines = true;
+    }
+    if (hasOtherLines)
+        warn(line, QStringLiteral("text that is not an SSH public key is skipped"));
+}
 
 Result<void> Planner::addFile(const YamlNode &item, qsizetype at)
 {
@@ -175,10 +277,12 @@ void Planner::addOem(const YamlNode *oem)
 {
     if (oem == nullptr || text(*oem, "id").isEmpty())
         return;
-    const QByteArray content = "ID=" + text(*oem, "id") +
-                               "\nVERSION_ID=" + text(*oem, "version_id") + "\nNAME=\"" +
-                               text(*oem, "name") + "\"\nHOME_URL=\"" + text(*oem, "home_url") +
-                               "\"\nBUG_REPORT_URL=\"" + text(*oem, "bug_report_url") + "\"\n";
+    const QByteArray content = "ID=" + text(*oem, "id").simplified() +
+                               "\nVERSION_ID=" + text(*oem, "version_id").simplified() +
+                               "\nNAME=" + shellQuoted(text(*oem, "name")) +
+                               "\nHOME_URL=" + shellQuoted(text(*oem, "home_url")) +
+                               "\nBUG_REPORT_URL=" + shellQuoted(text(*oem, "bug_report_url")) +
+                               '\n';
     m_plan.files.append({QStringLiteral("/etc/oem-release"), content, 0644, {}});
 }
 
@@ -189,41 +293,59 @@ Result<void> Planner::addHosts(const YamlNode *value)
     if (value->text != "localhost")
         return fail(code::badInput, QStringLiteral("Invalid option to manage_etc_hosts"));
     // Both names: the real tool writes the node's alone, the book says localhost.
+    const QString name = m_plan.hostName.isEmpty() ? m_facts.hostName : m_plan.hostName;
     m_plan.files.append(
-        {QStringLiteral("/etc/hosts"),
-         "127.0.0.1 localhost " + m_facts.hostName.toUtf8() + '\n',
-         0644,
-         {}});
+        {QStringLiteral("/etc/hosts"), "127.0.0.1 localhost " + name.toUtf8() + '\n', 0644, {}});
     return {};
 }
 
-void Planner::addFlannel(const YamlNode *flannel)
+Result<void> Planner::addUpdateConf(const YamlNode *update)
+{
+    if (update == nullptr)
+        return {};
+    const Assignments values{
+        {"GROUP", text(*update, "group")},
+        {"REBOOT_STRATEGY", text(*update, "reboot_strategy").trimmed()},
+        {"SERVER", text(*update, "server")}};
+    if (merged({}, values).isEmpty())
+        return {};
+    if (const FileWrite *const own = plannedFile(kUpdateConfPath)) {
+        m_plan.files.append({own->path, merged(own->content, values), own->mode, own->owner});
+        return {};
+    }
+    if (!m_facts.updateConf)
+        return fail(m_facts.updateConf.error());
+    m_plan.files.append({kUpdateConfPath, merged(*m_facts.updateConf, values), 0644, {}, true});
+    return {};
+}
+
+Result<void> Planner::addFlannel(const YamlNode *flannel)
 {
     if (flannel == nullptr)
-        return;
+        return {};
     const auto variables = variablesOf(*flannel, QStringLiteral("flannel"));
     QByteArray content;
-    for (auto it = variables.cbegin(); it != variables.cend(); ++it)
-        content += it.key().toUtf8() + '=' + *it + '\n';
+    for (auto it = variables.cbegin(); it != variables.cend(); ++it) {
+        if (it->trimmed().contains('\n'))
+            return fail(code::badInput, it.key() + QStringLiteral(" must be a single line"));
+        content += it.key().toUtf8() + '=' + it->trimmed() + '\n';
+    }
     if (!content.isEmpty())
         m_plan.files.append({QStringLiteral("/run/flannel/options.env"), content, 0644, {}});
+    return {};
 }
 
 void Planner::addEnvironment()
 {
     const QString path = QStringLiteral("/etc/environment");
-    const bool own =
-        std::any_of(m_plan.files.begin(), m_plan.files.end(), [&](const FileWrite &file) {
-            return file.path == path;
-        });
     const NodeAddresses &known = m_facts.addresses;
     const QByteArray content = merged(
         m_facts.environment, {{"COREOS_PUBLIC_IPV4", known.publicIpv4},
                               {"COREOS_PRIVATE_IPV4", known.privateIpv4},
                               {"COREOS_PUBLIC_IPV6", known.publicIpv6},
                               {"COREOS_PRIVATE_IPV6", known.privateIpv6}});
-    if (!own && content != m_facts.environment)
-        m_plan.files.append({path, content, 0644, {}});
+    if (plannedFile(path) == nullptr && content != m_facts.environment)
+        m_plan.files.append({path, content, 0644, {}, true});
 }
 
 Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
@@ -245,6 +367,8 @@ Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
     unit.enable = flag(source, "enable");
     unit.mask = flag(source, "mask");
     unit.command = QString::fromUtf8(text(source, "command"));
+    if (unit.isNetwork() && unit.mask)
+        warn(source.line, unit.name + QStringLiteral(": a network unit cannot be masked"));
     const YamlNode *const dropIns = source.find(QStringLiteral("drop_ins"));
     for (const auto &[i, item] : mapsIn(dropIns)) {
         const DropIn dropIn{QString::fromUtf8(text(*item, "name")), text(*item, "content")};
@@ -276,6 +400,10 @@ void Planner::addService(const QString &unit, const QMap<QString, QByteArray> &v
     UnitChange change;
     change.name = unit;
     change.runtime = true;
+    // Otherwise this entry would undo the document's own runtime mask.
+    change.mask = std::ranges::any_of(m_plan.units, [&unit](const UnitChange &other) {
+        return other.name == unit && other.mask && other.runtime;
+    });
     change.dropIns.append({QStringLiteral("20-cloudinit.conf"), dropInOf(variables)});
     m_plan.units.append(change);
 }
@@ -301,34 +429,51 @@ void Planner::addServices(const YamlNode &coreos)
     addService(QStringLiteral("quarterdeckd.service"), agents);
 }
 
-void Planner::passOver(const YamlNode *section, const char *name)
+void Planner::addUpdateUnits(const YamlNode *update)
 {
-    if (section != nullptr && section->kind != Kind::Nothing)
-        m_plan.remarks.append(
-            QStringLiteral("line %1: \"%2\" is checked, but not applied by this version")
-                .arg(section->line)
-                .arg(QLatin1String(name)));
+    if (update == nullptr)
+        return;
+    // A unit that the document itself masks or stops must stay stopped.
+    const auto mayRestart = [this](const QString &name) {
+        return std::ranges::none_of(m_plan.units, [&name](const UnitChange &unit) {
+            return unit.name == name && (unit.mask || unit.command == u"stop");
+        });
+    };
+    const QString locksmith = QStringLiteral("locksmithd.service");
+    const QString engine = QStringLiteral("update-engine.service");
+    const QByteArray strategy = text(*update, "reboot_strategy").trimmed();
+    if (strategy == "off")
+        m_plan.units.append({.name = locksmith, .runtime = true, .mask = true, .command = "stop"});
+    else if (!strategy.isEmpty() && mayRestart(locksmith))
+        m_plan.units.append({.name = locksmith, .runtime = true, .command = "restart"});
+    const bool changesEngine = !(text(*update, "group") + text(*update, "server")).isEmpty();
+    if (changesEngine && mayRestart(engine))
+        m_plan.units.append({.name = engine, .command = "restart"});
 }
 
 Result<Plan> Planner::plan(const YamlNode &root)
 {
-    const YamlNode *const coreos = root.find(QStringLiteral("coreos"));
-    const auto part = [&](const char *key) { return child(coreos, key); };
-    const auto top = [&](const char *key) { return root.find(QString::fromLatin1(key)); };
-    for (const char *const name : {"hostname", "users", "ssh_authorized_keys"})
-        passOver(top(name), name);
-    passOver(part("update"), "update");
-    if (const auto good = addFiles(top("write_files")); !good)
+    const YamlNode *const coreos = child(&root, "coreos");
+    addHostName(root);
+    addUsers(child(&root, "users"));
+    addKeys(QStringLiteral("core"), child(&root, "ssh_authorized_keys"));
+    for (const QByteArray &key : m_facts.metadata.sshKeys)
+        addKey(QStringLiteral("core"), key, 0);
+    if (const auto good = addFiles(child(&root, "write_files")); !good)
         return fail(good.error());
-    addOem(part("oem"));
-    if (const auto good = addHosts(top("manage_etc_hosts")); !good)
+    addOem(child(coreos, "oem"));
+    if (const auto good = addUpdateConf(child(coreos, "update")); !good)
         return fail(good.error());
-    addFlannel(part("flannel"));
+    if (const auto good = addHosts(child(&root, "manage_etc_hosts")); !good)
+        return fail(good.error());
+    if (const auto good = addFlannel(child(coreos, "flannel")); !good)
+        return fail(good.error());
     addEnvironment();
-    if (const auto good = addUnits(part("units")); !good)
+    if (const auto good = addUnits(child(coreos, "units")); !good)
         return fail(good.error());
     if (coreos != nullptr)
         addServices(*coreos);
+    addUpdateUnits(child(coreos, "update"));
     return m_plan;
 }
 
@@ -356,11 +501,47 @@ Result<Plan> planOf(const YamlNode &root, const NodeFacts &facts)
             return fail(code::badInput, finding.text());
     }
     auto plan = Planner(facts).plan(root);
-    for (const Finding &finding : findings) {
-        if (plan)
-            plan->remarks.append(finding.text());
-    }
+    if (plan)
+        plan->findings += findings + ineffectiveParts(root, facts.isLocalNode);
     return plan;
+}
+
+Result<Plan> planUserData(const QByteArray &userData, const NodeFacts &facts)
+{
+    const auto text = userDataText(userData);
+    if (!text)
+        return fail(text.error());
+    const UserDataKind kind = kindOf(*text);
+    if (kind == UserDataKind::Unknown)
+        return fail(code::badInput, validate(*text).first().text());
+    if (kind == UserDataKind::Ignition)
+        return Plan{.remarks = {QStringLiteral("An Ignition config is not applied")}};
+    const QByteArray document = substituted(*text, facts.addresses);
+    auto tree = readYaml(kind == UserDataKind::CloudConfig ? document : QByteArray());
+    if (!tree)
+        return fail(
+            code::badInput,
+            Finding{tree.error().line, Finding::Kind::Error, tree.error().text()}.text());
+    if (tree->kind == Kind::Nothing)
+        tree->kind = Kind::Map;
+    auto plan = planOf(*tree, facts);
+    if (plan && kind == UserDataKind::Script)
+        plan->script = document;
+    if (plan)
+        plan->findings = emptyAddressWarnings(*text, facts.addresses) + plan->findings;
+    return plan;
+}
+
+QList<UnitCommand> Plan::commands() const
+{
+    QList<UnitCommand> out;
+    if (std::ranges::any_of(units, &UnitChange::isNetwork))
+        out.append({QStringLiteral("restart"), QStringLiteral("systemd-networkd.service")});
+    for (const UnitChange &unit : units) {
+        if (!unit.command.isEmpty() && !unit.isNetwork())
+            out.append({unit.command, unit.name});
+    }
+    return out;
 }
 
 } // namespace qd::cloudconfig

@@ -1,19 +1,34 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/cloudconfig/user_data.h"
-#include "shared/yaml/yaml.h"
+#include "agent/cloudconfig/metadata.h"
+#include "agent/cloudconfig/validate.h"
 
 #include <QList>
+#include <QMap>
 #include <optional>
 
 namespace qd::cloudconfig {
+
+inline const QString kUpdateConfPath = QStringLiteral("/etc/coreos/update.conf");
+
+/// One item of `users`.
+struct UserChange {
+    QString name, gecos, home, shell, primaryGroup;
+    QStringList groups;
+    QByteArray passwordHash;
+    bool noCreateHome = false;
+    bool noUserGroup = false;
+    bool noLogInit = false;
+    bool isSystem = false;
+};
 
 struct FileWrite {
     QString path; ///< absolute
     QByteArray content;
     int mode = 0644;
-    QString owner; ///< "user" or "user:group"; empty: root
+    QString owner;         ///< "user" or "user:group"; empty: root
+    bool isMerged = false; ///< the content includes the lines that the file had
     bool operator==(const FileWrite &) const = default;
 };
 
@@ -40,22 +55,41 @@ struct UnitChange {
     bool operator==(const UnitChange &) const = default;
 };
 
-/// What applying a document does, in this order: files, units, reload, commands (ch7 5.4).
+struct UnitCommand {
+    QString verb;
+    QString unit;
+};
+
+/// What applying user data does, in the order of the fields. The commands follow the units.
 struct Plan {
+    QString hostName; ///< empty: unchanged
+    QList<UserChange> users;
+    QMap<QString, QByteArrayList> sshKeys; ///< by user; an empty list revokes the earlier keys
     QList<FileWrite> files;
     QList<UnitChange> units;
-    QStringList remarks; ///< what was passed over, and why
+    QByteArray script;
+
+    QStringList remarks;     ///< what was passed over, and why
+    QList<Finding> findings; ///< likewise, with a line; never an error
+
+    QList<UnitCommand> commands() const;
 };
 
 /// What a plan needs to know of the node.
 struct NodeFacts {
     QString hostName;
     NodeAddresses addresses;
-    QByteArray environment; ///< /etc/environment as it is
+    QByteArray environment;                       ///< /etc/environment as it is
+    Result<QByteArray> updateConf = QByteArray(); ///< the node's, or else the release's
+    Metadata metadata = {};                       ///< its addresses are not used; see `addresses`
+    bool isLocalNode = false;
 };
 
 /// What a document means for a node. Whatever has the wrong type is passed over with a remark.
 /// code::badInput: a value that makes no sense; then nothing at all is done.
 Result<Plan> planOf(const YamlNode &root, const NodeFacts &facts);
+
+/// The same for user data of any kind, which may be compressed. Replaces the address variables.
+Result<Plan> planUserData(const QByteArray &userData, const NodeFacts &facts);
 
 } // namespace qd::cloudconfig

@@ -178,6 +178,8 @@ const Section &update()
         setAllowed(
             out, QStringLiteral("reboot_strategy"),
             QStringLiteral("^(best-effort|etcd-lock|reboot|off)$"));
+        for (const char *const key : {"group", "server"})
+            setAllowed(out, QLatin1String(key), QStringLiteral(R"(^[^[:cntrl:]"'\\]+\z)"));
         return out;
     }();
     return section;
@@ -239,6 +241,15 @@ const Section &user()
             out.fields.append({QString::fromLatin1(key), Type::Texts});
         for (const char *const key : {"no_create_home", "no_user_group", "system", "no_log_init"})
             out.fields.append({QString::fromLatin1(key), Type::Boolean});
+        // A colon or a line break would start another field or entry of /etc/passwd.
+        const QString name = QStringLiteral("[A-Za-z0-9_][A-Za-z0-9_.@-]{0,31}");
+        for (const char *const key : {"name", "primary_group"})
+            setAllowed(out, QLatin1String(key), u'^' + name + QStringLiteral("\\z"));
+        setAllowed(out, "groups", QStringLiteral("^%1( *, *%1)*\\z").arg(name));
+        for (const char *const key : {"homedir", "shell"})
+            setAllowed(out, QLatin1String(key), QStringLiteral("^/[^:[:cntrl:]]*\\z"));
+        for (const char *const key : {"gecos", "passwd"})
+            setAllowed(out, QLatin1String(key), QStringLiteral("^[^:[:cntrl:]]*\\n?\\z"));
         return out;
     }();
     return section;
@@ -272,6 +283,7 @@ const Section &documentSchema()
         Section out{{map("coreos", coreos())}};
         out.fields.append({QStringLiteral("ssh_authorized_keys"), Type::Texts});
         out.fields.append({QStringLiteral("hostname"), Type::Text});
+        setAllowed(out, "hostname", QStringLiteral("^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\\z"));
         out.fields.append(map("users", user(), Type::Maps));
         out.fields.append(map("write_files", file(), Type::Maps));
         out.fields.append({QStringLiteral("manage_etc_hosts"), Type::Text});

@@ -1,56 +1,38 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/result.h"
-
-#include <QByteArray>
-#include <QElapsedTimer>
-#include <QNetworkAccessManager>
-#include <functional>
+#include "agent/cloudconfig/metadata.h"
+#include "shared/base/task.h"
 
 namespace qd::cloudconfig {
 
-/// Where user-data comes from (ch7 5.2): a file or a URL, the other one is empty.
+/// Where user data comes from.
 struct Source {
-    QString file;
-    QString url;
-    QString type() const
-    {
-        return file.isEmpty() ? QStringLiteral("url") : QStringLiteral("local-file");
-    }
+    enum class Kind { File, Url, ConfigDrive, Ec2Metadata, KernelCommandLine };
+    Kind kind = Kind::File;
+    QString location;    ///< a path or a URL
+    QString keySet = {}; ///< a suffix for the name of its SSH key set
+
+    /// The name in messages, such as "local-file".
+    QString type() const;
 };
 
-/// Fetches user-data once its source is there: looks again after 100 ms, then twice as long each
-/// time, up to 30 s.
-class Fetching final : public QObject {
-    Q_OBJECT
-public:
-    using Say = std::function<void(const QString &)>;
-    using Done = std::function<void(const Result<QByteArray> &)>;
-    /// `say` gets a line for each look. `done` comes once: with the data, code::deadline when the
-    /// source was not there after `patienceMs`, or an error that retrying cannot fix.
-    Fetching(Source source, qint64 patienceMs, Say say, Done done);
-    void start();
+struct Fetched {
+    QByteArray userData;
+    Metadata metadata = {};
+};
 
-Q_SIGNALS:
+/// The sources of a boot that exist below `root`, in the order in which they are applied.
+QList<Source> bootSources(const QString &root);
+
+struct FetchProgress {
+    std::function<void(const QString &line)> step;
     /// An attempt failed for another reason than the previous one.
-    void unavailable(const QString &reason);
-
-private:
-    void look();
-    void lookAtFile();
-    void lookAtUrl();
-    void found(const Result<QByteArray> &data);
-    void missing(const Error &reason);
-
-    Source m_source;
-    qint64 m_patienceMs;
-    Say m_say;
-    Done m_done;
-    QNetworkAccessManager m_network;
-    QElapsedTimer m_clock;
-    qint64 m_pauseMs = 100;
-    QString m_lastReason;
+    std::function<void(const QString &reason)> unavailable;
 };
+
+/// Retries while the source is unavailable: after 100 ms, then twice as long each time, up to 30 s.
+/// code::deadline: it was still unavailable after `patienceMs`.
+Task<Fetched> fetch(Source source, qint64 patienceMs, FetchProgress progress);
 
 } // namespace qd::cloudconfig

@@ -95,15 +95,16 @@ QByteArray substituted(const QByteArray &text, const NodeAddresses &addresses)
     return out;
 }
 
-QStringList emptyAddressWarnings(const QByteArray &text, const NodeAddresses &addresses)
+QList<Finding> emptyAddressWarnings(const QByteArray &text, const NodeAddresses &addresses)
 {
-    QStringList out;
+    QList<Finding> out;
     for (const AddressVariable &variable : addressVariables(addresses)) {
         const qsizetype at = variable.value.isEmpty() ? firstUse(text, variable.name) : -1;
         if (at >= 0)
-            out.append(QStringLiteral("line %1: warning: %2 is empty because %3 is not set")
-                           .arg(text.first(at).count('\n') + 1)
-                           .arg(QLatin1String(variable.name), QLatin1String(variable.source)));
+            out.append(
+                {int(text.first(at).count('\n')) + 1, Finding::Kind::Warning,
+                 QStringLiteral("%1 is empty because %2 is not set")
+                     .arg(QLatin1String(variable.name), QLatin1String(variable.source))});
     }
     return out;
 }
@@ -139,6 +140,9 @@ Result<QByteArray> userDataText(const QByteArray &bytes)
 {
     UnpackBudget budget{kMaxUserDataBytes};
     const auto text = unpacked(bytes, &budget);
+    // A script may carry a binary payload, so it stays as it is unless it was saved with CRLF.
+    if (text && text->startsWith("#!") && !text->left(text->indexOf('\n')).endsWith('\r'))
+        return text;
     return text ? decodeText(*text) : text;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/cloudconfig/validate.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>
@@ -21,6 +22,7 @@ UserDataKind kindOf(const QByteArray &text);
 /// A node's addresses; empty: not known.
 struct NodeAddresses {
     QByteArray privateIpv4, publicIpv4, privateIpv6, publicIpv6;
+    bool operator==(const NodeAddresses &) const = default;
 };
 
 /// Puts the addresses for $private_ipv4 and the like in the whole text; "\$private_ipv4" stands for
@@ -28,7 +30,7 @@ struct NodeAddresses {
 QByteArray substituted(const QByteArray &text, const NodeAddresses &addresses);
 
 /// A warning for each address variable that `text` uses and that would be replaced by nothing.
-QStringList emptyAddressWarnings(const QByteArray &text, const NodeAddresses &addresses);
+QList<Finding> emptyAddressWarnings(const QByteArray &text, const NodeAddresses &addresses);
 
 /// Limits the output of one or more gzip streams in total.
 struct UnpackBudget {

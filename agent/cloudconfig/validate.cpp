@@ -39,16 +39,25 @@ public:
 
 private:
     void keys(const YamlNode &node, const Section &section);
-    bool isAllowed(const Field &field, const QString &text);
+    void checkValue(const Field &field, const YamlNode &node);
 
     QHash<const Field *, QRegularExpression> m_patterns;
 };
 
-bool Walk::isAllowed(const Field &field, const QString &text)
+void Walk::checkValue(const Field &field, const YamlNode &node)
 {
+    if (field.allowed.isEmpty() || node.kind != Kind::Scalar || node.text.isEmpty())
+        return;
     if (!m_patterns.contains(&field))
         m_patterns.insert(&field, QRegularExpression(field.allowed));
-    return m_patterns[&field].match(text).hasMatch();
+    // Validation sees the text before its address variables are replaced.
+    const QByteArray sample = substituted(node.text, {"192.0.2.1", "192.0.2.1", "::1", "::1"});
+    if (m_patterns[&field].match(QString::fromUtf8(sample)).hasMatch())
+        return;
+    const bool isSecret = field.key == QLatin1String("passwd");
+    add(node.line, Finding::Kind::Error,
+        QStringLiteral("invalid value %1")
+            .arg(isSecret ? QStringLiteral("for passwd") : QString::fromUtf8(node.text)));
 }
 
 void Walk::structure(const QString &name, const YamlNode &node, Type type, const Section *inside)
@@ -95,10 +104,11 @@ void Walk::values(const YamlNode &node, const Section &section)
         const Field *const field = section.find(node.keys[qsizetype(i)]);
         if (field == nullptr)
             continue;
-        const QString text = QString::fromUtf8(value.text);
-        if (!field->allowed.isEmpty() && value.kind == Kind::Scalar && !text.isEmpty() &&
-            !isAllowed(*field, text))
-            add(value.line, Finding::Kind::Error, QStringLiteral("invalid value %1").arg(text));
+        checkValue(*field, value);
+        if (field->type == Type::Texts) {
+            for (const YamlNode &item : value.items)
+                checkValue(*field, item);
+        }
         if (field->type == Type::Map)
             values(value, *field->inside);
         if (field->type == Type::Maps) {
@@ -185,12 +195,15 @@ void noteAlias(const YamlNode &root, Walk &walk)
 
 } // namespace
 
-QString Finding::text() const
+QString Finding::severity() const
 {
     static const char *const words[] = {"error", "warning", "info"};
-    return QStringLiteral("line %1: %2: %3")
-        .arg(line)
-        .arg(QLatin1String(words[int(kind)]), message);
+    return QString::fromLatin1(words[int(kind)]);
+}
+
+QString Finding::text() const
+{
+    return QStringLiteral("line %1: %2: %3").arg(line).arg(severity(), message);
 }
 
 QList<Finding> validateTree(const YamlNode &root)

@@ -12,6 +12,8 @@ struct Finding {
     int line = 0; ///< from 1; 0: the document as a whole
     Kind kind = Kind::Error;
     QString message;
+    /// "error", "warning" or "info"
+    QString severity() const;
     /// "line 7: error: ..."
     QString text() const;
     bool operator==(const Finding &) const = default;

@@ -3,6 +3,7 @@ qd_library(qd_node
           qd_fleet qd_fleet_methods qd_fleet_http qd_journal_reader qd_membership qd_nodeunits qd_update qd_config
           qd_images
           qd_enginelink
+          qd_cloudconfig_methods
           qd_containers
           qd_nativeruntime
           qd_events

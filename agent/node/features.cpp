@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/features.h"
 
+#include "agent/cloudconfig/methods/methods.h"
 #include "agent/control/collection_relay.h"
 #include "agent/control/node_links.h"
 #include "agent/enginelink/log_forwarder.h"
@@ -68,6 +69,7 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
         enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
     features.push_back(enginelink::startStoreReadyFile(context, core.fleet.backend()));
     features.push_back(startNodeUnits(context));
+    features.push_back(cloudconfig::startMethods(context));
     features.push_back(startWorkloads(context, core));
     return features;
 }

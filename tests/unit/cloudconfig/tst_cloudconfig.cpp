@@ -201,7 +201,7 @@ private Q_SLOTS:
         const auto options =
             parseCloudinitOptions({QStringLiteral("-validate"), QStringLiteral("--from-file=/x")});
         QVERIFY(options && options->validateOnly);
-        QCOMPARE(options->source.file, QStringLiteral("/x"));
+        QCOMPARE(options->sources.value(Source::Kind::File), QStringLiteral("/x"));
         QVERIFY(parseCloudinitOptions({QStringLiteral("--from-file")})
                     .error()
                     .message.contains(QLatin1String("flag needs an argument")));

@@ -44,6 +44,10 @@ public:
         const auto noted = note(verb + u' ' + unit);
         return noted ? Result<QString>(QStringLiteral("done")) : fail(noted.error());
     }
+    Result<QString> startTransient(const QString &, const QStringList &command) override
+    {
+        return run(QStringLiteral("run"), command.join(u' '));
+    }
 
 private:
     Result<void> note(const QString &what)
@@ -312,7 +316,7 @@ private Q_SLOTS:
             QByteArray("[Service]\nEnvironment=\"ETCD_NAME=a\"\n"));
         QVERIFY(unitOf(*plan, "x.service") == nullptr);
         QCOMPARE(plan->files.first().path, QStringLiteral("/a"));
-        QCOMPARE(plan->remarks.size(), 4);
+        QCOMPARE(plan->findings.size(), 4);
     }
     void nothingIsWrittenOutsideOfTheRoot()
     {
@@ -365,12 +369,10 @@ private Q_SLOTS:
         const auto plan = planFor("hostname: core-01\ncoreos:\n  update:\n    group: alpha\n"
                                   "  nonsense: 1\n");
         QVERIFY(plan.has_value());
-        QCOMPARE(
-            plan->remarks,
-            (QStringList{
-                QStringLiteral("line 1: \"hostname\" is checked, but not applied by this version"),
-                QStringLiteral("line 3: \"update\" is checked, but not applied by this version"),
-                QStringLiteral("line 5: warning: unrecognized key \"nonsense\"")}));
+        Engine engine;
+        QStringList said;
+        QVERIFY(applyTo(engine, *plan, &said).has_value());
+        QCOMPARE(said.first(), QStringLiteral("line 5: warning: unrecognized key \"nonsense\""));
     }
 };
 

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cloudconfig/node_facts.h"
+
+#include "shared/base/text_file.h"
+
+#include <QFileInfo>
+#include <QSysInfo>
+
+namespace qd::cloudconfig {
+
+Result<NodeFacts> readNodeFacts(const QString &root)
+{
+    const auto read = [&root](const QString &path) {
+        return readFileBytes(root + path, kMaxConfigFileBytes);
+    };
+    const auto environment = read(QStringLiteral("/etc/environment"));
+    if (!environment && environment.error().code == code::limit)
+        return fail(environment.error());
+    NodeFacts facts;
+    facts.hostName = QSysInfo::machineHostName();
+    facts.environment = environment.value_or(QByteArray());
+    facts.addresses = addressesIn(facts.environment);
+    facts.updateConf = read(kUpdateConfPath);
+    if (!facts.updateConf && facts.updateConf.error().code == code::notFound)
+        facts.updateConf = read(QStringLiteral("/usr/share/coreos/update.conf"));
+    if (!facts.updateConf && facts.updateConf.error().code == code::notFound)
+        facts.updateConf = QByteArray();
+    facts.isLocalNode = read(QStringLiteral("/run/systemd/container")) == "quarterdeck\n";
+    return facts;
+}
+
+bool sharesHostFiles()
+{
+    return QFileInfo::exists(QStringLiteral("/run/quarterdeck/shared-host"));
+}
+
+} // namespace qd::cloudconfig
