@@ -33,14 +33,15 @@ Q_SIGNALS:
 protected:
     void highlightBlock(const QString &text) override;
 
-private:
-    void colorSpecifiers(const QString &text, int from);
-
-    QPointer<QQuickTextDocument> m_document;
     QColor m_section;
     QColor m_name;
     QColor m_remark;
     QColor m_specifier;
+
+private:
+    void colorSpecifiers(const QString &text, int from);
+
+    QPointer<QQuickTextDocument> m_document;
 };
 
 } // namespace qd::charts

@@ -2,9 +2,12 @@
 import QtQuick
 import QtQuick.Dialogs
 
-// The platform's file dialog for an image archive. It opens when it is created.
+// The platform's file dialog, by default for an image archive. It opens when it is created.
 Item {
     id: picker
+
+    property alias title: files.title
+    property alias nameFilters: files.nameFilters
 
     signal chosen(url file)
     signal dismissed

@@ -142,6 +142,11 @@ StackLayout {
         glyph: "M8 2 a6 6 0 1 0 0.01 0 z M2 8 h12 M8 2 c-3.4 3 -3.4 9 0 12 M8 2 c3.4 3 3.4 9 0 12"
         session: stack.session
     }
+    UpdatesWorkspace {
+        name: "updates"
+        glyph: "M8 2 a6 6 0 1 0 0.01 0 z M8 11 v-6 M5.5 7.5 L8 5 L10.5 7.5"
+        session: stack.session
+    }
     EventsWorkspace {
         name: "events"
         glyph: "M8 2 a6 6 0 1 0 0.01 0 z M8 4.8 v3.4 l2.3 1.5"

@@ -4,6 +4,7 @@
 
 #include <QClipboard>
 #include <QImage>
+#include <QTemporaryDir>
 
 using namespace qd;
 using namespace qd::models;
@@ -62,6 +63,34 @@ int colorsIn(const QImage &image)
     }
     return int(seen.size());
 }
+
+/// The window on the Updates workspace.
+class UpdatesDesk : public Desk {
+public:
+    using Desk::Desk;
+
+    bool open(const QString &headline = "1 of 3 nodes run 1.4.0")
+    {
+        if (!connected())
+            return false;
+        stage.go("updates");
+        return says(headline);
+    }
+    bool lacks(const QString &text)
+    {
+        return qd::test::waitFor([&] { return !accessible().contains(text); });
+    }
+    /// Clicks a dialog's button, and waits until the dialog has closed.
+    bool finish(const char *button)
+    {
+        click(button);
+        return qd::test::waitFor([&] { return !isShown(button); });
+    }
+    QCborValue sent(const QString &method, const QString &field)
+    {
+        return client().lastRequest(method).value(field);
+    }
+};
 
 } // namespace
 
@@ -436,6 +465,152 @@ private Q_SLOTS:
         QVERIFY(!desk.window()->grabWindow().isNull());
         if (workspace == QLatin1String("store"))
             QTRY_COMPARE(desk.textOf("value"), QStringLiteral("<h1>big</h1>"));
+    }
+
+    void aRolloutIsPromotedAndTuned()
+    {
+        UpdatesDesk desk;
+        QVERIFY(desk.open());
+        QVERIFY(desk.says("Downloading 62%"));
+        QVERIFY(desk.says("1 rolled back"));
+        desk.click("promote-alpha");
+        QVERIFY(desk.says("Promote 1.5.0 to beta?"));
+        QVERIFY(desk.client().lastRequest("channel.set").isEmpty());
+        QVERIFY(desk.finish("askButton"));
+        QCOMPARE(desk.sent("channel.set", "name").toString(), "beta");
+        QCOMPARE(desk.sent("channel.set", "version").toString(), "1.5.0");
+
+        desk.client().failNext("group.set", {code::badInput, "Unknown time zone", {}, {}});
+        desk.click("policy-stable");
+        desk.click("submitButton");
+        QVERIFY(desk.says("Unknown time zone"));
+        QVERIFY(desk.finish("submitButton"));
+        QCOMPARE(desk.sent("group.set", "maxFailures"), QCborValue(2));
+        QCOMPARE(desk.sent("group.set", "channel").toString(), "stable");
+
+        desk.click("pin-stable");
+        QVERIFY(desk.says("Nodes: node-1, node-2, node-3"));
+        desk.press(Qt::Key_Down);
+        QVERIFY(desk.finish("submitButton"));
+        QCOMPARE(desk.sent("group.pin", "version").toString(), "1.5.0");
+        QCOMPARE(desk.sent("group.pin", "allowDowngrade"), QCborValue(false));
+
+        desk.client().setRole("operator");
+        desk.client().connectAgain("node-1");
+        QTRY_VERIFY(!desk.item("pin-stable")->isEnabled());
+        QVERIFY(desk.item("pause-stable")->isEnabled());
+        desk.client().loseConnection("closed");
+        QVERIFY(desk.says("Up to date (last known)"));
+        QVERIFY(!desk.item("pause-stable")->isEnabled());
+    }
+
+    void nodesRollBackAndReportEachFailure()
+    {
+        UpdatesDesk desk;
+        QVERIFY(desk.open());
+        desk.press(Qt::Key_2);
+        QVERIFY(desk.item("nodeUpdateTable"));
+        desk.press(Qt::Key_Down);
+        desk.click("rollBack");
+        QVERIFY(desk.says("It reboots from 1.4.0 into 1.3.2."));
+        QVERIFY(desk.finish("askButton"));
+        QCOMPARE(desk.sent("update.rollback", "node").toString(), desk.client().data().nodes[0].id);
+
+        desk.click("editSetting2");
+        QVERIFY(desk.says("Edit maintenance window"));
+        desk.type("03:00\t1h\t");
+        desk.press(Qt::Key_Down); // all nodes
+        desk.click("submitButton");
+        QVERIFY(desk.says("node-3: Cannot write update.conf"));
+        QCOMPARE(desk.client().calls().count("update.configure"), 3);
+        QCOMPARE(desk.sent("update.configure", "windowLength").toString(), "1h");
+        QVERIFY(desk.sent("update.configure", "strategy").isUndefined());
+        desk.press(Qt::Key_Escape);
+        QTRY_VERIFY(!desk.isShown("submitButton"));
+
+        desk.item("nodeUpdateTable")->forceActiveFocus();
+        desk.press(Qt::Key_End);
+        QVERIFY(desk.says("Cannot roll back: 1.4.0 in USR-B has never booted successfully."));
+        QVERIFY(!desk.item("rollBack")->isEnabled());
+
+        QList<QCborMap> rows;
+        for (int i = 0; i < 1'000; ++i) {
+            rows.append(QCborMap::fromVariantMap(
+                {{"id", QString::number(i)},
+                 {"nodeName", QStringLiteral("big-%1").arg(i)},
+                 {"group", "stable"},
+                 {"version", "1.4.0"},
+                 {"state", "UpToDate"},
+                 {"stale", i < 10}}));
+        }
+        desk.client().publish("nodeUpdates", rows, {});
+        desk.press(Qt::Key_1);
+        QVERIFY(desk.says("991 of 1003 nodes run 1.4.0"));
+        QVERIFY(desk.says("10 unreachable"));
+        QVERIFY(desk.says("button: node-3")); // it rolled back, so it is among the tiles
+    }
+
+    void anOldAgentAndAFailedUploadAreExplained()
+    {
+        UpdatesDesk desk;
+        QVERIFY(desk.connected());
+        desk.client().failNext(
+            "releases", {code::notFound, "There is no collection \"releases\".", {}, {}});
+        desk.stage.go("updates");
+        QVERIFY(desk.says("is too old to manage updates"));
+        desk.stage.go("nodes");
+        desk.stage.go("updates");
+        QVERIFY(desk.says("1 of 3 nodes run"));
+
+        QTemporaryDir directory;
+        desk.click("publishRelease");
+        QVERIFY(desk.says("Publish a release"));
+        desk.type(directory.filePath("r") + '\n');
+        QVERIFY(desk.says("No such file"));
+        QFile file(directory.filePath("r"));
+        QVERIFY(file.open(QIODevice::WriteOnly) && file.write("release") == 7 && file.flush());
+        QVERIFY(desk.finish("submitButton"));
+        QVERIFY(desk.says("Publishing r"));
+        QTRY_COMPARE(desk.client().stream("release.publish")->written, "release");
+        Q_EMIT desk.client().stream("release.publish")->ended({code::denied, "Unsigned", {}, {}});
+        QVERIFY(desk.says("Cannot publish r"));
+        QVERIFY(desk.says("Unsigned"));
+    }
+
+    void userDataIsCheckedAndNeverLostSilently()
+    {
+        UpdatesDesk desk;
+        QVERIFY(desk.open());
+        desk.press(Qt::Key_5);
+        desk.click("loadUserData");
+        QVERIFY(desk.says("Line 9: unrecognized key"));
+        QVERIFY(desk.says("Write /etc/coreos/update.conf"));
+        QMetaObject::invokeMethod(desk.item("userDataText"), "goToLine", Q_ARG(int, 5));
+        QVERIFY(desk.says("coreos.update.group: string, sets GROUP"));
+        desk.type("#");
+        QVERIFY(desk.says("Unsaved changes"));
+        QVERIFY(desk.lacks("Write /etc/coreos/update.conf"));
+        const QString text = desk.textOf("userDataText");
+
+        desk.window()->close();
+        QVERIFY(desk.says("Discard your changes?"));
+        QVERIFY(desk.window()->isVisible());
+        desk.press(Qt::Key_Escape);
+        QTRY_VERIFY(!desk.isShown("askButton"));
+        desk.session().disconnectFrom();
+        QVERIFY(desk.open("Unsaved changes"));
+        QCOMPARE(desk.textOf("userDataText"), text);
+
+        QTemporaryDir directory;
+        desk.click("saveUserDataFile");
+        QVERIFY(desk.says("Save user data to a file"));
+        desk.type(directory.filePath("u"));
+        QVERIFY(desk.finish("submitButton"));
+        QVERIFY(desk.lacks("Unsaved changes"));
+        QFile file(directory.filePath("u"));
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        QCOMPARE(file.readAll(), text.toUtf8());
+        QVERIFY(!file.permissions().testFlag(QFile::ReadOther));
     }
 };
 

@@ -15,5 +15,6 @@ QList<Scene> fleetScenes();
 QList<Scene> serviceScenes();
 QList<Scene> terminalScenes();
 QList<Scene> containerScenes();
+QList<Scene> updateScenes();
 
 } // namespace qd::window

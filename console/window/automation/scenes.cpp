@@ -614,7 +614,7 @@ QList<Scene> allScenes(const QStringList &workspaces)
 {
     QList<Scene> scenes = firstScenes() + nodeUnitScenes() + raftScenes() + storeScenes() +
                           scriptScenes() + journalScenes() + fleetScenes() + serviceScenes() +
-                          terminalScenes() + containerScenes();
+                          terminalScenes() + containerScenes() + updateScenes();
     for (const QString &name : workspaces) {
         const auto hasName = [&name](const Scene &scene) { return scene.name == name; };
         if (std::none_of(scenes.cbegin(), scenes.cend(), hasName))

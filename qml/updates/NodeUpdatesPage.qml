@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Controls.Basic
+import Quarterdeck
+import Quarterdeck.Models
+
+// The update state of every node.
+UiSplit {
+    id: page
+
+    required property UpdateActions actions
+    readonly property NodeUpdateTable rows: page.actions.model.nodes
+
+    // `from` is the minimum table width at which the column is shown.
+    function column(title: string, column: int, width: int, kind: string, from: int): var {
+        return { title, column, width, kind, from };
+    }
+
+    function closeDetails(): void {
+        page.rows.currentKey = "";
+        table.forceActiveFocus();
+    }
+
+    focus: true
+    Keys.onEscapePressed: page.closeDetails()
+
+    DataTable {
+        id: table
+
+        objectName: "nodeUpdateTable"
+        SplitView.fillWidth: true
+        SplitView.minimumWidth: 320
+        clip: true
+        focus: true
+        model: page.rows
+        label: qsTr("Node updates")
+        extraWidth: page.rows.unreachableCount > 0 ? 56 : 0 // for "(last known)"
+        columns: [
+            page.column(qsTr("State"), NodeUpdateTable.State, 148 + table.extraWidth, "state", 0),
+            page.column(qsTr("Node"), NodeUpdateTable.Name, 104, "text", 0),
+            page.column(qsTr("Version"), NodeUpdateTable.Version, 80, "mono", 0),
+            page.column(qsTr("New"), NodeUpdateTable.NewVersion, 72, "mono", 800),
+            page.column(qsTr("Progress"), NodeUpdateTable.Progress, 80, "text", 640),
+            page.column(qsTr("Group"), NodeUpdateTable.Group, 76, "text", 560),
+            page.column(qsTr("Reason"), NodeUpdateTable.Reason, 0, "text", 480),
+            page.column(qsTr("Checked"), NodeUpdateTable.LastCheck, 84, "number", 900)
+        ].filter(column => table.fits(column))
+
+        CollectionState {
+            anchors.fill: parent
+            model: page.rows
+            noun: qsTr("nodes")
+        }
+    }
+    NodeUpdateDetails {
+        visible: page.rows.currentCells.length > 0
+        SplitView.preferredWidth: 420
+        SplitView.minimumWidth: 400
+        actions: page.actions
+        onClosed: page.closeDetails()
+    }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// The state of the rollouts at a glance: nodes, channels, versions and groups.
+DetailBody {
+    id: page
+
+    required property UpdateActions actions
+    readonly property UpdatesModel model: page.actions.model
+    readonly property var rollout: page.model.rollout
+    readonly property var channels: page.model.channels
+    readonly property var groups: page.model.groups
+    readonly property bool unused: page.model.versions.length === 0
+    readonly property string headline: {
+        if (page.unused)
+            return qsTr("No release published yet");
+        if (!page.rollout.targeted)
+            return qsTr("No node follows a channel that has a release");
+        return qsTr("%1 of %2 nodes run %3").arg(page.rollout.updated ?? 0)
+            .arg(page.rollout.targeted).arg(page.rollout.target || qsTr("their target version"));
+    }
+    readonly property var counts: [
+        { "key": "updating", "text": qsTr("%1 updating"), "tone": Tone.Busy },
+        { "key": "rebooting", "text": qsTr("%1 rebooting"), "tone": Tone.Busy },
+        { "key": "blocked", "text": qsTr("%1 blocked"), "tone": Tone.Warn },
+        { "key": "unreachable", "text": qsTr("%1 unreachable"), "tone": Tone.Warn },
+        { "key": "rolledBack", "text": qsTr("%1 rolled back"), "tone": Tone.Bad },
+        { "key": "failed", "text": qsTr("%1 failed"), "tone": Tone.Bad }
+    ]
+
+    signal nodeChosen(string node)
+
+    // The width of `count` cards that fill rows of at most `perRow`.
+    function cardWidth(count: int, perRow: int): int {
+        const columns = Math.max(1, Math.ceil(count / Math.max(1, Math.ceil(count / perRow))));
+        return Math.floor((content.width + Theme.md) / columns) - Theme.md;
+    }
+
+    least: content.height + Theme.lg * 2
+
+    Column {
+        id: content
+
+        x: Theme.lg
+        y: Theme.md
+        width: page.width - Theme.lg * 2
+        spacing: Theme.md
+
+        // Lists are indexed, so that a delegate keeps its focus when its row changes.
+        Repeater {
+            model: page.groups.length
+
+            NoticeStrip {
+                id: halt
+
+                required property int index
+                readonly property var group: page.groups[halt.index] ?? ({})
+
+                width: content.width
+                radius: Theme.radius
+                tone: Tone.Bad
+                lines: halt.group.state !== "Halted" ? [] : [
+                    qsTr("The rollout of %1 in %2 is halted.").arg(halt.group.targetVersion)
+                        .arg(halt.group.name), halt.group.reason,
+                    qsTr("Publish a fixed release, or resume the group below.")]
+            }
+        }
+        Item {
+            width: parent.width
+            height: 36
+
+            UiText {
+                width: parent.width - pills.width - Theme.md
+                height: parent.height
+                text: Format.oneLine(page.headline)
+                font.pixelSize: Theme.figure
+                font.weight: Font.DemiBold
+                Accessible.role: Accessible.Heading
+            }
+            Row {
+                id: pills
+
+                anchors.right: parent.right
+                anchors.verticalCenter: parent.verticalCenter
+                spacing: Theme.sm
+
+                Repeater {
+                    model: page.counts
+
+                    StatePill {
+                        required property var modelData
+
+                        visible: modelData.key in page.rollout
+                        tone: modelData.tone
+                        text: modelData.text.arg(page.rollout[modelData.key] ?? 0)
+                    }
+                }
+            }
+        }
+        UiText {
+            width: parent.width
+            visible: page.unused
+            text: qsTr("Build a signed release with ./qd release VERSION, and then publish the "
+                       + "file on a channel. The nodes that follow the channel update themselves.")
+            color: Theme.textMuted
+            wrapMode: Text.Wrap
+        }
+        Flow {
+            width: parent.width
+            spacing: Theme.md
+
+            Repeater {
+                id: tiles
+
+                model: page.rollout.tiles.length
+
+                NodeUpdateTile {
+                    required property int index
+
+                    width: page.cardWidth(tiles.count, Math.floor(content.width / 240))
+                    node: page.rollout.tiles[index] ?? ({})
+                    onClicked: page.nodeChosen(node.id)
+                }
+            }
+        }
+        LinkRow {
+            width: parent.width
+            visible: page.model.nodes.total > tiles.count
+            tone: Tone.Neutral
+            text: qsTr("Show all %1 nodes").arg(page.model.nodes.total)
+            note: qsTr("Those that need attention are shown first")
+            onClicked: page.nodeChosen("")
+        }
+        Flow {
+            width: parent.width
+            spacing: Theme.md
+
+            Repeater {
+                model: page.channels.length
+
+                ChannelCard {
+                    required property int index
+
+                    width: page.cardWidth(page.channels.length, Math.floor(content.width / 240))
+                    actions: page.actions
+                    channel: page.channels[index] ?? ({})
+                    next: page.channels.find(other => other.name === channel.next) ?? null
+                }
+            }
+        }
+        VersionSpread {
+            width: parent.width
+            visible: spread.versions.length > 0
+            spread: page.model.spread
+        }
+        Panel {
+            width: parent.width
+            title: qsTr("Groups")
+            tools: UiButton {
+                anchors.verticalCenter: parent.verticalCenter
+                ghost: true
+                glyph: "plus"
+                text: qsTr("New channel")
+                hint: qsTr("Create a channel and a group that follows it")
+                enabled: page.model.mayAdminister
+                onClicked: page.actions.editChannel(null)
+            }
+
+            Column {
+                width: parent.width
+
+                Repeater {
+                    model: page.groups.length
+
+                    UpdateGroupRow {
+                        required property int index
+
+                        width: content.width - Theme.lg * 2
+                        actions: page.actions
+                        group: page.groups[index] ?? ({})
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Window
+import Quarterdeck
+import Quarterdeck.Models
+
+// Rollouts, the nodes' system slots, releases, the reboot lock and the cloud-config editor.
+Workspace {
+    id: workspace
+
+    property string page: "rollout"
+    readonly property var pages: [
+        { "value": "rollout", "text": qsTr("Rollout"), "view": rolloutPage },
+        { "value": "nodes", "text": qsTr("Nodes"), "view": nodesPage },
+        { "value": "releases", "text": qsTr("Releases"), "view": releasesPage },
+        { "value": "lock", "text": qsTr("Reboot lock"), "view": lockPage },
+        { "value": "config", "text": qsTr("Cloud-config"), "view": configPage }
+    ]
+    // The editor needs none of the collections.
+    readonly property bool blocked: workspace.page !== "config"
+                                    && (updates.loading || updates.loadError !== "")
+
+    function show(page: string): void {
+        workspace.page = page;
+        view.forceActiveFocus();
+    }
+
+    function focusFilter(): bool {
+        workspace.page = "nodes";
+        filter.forceActiveFocus();
+        return true;
+    }
+
+    title: qsTr("Updates")
+    alerts: Theme.stale ? 0 : updates.groups.filter(group => group.state === "Halted").length
+    keyHelp: [
+        { "keys": "1 … 5", "what": qsTr("Go to a page") },
+        { "keys": "P", "what": qsTr("Publish a release") },
+        { "keys": "Esc", "what": qsTr("Close the details") }
+    ]
+    Keys.onPressed: event => {
+        const page = workspace.pages[event.key - Qt.Key_1];
+        const publish = event.key === Qt.Key_P && updates.mayAdminister;
+        event.accepted = event.modifiers === Qt.NoModifier && (publish || page !== undefined);
+        if (event.accepted && publish)
+            updateActions.publish();
+        else if (event.accepted)
+            workspace.show(page.value);
+    }
+
+    UpdatesModel {
+        id: updates
+
+        session: workspace.session
+        active: workspace.visible
+    }
+    CloudConfigDraft {
+        id: configDraft
+
+        session: workspace.session
+    }
+    UpdateActions {
+        id: updateActions
+
+        model: updates
+    }
+    Connections {
+        id: closeGuard
+
+        target: workspace.Window.window
+        enabled: configDraft.modified
+
+        function onClosing(close: var): void {
+            close.accepted = false;
+            updateActions.confirmDiscard(() => {
+                closeGuard.enabled = false;
+                workspace.Window.window.close();
+            });
+        }
+    }
+    WorkspaceBar {
+        id: bar
+
+        width: parent.width
+        title: workspace.title
+
+        TableFilter {
+            id: filter
+
+            width: workspace.width < 900 ? 110 : 220
+            visible: workspace.page === "nodes"
+            label: qsTr("Filter nodes")
+            model: updates.nodes
+            onDismissed: view.forceActiveFocus()
+        }
+        UiButton {
+            text: qsTr("Check all")
+            hint: qsTr("Make every node check for an update now")
+            enabled: updates.mayChange && updates.nodes.total > 0
+            onClicked: updateActions.checkAll()
+        }
+        UiButton {
+            objectName: "publishRelease"
+            primary: true
+            glyph: "plus"
+            text: qsTr("Publish")
+            hint: qsTr("Upload a release file (P)")
+            enabled: updates.mayAdminister
+            onClicked: updateActions.publish()
+        }
+    }
+    Segmented {
+        x: 92
+        anchors.verticalCenter: bar.verticalCenter
+        label: qsTr("Page")
+        choices: workspace.pages
+        value: workspace.page
+        onChosen: value => workspace.page = value
+    }
+    Column {
+        id: notices
+
+        anchors.top: bar.bottom
+        width: parent.width
+
+        NoticeStrip {
+            width: parent.width
+            tone: Tone.Neutral
+            lines: workspace.session.mayAdminister ? [] : [
+                qsTr("Your role is %1. Some actions require a higher role.")
+                    .arg(workspace.session.role)]
+        }
+        NoticeStrip {
+            id: upload
+
+            readonly property var report: updates.upload
+
+            width: parent.width
+            tone: upload.report.failed ? Tone.Bad : Tone.Busy
+            lines: upload.report.file === undefined ? [] : [
+                (upload.report.failed ? qsTr("Cannot publish %1") : qsTr("Publishing %1"))
+                    .arg(upload.report.file), upload.report.message]
+
+            Row {
+                anchors.right: parent.right
+                anchors.rightMargin: Theme.lg
+                spacing: Theme.md
+
+                ProgressLine {
+                    anchors.verticalCenter: parent.verticalCenter
+                    width: 200
+                    visible: !upload.report.failed
+                    done: upload.report.percent ?? 0
+                    all: 100
+                    tone: Tone.Busy
+                }
+                UiButton {
+                    height: 26
+                    ghost: true
+                    text: upload.report.failed ? qsTr("Dismiss") : qsTr("Cancel upload")
+                    onClicked: updates.dismissUpload()
+                }
+            }
+        }
+    }
+    Loader {
+        id: view
+
+        anchors.top: notices.bottom
+        anchors.bottom: parent.bottom
+        width: parent.width
+        focus: true
+        active: workspace.visible && !workspace.blocked || workspace.page === "config"
+        sourceComponent: workspace.pages.find(entry => entry.value === workspace.page).view
+    }
+    StateView {
+        readonly property bool failed: updates.loadError !== ""
+
+        anchors.fill: view
+        visible: workspace.blocked
+        kind: failed ? "error" : "loading"
+        title: failed ? qsTr("Cannot read the update state") : qsTr("Loading the update state")
+        text: updates.loadError.includes("no collection")
+              ? qsTr("The agent on %1 is too old to manage updates. Upgrade it, or connect to "
+                     + "another node.").arg(workspace.session.nodeName) : updates.loadError
+        actionText: failed ? qsTr("Try again") : ""
+        onAction: updates.reload()
+    }
+    Component {
+        id: rolloutPage
+
+        RolloutPage {
+            actions: updateActions
+            onNodeChosen: node => {
+                updates.nodes.filter = "";
+                updates.nodes.currentKey = node;
+                workspace.show("nodes");
+            }
+        }
+    }
+    Component {
+        id: nodesPage
+
+        NodeUpdatesPage {
+            actions: updateActions
+        }
+    }
+    Component {
+        id: releasesPage
+
+        ReleasesPage {
+            actions: updateActions
+        }
+    }
+    Component {
+        id: lockPage
+
+        RebootLockPage {
+            actions: updateActions
+        }
+    }
+    Component {
+        id: configPage
+
+        CloudConfigPage {
+            actions: updateActions
+            draft: configDraft
+        }
+    }
+}
