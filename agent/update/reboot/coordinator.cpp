@@ -6,7 +6,6 @@
 #include "agent/update/rebooter.h"
 #include "agent/update/settings/window.h"
 #include "shared/api/methods/reboots.h"
-#include "shared/base/log.h"
 #include "shared/base/text_file.h"
 #include "shared/rpc/serve.h"
 
@@ -190,7 +189,7 @@ void RebootProcedure::setStatus(Phase phase, const QString &reason)
     if (std::exchange(m_status, status) == status)
         return;
     if (!reason.isEmpty())
-        qCInfo(lcNode).noquote() << "Reboot:" << reason;
+        qCInfo(lcLocksmithd).noquote() << "Reboot:" << reason;
     Q_EMIT changed();
 }
 

@@ -2,7 +2,6 @@
 #include "agent/update/reboot/run_files.h"
 
 #include "shared/base/file_descriptor.h"
-#include "shared/base/log.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
@@ -15,6 +14,8 @@
 #include <utmp.h>
 
 namespace qd::update {
+
+Q_LOGGING_CATEGORY(lcLocksmithd, "qd.locksmithd")
 
 namespace {
 
@@ -39,7 +40,7 @@ void writeToTerminal(const QString &line, const QByteArray &text)
         ::open(path.constData(), O_WRONLY | O_NOCTTY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
     if (!device.isValid() || !isatty(device.get()) ||
         ::write(device.get(), text.constData(), size_t(text.size())) < 0)
-        qCWarning(lcNode).noquote() << "Cannot write the reboot notice to" << path;
+        qCWarning(lcLocksmithd).noquote() << "Cannot write the reboot notice to" << path;
 }
 
 } // namespace
@@ -80,7 +81,7 @@ void RunFiles::setWatching(bool isWatching)
 void RunFiles::cancel(const QString &stagedVersion)
 {
     if (!saveRunFile(m_cancelFile, stagedVersion.toUtf8()))
-        qCWarning(lcNode).noquote() << "Cannot write" << m_cancelFile;
+        qCWarning(lcLocksmithd).noquote() << "Cannot write" << m_cancelFile;
     check();
 }
 

@@ -3,10 +3,13 @@
 
 #include <QDateTime>
 #include <QFileSystemWatcher>
+#include <QLoggingCategory>
 #include <QTimer>
 #include <memory>
 
 namespace qd::update {
+
+Q_DECLARE_LOGGING_CATEGORY(lcLocksmithd)
 
 inline constexpr qsizetype kMaxUtmpBytes = 4 << 20;
 

@@ -16,6 +16,7 @@ struct Command {
 
 constexpr Command kCommands[] = {
     {"cgpt", "show and change the boot flags of the slots", qd::update::tools::runCgpt},
+    {"locksmithctl", "manage the reboot lock", qd::update::tools::runLocksmithctl},
     {"release", "sign, inspect, install and boot releases", qd::update::tools::runReleaseTool},
     {"update_engine_client", "check for and install updates",
      qd::update::tools::runUpdateEngineClient},
