@@ -5,6 +5,7 @@
 #include "agent/localcluster/network_switch.h"
 #include "agent/localcluster/ownership.h"
 #include "agent/localcluster/ports.h"
+#include "agent/localcluster/user_data.h"
 #include "shared/options/gnu_parser.h"
 
 #include <QDir>
@@ -30,6 +31,7 @@ int usage()
         "usage: quarterdeckd local up --dir DIR [--nodes N] [--base ADDR] [--fresh]\n"
         "                             [--host PROGRAM] [--presence-ttl SECONDS]\n"
         "                             [--network own|shared] [--tools DIR] [--host-ports LIST]\n"
+        "                             [--cloud-config FILE]\n"
         "       quarterdeckd local down --dir DIR\n"
         "       quarterdeckd local crash|start|restart-agent|wake --dir DIR --node N\n"
         "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n"
@@ -46,7 +48,9 @@ int usage()
         "                          nodes' programs, or \"none\"\n"
         "  --host-ports LIST       with own networks: ports of the host's 127.0.0.1 that the\n"
         "                          nodes can reach, such as 5000,5001, or \"none\"\n"
-        "DIR remembers --network, --tools and --host-ports.\n",
+        "  --cloud-config FILE     with own networks: user data that each node applies at every\n"
+        "                          boot, on a private copy of the host's files\n"
+        "DIR remembers --network, --tools, --host-ports and --cloud-config.\n",
         stderr);
     return kUsage;
 }
@@ -71,6 +75,7 @@ struct LocalOptions {
     QString network;                          ///< empty: as the cluster is
     QString tools;                            ///< likewise
     QString hostPorts;                        ///< likewise
+    QString cloudConfig;                      ///< likewise
     int node = 0;
     bool fresh = false;
     QStringList command;
@@ -82,8 +87,17 @@ bool parse(const QStringList &words, LocalOptions &out)
         return false;
     out.verb = words.first();
     static const QList<options::Spec> specs{
-        {"fresh"},       {"dir", true},  {"base", true},    {"host", true},  {"presence-ttl", true},
-        {"nodes", true}, {"node", true}, {"network", true}, {"tools", true}, {"host-ports", true}};
+        {"fresh"},
+        {"dir", true},
+        {"base", true},
+        {"host", true},
+        {"presence-ttl", true},
+        {"nodes", true},
+        {"node", true},
+        {"network", true},
+        {"tools", true},
+        {"host-ports", true},
+        {"cloud-config", true}};
     for (options::GnuParser parser(words.mid(1)); !parser.atEnd();) {
         const options::Token token = parser.next(specs);
         if (token.kind == options::Token::Kind::Terminator) {
@@ -115,6 +129,8 @@ bool parse(const QStringList &words, LocalOptions &out)
             out.tools = token.value;
         else if (token.name == u"host-ports")
             out.hostPorts = token.value;
+        else if (token.name == u"cloud-config")
+            out.cloudConfig = token.value;
         if (!number)
             return false;
     }
@@ -153,6 +169,11 @@ Result<NetworkSettings> requestedNetwork(const LocalOptions &options)
         settings->isOwn = options.network == u"own";
     if (!settings->isOwn && !(options.tools + options.hostPorts).isEmpty())
         return fail(code::badInput, QStringLiteral("--tools and --host-ports need --network own"));
+    if (!settings->isOwn && !options.cloudConfig.isEmpty())
+        return fail(
+            code::badInput,
+            QStringLiteral("--cloud-config needs --network own: on a shared network it would "
+                           "change this machine's files, users and interfaces"));
     if (!options.tools.isEmpty())
         settings->tools = options.tools == u"none" ? QString() : QDir(options.tools).absolutePath();
     if (settings->isOwn && !settings->tools.isEmpty() &&
@@ -230,6 +251,10 @@ Result<void> up(const LocalOptions &options)
         return fail(
             code::unsupported,
             QStringLiteral("nodes with their own network need root or sudo; use --network shared"));
+    const auto userData =
+        options.cloudConfig.isEmpty() ? QByteArray() : readUserData(options.cloudConfig);
+    if (!userData)
+        return fail(userData.error());
     if (options.fresh && LocalCluster::exists(options.dir)) {
         if (const auto gone = forget(options.dir); !gone)
             return gone;
@@ -241,8 +266,12 @@ Result<void> up(const LocalOptions &options)
     if (const auto same = requireAsSaid(*cluster, options); !same)
         return same;
     auto started = requireFileAccess(*cluster, false);
+    for (const NodeSpec &spec : cluster->nodes)
+        started = started.and_then([&] { return requireIsolation(spec, network->isOwn); });
     if (started)
         started = cluster->changeNetwork(*network);
+    if (started && !options.cloudConfig.isEmpty())
+        started = storeUserData(*cluster, *userData);
     if (started)
         started = cluster->up();
     if (!started && !cluster->hasRunningNode())

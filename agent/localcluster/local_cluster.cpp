@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/local_cluster.h"
 
+#include "agent/localcluster/boot_loader.h"
 #include "agent/localcluster/machine.h"
 #include "agent/localcluster/network_switch.h"
 #include "agent/localcluster/node_filesystem.h"
@@ -390,6 +391,9 @@ Result<void> LocalCluster::launch(const NodeSpec &spec)
 {
     if (isRunning(spec))
         return {};
+    if (const auto key = ensureReleaseKey(dir); !key)
+        fprintf(stderr, "quarterdeckd: warning: %s\n", qPrintable(key.error().text()));
+    returnReleaseKeyToUser(*this);
     QStringList host{ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("host")};
     if (!spec.host.isEmpty())
         host = {spec.host};
@@ -566,6 +570,10 @@ Result<void> LocalCluster::enter(int number, const QStringList &command)
         unified::joinCgroupOf(pid);
     else if (spec->network) // runc and dockerd create cgroups below their own
         joinControlGroupsOf(pid);
+    // The update tools are there if the node cannot add them to /usr/bin.
+    if (const QByteArray path = qgetenv("PATH");
+        !path.isEmpty() && !path.contains("/usr/local/sbin"))
+        qputenv("PATH", path + ":/usr/local/sbin");
     QStringList words{QStringLiteral("nsenter"), QStringLiteral("--target"),
                       QString::number(pid),      QStringLiteral("--mount"),
                       QStringLiteral("--pid"),   QStringLiteral("--uts"),

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/machine.h"
 
+#include "agent/localcluster/boot_loader.h"
 #include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/power.h"
 #include "agent/localcluster/process.h"
 #include "agent/localcluster/unified_cgroup.h"
+#include "agent/localcluster/user_data.h"
 #include "shared/base/clock.h"
 
-#include <QCoreApplication>
 #include <QDir>
 #include <QFile>
 #include <cerrno>
@@ -123,7 +124,8 @@ Result<void> prepareFiles(const NodeSpec &spec)
 {
     for (const QString &folder :
          {spec.stateDir(), spec.logDir() + QStringLiteral("/journal/") + spec.machineId,
-          spec.dir + QStringLiteral("/etc/systemd/system")}) {
+          spec.dir + QStringLiteral("/etc/systemd/system"),
+          spec.dir + QStringLiteral("/etc/coreos"), spec.dir + QStringLiteral("/oem")}) {
         if (!QDir().mkpath(folder))
             return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder));
     }
@@ -149,12 +151,17 @@ Result<void> arrangeMounts(const NodeSpec &spec, const QStringList &groups)
         return fail(system(QStringLiteral("cannot make the node's mounts private")));
     const QString etc = spec.dir + QStringLiteral("/etc");
     const bool unifiedOnly = unified::isInUse(); // asked while /sys is still the host's
-    Result<void> done = spec.network ? mountNodeFilesystem(spec, *spec.network) : Result<void>();
+    Result<void> done =
+        spec.network ? mountNodeFilesystem(spec, *spec.network) : mountSharedFilesystem(spec);
+    if (done)
+        done = bind(etc + QStringLiteral("/coreos"), QStringLiteral("/etc/coreos"));
     if (done)
         done = bind(etc + QStringLiteral("/systemd/system"), QStringLiteral("/etc/systemd/system"));
     if (done)
         done = bind(etc + QStringLiteral("/machine-id"), QStringLiteral("/etc/machine-id"));
-    if (done)
+    if (done && hasOwnRoot(spec)) // a cloud-config could not replace a mount point
+        done = saveFile(QStringLiteral("/etc/environment"), environmentOf(spec), 0644);
+    else if (done)
         done = bind(etc + QStringLiteral("/environment"), QStringLiteral("/etc/environment"));
     if (done)
         done = bind(spec.logDir(), QStringLiteral("/var/log"));
@@ -182,6 +189,7 @@ struct Sibling {
     pid_t pid = -1;
     qint64 startedMs = 0;
     qint64 delayMs = kLeastDelayMs;
+    int exits = 0;        ///< including failures to start
     bool forGood = false; ///< it has ended with kEndsForGood
 };
 /// RestartPreventExitStatus= of the agent's service: the node was removed from its cluster.
@@ -197,9 +205,8 @@ void onTerminate(int)
 
 void onChild(int) {}
 
-std::vector<Sibling> siblings(const NodeSpec &spec)
+std::vector<Sibling> siblings(const NodeSpec &spec, const QString &programs)
 {
-    const QString programs = QCoreApplication::applicationDirPath();
     const QString log = spec.logDir() + QStringLiteral("/");
     Sibling engine;
     engine.command = {
@@ -266,10 +273,12 @@ void startDue(std::vector<Sibling> &all, qint64 nowMs)
         one.delayMs = lived ? kLeastDelayMs : qMin(one.delayMs * 2, kMostDelayMs);
         one.startedMs = nowMs;
         const auto started = start(one.command, one.log, false);
-        if (started)
+        if (started) {
             one.pid = *started;
-        else
+        } else {
+            ++one.exits;
             fprintf(stderr, "node: %s\n", qPrintable(started.error().text()));
+        }
     }
 }
 
@@ -282,6 +291,7 @@ void reap(std::vector<Sibling> &all)
             if (one.pid != pid)
                 continue;
             one.pid = -1;
+            ++one.exits;
             one.forGood = WIFEXITED(status) && WEXITSTATUS(status) == kEndsForGood;
         }
     }
@@ -350,8 +360,16 @@ void stayHalted(const Power &power)
         usleep(50'000);
 }
 
-/// What is to be started, in a machine that knows nothing of its earlier life but its disk.
-std::vector<Sibling> bootAgain(const NodeSpec &spec, const Power &power)
+bool bootSlot(const NodeSpec &spec, BootLoader &loader)
+{
+    const auto booted = loader.boot().and_then([&] { return installUserDataUnit(spec); });
+    if (!booted)
+        fprintf(stderr, "node: %s\n", qPrintable(booted.error().text()));
+    return booted.has_value();
+}
+
+/// Boots a machine that knows nothing of its earlier life but its disk.
+bool bootAgain(const NodeSpec &spec, const Power &power, BootLoader &loader)
 {
     auto done = power.renewBootId();
     umount2("/run", MNT_DETACH);
@@ -359,19 +377,21 @@ std::vector<Sibling> bootAgain(const NodeSpec &spec, const Power &power)
         done = mountRun();
     if (!done)
         fprintf(stderr, "node: %s\n", qPrintable(done.error().text()));
-    return siblings(spec);
+    return bootSlot(spec, loader);
 }
 
 /// Agent and engine, until SIGTERM or the power button end it. With which status the machine ends:
 /// a unit may say so (FailureAction=exit).
-int runSiblings(const NodeSpec &spec, Power &power, int hostPipe)
+int runSiblings(const NodeSpec &spec, Power &power, BootLoader &loader, int hostPipe)
 {
     const SystemClock clock;
-    std::vector<Sibling> all = siblings(spec);
+    std::vector<Sibling> all = siblings(spec, loader.programs());
     int status = 0;
     while (!g_stop) {
         // Before anything is started again: the engine says it and ends.
-        const QStringList words = power.take().split(u' ');
+        QStringList words = power.take().split(u' ');
+        if (words.first().isEmpty() && loader.hasTrialFailed(qMax(all[0].exits, all[1].exits)))
+            words = QStringList{QStringLiteral("reboot")};
         const QString asked = words.first().section(u'-', 0, 0);
         const bool isAtOnce = words.first().endsWith(u"-immediate");
         if (asked == u"poweroff" && isAtOnce)
@@ -393,8 +413,10 @@ int runSiblings(const NodeSpec &spec, Power &power, int hostPipe)
             stopAll(all);
         if (asked == u"reboot" && hostPipe >= 0)
             return ::write(hostPipe, "r", 1) == 1 ? 0 : 1;
+        if (asked == u"reboot" && !bootAgain(spec, power, loader))
+            return 1;
         if (asked == u"reboot")
-            all = bootAgain(spec, power);
+            all = siblings(spec, loader.programs());
         if (asked == u"halt")
             stayHalted(power);
         startDue(all, clock.monotonicMs());
@@ -433,6 +455,8 @@ int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int 
     Power power(spec);
     auto opened = prepareFiles(spec);
     if (opened)
+        opened = prepareOwnRoot(spec);
+    if (opened)
         opened = power.open();
     if (opened)
         opened = power.renewBootId();
@@ -459,10 +483,11 @@ int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int 
         sigemptyset(&action.sa_mask);
         sigprocmask(SIG_SETMASK, &action.sa_mask, nullptr);
     }
-    if (hostPipe >= 0 && ::write(hostPipe, "b", 1) != 1)
+    BootLoader loader(spec);
+    if (!bootSlot(spec, loader) || (hostPipe >= 0 && ::write(hostPipe, "b", 1) != 1))
         return 1;
 
-    return runSiblings(spec, power, hostPipe);
+    return runSiblings(spec, power, loader, hostPipe);
 }
 
 } // namespace qd::host

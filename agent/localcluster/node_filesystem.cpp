@@ -3,10 +3,13 @@
 
 #include "agent/localcluster/core_user.h"
 #include "agent/localcluster/network_namespace.h"
+#include "agent/localcluster/user_data.h"
 
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
+#include <QSaveFile>
+#include <QScopeGuard>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -22,12 +25,16 @@ namespace qd::host {
 namespace {
 
 /// The host's own Docker and containerd must not show through, in data or in configuration.
-constexpr std::array kPrivateDirectories{
-    "/etc/docker", "/etc/containerd", "/var/lib/docker", "/var/lib/containerd", "/var/lib/cni"};
+constexpr std::array kPrivateDirectories{"/etc/docker",     "/etc/containerd",
+                                         "/var/lib/docker", "/var/lib/containerd",
+                                         "/var/lib/cni",    "/var/lib/coreos-install"};
 /// Mount points on a host that is itself a container. The node has its own.
 constexpr std::array kPrivateFiles{"/etc/hosts",       "/etc/resolv.conf", "/etc/hostname",
                                    "/etc/environment", "/etc/machine-id",  "/etc/passwd",
                                    "/etc/group"};
+
+/// Where every user of the node finds the running slot's programs.
+const QString kProgramsMount = QStringLiteral("/run/quarterdeck-programs");
 
 /// A directory that stays reachable after something has been mounted over it. Its path also
 /// contains none of the characters that are special in mount options.
@@ -58,10 +65,17 @@ Result<void> bindPath(const QByteArray &source, const QString &target)
     return {};
 }
 
-bool mountOverlay(const QString &target, const QByteArray &options)
+Result<void> mountTmpfs(const QString &target, const char *options)
+{
+    if (mount("tmpfs", QFile::encodeName(target).constData(), "tmpfs", 0, options) != 0)
+        return errnoFailure(QStringLiteral("cannot mount %1").arg(target));
+    return {};
+}
+
+bool mountOverlay(const QString &target, const QByteArray &options, const char *source = "overlay")
 {
     const QByteArray point = QFile::encodeName(target);
-    return mount("overlay", point.constData(), "overlay", 0, options.constData()) == 0;
+    return mount(source, point.constData(), "overlay", 0, options.constData()) == 0;
 }
 
 /// Keeps the changes to `target` in `layer`/files. `lower` lists the layers below them.
@@ -82,10 +96,10 @@ bool mountWritableOverlay(const QString &target, const QByteArray &lower, const 
 
 /// The paths below `directory` that must stay the host's: mount points, which an overlay would
 /// hide, and the cluster's own files.
-QStringList pathsToKeep(const QString &directory, const NodeNetwork &network)
+QStringList pathsToKeep(const QString &directory, const NodeSpec &spec)
 {
     QStringList paths{
-        QFileInfo(network.clusterDirectory).canonicalFilePath(),
+        QFileInfo(QFileInfo(spec.dir).path()).canonicalFilePath(),
         QCoreApplication::applicationDirPath()};
     QFile table(QStringLiteral("/proc/self/mounts"));
     if (table.open(QIODevice::ReadOnly)) {
@@ -98,51 +112,81 @@ QStringList pathsToKeep(const QString &directory, const NodeNetwork &network)
         const auto contains = [&path](const QString &parent) {
             return path == parent || path.startsWith(parent + u'/');
         };
-        if (path.startsWith(directory + u'/') && QFileInfo::exists(path) &&
-            std::ranges::none_of(kept, contains) && std::ranges::none_of(kPrivateFiles, contains) &&
-            std::ranges::none_of(kPrivateDirectories, contains))
+        const bool isPrivate = spec.network && (std::ranges::any_of(kPrivateFiles, contains) ||
+                                                std::ranges::any_of(kPrivateDirectories, contains));
+        if (path.startsWith(directory + u'/') && path != u"/" && QFileInfo::exists(path) &&
+            std::ranges::none_of(kept, contains) && !isPrivate)
             kept.append(path);
     }
     return kept;
 }
 
+/// Calls `cover`, which mounts an overlay on `directory`, then brings back the paths to keep.
+Result<void> coverDirectory(
+    const QString &directory, const QStringList &kept, const std::function<Result<void>()> &cover)
+{
+    const PinnedPath original(directory);
+    auto done = cover();
+    for (const QString &path : kept) {
+        if (done)
+            done = bindPath(original.path() + QFile::encodeName(path.mid(directory.size())), path);
+    }
+    return done;
+}
+
+Result<void> mountLayer(const QString &target, const QByteArray &lower, const QString &layer)
+{
+    if (mountWritableOverlay(target, lower, layer))
+        return {};
+    // The cluster's directory is itself on an overlay or on NFS, or is below `lower`.
+    fprintf(
+        stderr, "node: changes to %s last only until the node stops\n",
+        lower == "/" ? "/" : qPrintable(target));
+    if (!mountTmpfs(layer, "mode=700") || !mountWritableOverlay(target, lower, layer))
+        return errnoFailure(QStringLiteral("cannot mount an overlay on %1").arg(target));
+    return {};
+}
+
 /// The files in `defaults`, if that is given, replace the host's until the node changes them.
-Result<void> makeWritable(
-    const QString &directory, const NodeSpec &spec, const NodeNetwork &network,
-    const QByteArray &defaults = {})
+Result<void>
+makeWritable(const QString &directory, const NodeSpec &spec, const QByteArray &defaults = {})
 {
     if (!QFileInfo::exists(directory))
         return {};
     const PinnedPath original(directory);
-    const QStringList kept = pathsToKeep(directory, network);
-    const QString layer = spec.diskDir() + "/overlay" + directory;
-    const QByteArray lower =
-        (defaults.isEmpty() ? "" : defaults + ':') + QFile::encodeName(directory);
-    if (!mountWritableOverlay(directory, lower, layer)) {
-        // The cluster's directory is itself on an overlay or on NFS, or is below `directory`.
-        fprintf(
-            stderr, "node: changes to %s last only until the node stops\n", qPrintable(directory));
-        if (mount("tmpfs", QFile::encodeName(layer).constData(), "tmpfs", 0, "mode=700") != 0 ||
-            !mountWritableOverlay(directory, lower, layer))
-            return errnoFailure(QStringLiteral("cannot mount an overlay on %1").arg(directory));
-    }
-    for (const QString &path : kept) {
-        const QByteArray source = original.path() + QFile::encodeName(path.mid(directory.size()));
-        if (const auto bound = bindPath(source, path); !bound)
-            return bound;
-    }
-    return {};
+    const QByteArray lower = (defaults.isEmpty() ? "" : defaults + ':') + original.path();
+    return coverDirectory(directory, pathsToKeep(directory, spec), [&] {
+        return mountLayer(directory, lower, spec.diskDir() + "/overlay" + directory);
+    });
 }
 
-Result<void> mountTools(const QString &tools)
+/// Puts the files of `layers` before those of `directory`, which becomes read-only.
+Result<void> addPrograms(const QString &directory, const QStringList &layers, const NodeSpec &spec)
 {
-    for (const QString &directory : {QStringLiteral("/usr/bin"), QStringLiteral("/usr/sbin")}) {
-        if (tools.isEmpty() || !QFileInfo::exists(tools + directory))
-            continue;
-        const PinnedPath programs(tools + directory);
-        if (!mountOverlay(directory, "lowerdir=" + programs.path() + ':' + directory.toLatin1()))
-            return errnoFailure(QStringLiteral("cannot mount %1 on %2").arg(tools, directory));
+    std::vector<PinnedPath> pinned;
+    QByteArray lower;
+    for (const QString &layer : layers) {
+        if (QFileInfo::exists(layer))
+            lower += pinned.emplace_back(layer).path() + ':';
     }
+    if (lower.isEmpty())
+        return {};
+    return coverDirectory(directory, pathsToKeep(directory, spec), [&]() -> Result<void> {
+        if (!mountOverlay(directory, "lowerdir=" + lower + directory.toLatin1()))
+            return errnoFailure(QStringLiteral("cannot add programs to %1").arg(directory));
+        return {};
+    });
+}
+
+Result<void> mountTools(const NodeSpec &spec, const QString &tools)
+{
+    const QString links = spec.bootDir() + "/bin";
+    if (!tools.isEmpty())
+        return addPrograms("/usr/bin", {links, tools + "/usr/bin"}, spec).and_then([&] {
+            return addPrograms("/usr/sbin", {tools + "/usr/sbin"}, spec);
+        });
+    if (!addPrograms("/usr/bin", {links}, spec))
+        (void)bindPath(QFile::encodeName(links), "/usr/local/sbin"); // also on the units' PATH
     return {};
 }
 
@@ -179,25 +223,23 @@ QByteArray hostsFile(const NodeNetwork &network)
 }
 
 /// The accounts are derived from the host's at each boot, in a layer on a tmpfs of its own.
-Result<void>
-makeEtcWritable(const NodeSpec &spec, const NodeNetwork &network, const Accounts &accounts)
+Result<void> makeEtcWritable(const NodeSpec &spec, const Accounts &accounts)
 {
     const QString layer = spec.diskDir() + "/accounts";
     auto done = createDirectory(layer);
-    if (done && mount("tmpfs", QFile::encodeName(layer).constData(), "tmpfs", 0, "mode=755") != 0)
-        done = errnoFailure(QStringLiteral("cannot mount %1").arg(layer));
+    if (done)
+        done = mountTmpfs(layer, "mode=755");
     if (done)
         done = createFile(layer + "/passwd", accounts.passwd);
     if (done)
         done = createFile(layer + "/group", accounts.group);
-    return done ? makeWritable(QStringLiteral("/etc"), spec, network, PinnedPath(layer).path())
-                : done;
+    return done ? makeWritable(QStringLiteral("/etc"), spec, PinnedPath(layer).path()) : done;
 }
 
 Result<void> mountEtc(const NodeSpec &spec, const NodeNetwork &network, const Accounts &accounts)
 {
     const QByteArray hosts = hostsFile(network);
-    auto done = makeEtcWritable(spec, network, accounts);
+    auto done = makeEtcWritable(spec, accounts);
     if (done)
         done = writeDefault(spec, QStringLiteral("hosts"), hosts);
     if (done)
@@ -211,6 +253,8 @@ Result<void> mountEtc(const NodeSpec &spec, const NodeNetwork &network, const Ac
         done = writeDefault(spec, QStringLiteral("environment"), {});
     if (done)
         done = writeDefault(spec, QStringLiteral("machine-id"), {});
+    if (done)
+        done = createDirectory(QStringLiteral("/etc/coreos"));
     return done ? createDirectory(QStringLiteral("/etc/systemd/system")) : done;
 }
 
@@ -245,6 +289,8 @@ Result<void> mountOwnTopLevel(const NodeSpec &spec, const QString &directory)
         if (done)
             done = bindPath(
                 original.path() + '/' + QFile::encodeName(entry.fileName()), entry.filePath());
+        if (done && entry.isDir() && hasOwnRoot(spec))
+            done = makeWritable(entry.filePath(), spec);
     }
     return done;
 }
@@ -259,7 +305,154 @@ Result<void> mountSysfs()
     return {};
 }
 
+/// Fills NodeSpec::bootDir() and mounts its os-release, which exposeSlot() writes at each boot.
+Result<void> mountBootDirectory(const NodeSpec &spec)
+{
+    const auto restore = qScopeGuard([previous = umask(022)] { umask(previous); });
+    const QString boot = spec.bootDir();
+    auto done = createDirectory(boot).and_then([&] { return mountTmpfs(boot, "mode=755"); });
+    for (const char *directory : {"/bin", "/usr/share/coreos", "/usr/share/oem"}) {
+        if (done)
+            done = createDirectory(boot + directory);
+    }
+    if (done)
+        done = createFile(
+            boot + "/usr/share/coreos/update.conf",
+            "GROUP=stable\nHEALTH_DELAY=3\nREBOOT_NOTICE=0\n");
+    if (done)
+        done = createFile(boot + "/os-release", {});
+    if (!done)
+        return done;
+    for (const char *name : {"cgpt", "update_engine_client", "locksmithctl"})
+        QFile::link(kProgramsMount + "/quarterdeck-update", boot + "/bin/" + name);
+    QFile::link(kProgramsMount + "/quarterdeck-cloudinit", boot + "/bin/coreos-cloudinit");
+    if (bindPath(QFile::encodeName(boot + "/os-release"), "/etc/os-release"))
+        mount(nullptr, "/etc/os-release", nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY, nullptr);
+    return {};
+}
+
+/// Leaves only the node's own directory writable. Binds of the host's paths inherit this.
+Result<void> makeHostReadOnly(const NodeSpec &spec)
+{
+    const QByteArray own = QFile::encodeName(spec.dir);
+    mount_attr readOnly{.attr_set = MOUNT_ATTR_RDONLY};
+    mount_attr writable{.attr_clr = MOUNT_ATTR_RDONLY};
+    auto done = bindPath(own, spec.dir);
+    if (done && (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &readOnly, sizeof readOnly) != 0 ||
+                 mount_setattr(AT_FDCWD, own.constData(), 0, &writable, sizeof writable) != 0))
+        done = errnoFailure(QStringLiteral("cannot protect the host's files (needs Linux 5.12)"));
+    // The overlay of the root file system does not cover these if they are separate file systems.
+    const QStringList mounts = pathsToKeep({}, spec);
+    for (const char *directory : {"/root", "/tmp", "/var", "/var/tmp", "/usr/local"}) {
+        if (done && mounts.contains(QLatin1StringView(directory)))
+            done = makeWritable(QLatin1StringView(directory), spec);
+    }
+    return done;
+}
+
+/// A /dev without the host's disks, which many cloud-configs would format.
+Result<void> mountOwnDevices()
+{
+    const auto restore = qScopeGuard([previous = umask(0)] { umask(previous); });
+    const PinnedPath original(QStringLiteral("/dev"));
+    if (const auto mounted = mountTmpfs("/dev", "mode=755"); !mounted)
+        return mounted;
+    mkdir("/dev/net", 0755);
+    mkdir("/dev/pts", 0755);
+    mkdir("/dev/shm", 01777);
+    for (const char *name :
+         {"null", "zero", "full", "random", "urandom", "tty", "ptmx", "fuse", "net/tun"}) {
+        struct stat device {};
+        if (stat(original.path() + '/' + name, &device) == 0 &&
+            mknod(QByteArray("/dev/") + name, device.st_mode, device.st_rdev) != 0)
+            return errnoFailure(QStringLiteral("cannot create /dev/%1").arg(name));
+    }
+    QFile::link("/proc/self/fd", "/dev/fd");
+    QFile::link("/proc/self/fd/0", "/dev/stdin");
+    QFile::link("/proc/self/fd/1", "/dev/stdout");
+    QFile::link("/proc/self/fd/2", "/dev/stderr");
+    if (mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "mode=620,gid=5") != 0)
+        return errnoFailure(QStringLiteral("cannot mount /dev/pts"));
+    return {};
+}
+
+/// Replaces the read-only root file system by an overlay of it. All other mounts stay in place.
+Result<void> enterOwnRoot(const NodeSpec &spec)
+{
+    const QString root = spec.bootDir() + "/root";
+    const QStringList kept = pathsToKeep({}, spec);
+    auto done = createDirectory(root).and_then(
+        [&] { return mountLayer(root, "/", spec.diskDir() + "/overlay/rootfs"); });
+    for (const QString &path : kept) {
+        if (done)
+            done = bindPath(QFile::encodeName(path), root + path);
+    }
+    if (done && (chdir(QFile::encodeName(root)) != 0 || syscall(SYS_pivot_root, ".", ".") != 0 ||
+                 umount2(".", MNT_DETACH) != 0 || chdir("/") != 0))
+        done = errnoFailure(QStringLiteral("cannot enter the node's root file system"));
+    return done.and_then(mountOwnDevices);
+}
+
 } // namespace
+
+Result<void> saveFile(const QString &path, const QByteArray &content, mode_t mode)
+{
+    QDir().mkpath(QFileInfo(path).path());
+    QSaveFile file(path);
+    if (!file.open(QIODevice::WriteOnly) || fchmod(file.handle(), mode) != 0 ||
+        file.write(content) < 0 || !file.commit())
+        return fail(code::io, QStringLiteral("cannot write %1: %2").arg(path, file.errorString()));
+    return {};
+}
+
+Result<void> mountSharedFilesystem(const NodeSpec &spec)
+{
+    auto done = mountBootDirectory(spec).and_then([&] { return mountTools(spec, {}); });
+    if (!done || QFileInfo::exists("/etc/coreos"))
+        return done;
+    const QString layer = spec.bootDir() + "/etc";
+    bool isCovered = false;
+    done = createDirectory(layer + "/files/coreos").and_then([&] {
+        return coverDirectory("/etc", pathsToKeep("/etc", spec), [&]() -> Result<void> {
+            isCovered = mountWritableOverlay("/etc", "/etc", layer);
+            return isCovered ? Result<void>() : errnoFailure("cannot mount an overlay on /etc");
+        });
+    });
+    if (done || isCovered)
+        return done;
+    fprintf(
+        stderr, "node: update.conf is in %s/etc/coreos: %s\n", qPrintable(spec.dir),
+        qPrintable(done.error().text()));
+    return {};
+}
+
+bool mountUsr(const NodeSpec &spec, const QString &source)
+{
+    const PinnedPath layer(spec.bootDir() + "/usr");
+    QStringList kept = pathsToKeep("/usr", spec);
+    if (QFileInfo("/usr/local").isDir()) // it belongs to the administrator, not to the release
+        kept.append("/usr/local");
+    bool isCovered = false;
+    const auto done = coverDirectory("/usr", kept, [&]() -> Result<void> {
+        isCovered =
+            mountOverlay("/usr", "lowerdir=" + layer.path() + ":/usr", QFile::encodeName(source));
+        return isCovered ? bindPath(QFile::encodeName(spec.dir + "/oem"), "/usr/share/oem")
+                         : errnoFailure("cannot mount /usr");
+    });
+    if (!done && isCovered)
+        umount2("/usr", MNT_DETACH);
+    return done.has_value();
+}
+
+Result<void> exposeSlot(const NodeSpec &spec, const QString &programs, const QByteArray &osRelease)
+{
+    QFile file(spec.bootDir() + "/os-release"); // in place, because it is mounted
+    if (!file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || file.write(osRelease) < 0)
+        return errnoFailure(QStringLiteral("cannot write %1").arg(file.fileName()));
+    return createDirectory(kProgramsMount).and_then([&] {
+        return bindPath(QFile::encodeName(programs), kProgramsMount);
+    });
+}
 
 bool hasOverlayFilesystem()
 {
@@ -274,8 +467,12 @@ Result<void> mountNodeFilesystem(const NodeSpec &spec, const NodeNetwork &networ
     // Images contain set-user-ID programs, which the host's users must not reach.
     if (done && chmod(QFile::encodeName(spec.diskDir()).constData(), 0700) != 0)
         done = errnoFailure(QStringLiteral("cannot protect %1").arg(spec.diskDir()));
+    if (done && hasOwnRoot(spec))
+        done = makeHostReadOnly(spec);
     if (done)
-        done = mountTools(network.settings.tools);
+        done = mountBootDirectory(spec);
+    if (done)
+        done = mountTools(spec, network.settings.tools);
     const Accounts accounts = withCoreUser(hostFile("/etc/passwd", {}), hostFile("/etc/group", {}));
     if (done)
         done = mountEtc(spec, network, accounts);
@@ -288,12 +485,14 @@ Result<void> mountNodeFilesystem(const NodeSpec &spec, const NodeNetwork &networ
         done = errnoFailure(QStringLiteral("cannot create /home/core"));
     for (const char *directory : {"/opt", "/var/lib"}) {
         if (done)
-            done = makeWritable(QLatin1StringView(directory), spec, network);
+            done = makeWritable(QLatin1StringView(directory), spec);
     }
     for (const char *directory : kPrivateDirectories) {
         if (done)
             done = mountPrivateDirectory(spec, QLatin1StringView(directory));
     }
+    if (done && hasOwnRoot(spec))
+        done = enterOwnRoot(spec);
     return done ? mountSysfs() : done;
 }
 

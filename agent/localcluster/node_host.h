@@ -42,6 +42,11 @@ struct NodeSpec {
     {
         return {diskDir(), stateDir() + "/images", stateDir() + "/native"};
     }
+    /// The GPT image with the two slots, and the unpacked images of their releases.
+    QString diskImage() const { return dir + QStringLiteral("/disk.img"); }
+    QString slotsDir() const { return dir + QStringLiteral("/slots"); }
+    /// Inside the node, a tmpfs with the files that it adds to the host's /usr.
+    QString bootDir() const { return dir + QStringLiteral("/boot"); }
     QString powerPipe() const { return dir + QStringLiteral("/power.pipe"); }
     QString powerFile() const { return dir + QStringLiteral("/power"); }
     /// Exists if the node cannot enforce resource limits, and contains the reason.

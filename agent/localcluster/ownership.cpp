@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/ownership.h"
 
+#include "agent/localcluster/boot_loader.h"
 #include "agent/localcluster/network_switch.h"
 
 #include <QDir>
@@ -53,6 +54,11 @@ void returnProfileToUser(const LocalCluster &cluster)
     for (const NodeSpec &spec : cluster.nodes)
         nodes.append(spec.dir);
     returnTree(cluster.dir, nodes);
+}
+
+void returnReleaseKeyToUser(const LocalCluster &cluster)
+{
+    returnTree(releaseKeyFile(cluster.dir), {});
 }
 
 void returnFilesToUser(const LocalCluster &cluster)

@@ -9,6 +9,9 @@ namespace qd::host {
 /// Under sudo, gives the console profile, and all else outside the nodes, to the invoking user.
 void returnProfileToUser(const LocalCluster &cluster);
 
+/// Under sudo, lets the invoking user sign releases.
+void returnReleaseKeyToUser(const LocalCluster &cluster);
+
 /// Under sudo, gives root's files in a stopped cluster to the invoking user, who can then start it
 /// with a shared network. The nodes' disks keep their owners.
 void returnFilesToUser(const LocalCluster &cluster);
