@@ -182,6 +182,8 @@ void Service::route(const Request &request, QByteArrayView path, const Answer &a
 {
     if (isAt(path, kKeys))
         return keys(request, path.sliced(kKeys.size()), answer);
+    if (isAt(path, "/v1") && m_fallback && m_fallback(request, answer))
+        return;
     if (requestProtection(request) == Protection::None)
         return routePage(request, path, answer);
     const auto change = describeRouteChange(request, path, m_auth.isEnabled());
@@ -210,8 +212,7 @@ void Service::routePage(const Request &request, QByteArrayView path, const Answe
             return answer.send(notAllowed(page.allowedText));
         return (this->*page.show)(request, answer);
     }
-    if (!m_fallback || !m_fallback(request, answer))
-        answer.send(notFound());
+    answer.send(notFound());
 }
 
 void Service::version(const Request &, const Answer &answer) const

@@ -72,7 +72,8 @@ public:
     /// `observer` is called with the final status of every request, refused or not, that changes
     /// protected keys, members, users, roles or settings.
     void setChangeObserver(std::function<void(const http::Change &)> observer);
-    /// `handler` gets the requests that match none of etcd's routes, and returns false for 404.
+    /// `handler` gets the requests below /v1, which etcd does not use, from any caller. It returns
+    /// false for a path that it does not serve.
     using FallbackHandler = std::function<bool(const http::Request &, const http::Answer &)>;
     void setFallbackHandler(FallbackHandler handler) { m_fallback = std::move(handler); }
 

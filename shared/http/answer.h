@@ -24,7 +24,8 @@ public:
     /// The whole answer.
     void send(const Response &response) const;
 
-    /// An answer in parts: its head goes out at once, then every part as it comes.
+    /// An answer in parts: its head goes out at once, then every part as it comes. If `fields`
+    /// starts with Content-Length, the parts are not chunked and must add up to that length.
     void begin(int status, const QByteArray &fields) const;
     /// False: much waits for the client already. Who can wait does, until whenRoom().
     bool part(QByteArrayView bytes) const;

@@ -226,7 +226,9 @@ void Connection::begin(quint64 number, int status, const QByteArray &fields)
     if (!isOpen(number) || m_streaming)
         return;
     m_streaming = true;
-    if (!m_chunked)
+    if (fields.startsWith("Content-Length: "))
+        m_chunked = false;
+    else if (!m_chunked)
         m_keepAlive = false; // HTTP/1.0: the end of the connection is the end of the answer
     writeHead(status, fields);
     m_out.append(m_chunked ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n");

@@ -67,6 +67,29 @@ struct GroupPin {
     QD_FIELDS(name, version, allowDowngrade)
 };
 
+struct ReleaseFetch {
+    QString sha256; ///< in hexadecimal
+    qint64 sizeBytes = 0;
+    QString source; ///< the machine ID of a node that has the file
+    QD_FIELDS(sha256, sizeBytes, source)
+};
+
+struct ReleaseRange {
+    QString sha256;
+    qint64 offset = 0;
+    qint64 sizeBytes = 0;
+    QD_FIELDS(sha256, offset, sizeBytes)
+};
+
+struct ReleaseChunk {
+    QByteArray bytes;
+    QD_FIELDS(bytes)
+};
+
+inline constexpr Method<ReleaseFetch, void> kReleaseFetch{
+    "release.fetch", Access::Node, "Copy a release from the node that is publishing it."};
+inline constexpr Method<ReleaseRange, ReleaseChunk> kReleaseRead{
+    "release.read", Access::Node, "Read a part of a release file.", Effect::Read};
 inline constexpr Method<ReleasePublish, JsonLines> kReleasePublish{
     "release.publish", Access::Admin, "Upload a release, and offer it on a channel."};
 inline constexpr Method<NoParameters, Listing<Release>> kReleaseList{

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/server/engine/records.h"
+
+#include "shared/base/nesting_limits.h"
+
+#include <QJsonDocument>
+#include <QJsonObject>
+
+namespace qd::update::server {
+
+const ReleaseRecord *
+findRelease(const Catalog &catalog, const QString &board, const QString &version)
+{
+    for (const ReleaseRecord &release : catalog.releases) {
+        if (release.board == board && release.version == version)
+            return &release;
+    }
+    return nullptr;
+}
+
+QByteArray encodeFields(QCborMap fields)
+{
+    fields.insert(QStringLiteral("formatVersion"), kRecordFormat);
+    return QJsonDocument(fields.toJsonObject()).toJson(QJsonDocument::Compact);
+}
+
+Result<QCborMap> decodeFields(const QByteArray &json)
+{
+    if (json.size() > kMaxRecordBytes)
+        return fail(code::limit, "the record is larger than 1 MiB");
+    if (const auto nesting = checkJsonNesting(json); !nesting)
+        return fail(nesting.error());
+    const QJsonObject object = QJsonDocument::fromJson(json).object();
+    const int format = object.value("formatVersion").toInt();
+    if (format > kRecordFormat)
+        return fail(code::unsupported, "a newer agent wrote the record; update this node");
+    if (format != kRecordFormat)
+        return fail(code::corrupt, "the record is damaged");
+    return QCborMap::fromJsonObject(object);
+}
+
+} // namespace qd::update::server

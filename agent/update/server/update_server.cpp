@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/server/update_server.h"
+
+#include "agent/control/event_sink.h"
+#include "agent/update/server/engine/catalog.h"
+#include "agent/update/server/engine/views.h"
+#include "agent/update/server/http_endpoint.h"
+#include "agent/update/server/publisher.h"
+#include "shared/base/host_port.h"
+#include "shared/base/log.h"
+#include "shared/rpc/serve.h"
+
+namespace qd::update::server {
+namespace {
+
+constexpr int kSettleMs = 100; ///< from a change to the maintenance that follows it
+constexpr int kTickMs = 3'000; ///< only while there are releases
+
+class Service final : public UpdateServer {
+public:
+    Service(const control::FeatureContext &context, const ServerSettings &settings);
+
+    bool hasReleases() const override { return !m_stored.catalog().releases.isEmpty(); }
+    Task<omaha::Response> exchange(omaha::Request request) override;
+    Task<QByteArray> read(QByteArray sha256, qint64 offset, qint64 size) override
+    {
+        return m_files.read(QString::fromLatin1(sha256.toHex()), offset, size);
+    }
+    bool handleHttp(const http::Request &request, const http::Answer &answer) override
+    {
+        return m_endpoint.handle(request, answer);
+    }
+
+private:
+    using CatalogEdit = std::function<Result<void>(Catalog &)>;
+
+    qint64 nowMs() const { return m_clock.wallUs() / 1000; }
+    MemberNames memberNames() const;
+    void listen(const QString &address);
+    template <class Request, class Reply, class Run>
+    void serveTask(rpc::Methods &methods, const api::Method<Request, Reply> &method, Run run);
+    template <class Row>
+    void serveRows(
+        rpc::Methods &methods, const api::Method<api::NoParameters, api::Listing<Row>> &method,
+        const api::Collection<Row> &collection, rpc::Collection<Row> &rows);
+    void serveReleases(rpc::Methods &methods);
+    void serveChannelsAndGroups(rpc::Methods &methods);
+    void startPublish(const rpc::CallOf<api::kReleasePublish> &call);
+    Task<UpdateChannel> changeChannel(std::function<Result<QString>(Catalog &)> edit);
+    Task<UpdateGroup> changeGroup(QString name, CatalogEdit edit, bool resumes = false);
+    void publishRows();
+    void announceOffers();
+    void tick();
+
+    const Clock &m_clock;
+    control::EventSink &m_events;
+    control::NodeLookup m_nodes;
+    QStringList m_keyDirectories;
+    StoredState m_stored;
+    ReleaseFiles m_files;
+    Rollouts m_rollouts;
+    HttpEndpoint m_endpoint;
+    std::optional<http::Server> m_listener;
+    rpc::Collection<Release> m_releases{&Release::id};
+    rpc::Collection<UpdateChannel> m_channels{&UpdateChannel::name};
+    rpc::Collection<UpdateGroup> m_groups{&UpdateGroup::name};
+    rpc::Collection<UpdateInstance> m_instances{&UpdateInstance::id};
+    rpc::Collection<VersionSample> m_history{&VersionSample::id};
+    QMap<QString, QString> m_offers; ///< by group: all that a member's next answer depends on
+    bool m_areRowsStale = true;
+    QTimer m_timer;
+    TaskHandle m_maintenance;
+    QObject m_tasks; ///< last, so that its tasks and connections end first
+};
+
+Service::Service(const control::FeatureContext &context, const ServerSettings &settings)
+    : m_clock(context.clock)
+    , m_events(context.events)
+    , m_nodes(context)
+    , m_keyDirectories(settings.keyDirectories)
+    , m_stored(context.store)
+    , m_files(context, m_stored)
+    , m_rollouts(context, m_stored)
+    , m_endpoint(m_stored, m_files, m_rollouts)
+{
+    serveReleases(context.methods);
+    serveChannelsAndGroups(context.methods);
+    m_timer.setSingleShot(true);
+    connect(&m_timer, &QTimer::timeout, &m_tasks, [this] { tick(); });
+    connect(&m_stored, &StoredState::changed, &m_tasks, [this] {
+        m_areRowsStale = true;
+        announceOffers();
+        if (!m_timer.isActive() || m_timer.interval() != kSettleMs)
+            m_timer.start(kSettleMs);
+    });
+    publishRows();
+    if (!settings.listen.isEmpty())
+        listen(settings.listen);
+}
+
+void Service::listen(const QString &address)
+{
+    const auto handle = [this](const http::Request &request, const http::Answer &answer) {
+        if (!handleHttp(request, answer))
+            answer.send(http::text(404, "Not found"));
+    };
+    m_listener.emplace(
+        handle, http::Limits{.bodyBytes = omaha::kMaxMessageBytes, .connections = 512});
+    const auto listening = parseHostPort(address, 0).and_then([this](const HostPort &place) {
+        return m_listener->listen(QHostAddress(place.host), place.port);
+    });
+    if (listening)
+        return;
+    const QString message = listening.error().during("Cannot serve updates at " + address).text();
+    qCWarning(lcNode).noquote() << message;
+    m_events.record(
+        {.severity = ClusterEvent::Severity::Error,
+         .kind = "update.listenFailed",
+         .subject = address,
+         .message = message});
+}
+
+Task<omaha::Response> Service::exchange(omaha::Request request)
+{
+    request.machineId = m_nodes.self();
+    const auto inquiry = makeInquiry(std::move(request), Origin::Member, m_nodes.selfName());
+    if (!inquiry)
+        co_return fail(inquiry.error());
+    auto response = co_await m_rollouts.exchange(*inquiry);
+    if (response && response->update)
+        response->update->codebases.first().prepend(kEndpointPath + '/');
+    co_return response;
+}
+
+MemberNames Service::memberNames() const
+{
+    MemberNames names;
+    for (const control::Member &member : m_nodes.members())
+        names.insert(member.nodeId, member.name);
+    return names;
+}
+
+template <class Request, class Reply, class Run>
+void Service::serveTask(rpc::Methods &methods, const api::Method<Request, Reply> &method, Run run)
+{
+    rpc::serve(methods, method, [this, run](const rpc::TypedCall<Request, Reply> &call) {
+        run(call.request()).spawn(&m_tasks, call);
+    });
+}
+
+/// A listing includes every change to the catalog that was confirmed before, on any node.
+/// Without a quorum, it shows this node's copy, as the collection does.
+template <class Row>
+void Service::serveRows(
+    rpc::Methods &methods, const api::Method<api::NoParameters, api::Listing<Row>> &method,
+    const api::Collection<Row> &collection, rpc::Collection<Row> &rows)
+{
+    rpc::serve(methods, collection, rows);
+    rpc::serve(methods, method, [this, &rows](const auto &call) {
+        m_stored.refresh(kCatalogKey).spawn(&m_tasks, [this, &rows, call](const auto &fresh) {
+            publishRows();
+            const auto readable = fresh ? fresh : m_stored.checkReadable(kCatalogKey);
+            call.reply(readable.map([&rows] { return rpc::listingOf(rows); }));
+        });
+    });
+}
+
+void Service::serveReleases(rpc::Methods &methods)
+{
+    serveRows(methods, api::kReleaseList, api::kReleases, m_releases);
+    serveRows(methods, api::kUpdateInstanceList, api::kUpdateInstances, m_instances);
+    serveRows(methods, api::kUpdateHistory, api::kVersionHistory, m_history);
+    rpc::serve(methods, api::kReleasePublish, this, &Service::startPublish);
+    serveTask(methods, api::kReleaseRemove, [this](const auto &id) {
+        return m_stored.editCatalog([id](Catalog &catalog) { return removeRelease(catalog, id); });
+    });
+    serveTask(methods, api::kReleaseFetch, [this](const auto &request) {
+        return m_files.prefetch(request);
+    });
+    serveTask(
+        methods, api::kReleaseRead, [this](const auto &range) { return m_files.readLocal(range); });
+}
+
+void Service::serveChannelsAndGroups(rpc::Methods &methods)
+{
+    serveRows(methods, api::kChannelList, api::kUpdateChannels, m_channels);
+    serveRows(methods, api::kGroupList, api::kUpdateGroups, m_groups);
+    serveTask(methods, api::kChannelSet, [this](const auto &change) {
+        return changeChannel([this, change](Catalog &catalog) {
+            return setChannel(catalog, change, nowMs()).map([&change] { return change.name; });
+        });
+    });
+    serveTask(methods, api::kChannelPromote, [this](const auto &promotion) {
+        return changeChannel(
+            [this, promotion](Catalog &catalog) { return promote(catalog, promotion, nowMs()); });
+    });
+    serveTask(methods, api::kChannelRemove, [this](const auto &channel) {
+        return m_stored.editCatalog(
+            [channel](Catalog &catalog) { return removeChannel(catalog, channel.name); });
+    });
+    serveTask(methods, api::kGroupSet, [this](const auto &change) {
+        return changeGroup(
+            change.name, [change](Catalog &catalog) { return setGroup(catalog, change); });
+    });
+    serveTask(methods, api::kGroupPin, [this](const auto &pin) {
+        return changeGroup(pin.name, [pin](Catalog &catalog) { return pinGroup(catalog, pin); });
+    });
+    for (const bool isPaused : {true, false}) {
+        const auto &method = isPaused ? api::kGroupPause : api::kGroupResume;
+        serveTask(methods, method, [this, isPaused](const auto &group) {
+            const auto pause = [=](Catalog &catalog) {
+                return pauseGroup(catalog, group.name, isPaused);
+            };
+            return changeGroup(group.name, pause, !isPaused);
+        });
+    }
+    serveTask(methods, api::kGroupRemove, [this](const auto &group) {
+        return m_stored.editCatalog(
+            [group](Catalog &catalog) { return removeGroup(catalog, group.name); });
+    });
+}
+
+void Service::startPublish(const rpc::CallOf<api::kReleasePublish> &call)
+{
+    if (const auto valid = Publisher::check(call.request()); !valid)
+        return call.reply(fail(valid.error()));
+    auto stream = call.raw()->stream();
+    if (!stream)
+        return;
+    auto *const publisher = new Publisher(
+        {m_stored, m_files, m_nodes, m_clock, m_keyDirectories}, call.request(), std::move(stream),
+        &m_tasks);
+    publisher->start([this, channel = call->channel](const ReleaseRecord &release) {
+        m_events.record(
+            {.kind = "release.published",
+             .subject = release.version,
+             .message = "Published " + release.version + " for " + release.board +
+                        (channel.isEmpty() ? QString() : " on the channel " + channel)});
+        const auto *stored = findRelease(m_stored.catalog(), release.board, release.version);
+        return releaseRow(m_stored.catalog(), stored ? *stored : release, memberNames());
+    });
+}
+
+/// `edit` returns the name of the channel to reply with.
+Task<UpdateChannel> Service::changeChannel(std::function<Result<QString>(Catalog &)> edit)
+{
+    const auto change = std::move(edit);
+    QString name;
+    auto write = m_stored.editCatalog([&](Catalog &catalog) {
+        return change(catalog).map([&name](const QString &changed) { name = changed; });
+    });
+    const auto written = co_await write;
+    co_return written.and_then([&] { return channelNamed(m_stored.catalog(), name); })
+        .map(channelRow);
+}
+
+Task<UpdateGroup> Service::changeGroup(QString name, CatalogEdit edit, bool resumes)
+{
+    const QString group = std::move(name);
+    auto written = co_await m_stored.editCatalog(std::move(edit));
+    if (written && resumes)
+        written = co_await m_rollouts.resume(group);
+    co_return written.and_then([&] { return groupNamed(m_stored.catalog(), group); })
+        .map([this](const GroupRecord &record) {
+            return groupRow(m_stored.state(), record, nowMs());
+        });
+}
+
+void Service::publishRows()
+{
+    const State &state = m_stored.state();
+    const auto assign = [](auto &rows, const auto &records, const auto &rowOf) {
+        QList<decltype(rowOf(records.first()))> list;
+        for (const auto &record : records)
+            list.append(rowOf(record));
+        rows.assign(list);
+    };
+    // These also depend on the membership and the time.
+    const MemberNames names = memberNames();
+    assign(m_releases, state.catalog.releases, [&](const ReleaseRecord &release) {
+        return releaseRow(state.catalog, release, names);
+    });
+    assign(m_groups, state.catalog.groups, [&](const GroupRecord &group) {
+        return groupRow(state, group, nowMs());
+    });
+    if (!std::exchange(m_areRowsStale, false))
+        return;
+    assign(m_channels, state.catalog.channels, channelRow);
+    assign(m_history, state.history.samples, sampleRow);
+    m_instances.assign(instanceRows(state));
+}
+
+void Service::announceOffers()
+{
+    const State &state = m_stored.state();
+    QMap<QString, QString> offers;
+    for (const GroupRecord &group : hasReleases() ? state.catalog.groups : QList<GroupRecord>()) {
+        const Ledger ledger = currentLedger(group, state.members.ledgers.value(group.name));
+        QString &offer = offers[group.name];
+        offer = QString::number(group.rollout) + (group.allowDowngrade ? " down " : " ") +
+                blocker(group, ledger, nowMs());
+        for (const ReleaseRecord &release : state.catalog.releases) {
+            if (release.version == group.targetVersion && !release.copies.isEmpty())
+                offer += ' ' + release.board;
+        }
+        for (const Grant &failure : ledger.failures)
+            offer += mayRetry(failure, nowMs()) ? ' ' + failure.machineId : QString();
+    }
+    QStringList groups = offers.keys() + m_offers.keys();
+    groups.removeDuplicates();
+    for (const QString &group : std::as_const(groups)) {
+        if (offers.value(group) != m_offers.value(group))
+            QTimer::singleShot(0, &m_tasks, [this, group] { Q_EMIT offerChanged(group); });
+    }
+    m_offers = offers;
+}
+
+void Service::tick()
+{
+    if (hasReleases() || m_files.hasFiles())
+        m_timer.start(kTickMs);
+    publishRows();
+    announceOffers();
+    m_files.maintain();
+    if (!m_maintenance.isRunning())
+        m_maintenance = m_rollouts.maintain().spawn(&m_tasks, images::kIgnoreResult);
+}
+
+} // namespace
+} // namespace qd::update::server
+
+std::unique_ptr<qd::update::UpdateServer> qd::update::startUpdateServer(
+    const control::FeatureContext &context, const ServerSettings &settings)
+{
+    return std::make_unique<server::Service>(context, settings);
+}
