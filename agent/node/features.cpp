@@ -10,6 +10,7 @@
 #include "agent/fleet/methods/task_methods.h"
 #include "agent/fleet/methods/unit_methods.h"
 #include "agent/journal/journal_methods.h"
+#include "agent/node/update_features.h"
 #include "agent/node/workload_features.h"
 #include "agent/nodeunits/node_unit_methods.h"
 #include "agent/update/lock_methods.h"
@@ -71,6 +72,7 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
     features.push_back(startNodeUnits(context));
     features.push_back(cloudconfig::startMethods(context));
     features.push_back(startWorkloads(context, core));
+    features.push_back(startUpdates(context, core));
     return features;
 }
 

@@ -10,6 +10,7 @@ namespace {
 
 /// A request must fit into one frame of the control protocol.
 constexpr qsizetype kMaxUploadedUserDataBytes = 512 * qsizetype(1024);
+constexpr int kApplyDeadlineMs = 600'000;
 const Argument kUserDataFile{"FILE", "a cloud-config or a script; - for standard input"};
 
 Result<QString> readUserData(const Invocation &run)
@@ -73,16 +74,19 @@ void setUserData(Invocation &run)
     const auto text = readUserData(run);
     if (!text)
         return run.fail(text.error());
+    if (text->isEmpty())
+        return run.wrongUsage(
+            "FILE is empty. To configure nothing, use the line #cloud-config alone.");
     const api::CloudConfigChange change{
         run.values().text("NODE"), *text, run.values().has("apply")};
-    callAndPrint(run, api::kCloudConfigSet, change, [change](Invocation &same, const auto &stored) {
+    const auto print = [change](Invocation &same, const api::StoredCloudConfig &stored) {
         same.out().line(visible(
-            QStringLiteral("Saved %1 on %2; %3")
+            QStringLiteral("Saved %1 on %2%3")
                 .arg(
                     stored.path, change.node,
-                    change.apply ? "the journal of coreos-cloudinit shows how it was applied"
-                                 : "it takes effect at the next boot")));
-    });
+                    change.apply ? " and applied it" : "; it takes effect at the next boot")));
+    };
+    callAndPrint(run, api::kCloudConfigSet, change, print, {kApplyDeadlineMs, {}});
 }
 
 void printUserData(Invocation &run, const api::StoredCloudConfig &stored)
