@@ -33,6 +33,7 @@ Target sshFilesTarget();
 Target imageNameTarget();
 Target imageDocumentTarget();
 Target walSnapshotTarget();
+Target rebootTicketTarget();
 Target peerFrameTarget();
 Target snapshotShipTarget();
 Target raftMessageTarget();

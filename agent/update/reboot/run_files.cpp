@@ -46,7 +46,7 @@ void writeToTerminal(const QString &line, const QByteArray &text)
 } // namespace
 
 RunFiles::RunFiles(const QString &runDirectory)
-    : m_run(QFileInfo(runDirectory).path())
+    : m_run(QFileInfo(QDir::cleanPath(runDirectory)).path())
     , m_cancelFile(runDirectory + QStringLiteral("/reboot-cancelled"))
     , m_wasRequired(isRebootRequired())
 {

@@ -16,7 +16,7 @@ std::vector<Target> targets()
             overlayValuesTarget(),   dockerApiTarget(),    kubeRequestTarget(),
             kubeValuesTarget(),      podStreamTarget(),    podSpecTarget(),
             kubeProtobufTarget(),    kubePatchTarget(),    kubeYamlTarget(),
-            kubeconfigTarget(),      clusterDnsTarget()};
+            kubeconfigTarget(),      clusterDnsTarget(),   rebootTicketTarget()};
 }
 
 } // namespace qd::fuzz

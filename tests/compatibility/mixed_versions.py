@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster of commit bd92175 is upgraded one node at a time, under writes (docs/compatibility.md)."""
+import itertools
+import json
+import os
+import shutil
+import signal
+import subprocess
+import threading
+from pathlib import Path
+
+from baseline import old_program
+from local_cluster import LocalCluster, call, get, put
+from qdtest import Case, main, program, wait_for
+
+PROGRAMS = ("quarterdeckd", "quarterdeck-unitd", "quarterdeck-keeper", "qdctl")
+NODES = (1, 2, 3)
+UNIT = "[Service]\nExecStart=/bin/sleep infinity\n"
+
+
+class Writer(threading.Thread):
+    """Writes new keys through each node in turn, and remembers the acknowledged ones."""
+
+    def __init__(self, cluster):
+        super().__init__(daemon=True)
+        self.cluster = cluster
+        self.acknowledged = {}  # key: the node that acknowledged it
+        self.stopped = threading.Event()
+
+    def run(self):
+        for count, node in enumerate(itertools.cycle(NODES)):
+            if self.stopped.wait(0.02):
+                return
+            if put(self.cluster.endpoint(node), f"/writes/{count}", count):
+                self.acknowledged[f"/writes/{count}"] = node
+
+    def await_writes(self):
+        before = len(self.acknowledged)
+        wait_for(lambda: set(list(self.acknowledged.values())[before:]) == set(NODES), 30, "a write through each node")
+
+    def stop(self):
+        self.stopped.set()
+        self.join()
+
+
+class MixedVersions(Case):
+    def setUp(self):
+        super().setUp()
+        self.cluster = LocalCluster()
+        self.addCleanup(self.cluster.stop)
+        self.installed = Path(self.cluster.dir, "bin")
+        self.installed.mkdir()
+        for name in PROGRAMS:
+            shutil.copy(old_program(name), self.installed / name)
+        self.old_local("up", "--nodes", "3", "--base", self.cluster.base)
+
+    def old_local(self, verb, *arguments):
+        subprocess.run([self.installed / "quarterdeckd", "local", verb, "--dir", self.cluster.dir, *arguments],
+                       check=True, timeout=240)
+
+    def upgrade(self, node):
+        """As a package upgrade: replaces the programs in this node only, then restarts the agent and the unit engine."""
+        cluster = self.cluster
+        agent, engine = cluster.agent_pid(node), cluster.engine_pid(node)
+        cluster.in_node(node, "mount", "--bind", os.path.dirname(program("quarterdeckd")), str(self.installed))
+        for pid, current, name in ((agent, cluster.agent_pid, "quarterdeckd"),
+                                   (engine, cluster.engine_pid, "quarterdeck-unitd")):
+            self.assertGreater(pid, 0)
+            os.kill(pid, signal.SIGTERM if pid == agent else signal.SIGKILL)
+            replacement = wait_for(lambda: {current(node)} - {0, pid}, 30, f"the new {name}").pop()
+            self.assertTrue(os.path.samefile(f"/proc/{replacement}/exe", program(name)))
+        self.await_health()
+
+    def await_health(self):
+        wait_for(lambda: self.cluster.ctl("cluster", "health", "--nodes", "3", check=False).returncode == 0, 60, "health")
+
+    def lead(self, node):
+        wait_for(lambda: self.cluster.leader() == node
+                 or self.cluster.ctl("raft", "transfer", f"node-{node}", check=False) is None, 30, f"leader {node}")
+
+    def start_unit(self, name, text):
+        path = Path(self.cluster.dir, name)
+        path.write_text(text)
+        self.cluster.ctl("unit", "submit", str(path))
+        self.cluster.ctl("unit", "start", name, "--wait", "120", timeout=150)
+
+    def start_on_each_node(self, prefix):
+        for name, node in self.cluster.nodes().items():
+            self.start_unit(f"{prefix}-{name}.service", UNIT + f"[X-Fleet]\nMachineID={node['id']}\n")
+
+    def sleepers(self):
+        """The main processes of all units."""
+        def is_sleeper(pid):
+            try:
+                return Path(f"/proc/{pid}/comm").read_text() == "sleep\n"
+            except OSError:
+                return False
+        return {pid for node in NODES for pid in self.cluster.processes(node) if is_sleeper(pid)}
+
+    def test_a_rolling_upgrade_loses_no_write_and_restarts_no_unit(self):
+        cluster = self.cluster
+        self.start_on_each_node("before")
+        wait_for(lambda: len(self.sleepers()) == 3, 15, "three units")
+        running = self.sleepers()
+        writer = Writer(cluster)
+        writer.start()
+        self.addCleanup(writer.stop)
+        for node in NODES:
+            self.upgrade(node)
+            for leader in (node % 3 + 1, node):  # an old leader while there is one, then a new one
+                self.lead(leader)
+                writer.await_writes()
+            self.start_on_each_node(f"after{node}")
+            self.assertLessEqual(running, self.sleepers())
+        writer.stop()
+
+        for node in NODES:
+            listing = json.loads(call(cluster.endpoint(node), "GET", "/v2/keys/writes?quorum=true")[1])
+            stored = {entry["key"]: entry["value"] for entry in listing["node"]["nodes"]}
+            self.assertEqual([key for key in writer.acknowledged if stored.get(key) != key.split("/")[-1]], [])
+        wait_for(lambda: [unit["activeState"] for unit in cluster.units().values()] == ["active"] * 12, 30, "all units")
+        self.assertEqual([row["alarms"] for row in cluster.items("raft", "status")], [[]] * 3)
+
+    def test_an_upgraded_node_drains_to_old_nodes_and_reboots(self):
+        cluster = self.cluster
+        self.upgrade(1)
+        self.lead(1)
+        for name in ("a", "b", "c"):
+            self.start_unit(f"{name}.service", UNIT)
+        boot_id = ("cat", "/proc/sys/kernel/random/boot_id")
+        before = cluster.in_node(1, *boot_id).stdout
+        script = Path(cluster.dir, "reboot.js")
+        script.write_text('cluster.api.update.reboot({node: "node-1"});\n')
+        cluster.ctl("run", str(script))
+        wait_for(lambda: cluster.in_node(1, *boot_id, check=False).stdout not in ("", before), 60, "the reboot")
+        wait_for(lambda: get(cluster.endpoint(2), "/coreos.com/updateengine/rebootlock/semaphore", query="?quorum=true")
+                 == '{"semaphore":1,"max":1,"holders":[]}', 60, "the free lock")
+        self.assertNotIn("node-1", [unit["machineName"] for unit in cluster.units().values()])
+        wait_for(lambda: cluster.nodes()["node-1"]["cordon"] == "None", 15, "the end of the cordon")
+
+
+if __name__ == "__main__":
+    main()
