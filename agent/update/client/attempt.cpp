@@ -226,11 +226,14 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
 
     const Exclusive exclusive(*this);
     const auto installed = co_await install(source, offer);
-    co_await reload();
+    const auto all = co_await inWorker(m_worker, &SystemDisk::allSlots, m_disk);
+    apply(all);
     if (installed) {
         m_status.outcome = Outcome::UpToDate;
         m_status.outcomeReason.clear();
         m_status.offeredVersion.clear();
+        setPhase(Phase::Checking); // shown as NEED_REBOOT, which must not wait for the server
+        co_await save();
         co_return co_await sendReport(source);
     }
     const Error error = installed.error().during(

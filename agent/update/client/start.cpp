@@ -25,6 +25,7 @@ QByteArray statusLine(const UpdateEngine &engine, qint64 attempt = 0)
         {"newSize",
          isStaged ? kHeaderBytes + status.disk->other.manifest->imageBytes : status.totalBytes},
         {"reason", engine.row().reason},
+        {"mayCheck", mayCheck(status, engine.settings()).has_value()},
         {"attempt", attempt},
         {"finishedAttempts", engine.finishedAttempts()}};
     return QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n';

@@ -267,7 +267,7 @@ void UpdateEngine::cancelAttempt()
 void UpdateEngine::setPhase(Phase phase)
 {
     m_status.phase = phase;
-    if (phase == Phase::Idle)
+    if (!m_status.isInstalling())
         m_status.doneBytes = m_status.totalBytes = 0;
     Q_EMIT changed();
 }

@@ -86,7 +86,7 @@ int waitForUpdate(qint64 attempt)
             printed.start();
         }
         last = status;
-        return status["finishedAttempts"].toInteger() < attempt;
+        return status["finishedAttempts"].toInteger() < attempt && status["mayCheck"].toBool();
     });
     if (isStaged()) {
         logLine("INFO", "Update succeeded -- reboot needed.");

@@ -1,0 +1,539 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The update engine on a real disk image, with a fake server, coordinator and settings.
+#include "agent/update/client/update_engine.h"
+#include "tests/support/proof.h"
+
+#include <QCryptographicHash>
+#include <QDir>
+#include <QTemporaryDir>
+
+using namespace qd;
+using namespace qd::update;
+using namespace qd::update::client;
+
+namespace {
+
+using State = NodeUpdate::State;
+
+constexpr qint64 kSlotBytes = 2 << 20;
+constexpr qint64 kImageBytes = 1'200'000;
+
+struct FakeServer : UpdateServer {
+    bool hasReleases() const override { return !file.isEmpty(); }
+    bool handleHttp(const http::Request &, const http::Answer &) override { return false; }
+
+    Task<omaha::Response> exchange(omaha::Request request) override
+    {
+        if (isDown)
+            co_return fail(code::noLeader, QStringLiteral("No quorum"));
+        last = request;
+        checks += request.hasUpdateCheck;
+        for (const omaha::Event &event : request.events) {
+            if (event.result != omaha::kResultSuccessReboot || !event.previousVersion.isEmpty())
+                events.append(QStringLiteral("%1/%2/%3")
+                                  .arg(event.type)
+                                  .arg(event.result)
+                                  .arg(event.errorCode));
+        }
+        omaha::Response response;
+        response.checkStatus = holdReason.isEmpty() ? "ok" : "noupdate";
+        response.reason = holdReason;
+        if (holdReason.isEmpty())
+            response.update = offer;
+        else
+            response.heldVersion = offer.version;
+        co_return response;
+    }
+
+    Task<QByteArray> read(QByteArray, qint64 offset, qint64 size) override
+    {
+        if (offset >= failFrom && readFailures-- > 0)
+            co_return fail(code::nodeUnreachable, QStringLiteral("The holder is down"));
+        const QByteArray bytes = file.mid(offset, std::min<qint64>(size, 100'000));
+        sentBytes += bytes.size();
+        co_return bytes;
+    }
+
+    QByteArray file;
+    omaha::Update offer;
+    QString holdReason;
+    bool isDown = false;
+    qint64 failFrom = 0;
+    int readFailures = 0;
+    qint64 sentBytes = 0;
+    int checks = 0;
+    omaha::Request last;
+    QStringList events; ///< each "TYPE/RESULT/CODE"
+};
+
+struct FakeCoordinator : Coordinator {
+    void setStagedVersion(const QString &version) override { staged = version; }
+    void requestReboot(const QString &) override { ++requested; }
+    void rebootImmediately(const QString &) override { ++immediate; }
+    void setTrialBoot(bool value) override { isTrial = value; }
+    void checkHealth(std::function<void(const Result<void> &)> done) override
+    {
+        ++probes;
+        done(health);
+    }
+    RebootStatus status() const override { return reboot; }
+
+    QString staged;
+    int requested = 0;
+    int immediate = 0;
+    int probes = 0;
+    bool isTrial = false;
+    Result<void> health;
+    RebootStatus reboot;
+};
+
+struct FakeSettings : SettingsSource {
+    const Settings &current() const override { return values; }
+    Result<void> configure(const api::UpdateConfiguration &) override { return {}; }
+    Settings values{.healthDelaySeconds = 0};
+};
+
+struct Surroundings : Clock, control::EventSink {
+    qint64 monotonicMs() const override { return nowMs; }
+    qint64 wallUs() const override { return SystemClock().wallUs(); }
+    void record(ClusterEvent event) override { kinds.append(event.kind); }
+    qint64 nowMs = 0;
+    QStringList kinds;
+};
+
+/// A node that runs 1.0.0 from USR-A, which has no header.
+struct Node {
+    Node()
+    {
+        QFile key(directory.filePath("key.pem"));
+        if (key.open(QIODevice::WriteOnly))
+            key.write(keys.publicKey);
+    }
+
+    void publish(
+        const QString &version, const QString &board = kLocalBoard, qint64 size = kImageBytes)
+    {
+        QByteArray image(size, 0);
+        SeededRandom random(qHash(version, 0));
+        for (qint64 i = 0; i < size; i += 64)
+            image[i] = char(random.next());
+        const QByteArray hash = QCryptographicHash::hash(image, QCryptographicHash::Sha256).toHex();
+        const Manifest manifest{version, board, size, hash, QDateTime::currentDateTimeUtc()};
+        server.file = signHeader(manifest, keys.privateKey).value() + image;
+        server.offer = {.version = version, .sizeBytes = server.file.size()};
+        Q_EMIT server.offerChanged("stable");
+    }
+
+    /// Restarts the agent.
+    void start()
+    {
+        engine.reset();
+        coordinator = std::make_unique<FakeCoordinator>();
+        engine = std::make_unique<UpdateEngine>(UpdateEngine::Setup{
+            boot, "id", "node", directory.path(), world, settings, server, *coordinator, world});
+    }
+
+    /// Applies the boot rule.
+    void powerCycle()
+    {
+        engine.reset();
+        const Slot slot = disk.selectForBoot().value();
+        boot.partition = slot.partition.number;
+        boot.version = slot.manifest ? slot.manifest->version : "1.0.0";
+    }
+
+    void reboot()
+    {
+        powerCycle();
+        start();
+    }
+
+    Result<void> await(Task<> task) const
+    {
+        std::optional<Result<void>> result;
+        const TaskHandle handle =
+            std::move(task).spawn(engine->tasks(), [&](const auto &done) { result = done; });
+        if (test::waitFor([&] { return result.has_value(); }))
+            return *result;
+        handle.cancel();
+        return fail(code::deadline, QStringLiteral("Timed out"));
+    }
+
+    /// Waits until the engine is idle in this state.
+    bool reaches(State state) const
+    {
+        return test::waitFor(
+            [&] { return row().state == state && engine->status().phase == Phase::Idle; });
+    }
+
+    bool stages(const QString &version)
+    {
+        publish(version);
+        return test::waitFor([&] { return coordinator->staged == version; }) &&
+               reaches(State::NeedReboot);
+    }
+
+    bool updatesTo(const QString &version)
+    {
+        if (!stages(version))
+            return false;
+        reboot();
+        return reaches(State::UpToDate);
+    }
+
+    NodeUpdate row() const { return engine->row(); }
+
+    /// Priority, tries and successful of both slots, such as "101 210".
+    QString flags() const
+    {
+        QStringList words;
+        const QList<Slot> all = disk.allSlots().value();
+        for (const Slot &slot : all) {
+            const BootFlags each = slot.partition.flags();
+            words.append(QString::asprintf("%d%d%d", each.priority, each.tries, each.successful));
+        }
+        return words.join(u' ');
+    }
+
+    QTemporaryDir directory;
+    KeyPair keys = generateKeyPair().value();
+    SystemDisk disk = SystemDisk::createFile(directory.filePath("disk.img"), kSlotBytes).value();
+    BootRecord boot{disk.path(), 3, kLocalBoard, "1.0.0", {}, {}, {directory.path()}};
+    Surroundings world;
+    FakeSettings settings;
+    FakeServer server;
+    std::unique_ptr<FakeCoordinator> coordinator;
+    std::unique_ptr<UpdateEngine> engine;
+};
+
+#define VERIFY_REASON(node, text)                                                                  \
+    QVERIFY2((node).row().reason.contains(text), qPrintable((node).row().reason))
+
+} // namespace
+
+class TstUpdateEngine : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void initTestCase() { QLoggingCategory::setFilterRules("qd.update-engine=false"); }
+
+    void staysQuietWithoutReleases()
+    {
+        Node node;
+        node.start();
+        QVERIFY(node.reaches(State::UpToDate));
+        VERIFY_REASON(node, "No release");
+        QCOMPARE(node.server.checks, 0);
+        QVERIFY(!QFile::exists(node.directory.filePath("update")));
+    }
+
+    void installsAndConfirms()
+    {
+        QD_PROVES("U67", "U74", "U75", "U111", "U123");
+        Node node;
+        node.settings.values.healthDelaySeconds = 45;
+        node.publish("9.0.0");
+        node.start();
+        QStringList operations;
+        connect(node.engine.get(), &UpdateEngine::changed, [&] {
+            const QString name = operationName(node.engine->status()).mid(14);
+            if (operations.isEmpty() || operations.last() != name)
+                operations.append(name);
+        });
+        QVERIFY(node.reaches(State::NeedReboot));
+        QCOMPARE(
+            operations.join(u' '),
+            "CHECKING_FOR_UPDATE UPDATE_AVAILABLE DOWNLOADING FINALIZING UPDATED_NEED_REBOOT");
+        QCOMPARE(node.flags(), "101 210");
+
+        node.start();
+        QCOMPARE(node.row().state, State::NeedReboot);
+        QCOMPARE(node.coordinator->staged, "9.0.0");
+
+        node.reboot();
+        QVERIFY(node.coordinator->isTrial);
+        QCOMPARE(node.row().state, State::Verifying);
+        QVERIFY(!node.engine->startCheck());
+        QTRY_VERIFY(node.coordinator->probes > 0);
+        node.world.nowMs += 44'000;
+        const int probes = node.coordinator->probes;
+        QTRY_VERIFY(node.coordinator->probes > probes + 1);
+        QCOMPARE(node.flags(), "101 200");
+        QCOMPARE(node.server.events.join(u' '), "13/1/0 14/1/0 3/1/0");
+
+        node.world.nowMs += 1'000;
+        QVERIFY(node.reaches(State::UpToDate));
+        QVERIFY(!node.coordinator->isTrial);
+        QCOMPARE(node.flags(), "101 201");
+        QCOMPARE(node.server.events.join(u' '), "13/1/0 14/1/0 3/1/0 3/2/0");
+        QCOMPARE(node.server.last.events.first().previousVersion, "1.0.0");
+        QCOMPARE(node.row().partitions.first().version, "1.0.0");
+        QCOMPARE(node.world.kinds.join(u' '), "update.staged update.complete");
+    }
+
+    void rejectsABadRelease_data()
+    {
+        QTest::addColumn<QString>("reason");
+        QTest::addColumn<int>("errorCode");
+        QTest::newRow("corrupt") << "does not match the hash" << 10;
+        QTest::newRow("truncated") << "truncated" << 10;
+        QTest::newRow("other key") << "sign" << 12;
+        QTest::newRow("no header") << "not a Quarterdeck release" << 21;
+        QTest::newRow("board") << "is for board" << 34;
+        QTest::newRow("version") << "contains version 3.0.0" << 34;
+        QTest::newRow("size") << "announced" << 11;
+        QTest::newRow("too large") << "slot holds only" << 11;
+    }
+
+    void rejectsABadRelease()
+    {
+        QD_PROVES("U76");
+        QFETCH(QString, reason);
+        QFETCH(int, errorCode);
+        const QByteArray fault = QTest::currentDataTag();
+        Node node;
+        node.start();
+        QVERIFY(node.stages("2.0.0"));
+        if (fault == "other key")
+            node.keys = generateKeyPair().value();
+        node.publish(
+            "3.0.0", fault == "board" ? kImageBoard : kLocalBoard,
+            fault == "too large" ? kSlotBytes : kImageBytes);
+        if (fault == "corrupt")
+            node.server.file[500'001] = 1;
+        if (fault == "truncated")
+            node.server.file.chop(1);
+        if (fault == "no header")
+            node.server.file.replace(0, 4, "CrAU");
+        if (fault == "version")
+            node.server.offer.version = "4.0.0";
+        node.server.offer.sizeBytes += fault == "size";
+
+        QTRY_COMPARE(node.server.events.last(), QStringLiteral("3/0/%1").arg(errorCode));
+        // Only a release with a valid header may cost the staged one.
+        const bool isErased = errorCode == 10;
+        QVERIFY(node.reaches(isErased ? State::Failed : State::NeedReboot));
+        VERIFY_REASON(node, reason);
+        QCOMPARE(node.flags(), isErased ? "101 000" : "101 210");
+        QCOMPARE(node.coordinator->staged, isErased ? "" : "2.0.0");
+        QVERIFY(node.row().skippedVersions.isEmpty());
+    }
+
+    /// The disk after each step of an update that replaces a staged release.
+    void survivesAStopAtAnyPoint()
+    {
+        SeededRandom random(19);
+        bool isFinished = false;
+        for (int step = 1; !isFinished; step += 1 + int(random.below(2))) {
+            Node node;
+            node.start();
+            node.publish("2.0.0", kLocalBoard, 1'000);
+            QVERIFY(node.await(node.engine->check()) && node.reaches(State::NeedReboot));
+            node.publish("3.0.0", kLocalBoard, 600'000);
+            int steps = 0;
+            connect(node.engine.get(), &UpdateEngine::changed, [&] {
+                if (++steps == step)
+                    QTimer::singleShot(0, node.engine.get(), [&] { delete node.engine.release(); });
+            });
+            QVERIFY(node.engine->startCheck());
+            QVERIFY(test::waitFor([&] {
+                return !node.engine || (steps < step && node.server.events.count("3/1/0") == 2 &&
+                                        node.engine->status().phase == Phase::Idle);
+            }));
+            isFinished = node.engine != nullptr;
+            node.engine.reset();
+
+            const BootFlags flags = node.disk.slot(4)->partition.flags();
+            QVERIFY(!flags.isBootable() || node.disk.verify(4, {node.keys.publicKey}));
+            QVERIFY(node.disk.slot(3)->partition.flags().isBootable());
+            node.start();
+            QVERIFY(node.engine->startCheck());
+            QVERIFY(test::waitFor([&] { return node.coordinator->staged == "3.0.0"; }));
+            QVERIFY(node.disk.verify(4, {node.keys.publicKey}));
+            QVERIFY(!node.world.kinds.contains("update.rolled-back"));
+            QVERIFY(!node.world.kinds.contains("update.failed"));
+        }
+    }
+
+    void resumesAfterARestart_data()
+    {
+        QTest::addColumn<bool>("isDamaged");
+        QTest::newRow("intact") << false;
+        QTest::newRow("damaged meanwhile") << true;
+    }
+
+    void resumesAfterARestart()
+    {
+        QFETCH(bool, isDamaged);
+        Node node;
+        node.publish("2.0.0");
+        node.server.failFrom = 900'000;
+        node.server.readFailures = INT_MAX;
+        node.start();
+        QTRY_VERIFY(node.server.readFailures < INT_MAX);
+        node.reboot();
+        QCOMPARE(node.boot.partition, 3);
+        if (isDamaged)
+            QVERIFY(node.disk.writeImage(node.disk.slot(4).value(), 1, "x"));
+        node.server.readFailures = 2;
+        node.server.sentBytes = 0;
+        QVERIFY(node.reaches(State::NeedReboot));
+        QCOMPARE(node.server.sentBytes, kHeaderBytes + 300'000 + (isDamaged ? kImageBytes : 0));
+    }
+
+    void obeysTheRateLimit()
+    {
+        Node node;
+        node.settings.values.rateLimit = 2'000'000;
+        node.start();
+        QElapsedTimer timer;
+        timer.start();
+        QVERIFY(node.stages("2.0.0"));
+        QVERIFY(timer.elapsed() >= 600);
+    }
+
+    void fallsBackAndNeverTriesAgain()
+    {
+        QD_PROVES("U73", "U143");
+        Node node;
+        node.start();
+        QVERIFY(node.stages("2.0.0"));
+        node.powerCycle(); // the new version's agent never starts
+        node.server.isDown = true;
+        node.reboot();
+        QCOMPARE(node.flags(), "101 200");
+        QCOMPARE(node.row().state, State::RolledBack);
+        VERIFY_REASON(node, "2.0.0 was rolled back");
+        QTRY_VERIFY(node.row().reason.contains("No quorum"));
+        QVERIFY(!node.await(node.engine->rollBack(true)));
+
+        node.server.isDown = false;
+        node.start(); // the report has outlived the process
+        QTRY_COMPARE(node.server.events.last(), "3/0/54");
+        QVERIFY(node.await(node.engine->check()) && node.reaches(State::RolledBack));
+        QCOMPARE(node.server.last.skippedVersions, QStringList{"2.0.0"});
+        QCOMPARE(node.server.events.count("3/0/54"), 1);
+        QCOMPARE(node.world.kinds.count("update.rolled-back"), 1);
+        QCOMPARE(node.flags(), "101 200");
+
+        QVERIFY(node.await(node.engine->reset(true)));
+        QVERIFY(node.reaches(State::NeedReboot));
+        QVERIFY(node.row().skippedVersions.isEmpty());
+    }
+
+    void recognizesAFallbackWithoutItsRecord()
+    {
+        Node node;
+        node.start();
+        QVERIFY(node.stages("2.0.0"));
+        node.powerCycle();
+        QFile record(node.directory.filePath("update/engine.json"));
+        QVERIFY(record.resize(10));
+        node.reboot();
+        QCOMPARE(node.row().skippedVersions, QStringList{"2.0.0"});
+        QVERIFY(node.updatesTo("3.0.0"));
+    }
+
+    void leavesAVersionThatIsNotHealthy()
+    {
+        Node node;
+        node.start();
+        QVERIFY(node.stages("2.0.0"));
+        node.reboot();
+        node.coordinator->health = fail(code::conflict, QStringLiteral("db.service is failed"));
+        QTRY_VERIFY(node.row().reason.contains("db.service"));
+        QCOMPARE(node.coordinator->immediate, 0);
+        node.world.nowMs += 600'000;
+        QTRY_COMPARE(node.coordinator->immediate, 1);
+        QVERIFY(node.coordinator->isTrial);
+        node.reboot();
+        QCOMPARE(node.row().version, "1.0.0");
+        VERIFY_REASON(node, "rolled back: it did not become healthy: db.service is failed");
+    }
+
+    void rollsBackByHand_data()
+    {
+        QTest::addColumn<bool>("usesCgpt");
+        QTest::newRow("method") << false;
+        QTest::newRow("cgpt") << true;
+    }
+
+    void rollsBackByHand()
+    {
+        QD_PROVES("U151", "U152", "U153");
+        QFETCH(bool, usesCgpt);
+        Node node;
+        node.start();
+        QCOMPARE(
+            node.await(node.engine->rollBack(true)).error().text(),
+            "Cannot roll back: USR-B is empty");
+        QVERIFY(node.updatesTo("2.0.0"));
+        QVERIFY(node.updatesTo("3.0.0"));
+        QVERIFY(usesCgpt ? node.disk.prioritize(4) : node.await(node.engine->rollBack(true)));
+        QCOMPARE(node.coordinator->requested, usesCgpt ? 0 : 1);
+        QVERIFY(!node.await(node.engine->check())); // an update would erase the selected slot
+        VERIFY_REASON(node, "returns to version 2.0.0");
+
+        node.reboot();
+        QVERIFY(node.await(node.engine->check()) && node.reaches(State::RolledBack));
+        QCOMPARE(node.row().version, "2.0.0");
+        QCOMPARE(node.row().skippedVersions, QStringList{"3.0.0"});
+        QCOMPARE(node.flags(), "101 201");
+
+        QVERIFY(node.await(node.engine->rollBack(false)));
+        node.reboot();
+        QCOMPARE(node.row().version, "3.0.0");
+        QVERIFY(node.row().skippedVersions.isEmpty());
+    }
+
+    void resetDiscardsAStagedUpdate()
+    {
+        Node node;
+        node.start();
+        QVERIFY(node.stages("2.0.0"));
+        const int checks = node.server.checks;
+        QVERIFY(node.await(node.engine->reset(false)));
+        QCOMPARE(node.coordinator->staged, "");
+        QTRY_VERIFY(node.server.checks > checks && node.engine->status().phase == Phase::Idle);
+        QCOMPARE(node.server.events.last(), "3/9/0");
+        QCOMPARE(node.flags(), "101 000");
+        QVERIFY(node.await(node.engine->check()) && node.reaches(State::NeedReboot));
+    }
+
+    void saysWhyItHasNotUpdated()
+    {
+        Node node;
+        node.server.holdReason = "The canary has not finished";
+        node.publish("2.0.0");
+        node.server.isDown = true;
+        node.start();
+        QVERIFY(node.reaches(State::ServerUnreachable));
+        node.server.isDown = false;
+        QVERIFY(node.reaches(State::Waiting));
+        QCOMPARE(node.row().reason, node.server.holdReason);
+
+        node.settings.values.isEngineStopped = true;
+        Q_EMIT node.settings.changed();
+        QCOMPARE(node.row().state, State::Stopped);
+        QVERIFY(!node.engine->startCheck() && !node.row().nextCheck.isValid());
+        node.settings.values = {.engineError = "SERVER is not a URL"};
+        Q_EMIT node.settings.changed();
+        VERIFY_REASON(node, "SERVER is not a URL");
+
+        node.server.holdReason.clear();
+        node.coordinator->reboot = {RebootStatus::Phase::Pending, "The window opens at 05:00"};
+        node.settings.values = {.group = "beta"};
+        Q_EMIT node.settings.changed();
+        QTRY_COMPARE(node.coordinator->staged, "2.0.0");
+        QVERIFY(node.reaches(State::NeedReboot));
+        QCOMPARE(node.server.last.track, "beta");
+        QCOMPARE(node.row().reason, "The window opens at 05:00");
+
+        node.boot = {};
+        node.start();
+        QCOMPARE(node.row().state, State::Packages);
+    }
+};
+
+QD_TEST_MAIN(TstUpdateEngine)
+#include "tst_update_engine.moc"
