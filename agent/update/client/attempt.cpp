@@ -140,6 +140,9 @@ Task<> UpdateEngine::attempt()
     m_status.lastCheck = QDateTime::fromMSecsSinceEpoch(m_setup.clock.wallUs() / 1000);
     m_ending.pollIntervalSeconds = response->pollIntervalSeconds;
     m_status.offeredVersion = response->heldVersion.left(64);
+    const bool isWithheld = m_ending.isOwnServer && !response->update;
+    m_status.withheldVersion = isWithheld ? m_status.stagedVersion() : QString();
+    setVersionToBoot(m_status.versionToBoot());
     if (response->update)
         co_return co_await handleOffer(*source, *response->update);
     setOutcome(
@@ -207,6 +210,10 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
     });
     if (!wanted) {
         setOutcome(Outcome::UpToDate, wanted.error().text());
+        // This may be a new grant, which would time out.
+        const omaha::Event installed = progressEvent(omaha::kEventUpdateComplete);
+        if (m_ending.isOwnServer && offer.version == m_status.stagedVersion())
+            co_await sendEvent(source, installed);
         co_return {};
     }
     const bool isRebooting = m_setup.coordinator.status().phase == RebootStatus::Phase::Rebooting;
@@ -228,35 +235,35 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
     const auto installed = co_await install(source, offer);
     const auto all = co_await inWorker(m_worker, &SystemDisk::allSlots, m_disk);
     apply(all);
+    m_status.failedVersion.clear();
     if (installed) {
         m_status.outcome = Outcome::UpToDate;
         m_status.outcomeReason.clear();
         m_status.offeredVersion.clear();
         setPhase(Phase::Checking); // shown as NEED_REBOOT, which must not wait for the server
-        co_await save();
-        co_return co_await sendReport(source);
+    } else {
+        noteFailure(installed.error());
     }
-    const Error error = installed.error().during(
-        QStringLiteral("Cannot install version ") + offer.version.left(64));
-    const qint64 errorCode = omahaErrorCode(error);
-    m_ending.hasInstallFailed = true;
-    m_ending.isUnfinished = error.code == code::unreachable;
-    const bool isBadFile = !m_ending.isUnfinished && error.code != code::notFound &&
-                           error.code != code::noSpace && error.code != code::io;
-    if (isBadFile && !m_ending.isOwnServer)
-        m_schedule.backOff(offer.version, m_setup.clock.monotonicMs());
-    m_status.outcome = Outcome::Failed;
-    m_status.outcomeReason = error.text().left(kMaxReasonLength);
-    m_status.record.report = {
-        omaha::kEventUpdateComplete, omaha::kResultError, errorCode, {}, m_status.outcomeReason};
-    ClusterEvent event;
-    event.severity = ClusterEvent::Severity::Error;
-    event.kind = QStringLiteral("update.failed");
-    event.message = m_status.outcomeReason;
-    announce(event);
-    setPhase(Phase::ReportingError);
     co_await save();
     co_return co_await sendReport(source);
+}
+
+void UpdateEngine::noteFailure(const Error &cause)
+{
+    const QString version = m_status.failedVersion = m_status.offeredVersion;
+    const QString text = m_status.failure = m_status.outcomeReason =
+        cause.during("Cannot install version " + version).text().left(kMaxReasonLength);
+    m_ending.hasInstallFailed = true;
+    m_ending.isUnfinished = cause.code == code::unreachable;
+    const bool isBadFile = !m_ending.isUnfinished && cause.code != code::notFound &&
+                           cause.code != code::noSpace && cause.code != code::io;
+    if (isBadFile && !m_ending.isOwnServer)
+        m_schedule.backOff(version, m_setup.clock.monotonicMs());
+    m_status.outcome = Outcome::Failed;
+    m_status.record.report = {
+        omaha::kEventUpdateComplete, omaha::kResultError, omahaErrorCode(cause), {}, text};
+    announce({.severity = ClusterEvent::Severity::Error, .kind = "update.failed", .message = text});
+    setPhase(Phase::ReportingError);
 }
 
 Task<> UpdateEngine::install(Source &source, omaha::Update offer)
@@ -310,8 +317,7 @@ Task<> UpdateEngine::clearSlot(Record::Target target)
         m_status.record.target = previous;
         co_return done;
     }
-    if (!std::exchange(m_announcedVersion, {}).isEmpty())
-        m_setup.coordinator.setStagedVersion({});
+    setVersionToBoot({});
     done = co_await inWorker(m_worker, &SystemDisk::invalidate, m_disk, number);
     co_await reload();
     co_return done;

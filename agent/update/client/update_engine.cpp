@@ -124,12 +124,16 @@ void UpdateEngine::apply(const Result<QList<Slot>> &all)
         m_trial = verifyTrialBoot().spawn(
             &m_tasks, [this](const Result<void> &) { m_setup.coordinator.setTrialBoot(false); });
     }
-    const QString staged = m_status.stagedVersion();
-    if (std::exchange(m_announcedVersion, staged) != staged)
-        m_setup.coordinator.setStagedVersion(staged);
+    setVersionToBoot(m_status.versionToBoot());
     if (!m_checkTimer.isActive())
         checkWithin(m_schedule.firstDelay(settings().server.isEmpty() || m_status.record.report));
     Q_EMIT changed();
+}
+
+void UpdateEngine::setVersionToBoot(const QString &version)
+{
+    if (std::exchange(m_announcedVersion, version) != version)
+        m_setup.coordinator.setStagedVersion(version);
 }
 
 Task<> UpdateEngine::reload()
@@ -225,6 +229,8 @@ void UpdateEngine::onSettingsChanged()
         cancelAttempt();
         if (isOtherSource)
             m_schedule = Schedule(m_random);
+        if (!now.server.isEmpty())
+            m_status.withheldVersion.clear();
         m_status.outcome = NodeUpdate::State::Idle;
         m_status.outcomeReason.clear();
         m_status.offeredVersion.clear();
@@ -358,6 +364,7 @@ Task<> UpdateEngine::reset(bool retry)
         record.rollbackReason.clear();
         m_schedule = Schedule(m_random);
         m_status.offeredVersion.clear();
+        m_status.failedVersion.clear();
         setOutcome(NodeUpdate::State::Idle, QStringLiteral("The update status was reset"));
     }
     // The check that follows delivers the report, and is not the timed one.

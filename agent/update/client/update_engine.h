@@ -63,6 +63,7 @@ private:
     // update_engine.cpp
     void load();
     void apply(const Result<QList<Slot>> &all);
+    void setVersionToBoot(const QString &version);
     Task<> reload();
     Task<> save();
     void announce(ClusterEvent event);
@@ -85,6 +86,7 @@ private:
     Task<> sendReport(Source &source);
     Task<omaha::Response> query(Source &source);
     Task<> handleOffer(Source &source, omaha::Update offer);
+    void noteFailure(const Error &cause);
     Task<> install(Source &source, omaha::Update offer);
     Task<> clearSlot(Record::Target target);
     Task<> copyImage(Source &source, Download &download, Slot slot);

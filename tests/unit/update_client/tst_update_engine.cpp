@@ -29,11 +29,12 @@ struct FakeServer : UpdateServer {
         last = request;
         checks += request.hasUpdateCheck;
         for (const omaha::Event &event : request.events) {
-            if (event.result != omaha::kResultSuccessReboot || !event.previousVersion.isEmpty())
-                events.append(QStringLiteral("%1/%2/%3")
-                                  .arg(event.type)
-                                  .arg(event.result)
-                                  .arg(event.errorCode));
+            const QString text =
+                QString::asprintf("%d/%d/%lld", event.type, event.result, event.errorCode);
+            const bool isRoutine = text == "3/2/0" ? event.previousVersion.isEmpty()
+                                                   : text == "3/1/0" && events.endsWith(text);
+            if (!isRoutine)
+                events.append(text);
         }
         omaha::Response response;
         response.checkStatus = holdReason.isEmpty() ? "ok" : "noupdate";
@@ -350,7 +351,7 @@ private Q_SLOTS:
             QVERIFY(node.engine->startCheck());
             QVERIFY(test::waitFor([&] { return node.coordinator->staged == "3.0.0"; }));
             QVERIFY(node.disk.verify(4, {node.keys.publicKey}));
-            QVERIFY(!node.world.kinds.contains("update.rolled-back"));
+            QVERIFY(!node.world.kinds.contains("update.rolledBack"));
             QVERIFY(!node.world.kinds.contains("update.failed"));
         }
     }
@@ -413,7 +414,7 @@ private Q_SLOTS:
         QVERIFY(node.await(node.engine->check()) && node.reaches(State::RolledBack));
         QCOMPARE(node.server.last.skippedVersions, QStringList{"2.0.0"});
         QCOMPARE(node.server.events.count("3/0/54"), 1);
-        QCOMPARE(node.world.kinds.count("update.rolled-back"), 1);
+        QCOMPARE(node.world.kinds.count("update.rolledBack"), 1);
         QCOMPARE(node.flags(), "101 200");
 
         QVERIFY(node.await(node.engine->reset(true)));
@@ -484,6 +485,21 @@ private Q_SLOTS:
         node.reboot();
         QCOMPARE(node.row().version, "3.0.0");
         QVERIFY(node.row().skippedVersions.isEmpty());
+    }
+
+    void doesNotRebootIntoAHaltedRollout()
+    {
+        Node node;
+        node.start();
+        QVERIFY(node.stages("2.0.0"));
+        node.server.holdReason = "The rollout is halted";
+        Q_EMIT node.server.offerChanged("stable");
+        QTRY_COMPARE(node.coordinator->staged, "");
+        QVERIFY(node.reaches(State::NeedReboot));
+        VERIFY_REASON(node, "halted");
+        node.server.holdReason.clear();
+        Q_EMIT node.server.offerChanged("stable");
+        QTRY_COMPARE(node.coordinator->staged, "2.0.0");
     }
 
     void resetDiscardsAStagedUpdate()

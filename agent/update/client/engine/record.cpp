@@ -32,7 +32,7 @@ ClusterEvent noteRollback(Record &record, const QString &left, const QString &ca
     record.report = {
         omaha::kEventUpdateComplete, omaha::kResultError, omaha::kErrorRolledBack, left, reason};
     record.target = {};
-    return updateEvent(ClusterEvent::Severity::Error, "update.rolled-back", reason);
+    return updateEvent(ClusterEvent::Severity::Error, "update.rolledBack", reason);
 }
 
 /// The running slot is successful, and its version is not the one that last was.

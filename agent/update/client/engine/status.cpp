@@ -37,11 +37,16 @@ Summary summarizeRest(const Status &status, const Settings &settings)
                                                        : State::Failed;
         return {state, sentences({allowed.error().text(), record.rollbackReason})};
     }
+    if (status.outcome == State::Waiting && status.offeredVersion == status.failedVersion) {
+        const bool isQuoted = summary.reason.contains(status.failure);
+        summary.state = State::Failed;
+        summary.reason = sentences({isQuoted ? QString() : status.failure, summary.reason});
+    }
     if (!record.rollbackReason.isEmpty()) {
         const bool hasNews = status.outcome != State::UpToDate;
         return {
             State::RolledBack,
-            sentences({record.rollbackReason, hasNews ? status.outcomeReason : QString()}),
+            sentences({record.rollbackReason, hasNews ? summary.reason : QString()}),
             record.rolledBackVersion};
     }
     if (status.phase == Phase::Checking && status.outcome == State::Idle)
@@ -75,6 +80,10 @@ Summary summarize(const Status &status, const Settings &settings, const RebootSt
     }
     if (next.isEmpty() && reboot.phase == RebootStatus::Phase::None)
         return summarizeRest(status, settings);
+    if (next != status.versionToBoot() && reboot.phase == RebootStatus::Phase::None) {
+        const QString reason = QStringLiteral("No automatic reboot: the version is not offered now");
+        return {State::NeedReboot, sentences({reason, status.outcomeReason}), next};
+    }
     const QString waiting =
         reboot.reason.isEmpty() ? QStringLiteral("Waiting for a reboot") : reboot.reason;
     const bool hasFailed = status.outcome == State::Failed;
