@@ -14,9 +14,7 @@ namespace {
 
 constexpr int kStallTimeoutMs = 60'000;
 constexpr int kPieceWaitMs = 500;
-/// Failures in a row. A node that has the file may be rebooting, so the own server gets 90 s.
-constexpr int kMaxOwnFailures = 10;
-constexpr int kMaxHttpFailures = 5;
+constexpr int kMaxTransferFailures = 5; ///< in a row
 
 class OwnSource final : public Source {
 public:
@@ -206,14 +204,14 @@ Download::Download(Source &source, omaha::Update offer, const SettingsSource &se
 Task<QByteArray> Download::read(qint64 offset, qint64 size)
 {
     using std::chrono::milliseconds;
-    const int limit = m_settings.current().server.isEmpty() ? kMaxOwnFailures : kMaxHttpFailures;
     for (int failures = 0;;) {
         const qint64 rate = m_settings.current().rateLimit;
         const qint64 quantum = std::clamp<qint64>(rate / 4, 1, kMaxPieceBytes);
         const qint64 wanted = std::min(size, rate > 0 ? quantum : kMaxPieceBytes);
         const QDeadlineTimer started = QDeadlineTimer::current(Qt::PreciseTimer);
         const auto piece = co_await m_source.read(m_offer, offset, wanted);
-        if (!piece && (piece.error().code != code::unreachable || ++failures >= limit))
+        if (!piece &&
+            (piece.error().code != code::unreachable || ++failures >= kMaxTransferFailures))
             co_return fail(piece.error().during(QStringLiteral("Download failed")));
 
         qint64 pauseMs = doubled(125, failures, 30'000);

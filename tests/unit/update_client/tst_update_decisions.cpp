@@ -50,7 +50,8 @@ private Q_SLOTS:
             QVERIFY(isNear(schedule.nextDelay({.isOverloaded = true}, 0), hours * kHour, 300'000));
         QVERIFY(isNear(schedule.nextDelay({}, 0), kHour, 5 * kMinute));
         QVERIFY(isNear(schedule.nextDelay({.pollIntervalSeconds = 120}, 0), 2 * kMinute, 10'000));
-        QVERIFY(isNear(schedule.nextDelay({.pollIntervalSeconds = INT_MAX}, 0), 4 * kHour, 300'000));
+        QVERIFY(
+            isNear(schedule.nextDelay({.pollIntervalSeconds = INT_MAX}, 0), 4 * kHour, 300'000));
     }
 
     void backsOffFromABadFile()
@@ -103,9 +104,8 @@ private Q_SLOTS:
             "target": {"version": "4.0.0", "headerSha256": "ab", "syncedBytes": 7, "staged": true,
                        "healthError": "h"},
             "report": {"result": 0, "errorCode": 54, "previousVersion": "3.0.0", "message": "m"}})";
-        const Record expected{
-            "1.0.0", "2.0.0", {"4.0.0", "ab", 7, true, "h"},       {"3.0.0"},
-            "3.0.0", "r",     omaha::Event{3, 0, 54, "3.0.0", "m"}};
+        const Record expected{"1.0.0", "2.0.0", {"4.0.0", "ab", 7, true, "h"},       {"3.0.0"},
+                              "3.0.0", "r",     omaha::Event{3, 0, 54, "3.0.0", "m"}};
         QVERIFY(parseRecord(json).value_or(Record()) == expected);
         QCOMPARE(parseRecord(R"({"version": 2})").error().code, code::unsupported);
 

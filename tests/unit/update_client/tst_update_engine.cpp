@@ -111,8 +111,8 @@ struct Node {
             key.write(keys.publicKey);
     }
 
-    void publish(
-        const QString &version, const QString &board = kLocalBoard, qint64 size = kImageBytes)
+    void
+    publish(const QString &version, const QString &board = kLocalBoard, qint64 size = kImageBytes)
     {
         QByteArray image(size, 0);
         SeededRandom random(qHash(version, 0));

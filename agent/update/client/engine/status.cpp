@@ -81,7 +81,8 @@ Summary summarize(const Status &status, const Settings &settings, const RebootSt
     if (next.isEmpty() && reboot.phase == RebootStatus::Phase::None)
         return summarizeRest(status, settings);
     if (next != status.versionToBoot() && reboot.phase == RebootStatus::Phase::None) {
-        const QString reason = QStringLiteral("No automatic reboot: the version is not offered now");
+        const QString reason =
+            QStringLiteral("No automatic reboot: the version is not offered now");
         return {State::NeedReboot, sentences({reason, status.outcomeReason}), next};
     }
     const QString waiting =

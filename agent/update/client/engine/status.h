@@ -26,7 +26,7 @@ struct Status {
     QString failedVersion; ///< whose installation failed last
     QString failure;
     QString withheldVersion; ///< staged, but the own server no longer offers it
-    QString offeredVersion; ///< being installed, or held back by the policy
+    QString offeredVersion;  ///< being installed, or held back by the policy
     qint64 doneBytes = 0;
     qint64 totalBytes = 0;
     QDateTime lastCheck;
