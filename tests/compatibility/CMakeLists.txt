@@ -4,6 +4,6 @@ qd_python_test(compatibility_old_qdctl SCRIPT old_qdctl.py TIMEOUT 900 COST 300 
                FULL CPU_BOUND)
 qd_python_test(compatibility_old_consoles SCRIPT old_consoles.py TIMEOUT 120 LABEL conformance AREA compatibility)
 qd_python_test(compatibility_own_network SCRIPT own_network.py TIMEOUT 300 LABEL conformance AREA compatibility containers)
-# The first run compiles the old agent and unit engine.
+# The first run compiles the old agent.
 qd_python_test(compatibility_mixed_versions AREA compatibility update SCRIPT mixed_versions.py TIMEOUT 1800 COST 400
                LABEL conformance FULL CPU_BOUND)

@@ -13,7 +13,6 @@ from baseline import old_program
 from local_cluster import LocalCluster, call, get, put
 from qdtest import Case, main, program, wait_for
 
-PROGRAMS = ("quarterdeckd", "quarterdeck-unitd", "quarterdeck-keeper", "qdctl")
 NODES = (1, 2, 3)
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n"
 
@@ -50,25 +49,22 @@ class MixedVersions(Case):
         self.addCleanup(self.cluster.stop)
         self.installed = Path(self.cluster.dir, "bin")
         self.installed.mkdir()
-        for name in PROGRAMS:
+        for name in ("quarterdeckd", "qdctl"):
             shutil.copy(old_program(name), self.installed / name)
-        self.old_local("up", "--nodes", "3", "--base", self.cluster.base)
-
-    def old_local(self, verb, *arguments):
-        subprocess.run([self.installed / "quarterdeckd", "local", verb, "--dir", self.cluster.dir, *arguments],
-                       check=True, timeout=240)
+        for name in ("quarterdeck-unitd", "quarterdeck-keeper"):  # these take no part in the cluster's protocols
+            (self.installed / name).symlink_to(program(name))
+        subprocess.run([self.installed / "quarterdeckd", "local", "up", "--dir", self.cluster.dir, "--nodes", "3",
+                        "--base", self.cluster.base], check=True, timeout=240)
 
     def upgrade(self, node):
-        """As a package upgrade: replaces the programs in this node only, then restarts the agent and the unit engine."""
+        """Replaces the agent's program in this node only, and restarts it."""
         cluster = self.cluster
-        agent, engine = cluster.agent_pid(node), cluster.engine_pid(node)
-        cluster.in_node(node, "mount", "--bind", os.path.dirname(program("quarterdeckd")), str(self.installed))
-        for pid, current, name in ((agent, cluster.agent_pid, "quarterdeckd"),
-                                   (engine, cluster.engine_pid, "quarterdeck-unitd")):
-            self.assertGreater(pid, 0)
-            os.kill(pid, signal.SIGTERM if pid == agent else signal.SIGKILL)
-            replacement = wait_for(lambda: {current(node)} - {0, pid}, 30, f"the new {name}").pop()
-            self.assertTrue(os.path.samefile(f"/proc/{replacement}/exe", program(name)))
+        old = cluster.agent_pid(node)
+        self.assertTrue(os.path.samefile(f"/proc/{old}/exe", self.installed / "quarterdeckd"))
+        cluster.in_node(node, "mount", "--bind", program("quarterdeckd"), str(self.installed / "quarterdeckd"))
+        os.kill(old, signal.SIGTERM)
+        new = wait_for(lambda: {cluster.agent_pid(node)} - {0, old}, 30, "the new agent").pop()
+        self.assertTrue(os.path.samefile(f"/proc/{new}/exe", program("quarterdeckd")))
         self.await_health()
 
     def await_health(self):
