@@ -171,6 +171,12 @@ Result<void> Run::unit(const UnitChange &unit)
         done = m_engine.enable(unit.name, unit.runtime);
         m_written = true;
     }
+    if (!done && done.error().code == code::unsupported) {
+        m_say(
+            QStringLiteral("warning: %1 is generated and cannot be enabled; use \"command: start\"")
+                .arg(unit.name));
+        return {};
+    }
     return done;
 }
 
@@ -191,9 +197,12 @@ Result<void> Run::finish(const QList<UnitCommand> &commands)
         if (const auto good = m_engine.reload(); !good)
             return good;
     }
-    for (const UnitCommand &each : commands) {
-        if (const auto good = command(each); !good)
+    for (qsizetype i = 0; i < commands.size(); ++i) {
+        if (const auto good = command(commands[i]); !good) {
+            for (const UnitCommand &skipped : commands.mid(i + 1))
+                m_say(QStringLiteral("Skipping \"%1\" on \"%2\"").arg(skipped.verb, skipped.unit));
             return good;
+        }
     }
     return {};
 }

@@ -12,6 +12,7 @@ class UnitEngine {
 public:
     virtual ~UnitEngine() = default;
     virtual Result<void> reload() = 0;
+    /// code::unsupported: the unit comes from a generator, which decides whether it is enabled.
     virtual Result<void> enable(const QString &unit, bool runtime) = 0;
     virtual Result<void> mask(const QString &unit, bool runtime) = 0;
     virtual Result<void> unmask(const QString &unit, bool runtime) = 0;

@@ -15,7 +15,10 @@ constexpr int kCallTimeoutMs = 25'000; ///< the D-Bus default
 
 tl::unexpected<Error> callFailed(const QString &method, const Error &error)
 {
-    return fail(code::io, QStringLiteral("%1: %2").arg(method, error.message));
+    const bool isGenerated = systemd::errorName(error).endsWith(u".UnitGenerated");
+    return fail(
+        isGenerated ? code::unsupported : code::io,
+        QStringLiteral("%1: %2").arg(method, error.message));
 }
 
 /// Empty for the system bus.

@@ -95,11 +95,11 @@ Result<void> applyPlan(const Plan &plan, const QString &root, const QString &key
         !plan.hostName.isEmpty() || !plan.users.isEmpty() || !plan.sshKeys.isEmpty() ||
         !plan.script.isEmpty() ||
         std::ranges::count(plan.files, kUpdateConfPath, &FileWrite::path) > 0;
-    if (changesSystem && sharesHostFiles())
+    if (changesSystem && nodeRoot() != NodeRoot::Own)
         return fail(
             code::unsupported,
-            QStringLiteral("this node shares the host's files; hostname, users, SSH keys, update "
-                           "settings and scripts need a cluster with --network own"));
+            QStringLiteral("this local node shares files with the host; hostname, users, SSH keys, "
+                           "update settings and scripts need a node that booted with user data"));
     EngineBus engine;
     return apply(plan, root, engine, say, keySet);
 }

@@ -8,6 +8,15 @@
 
 namespace qd::cloudconfig {
 
+namespace {
+
+bool isLocalNodeRoot(const QString &root)
+{
+    return readFileBytes(root + "/run/systemd/container", kMaxConfigFileBytes) == "quarterdeck\n";
+}
+
+} // namespace
+
 Result<NodeFacts> readNodeFacts(const QString &root)
 {
     const auto read = [&root](const QString &path) {
@@ -25,13 +34,16 @@ Result<NodeFacts> readNodeFacts(const QString &root)
         facts.updateConf = read(QStringLiteral("/usr/share/coreos/update.conf"));
     if (!facts.updateConf && facts.updateConf.error().code == code::notFound)
         facts.updateConf = QByteArray();
-    facts.isLocalNode = read(QStringLiteral("/run/systemd/container")) == "quarterdeck\n";
+    facts.isLocalNode = isLocalNodeRoot(root);
     return facts;
 }
 
-bool sharesHostFiles()
+NodeRoot nodeRoot()
 {
-    return QFileInfo::exists(QStringLiteral("/run/quarterdeck/shared-host"));
+    if (QFileInfo::exists(QStringLiteral("/run/quarterdeck/shared-host")))
+        return NodeRoot::SharedHost;
+    const bool isOwn = !isLocalNodeRoot({}) || QFileInfo::exists("/run/quarterdeck/own-root");
+    return isOwn ? NodeRoot::Own : NodeRoot::PartlyOwn;
 }
 
 } // namespace qd::cloudconfig

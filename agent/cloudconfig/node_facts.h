@@ -11,7 +11,13 @@ inline const QString kUserDataPath = QStringLiteral("/var/lib/coreos-install/use
 /// Reads the files below `root` that a plan depends on. The addresses are /etc/environment's.
 Result<NodeFacts> readNodeFacts(const QString &root);
 
-/// Whether this is a node of a local cluster whose /etc and /var/lib are those of the host.
-bool sharesHostFiles();
+/// Which files a node has to itself. The node host of a local cluster marks this in
+/// /run/quarterdeck.
+enum class NodeRoot {
+    Own,        ///< a machine, or a local node that booted with user data
+    PartlyOwn,  ///< /var/lib is the node's, but home directories and others are the host's
+    SharedHost, ///< /etc and /var/lib are the host's
+};
+NodeRoot nodeRoot();
 
 } // namespace qd::cloudconfig

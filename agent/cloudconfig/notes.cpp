@@ -40,6 +40,14 @@ bool matchesWhole(const char *pattern, const QString &text)
         .hasMatch();
 }
 
+/// Whether these endpoints mean the node's own store, which the agent uses anyway.
+bool isOwnStore(const QByteArray &endpoints)
+{
+    return matchesWhole(
+        R"(((https?://)?(localhost|127\.0\.0\.1):(2379|4001)/?,? *)+)",
+        QString::fromUtf8(endpoints));
+}
+
 void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &out)
 {
     for (const char *const name : {"etcd", "etcd2", "fleet", "flannel", "locksmith"}) {
@@ -56,9 +64,10 @@ void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &o
         }
         for (const Field &field : serviceSchema(sectionName).fields) {
             const YamlNode *const value = section->find(field.key);
+            if (value == nullptr || value->text.isEmpty() || isOwnStore(value->text))
+                continue;
             for (const IneffectiveKeys &rule : kIneffectiveKeys) {
-                if (value != nullptr && matchesWhole(rule.section, sectionName) &&
-                    matchesWhole(rule.keys, field.key))
+                if (matchesWhole(rule.section, sectionName) && matchesWhole(rule.keys, field.key))
                     warnAt(
                         out, *value,
                         QStringLiteral("\"%1.%2\" is not supported: %3")
@@ -74,6 +83,24 @@ void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &o
     }
 }
 
+void noteAbsentUnits(const YamlNode *units, QList<Finding> &out)
+{
+    static const QRegularExpression absent(QStringLiteral(
+        R"(^(fleet\.socket|sshd\.socket|(etcd-member|flannel|flannel-docker-opts|rkt-[a-z]+)\.service)$)"));
+    if (units == nullptr)
+        return;
+    for (const YamlNode &unit : units->items) {
+        const YamlNode *const name = child(&unit, "name");
+        if (name != nullptr && child(&unit, "content") == nullptr &&
+            child(&unit, "mask") == nullptr &&
+            absent.match(QString::fromUtf8(name->text)).hasMatch())
+            warnAt(
+                out, unit,
+                QStringLiteral("%1 is a unit of CoreOS that Quarterdeck does not have")
+                    .arg(QString::fromUtf8(name->text)));
+    }
+}
+
 /// A key from above the map's own line was merged in with "<<", and may be overridden.
 void noteDuplicateKeys(const YamlNode &node, QList<Finding> &out)
 {
@@ -84,8 +111,7 @@ void noteDuplicateKeys(const YamlNode &node, QList<Finding> &out)
             warnAt(
                 out, value,
                 QStringLiteral("duplicate key \"%1\" replaces the one in line %2")
-                    .arg(node.keys[i])
-                    .arg(earlier));
+                    .arg(node.keys[i], QString::number(earlier)));
         lines.insert(node.keys[i], value.line);
     }
     for (const YamlNode &item : node.items)
@@ -100,6 +126,7 @@ QList<Finding> ineffectiveParts(const YamlNode &root, bool isLocalNode)
     noteDuplicateKeys(root, out);
     const YamlNode *const coreos = child(&root, "coreos");
     noteServiceKeys(coreos, isLocalNode, out);
+    noteAbsentUnits(child(coreos, "units"), out);
     const YamlNode *const oem = child(coreos, "oem");
     const YamlNode *const id = child(oem, "id");
     if (oem != nullptr && !oem->items.empty() && (id == nullptr || id->text.isEmpty()))

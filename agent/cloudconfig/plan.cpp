@@ -226,7 +226,7 @@ void Planner::addKeys(const QString &user, const YamlNode *list)
 void Planner::addKey(const QString &user, const QByteArray &text, int line)
 {
     static const QRegularExpression publicKey(
-        QStringLiteral(R"((^|\s)(ssh|ecdsa|sk)-\S{1,60}\s+AAAA\S)"));
+        QStringLiteral(R"(^(?!ssh-\S+\s+ssh-)(.*\s)?(ssh|ecdsa|sk)-\S{1,60}\s+AAAA\S)"));
     bool hasOtherLines = false;
     for (const QByteArray &each : text.split('\n')) {
         const QByteArray key = each.trimmed();

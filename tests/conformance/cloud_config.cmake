@@ -1,2 +1,3 @@
 # What a node's user-data does.
 qd_python_test(conformance_cloud_config SCRIPT cloud_config.py TIMEOUT 180 LABEL conformance AREA cloudconfig)
+qd_python_test(conformance_user_data AREA cloudconfig SCRIPT user_data.py TIMEOUT 240 LABEL conformance)

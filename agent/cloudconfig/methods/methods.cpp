@@ -114,7 +114,7 @@ private:
         if (QDir::cleanPath(m_runDirectory) != u"/run/quarterdeck")
             return fail(
                 code::unsupported, refusal.arg("its agent is not the machine's own service"));
-        if (sharesHostFiles())
+        if (nodeRoot() == NodeRoot::SharedHost)
             return fail(
                 code::unsupported,
                 refusal.arg("it shares the host's files. Start the cluster with --network own"));
@@ -143,6 +143,12 @@ private:
     {
         if (const auto own = checkOwnRoot(); !own)
             co_return fail(own.error());
+        if (change.apply && nodeRoot() != NodeRoot::Own)
+            co_return fail(
+                code::unsupported,
+                QStringLiteral("%1 booted without user data, so it cannot apply any now. Set it "
+                               "without applying, then reboot the node")
+                    .arg(m_nodes.selfName()));
         auto work = inWorker(m_worker, validateAndStore, change.text.toUtf8(), m_nodes.selfName());
         auto done = co_await work;
         if (!done)

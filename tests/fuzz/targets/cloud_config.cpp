@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/cloudconfig/plan.h"
-#include "agent/cloudconfig/validate.h"
+#include "agent/cloudconfig/accounts.h"
+#include "agent/cloudconfig/preview.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -8,8 +8,22 @@ namespace {
 
 using namespace cloudconfig;
 
+/// The same bytes as a platform's metadata and as authorized_keys. Gives a complaint, if any.
+QString readOtherInputs(const QByteArray &input)
+{
+    (void)parseKeyListing(input);
+    (void)cloudConfigUrlIn(input);
+    (void)preview(input, {});
+    if (parseConfigDriveMetadata(input).value_or(Metadata()).hostName.contains(u'\n'))
+        return QStringLiteral("a host name has two lines");
+    const bool hasKey = withKeySet(input, "a", {"key"}).split('\n').contains("key");
+    return hasKey ? QString() : QStringLiteral("a key was not added");
+}
+
 Finding readCloudConfig(const QByteArray &input)
 {
+    if (const QString complaint = readOtherInputs(input); !complaint.isEmpty())
+        return {complaint, {}};
     const auto text = userDataText(input);
     if (!text)
         return {{}, text.error().code.toLatin1()};
@@ -31,8 +45,14 @@ Finding readCloudConfig(const QByteArray &input)
         if (!file.path.startsWith(u'/'))
             return {QStringLiteral("a file goes to \"%1\"").arg(file.path), {}};
     }
+    for (const UserChange &user : plan->users) {
+        const QString entry = user.name + user.gecos + user.home + user.shell + user.passwordHash;
+        if (entry.contains(u':') || entry.contains(u'\n') || user.name.startsWith(u'-'))
+            return {QStringLiteral("the user \"%1\" would corrupt /etc/passwd").arg(user.name), {}};
+    }
     way += QByteArray::number(plan->files.size()) + '/' + QByteArray::number(plan->units.size());
-    return {{}, way + (plan->remarks.isEmpty() ? "" : plan->remarks.first().left(30).toUtf8())};
+    return {
+        {}, way + (plan->findings.isEmpty() ? "" : plan->findings[0].message.left(30).toUtf8())};
 }
 
 QByteArrayList documents()
@@ -50,6 +70,8 @@ QByteArrayList documents()
         "    groups: [sudo, docker]\n    no-create-home: true\nmanage_etc_hosts: localhost\n",
         "\xef\xbb\xbf#cloud-config\r\na: &a {b: !!str null}\r\nc: &c {<<: [*a], f: &a 1, d: !!int "
         "'1'}\r\ne: *a\r\n",
+        "{\"hostname\": \"a.b\", \"public_keys\": {\"k\": \"ssh-rsa AAAAB\"}}",
+        "0=a\n1=b\n# BEGIN a\nkey\n# END a\n cloud-config-url=x",
         "#!/bin/sh\ntrue\n",
         "{\"ignition\": {\"version\": \"2.0.0\"}}",
         ""};
