@@ -367,17 +367,6 @@ eventsBetween(const Ledger &before, const Ledger &after, const QString &group, O
     };
     if (before.startedMs == 0 && after.startedMs != 0)
         add(Severity::Info, "rollout.started", rollout + " has started");
-    for (const Grant &failure : after.failures) {
-        if (origin != Origin::Member || failure.status != status::rolledBack)
-            continue;
-        const Grant *earlier = grantOf(before.failures, failure.machineId);
-        if (earlier && earlier->timeMs == failure.timeMs)
-            continue;
-        add(Severity::Warning, "update.rolledBack",
-            failure.name + " rolled back from " + after.version +
-                (failure.message.isEmpty() ? QString() : ": " + failure.message));
-        events.last().subject = events.last().node = failure.name;
-    }
     if (before.haltReason.isEmpty() && !after.haltReason.isEmpty())
         add(Severity::Error, "rollout.halted", rollout + " is halted: " + after.haltReason);
     if (!before.isComplete && after.isComplete)
