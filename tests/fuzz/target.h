@@ -29,6 +29,7 @@ std::vector<Target> targets();
 
 Target walTarget();
 Target releaseHeaderTarget();
+Target omahaTarget();
 Target sshFilesTarget();
 Target imageNameTarget();
 Target imageDocumentTarget();
