@@ -116,7 +116,7 @@ private:
             machine.version = words.value(2, m_offered[name]);
         if (verb == "boot" || verb == "fallback")
             machine.bootId += 'x';
-        if (verb == "rollback") {
+        if (verb == "rollback" || verb == "defer") {
             machine.version = "1.0.0";
             machine.skippedVersions = QStringList{m_offered[name]};
         }

@@ -85,6 +85,8 @@ std::optional<Grant>
 reportedFailure(const Ledger &ledger, const omaha::Request &request, bool isCrau)
 {
     for (const omaha::Event &event : request.events) {
+        if (event.result == omaha::kResultDeferred)
+            return std::nullopt;
         if (event.type != omaha::kEventUpdateComplete || event.result != omaha::kResultError)
             continue;
         if (event.errorCode != omaha::kErrorRolledBack) {
