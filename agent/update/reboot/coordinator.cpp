@@ -75,7 +75,7 @@ void RebootProcedure::setStagedVersion(const QString &version)
 {
     const QString before = std::exchange(m_staged, version);
     if (!before.isEmpty() && before != version && before == m_files.cancelledVersion())
-        m_files.cancel({}); // it needs a reboot if it is staged again
+        m_files.forgetCancelledVersion(); // it needs a reboot if it is staged again
     wake();
 }
 

@@ -90,6 +90,14 @@ QString RunFiles::cancelledVersion() const
     return QString::fromUtf8(readFileBytes(m_cancelFile, kMaxConfigFileBytes).value_or(""));
 }
 
+void RunFiles::forgetCancelledVersion()
+{
+    if (isRebootRequired())
+        QFile::remove(m_cancelFile);
+    else
+        cancel({});
+}
+
 void RunFiles::publishState(const QString &strategy, const QString &state)
 {
     const QByteArray text =

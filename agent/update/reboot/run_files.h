@@ -26,6 +26,7 @@ public:
     /// Until the next boot, or until reboot-required is touched or another version is staged.
     void cancel(const QString &stagedVersion);
     QString cancelledVersion() const;
+    void forgetCancelledVersion();
 
     /// Writes update-engine/coordinator.conf.
     void publishState(const QString &strategy, const QString &state);
