@@ -116,6 +116,9 @@ class Install(Case):
         self.first.run("getent", "passwd", "etcd")
         self.first.run("etcd2", "--version")
         self.first.run("coreos-cloudinit", "--version")
+        for command in (["update_engine_client"], ["locksmithctl"], ["quarterdeck-update", "cgpt"]):
+            self.first.run(*command, "--help")
+        self.assertNotIn("cgpt", self.first.run("dpkg-query", "--listfiles", "quarterdeck-agent"))
 
     def test_2_one_node_runs_a_unit(self):
         node = self.first

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Builds the node image and the signed release of the same system, and prints their paths in that order."""
+import argparse
+import os
+import platform
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+import base
+import disk
+import system
+from base import BuildError
+
+SOURCE = base.HERE.parent
+DEFAULT_KEY = SOURCE / ".qd/image/signing-key.pem"
+CACHE = SOURCE / "build/image/cache"
+# Shown with the release, from the base's package list.
+COMPONENTS = {"linux-image-amd64": "kernel", "systemd": "systemd", "docker.io": "docker", "runc": "runc"}
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./qd image", description=__doc__)
+    parser.add_argument("--build-dir", type=Path, default=SOURCE / "build/dev", help=argparse.SUPPRESS)
+    parser.add_argument("--version", metavar="V", help="MAJOR.MINOR.PATCH (default: that of the programs)")
+    parser.add_argument("--broken", nargs="?", const="init", choices=system.FAULTS,
+                        help="make a release that fails to boot in this way (default: init)")
+    parser.add_argument("--key", type=Path, metavar="PEM",
+                        help="the private Ed25519 key (default: .qd/image/signing-key.pem, created on first use)")
+    parser.add_argument("--out", type=Path, metavar="DIR", default=SOURCE / "build/image",
+                        help="the output directory (default: build/image)")
+    parser.add_argument("--release-only", action="store_true", help="do not build the disk image")
+    parser.add_argument("--base-only", action="store_true", help="only download and cache Debian's packages")
+    options = parser.parse_args()
+    if options.version is not None and not re.fullmatch(r"(0|[1-9][0-9]{0,8})(\.(0|[1-9][0-9]{0,8})){2}",
+                                                        options.version):
+        parser.error(f'invalid version "{options.version}"; expected MAJOR.MINOR.PATCH, such as 1.2.0')
+    if options.key and not options.key.is_file():
+        parser.error(f"the key {options.key} does not exist")
+    return options
+
+
+def default_key(tool: Path) -> Path:
+    if not DEFAULT_KEY.exists():
+        DEFAULT_KEY.parent.mkdir(parents=True, exist_ok=True)
+        subprocess.run([tool, "release", "keygen", DEFAULT_KEY, DEFAULT_KEY.with_suffix(".pub.pem")], stdout=sys.stderr,
+                       check=True)
+        print(f"Created {DEFAULT_KEY}. Keep it: the nodes accept only releases that it signs.", file=sys.stderr)
+    return DEFAULT_KEY
+
+
+def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> list[Path]:
+    settings = (options.build_dir / "CMakeCache.txt").read_text()
+    version = options.version or re.findall(r"^CMAKE_PROJECT_VERSION:\w+=(.*)", settings, re.MULTILINE)[0]
+    for component in ("agent", "cli"):
+        subprocess.run(["cmake", "--install", options.build_dir, "--prefix", "/usr", "--component", component,
+                        "--strip"], env={**os.environ, "DESTDIR": str(scratch)}, stdout=subprocess.DEVNULL, check=True)
+    usr = scratch / "usr"
+    tool = usr / "bin/quarterdeck-update"
+    key = options.key or default_key(tool)
+    public_key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", key])
+    system.add_own_files(debian, usr, version, public_key, scratch)
+    if options.broken:
+        name, content = system.FAULTS[options.broken]
+        system.write(usr / name, content.encode(), 0o755 if content.startswith("#!") else 0o644)
+    squashfs = scratch / "usr.squashfs"
+    system.make_squashfs(debian, usr, squashfs)
+    if options.broken == "mount":
+        with squashfs.open("r+b") as file:
+            file.write(bytes(disk.SECTOR_BYTES))
+
+    packages = dict(line.split() for line in debian.read("usr/share/debian-packages.txt").decode().splitlines())
+    details = [word for package, name in COMPONENTS.items() for word in ("--component", f"{name} {packages[package]}")]
+    if options.broken:
+        details += ["--notes", f"Broken on purpose: {options.broken}"]
+    release = scratch / "usr.release"
+    subprocess.run([tool, "release", "pack", "--version", version, "--board", system.BOARD, "--key", key, *details,
+                    squashfs, release], stdout=subprocess.DEVNULL, check=True)
+    files = [release] if options.release_only else [disk.make_disk(debian, release, tool, scratch), release]
+    return [file.rename(scratch.parent / f"{system.BOARD}-{version}{file.suffix}") for file in files]
+
+
+def main() -> int:
+    options = parse_arguments()
+    os.umask(0o022)
+    os.environ["PATH"] += ":/usr/sbin"
+    try:
+        if platform.machine() != "x86_64":
+            raise BuildError("The image can be built only on x86-64.")
+        archive = base.archive(CACHE)
+        if not options.base_only:
+            options.out.mkdir(parents=True, exist_ok=True)
+            with tarfile.open(archive) as debian, tempfile.TemporaryDirectory(dir=options.out.resolve()) as scratch:
+                print(*build(options, system.Base(debian), Path(scratch)), sep="\n")
+    except (BuildError, OSError, subprocess.CalledProcessError) as error:
+        print(f"Cannot build the image: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

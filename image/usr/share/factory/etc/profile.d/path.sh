@@ -1,0 +1,1 @@
+PATH=$PATH:/usr/sbin:/opt/bin

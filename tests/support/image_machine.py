@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A virtual machine that boots a disk of the node image, in QEMU with software emulation.
+
+The guest can reach nothing. Its SSH and control ports are forwarded from loopback.
+"""
+import subprocess
+import time
+
+from qdtest import on_test_net, program, wait_for
+
+ADDRESS = on_test_net("127.0.0.91")
+SSH_PORT = 2222
+CONTROL_PORT = 7443
+BOOT_SECONDS = 180
+OEM_OFFSET = 4464640 * 512
+# With random addresses, QEMU translates the same libraries again for each process.
+KERNEL_PARAMETERS = "norandmaps mitigations=off"
+UEFI_FIRMWARE = "/usr/share/ovmf/OVMF.fd"
+
+
+class ImageMachine:
+    def __init__(self, disk, key):
+        self.disk = disk
+        self.key = key
+        self.console = disk.with_suffix(".console")
+        self.process = None
+        self.started = 0
+        grub = disk.with_suffix(".grub")
+        grub.write_text(f'set linux_append="{KERNEL_PARAMETERS}"\n')
+        subprocess.run(["debugfs", "-w", "-R", f"write {grub} grub.cfg", f"{disk}?offset={OEM_OFFSET}"],
+                       capture_output=True, check=True)
+
+    def start(self, *options, drives=()):
+        forwards = f"hostfwd=tcp:{ADDRESS}:{SSH_PORT}-:22,hostfwd=tcp:{ADDRESS}:{CONTROL_PORT}-:{CONTROL_PORT}"
+        self.console.write_text("")
+        self.started = time.monotonic()
+        self.process = subprocess.Popen(
+            ["qemu-system-x86_64", "-machine", "q35,accel=tcg", "-smp", "1", "-m", "1024", "-nodefaults", "-display",
+             "none", "-serial", f"file:{self.console}", "-device", "virtio-rng-pci",
+             "-nic", f"user,model=virtio-net-pci,restrict=on,{forwards}", *options,
+             *(word for file in (self.disk, *drives)
+               for word in ("-drive", f"file={file},format=raw,if=virtio,cache=unsafe"))], stdin=subprocess.DEVNULL)
+
+    def cut_power(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+    def console_text(self):
+        return self.console.read_text(errors="replace")
+
+    def told(self):
+        """For the report of a failed test."""
+        journal = self.ssh("journalctl --boot --lines 60 --no-pager").stdout
+        return f"Console:\n{self.console_text()[-4000:]}\nJournal:\n{journal}"
+
+    def ssh(self, script, stdin=subprocess.DEVNULL):
+        settings = ["StrictHostKeyChecking=accept-new", f"UserKnownHostsFile={self.disk}.hosts", "BatchMode=yes",
+                    "IdentitiesOnly=yes", "ConnectTimeout=60", "ServerAliveInterval=20", "LogLevel=ERROR",
+                    "KexAlgorithms=curve25519-sha256", "ControlMaster=auto", f"ControlPath={self.disk}.ssh",
+                    "ControlPersist=60"]
+        return subprocess.run(["ssh", "-F", "none", "-i", self.key, "-p", str(SSH_PORT),
+                               *(f"-o{setting}" for setting in settings), f"core@{ADDRESS}", script],
+                              stdin=stdin, capture_output=True, text=True, timeout=900, check=False)
+
+    def run(self, script, **options):
+        result = self.ssh(script, **options)
+        assert result.returncode == 0, f"{script}: status {result.returncode}: {result.stdout}{result.stderr}"
+        return result.stdout.strip()
+
+    def wait_until(self, script, what):
+        """Each attempt costs the guest about a second."""
+        wait_for(lambda: self.ssh(script).returncode == 0 or time.sleep(2), BOOT_SECONDS, what)
+
+    def wait_for_boot(self, count=1):
+        """Waits for that many login prompts since start(), and then for the end of the boot."""
+        def has_prompt():
+            assert self.process.poll() is None, "QEMU has exited"
+            return self.console_text().count(" login: ") >= count or time.sleep(0.2)
+        wait_for(has_prompt, BOOT_SECONDS, f"boot {count}")
+        self.wait_until("systemctl is-system-running --wait | grep -E 'running|degraded'", "SSH")
+
+    def flags(self, partition):
+        """Priority, tries and successful, from the disk file."""
+        return tuple(int(subprocess.check_output([program("quarterdeck-update"), "cgpt", "show", "-i", str(partition),
+                                                  flag, self.disk])) for flag in ("-P", "-T", "-S"))
