@@ -69,8 +69,8 @@ def scratch_file(name, text="", size=None):
 
 
 def user_data(more=""):
-    return scratch_file("user data", f"#cloud-config\nssh_authorized_keys:\n  - {SSH_KEY.with_suffix('.pub').read_text()}"
-                        + more)
+    key = SSH_KEY.with_suffix(".pub").read_text()
+    return scratch_file("user data", f"#cloud-config\nssh_authorized_keys:\n  - {key}{more}")
 
 
 def install(*arguments):
@@ -151,12 +151,14 @@ class Node(MachineCase):
         self.assertIn("No problems found", self.table_check)
         self.machine.wait_for_boot()
         seconds = time.monotonic() - self.machine.started
-        print(f"\nFirst boot: {seconds:.0f} s\n" + self.machine.run("systemd-analyze; free -m; df -m / /usr"), flush=True)
+        figures = self.machine.run("systemd-analyze; free -m; df -m / /usr")
+        print(f"\nFirst boot: {seconds:.0f} s\n{figures}", flush=True)
         self.assert_runs("1.0.0", 3)
         self.assertEqual(self.machine.run("systemctl --failed --no-legend"), "")
         self.assertEqual(self.machine.run("hostname; cat /etc/coreos/update.conf /etc/motd").splitlines(),
                          ["node-1", "GROUP=beta", "from the cloud-config"])
-        self.qdctl("pair", self.machine.run("sudo quarterdeckd token --kind console --role admin"), "--address", ADDRESS)
+        token = self.machine.run("sudo quarterdeckd token --kind console --role admin")
+        self.qdctl("pair", token, "--address", ADDRESS)
         self.qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
         self.assertIn("10.0.2.15", self.machine.run("etcdctl set /kept yes && sudo fleetctl list-machines"))
 
@@ -243,7 +245,8 @@ class TrialBoot(MachineCase):
     """Puts a broken release into USR-B of a disk that is not running, which saves the download."""
 
     def assert_falls_back(self, fault, message):
-        self.install("-c", user_data("write_files:\n  - path: /etc/coreos/update.conf\n    content: HEALTH_TIMEOUT=1\n"))
+        settings = "write_files:\n  - path: /etc/coreos/update.conf\n    content: HEALTH_TIMEOUT=1\n"
+        self.install("-c", user_data(settings))
         tool, disk = program("quarterdeck-update"), self.machine.disk
         run(tool, "release", "install", "--disk", disk, "--partition", "4",
             *build("2.0.0", "--release-only", "--broken", fault))
