@@ -85,8 +85,9 @@ void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &o
 
 void noteAbsentUnits(const YamlNode *units, QList<Finding> &out)
 {
-    static const QRegularExpression absent(QStringLiteral(
-        R"(^(fleet\.socket|sshd\.socket|(etcd-member|flannel|flannel-docker-opts|rkt-[a-z]+)\.service)$)"));
+    static const QRegularExpression absent(
+        QStringLiteral("^((fleet|sshd)\\.socket|"
+                       "(etcd-member|flannel|flannel-docker-opts|rkt-[a-z]+)\\.service)$"));
     if (units == nullptr)
         return;
     for (const YamlNode &unit : units->items) {

@@ -241,7 +241,7 @@ class Sources(Case):
         files["meta-data/local-ipv4"] = "10.0.0.11\nPATH=/tmp"
         self.assertIn("invalid address", self.cloudinit(flag, status=1))
         files["meta-data/hostname"] = "a" * 70_000
-        self.assertIn("64 KiB", self.cloudinit(flag, status=1))
+        self.assertIn("too large", self.cloudinit(flag, status=1))
         files.clear()
         self.assertIn("No datasources available", self.cloudinit(flag, "--patience=0", status=1))
 

@@ -21,10 +21,11 @@ constexpr qsizetype kMachineIdLength = 32;
 constexpr std::array kTargetFields{"name", "names", "key",   "unit",   "path",  "nodeId",
                                    "id",   "job",   "group", "raftId", "holder"};
 constexpr std::array kDetailFields{
-    "verb", "method", "act",      "kind",    "role",      "machineId", "address", "signal",
-    "whom", "pid",    "ttl",      "dir",     "recursive", "replace",   "full",    "runtime",
-    "max",  "delay",  "deadline", "atOnce",  "pause",     "rollback",  "rotate",  "threshold",
-    "size", "files",  "age",      "command", "settings",  "dryRun",    "force"};
+    "verb",     "method",  "act",       "kind",  "role",     "machineId", "address",
+    "signal",   "whom",    "pid",       "ttl",   "dir",      "recursive", "replace",
+    "full",     "runtime", "max",       "delay", "deadline", "atOnce",    "pause",
+    "rollback", "rotate",  "threshold", "size",  "files",    "age",       "command",
+    "settings", "dryRun",  "force",     "node",  "apply"};
 /// Replace both lists for containers and images.
 constexpr std::array kWorkloadTargetFields{"name", "image"};
 constexpr std::array kWorkloadDetailFields{"verb",    "node",  "runtime",  "user",  "username",
