@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <mutex>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <syslog.h>
 #include <utility>
 
@@ -26,6 +27,7 @@ constexpr int kMaxRetryMs = 2000;
 std::recursive_mutex g_mutex; // guards g_forwarder and its members
 LogForwarder *g_forwarder = nullptr;
 QtMessageHandler g_previousHandler = nullptr;
+bool g_isJournald = false;
 
 int priorityOf(QtMsgType type)
 {
@@ -44,16 +46,20 @@ int priorityOf(QtMsgType type)
     return LOG_CRIT;
 }
 
+/// These parts of the agent have a unit of their own, so `journalctl -u` must find them there.
+QByteArray unitFieldOf(const QString &message)
+{
+    if (message.startsWith(u"qd.update-engine: "))
+        return "OBJECT_SYSTEMD_UNIT=update-engine.service\n";
+    if (message.startsWith(u"qd.locksmithd: "))
+        return "OBJECT_SYSTEMD_UNIT=locksmithd.service\n";
+    return {};
+}
+
 /// journald's native protocol. visible() escapes line breaks, which would start another field.
 QByteArray datagramOf(QtMsgType type, const QString &message)
 {
-    // These parts of the agent have a unit of their own, so `journalctl -u` must find them there.
-    QByteArray unit;
-    if (message.startsWith(u"qd.update-engine: "))
-        unit = "OBJECT_SYSTEMD_UNIT=update-engine.service\n";
-    else if (message.startsWith(u"qd.locksmithd: "))
-        unit = "OBJECT_SYSTEMD_UNIT=locksmithd.service\n";
-    return unit +
+    return unitFieldOf(message) +
            "SYSLOG_IDENTIFIER=quarterdeckd\nPRIORITY=" + QByteArray::number(priorityOf(type)) +
            "\nMESSAGE=" + visible(message.left(kMaxMessageLength)).toUtf8() + '\n';
 }
@@ -61,8 +67,9 @@ QByteArray datagramOf(QtMsgType type, const QString &message)
 void handleMessage(QtMsgType type, const QMessageLogContext &context, const QString &text)
 {
     const QLatin1StringView category(context.category ? context.category : "default");
-    LogForwarder::forward(type, category + QStringLiteral(": ") + text);
-    g_previousHandler(type, context, text);
+    const bool isForwarded = LogForwarder::forward(type, category + QStringLiteral(": ") + text);
+    if (!isForwarded || !g_isJournald)
+        g_previousHandler(type, context, text);
 }
 
 } // namespace
@@ -75,6 +82,7 @@ LogForwarder::LogForwarder(const QString &runDirectory)
     connect(&m_retry, &QTimer::timeout, this, &LogForwarder::retry);
     const std::scoped_lock lock(g_mutex);
     g_forwarder = this;
+    g_isJournald = runDirectory == QLatin1String(kJournaldDirectory);
     g_previousHandler = qInstallMessageHandler(handleMessage);
 }
 
@@ -86,11 +94,13 @@ LogForwarder::~LogForwarder()
     sendQueued();
 }
 
-void LogForwarder::forward(QtMsgType type, const QString &message)
+bool LogForwarder::forward(QtMsgType type, const QString &message)
 {
     const std::scoped_lock lock(g_mutex);
-    if (g_forwarder)
-        g_forwarder->enqueue(type, message);
+    if (!g_forwarder || (g_isJournald && unitFieldOf(message).isEmpty()))
+        return false;
+    g_forwarder->enqueue(type, message);
+    return true;
 }
 
 void LogForwarder::enqueue(QtMsgType type, const QString &message)
@@ -134,6 +144,14 @@ void LogForwarder::retry()
     if (m_retryPending)
         m_retry.start(
             error == EAGAIN ? kMinRetryMs : std::min(2 * m_retry.interval(), kMaxRetryMs));
+}
+
+bool isStderrJournal()
+{
+    struct stat status = {};
+    return ::fstat(STDERR_FILENO, &status) == 0 &&
+           qEnvironmentVariable("JOURNAL_STREAM") ==
+               QStringLiteral("%1:%2").arg(status.st_dev).arg(status.st_ino);
 }
 
 QString journalControlSocket(const QString &journalDirectory, const QString &engineSocket)

@@ -15,12 +15,16 @@ namespace qd::enginelink {
 /// At most one forwarder may exist at a time.
 class LogForwarder : public QObject {
 public:
+    /// With this directory, only the messages that belong to another unit are forwarded, to
+    /// journald and in place of stderr.
+    static constexpr char kJournaldDirectory[] = "/run/systemd";
+
     /// `runDirectory` is shared with the unit engine.
     explicit LogForwarder(const QString &runDirectory);
     ~LogForwarder() override;
 
     /// Forwards a message that does not pass through Qt's logging. Thread-safe.
-    static void forward(QtMsgType type, const QString &message);
+    static bool forward(QtMsgType type, const QString &message);
 
 private:
     void enqueue(QtMsgType type, const QString &message);
@@ -35,6 +39,8 @@ private:
     bool m_retryPending = false;
     QTimer m_retry{this};
 };
+
+bool isStderrJournal();
 
 /// The socket on which the unit engine accepts journal rotation requests. Empty if the journal is
 /// journald's. The arguments are those of control::FeatureContext.

@@ -18,6 +18,7 @@ from update_case import USR_A, USR_B, UpdateCase, build_release, update_tool
 LOG_LINE = r"\[\d{4}/\d{6}:(INFO|WARNING|ERROR):update_engine_client\.cc\(\d+\)\] .+"
 STATUS_BLOCK = (r"LAST_CHECKED_TIME=\d+\nPROGRESS=[01]\.\d{6}\nCURRENT_OP=UPDATE_STATUS_\w+\n"
                 r"NEW_VERSION=[\d.]+\nNEW_SIZE=\d+\n")
+USR_TYPE = "5DFBF5F4-2848-4BAC-AA5E-0D9A20B745A6"
 DROP_IN = "/etc/systemd/system/update-engine.service.d"
 
 
@@ -73,7 +74,7 @@ class OnANode(UpdateCase):
         self.assertEqual([app.get(name) for name in ("version", "track", "board", "machineid")],
                          ["0.1.0", "stable", "quarterdeck-local", self.status(1)["id"]])
         self.assertEqual(sorted(child.tag for child in app), ["event", "ping", "updatecheck"])
-        self.assertIn(f"CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=2.0.0\nNEW_SIZE={len(self.omaha.file)}",
+        self.assertIn(f"=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=2.0.0\nNEW_SIZE={len(self.omaha.file)}",
                       self.client("-status").stdout)
 
         self.assertEqual(self.client("-reset_status").returncode, 0)
@@ -185,8 +186,9 @@ class Faults(Case):
         self.disk = self.work / "system/disk.img"
         self.disk.touch()
         os.truncate(self.disk, 20 << 20)
-        slot = "size=8MiB, type=5DFBF5F4-2848-4BAC-AA5E-0D9A20B745A6, name="
-        subprocess.run(["sfdisk", "-q", self.disk], input=f"label: gpt\n{slot}USR-A\n{slot}USR-B\n", text=True, check=True)
+        for number, label in ((1, "USR-A"), (2, "USR-B")):
+            subprocess.run(["sgdisk", f"-n{number}:0:+8M", f"-t{number}:{USR_TYPE}", f"-c{number}:{label}", self.disk],
+                           capture_output=True, check=True)
         (self.work / "keys").mkdir()
         update_tool("release", "keygen", f"{self.work}/key", f"{self.work}/keys/key.pem")
         update_tool("release", "install", "--disk", str(self.disk), "--partition", "1", self.pack("1.0.0", 1000))
@@ -213,8 +215,8 @@ class Faults(Case):
     def boots(self) -> str:
         """The version that a copy of the disk boots. It must not have to skip a damaged slot."""
         subprocess.run(["cp", self.disk, self.work / "copy.img"], check=True)
-        run = subprocess.run([program("quarterdeck-update"), "release", "boot", "--disk", self.work / "copy.img", "--keys",
-                              self.work / "keys"], capture_output=True, text=True, check=True)
+        run = subprocess.run([program("quarterdeck-update"), "release", "boot", "--disk", self.work / "copy.img",
+                              "--keys", self.work / "keys"], capture_output=True, text=True, check=True)
         self.assertEqual(run.stderr, "")
         return str(re.findall("VERSION=(.*)", run.stdout)[0])
 

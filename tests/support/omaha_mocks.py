@@ -23,7 +23,8 @@ class OmahaHandler(BaseHTTPRequestHandler):
     def log_message(self, *_: Any) -> None:
         pass
 
-    def reply(self, status: int, body: bytes, fields: Optional[dict[str, str]] = None, cut: Optional[int] = None) -> None:
+    def reply(self, status: int, body: bytes, fields: Optional[dict[str, str]] = None,
+              cut: Optional[int] = None) -> None:
         self.send_response(status)
         for name, value in {"Content-Length": str(len(body)), **(fields or {})}.items():
             self.send_header(name, value)
@@ -43,7 +44,8 @@ class OmahaHandler(BaseHTTPRequestHandler):
                      f'<packages><package name="update.gz" size="{len(mock.file)}"/></packages><actions>'
                      f'<action event="postinstall" sha256="{base64.b64encode(mock.sha256).decode()}"/>'
                      '</actions></manifest></updatecheck>')
-        self.reply(mock.status, mock.body or f'<response protocol="3.0"><app status="ok">{check}</app></response>'.encode())
+        response = f'<response protocol="3.0"><app status="ok">{check}</app></response>'
+        self.reply(mock.status, mock.body or response.encode())
 
     def do_GET(self) -> None:
         mock = self.server
