@@ -13,7 +13,7 @@ Panel {
 
     height: 100
     title: Format.oneLine(card.channel.name ?? "").slice(0, 20)
-    note: qsTr("channel")
+    note: card.next ? "→ " + Format.oneLine(card.next.name) : ""
     tools: [
         UiButton {
             anchors.verticalCenter: parent.verticalCenter

@@ -105,7 +105,6 @@ FocusScope {
     UiSplit {
         anchors.fill: parent
         anchors.topMargin: bar.height
-        focus: true
 
         Column {
             SplitView.fillWidth: true

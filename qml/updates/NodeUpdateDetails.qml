@@ -23,7 +23,7 @@ DetailPane {
                          + "the group offers a newer one."),
             "fields": () => [{ "key": "group", "label": qsTr("Group"), "wide": true,
                 "choices": details.node.server ? undefined : details.actions.choices(
-                    details.model.groups.map(group => group.name), "") }]
+                    details.actions.groups.map(group => group.name), "") }]
         },
         {
             "label": qsTr("Strategy"), "value": details.node.strategy,
@@ -66,10 +66,10 @@ DetailPane {
     DetailBody {
         anchors.fill: parent
         anchors.topMargin: details.headHeight
-        least: content.height + Theme.lg
+        least: sections.height + Theme.lg
 
         Column {
-            id: content
+            id: sections
 
             x: Theme.lg
             width: details.width - Theme.lg * 2
@@ -159,7 +159,7 @@ DetailPane {
                     SystemSlotCard {
                         required property int index
 
-                        width: (content.width - Theme.md) / 2
+                        width: (sections.width - Theme.md) / 2
                         slot: details.partitions[index] ?? ({})
                     }
                 }
@@ -176,7 +176,7 @@ DetailPane {
 
                         FieldGrid {
                             y: 6
-                            width: content.width - change.width
+                            width: sections.width - change.width
                             fields: [{ "label": setting.spec.label,
                                        "value": setting.spec.value ?? "" }]
                         }

@@ -21,7 +21,6 @@ UiSplit {
         table.forceActiveFocus();
     }
 
-    focus: true
     Keys.onEscapePressed: page.closeDetails()
 
     DataTable {
@@ -35,7 +34,7 @@ UiSplit {
         model: page.rows
         label: qsTr("Node updates")
         extraWidth: page.rows.unreachableCount > 0 ? 56 : 0 // for "(last known)"
-        columns: [
+        columns: Array.of(
             page.column(qsTr("State"), NodeUpdateTable.State, 148 + table.extraWidth, "state", 0),
             page.column(qsTr("Node"), NodeUpdateTable.Name, 104, "text", 0),
             page.column(qsTr("Version"), NodeUpdateTable.Version, 80, "mono", 0),
@@ -44,7 +43,7 @@ UiSplit {
             page.column(qsTr("Group"), NodeUpdateTable.Group, 76, "text", 560),
             page.column(qsTr("Reason"), NodeUpdateTable.Reason, 0, "text", 480),
             page.column(qsTr("Checked"), NodeUpdateTable.LastCheck, 84, "number", 900)
-        ].filter(column => table.fits(column))
+        ).filter(column => table.fits(column))
 
         CollectionState {
             anchors.fill: parent

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
 
 // Each reboot lock with its holders and its queue.
 DetailBody {
@@ -22,7 +21,7 @@ DetailBody {
         });
     }
 
-    least: content.height + Theme.lg * 2
+    least: sections.height + Theme.lg * 2
 
     Timer {
         interval: 1000
@@ -40,7 +39,7 @@ DetailBody {
         onAction: page.setMax({ "group": "", "max": 1 })
     }
     Column {
-        id: content
+        id: sections
 
         x: Theme.lg
         y: Theme.lg
@@ -58,7 +57,7 @@ DetailBody {
                 readonly property var holders: panel.lock.holders ?? []
                 readonly property var waiting: panel.lock.waiting ?? []
 
-                width: content.width
+                width: sections.width
                 title: panel.lock.group ? qsTr("Lock of group %1").arg(panel.lock.group)
                                         : qsTr("Default lock")
                 note: panel.lock.key ?? ""
@@ -92,7 +91,7 @@ DetailBody {
                         RebootTicketRow {
                             required property int index
 
-                            width: content.width - Theme.lg * 2
+                            width: sections.width - Theme.lg * 2
                             actions: page.actions
                             group: panel.lock.group ?? ""
                             ticket: panel.holders[index] ?? ({})
@@ -116,7 +115,7 @@ DetailBody {
                         RebootTicketRow {
                             required property int index
 
-                            width: content.width - Theme.lg * 2
+                            width: sections.width - Theme.lg * 2
                             actions: page.actions
                             group: panel.lock.group ?? ""
                             ticket: panel.waiting[index] ?? ({})

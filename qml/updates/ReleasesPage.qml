@@ -24,7 +24,6 @@ UiSplit {
         releases.forceActiveFocus();
     }
 
-    focus: true
     Keys.onEscapePressed: page.closeDetails()
 
     Column {
@@ -91,10 +90,10 @@ UiSplit {
         DetailBody {
             anchors.fill: parent
             anchors.topMargin: details.headHeight
-            least: content.height + Theme.lg
+            least: sections.height + Theme.lg
 
             Column {
-                id: content
+                id: sections
 
                 x: Theme.lg
                 width: details.width - Theme.lg * 2

@@ -35,13 +35,13 @@ DetailBody {
     // The width of `count` cards that fill rows of at most `perRow`.
     function cardWidth(count: int, perRow: int): int {
         const columns = Math.max(1, Math.ceil(count / Math.max(1, Math.ceil(count / perRow))));
-        return Math.floor((content.width + Theme.md) / columns) - Theme.md;
+        return Math.floor((sections.width + Theme.md) / columns) - Theme.md;
     }
 
-    least: content.height + Theme.lg * 2
+    least: sections.height + Theme.lg * 2
 
     Column {
-        id: content
+        id: sections
 
         x: Theme.lg
         y: Theme.md
@@ -58,7 +58,7 @@ DetailBody {
                 required property int index
                 readonly property var group: page.groups[halt.index] ?? ({})
 
-                width: content.width
+                width: sections.width
                 radius: Theme.radius
                 tone: Tone.Bad
                 lines: halt.group.state !== "Halted" ? [] : [
@@ -119,7 +119,7 @@ DetailBody {
                 NodeUpdateTile {
                     required property int index
 
-                    width: page.cardWidth(tiles.count, Math.floor(content.width / 240))
+                    width: page.cardWidth(tiles.count, Math.floor(sections.width / 240))
                     node: page.rollout.tiles[index] ?? ({})
                     onClicked: page.nodeChosen(node.id)
                 }
@@ -133,6 +133,20 @@ DetailBody {
             note: qsTr("Those that need attention are shown first")
             onClicked: page.nodeChosen("")
         }
+        SectionTitle {
+            width: parent.width
+            text: qsTr("Channels")
+
+            UiButton {
+                anchors.right: parent.right
+                height: parent.height
+                ghost: true
+                glyph: "plus"
+                text: qsTr("New channel")
+                enabled: page.model.mayAdminister
+                onClicked: page.actions.editChannel(null)
+            }
+        }
         Flow {
             width: parent.width
             spacing: Theme.md
@@ -143,7 +157,7 @@ DetailBody {
                 ChannelCard {
                     required property int index
 
-                    width: page.cardWidth(page.channels.length, Math.floor(content.width / 240))
+                    width: page.cardWidth(page.channels.length, Math.floor(sections.width / 240))
                     actions: page.actions
                     channel: page.channels[index] ?? ({})
                     next: page.channels.find(other => other.name === channel.next) ?? null
@@ -158,15 +172,6 @@ DetailBody {
         Panel {
             width: parent.width
             title: qsTr("Groups")
-            tools: UiButton {
-                anchors.verticalCenter: parent.verticalCenter
-                ghost: true
-                glyph: "plus"
-                text: qsTr("New channel")
-                hint: qsTr("Create a channel and a group that follows it")
-                enabled: page.model.mayAdminister
-                onClicked: page.actions.editChannel(null)
-            }
 
             Column {
                 width: parent.width
@@ -177,7 +182,7 @@ DetailBody {
                     UpdateGroupRow {
                         required property int index
 
-                        width: content.width - Theme.lg * 2
+                        width: sections.width - Theme.lg * 2
                         actions: page.actions
                         group: page.groups[index] ?? ({})
                     }

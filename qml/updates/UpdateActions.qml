@@ -8,6 +8,7 @@ Item {
     id: actions
 
     required property UpdatesModel model
+    readonly property var groups: actions.model.groups
 
     function edit(spec: var): void {
         dialogs.active = true;
@@ -38,11 +39,11 @@ Item {
     // Choices for a form. `none` labels an additional empty choice.
     function choices(names: var, none: string): var {
         const all = Array.from(names).map(name => ({ "id": name, "name": name }));
-        return none === "" ? all : [{ "id": "", "name": none }].concat(all);
+        return none === "" ? all : [{ "id": "", "name": none }, ...all];
     }
 
     function channelChoices(none: string): var {
-        return actions.choices(actions.model.channels.map(channel => channel.name), none);
+        return actions.choices(Array.from(actions.model.channels).map(channel => channel.name), none);
     }
 
     function checkAll(): void {
@@ -66,7 +67,7 @@ Item {
     }
 
     function promote(channel: var): void {
-        const groups = actions.model.groups.filter(
+        const groups = actions.groups.filter(
             group => group.channel === channel.next && !group.pinnedVersion);
         const nodes = actions.model.nodeNames(groups.map(group => group.name));
         // channel.promote would take whatever version the channel has by then.

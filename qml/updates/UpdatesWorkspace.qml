@@ -32,7 +32,7 @@ Workspace {
     }
 
     title: qsTr("Updates")
-    alerts: Theme.stale ? 0 : updates.groups.filter(group => group.state === "Halted").length
+    alerts: Theme.stale ? 0 : updateActions.groups.filter(group => group.state === "Halted").length
     keyHelp: [
         { "keys": "1 … 5", "what": qsTr("Go to a page") },
         { "keys": "P", "what": qsTr("Publish a release") },
@@ -90,6 +90,7 @@ Workspace {
             width: workspace.width < 900 ? 110 : 220
             visible: workspace.page === "nodes"
             label: qsTr("Filter nodes")
+            placeholderText: qsTr("Filter")
             model: updates.nodes
             onDismissed: view.forceActiveFocus()
         }

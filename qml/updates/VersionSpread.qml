@@ -9,6 +9,8 @@ Panel {
 
     required property var spread
     readonly property int total: panel.spread.counts.reduce((sum, count) => sum + count, 0)
+    // No green, which would make an old version look healthy.
+    readonly property var colors: [Theme.accent, Theme.neutral, ...Theme.sources.slice(2)]
     property real now: Date.now()
 
     height: 176
@@ -63,7 +65,7 @@ Panel {
                     width: Math.max(3, 140 * entry.count / Math.max(1, panel.total))
                     height: 10
                     radius: 2
-                    color: Theme.sources[entry.index]
+                    color: panel.colors[entry.index]
                 }
                 UiText {
                     height: entry.height
@@ -84,7 +86,7 @@ Panel {
         samples: panel.spread.samples
         from: panel.now - (Number(range.value) * 1000 || Math.max(10000, chart.age))
         to: panel.now
-        colors: Theme.sources
+        colors: panel.colors
         gridColor: Theme.line
         textColor: Theme.textMuted
         fontFamily: Theme.fontFamily
