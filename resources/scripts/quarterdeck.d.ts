@@ -846,6 +846,30 @@ interface NodeUnit {
     readonly used: number;
 }
 
+interface NodeUpdate {
+    readonly id: string;
+    readonly node: string;
+    readonly nodeName: string;
+    readonly stale: boolean;
+    readonly state: ("Checking" | "Downloading" | "Failed" | "Finalizing" | "Idle" | "NeedReboot" | "Packages" | "Rebooting" | "RolledBack" | "ServerUnreachable" | "Stopped" | "UpToDate" | "Verifying" | "Waiting");
+    readonly reason: string;
+    readonly version: string;
+    readonly board: string;
+    readonly newVersion: string;
+    readonly doneBytes: number;
+    readonly totalBytes: number;
+    readonly lastCheck: Time;
+    readonly nextCheck: Time;
+    readonly group: string;
+    readonly server: string;
+    readonly strategy: string;
+    readonly windowStart: string;
+    readonly windowLength: string;
+    readonly lockGroup: string;
+    readonly partitions: SystemSlot[];
+    readonly skippedVersions: string[];
+}
+
 interface OverlayNode {
     readonly state: ("Failed" | "Off" | "Ready" | "Waiting");
     readonly message: string;
@@ -918,6 +942,16 @@ interface RaftStatus {
     readonly reachable: boolean;
 }
 
+interface RebootQueue {
+    readonly key: string;
+    readonly group: string;
+    readonly max: number;
+    readonly available: number;
+    readonly holders: RebootTicket[];
+    readonly waiting: RebootTicket[];
+    readonly warning: string;
+}
+
 interface RebootSlots {
     readonly group: string;
     readonly key: string;
@@ -925,6 +959,40 @@ interface RebootSlots {
     readonly max: number;
     readonly holders: string[];
     readonly index: number;
+}
+
+interface RebootTicket {
+    readonly node: string;
+    readonly nodeName: string;
+    readonly phase: string;
+    readonly reason: string;
+    readonly since: Time;
+}
+
+interface Release {
+    readonly id: string;
+    readonly version: string;
+    readonly board: string;
+    readonly format: string;
+    readonly sizeBytes: number;
+    readonly sha256: string;
+    readonly published: Time;
+    readonly notes: string;
+    readonly components: string[];
+    readonly copies: string[];
+    readonly channels: string[];
+    readonly warning: string;
+}
+
+interface RolloutPolicy {
+    readonly canary: number;
+    readonly maxParallel: number;
+    readonly maxPerPeriod: number;
+    readonly periodSeconds: number;
+    readonly officeHours: boolean;
+    readonly timeZone: string;
+    readonly maxFailures: number;
+    readonly timeoutSeconds: number;
 }
 
 interface SilentNode {
@@ -955,6 +1023,17 @@ interface SubnetLease {
     readonly backend: string;
     readonly nodeName: string;
     readonly expires: Time;
+}
+
+interface SystemSlot {
+    readonly label: string;
+    readonly version: string;
+    readonly priority: number;
+    readonly tries: number;
+    readonly successful: boolean;
+    readonly running: boolean;
+    readonly next: boolean;
+    readonly sizeBytes: number;
 }
 
 interface Unit {
@@ -1036,6 +1115,56 @@ interface UnitUse {
     readonly byGroup: boolean;
 }
 
+interface UpdateChannel {
+    readonly name: string;
+    readonly version: string;
+    readonly previousVersion: string;
+    readonly updated: Time;
+    readonly next: string;
+    readonly builtIn: boolean;
+}
+
+interface UpdateGroup {
+    readonly name: string;
+    readonly channel: string;
+    readonly pinnedVersion: string;
+    readonly allowDowngrade: boolean;
+    readonly policy: RolloutPolicy;
+    readonly targetVersion: string;
+    readonly state: ("Complete" | "Halted" | "Idle" | "Paused" | "Rolling");
+    readonly reason: string;
+    readonly started: Time;
+    readonly instances: number;
+    readonly updated: number;
+    readonly inFlight: number;
+    readonly failed: number;
+}
+
+interface UpdateInstance {
+    readonly id: string;
+    readonly machineId: string;
+    readonly name: string;
+    readonly member: boolean;
+    readonly group: string;
+    readonly board: string;
+    readonly version: string;
+    readonly targetVersion: string;
+    readonly status: string;
+    readonly message: string;
+    readonly lastSeen: Time;
+}
+
+interface VersionCount {
+    readonly version: string;
+    readonly count: number;
+}
+
+interface VersionSample {
+    readonly id: string;
+    readonly time: Time;
+    readonly counts: VersionCount[];
+}
+
 interface Collections {
     /** The certificates of nodes and consoles. Role: viewer. */
     access: {row: AccessEntry, parameters: {}};
@@ -1075,10 +1204,26 @@ interface Collections {
     nodeUse: {row: UnitUse, parameters: {node?: string, unit?: string}};
     /** One row: whether the node is in contact with a quorum. Role: viewer. */
     quorum: {row: QuorumStatus, parameters: {}};
+    /** The reboot locks with their holders and queues. Role: viewer. */
+    rebootQueues: {row: RebootQueue, parameters: {}};
+    /** The published releases. Role: viewer. */
+    releases: {row: Release, parameters: {}};
+    /** The update channels. Role: viewer. */
+    updateChannels: {row: UpdateChannel, parameters: {}};
+    /** The update groups and their rollouts. Role: viewer. */
+    updateGroups: {row: UpdateGroup, parameters: {}};
+    /** The machines that have asked the update server. Role: viewer. */
+    updateInstances: {row: UpdateInstance, parameters: {}};
+    /** The number of machines on each version over time. Role: viewer. */
+    versionHistory: {row: VersionSample, parameters: {}};
     /** The entries below a key. Role: viewer. */
     store: {row: StoreEntry, parameters: {key?: string}};
     /** The fleet units. Role: viewer. */
     units: {row: Unit, parameters: {}};
+    /** The update state of all nodes. Role: viewer. */
+    nodeUpdates: {row: NodeUpdate, parameters: {}};
+    /** One row: the update state of the connected node. Role: viewer. */
+    nodeUpdate: {row: NodeUpdate, parameters: {}};
 }
 
 interface Api {
@@ -1099,6 +1244,26 @@ interface Api {
         about(request?: {}, node?: string): {nodeId: string, started: number, version: string, warnings: string[]};
         /** Restart the agent. Role: admin. */
         restart(request?: {}, node?: string): {};
+    };
+    readonly channel: {
+        /** List the update channels. Role: viewer. */
+        list(request?: {}, node?: string): {revision: number, items: UpdateChannel[]};
+        /** Create a channel, or change its version. Role: admin. */
+        set(request?: {name?: string, version?: string, next?: string}, node?: string): UpdateChannel;
+        /** Offer a channel's version on the next channel. Role: admin. */
+        promote(request?: {name?: string, to?: string}, node?: string): UpdateChannel;
+        /** Remove a custom channel. Role: admin. */
+        remove(request?: {name?: string}, node?: string): {};
+    };
+    readonly cloudconfig: {
+        /** Validate user data and list what it would do. Role: viewer. */
+        preview(request?: {node?: string, text?: string}, node?: string): {findings: {line: number, severity: string, message: string}[], steps: {kind: string, target: string, summary: string, content: string}[]};
+        /** List the keys of a cloud-config. Role: viewer. */
+        keys(request?: {}, node?: string): {items: {path: string, type: string, variable: string}[]};
+        /** Get the user data that a node boots with. Role: admin. */
+        get(request?: {node?: string}, node?: string): {path: string, text: string};
+        /** Replace the user data that a node boots with. Role: admin. */
+        set(request?: {node?: string, text?: string, apply?: boolean}, node?: string): {path: string, text: string};
     };
     readonly cluster: {
         /** Create a single-use join token. Role: admin. */
@@ -1135,6 +1300,20 @@ interface Api {
         read(request?: {path?: string}, node?: string): {status: number, body: string};
         /** Send a change to fleet's HTTP API. Role: operator. */
         write(request?: {path?: string, method?: string, body?: string}, node?: string): {status: number, body: string};
+    };
+    readonly group: {
+        /** List the update groups and their rollouts. Role: viewer. */
+        list(request?: {}, node?: string): {revision: number, items: UpdateGroup[]};
+        /** Create an update group, or change its channel or policy. Role: admin. */
+        set(request?: {name?: string, channel?: string, canary?: number, maxParallel?: number, maxPerPeriod?: number, periodSeconds?: number, officeHours?: boolean, timeZone?: string, maxFailures?: number, timeoutSeconds?: number}, node?: string): UpdateGroup;
+        /** Pin a group to a version, or unpin it. Role: admin. */
+        pin(request?: {name?: string, version?: string, allowDowngrade?: boolean}, node?: string): UpdateGroup;
+        /** Pause a group's rollout. Role: operator. */
+        pause(request?: {name?: string}, node?: string): UpdateGroup;
+        /** Resume a paused or halted rollout. Role: operator. */
+        resume(request?: {name?: string}, node?: string): UpdateGroup;
+        /** Remove a custom update group. Role: admin. */
+        remove(request?: {name?: string}, node?: string): {};
     };
     readonly image: {
         /** List the images of all nodes. Role: viewer. */
@@ -1221,6 +1400,16 @@ interface Api {
         setMax(request?: {group?: string, max?: number}, node?: string): {old: number, lock: RebootSlots};
         /** Acquire a slot, then reboot the node. Role: admin. */
         reboot(request?: {group?: string, delay?: number}, node?: string): {};
+        /** List the reboot locks with their holders and queues. Role: viewer. */
+        queues(request?: {}, node?: string): {revision: number, items: RebootQueue[]};
+    };
+    readonly release: {
+        /** Upload a release, and offer it on a channel. Role: admin. */
+        publish(request: {sizeBytes?: number, channel?: string, version?: string, board?: string}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** List the releases. Role: viewer. */
+        list(request?: {}, node?: string): {revision: number, items: Release[]};
+        /** Remove a release that no channel or group uses. Role: admin. */
+        remove(request?: {version?: string, board?: string}, node?: string): {};
     };
     readonly store: {
         /** Get a key or one page of a directory. Role: viewer. */
@@ -1263,6 +1452,26 @@ interface Api {
         check(request?: {name?: string, text?: string}, node?: string): {diagnostics: UnitDiagnostic[]};
         /** Explain a unit's placement. Role: viewer. */
         explain(request?: {name?: string}, node?: string): Placement;
+    };
+    readonly update: {
+        /** Queue a coordinated reboot, whatever the node's strategy and window. Role: admin. */
+        reboot(request?: {node?: string}, node?: string): {};
+        /** Cancel a node's pending reboot. Role: operator. */
+        cancelReboot(request?: {node?: string}, node?: string): {};
+        /** List the machines that have asked the update server. Role: viewer. */
+        instances(request?: {}, node?: string): {revision: number, items: UpdateInstance[]};
+        /** Get the number of machines on each version over time. Role: viewer. */
+        history(request?: {}, node?: string): {revision: number, items: VersionSample[]};
+        /** Get the update state of all nodes. Role: viewer. */
+        status(request?: {}, node?: string): {items: NodeUpdate[], warnings: string[]};
+        /** Check for an update now. A download continues afterwards. Role: operator. */
+        check(request?: {node?: string}, node?: string): NodeUpdate;
+        /** Change a node's update.conf and apply it. Role: admin. */
+        configure(request?: {node?: string, group?: string, server?: string, strategy?: string, windowStart?: string, windowLength?: string, lockGroup?: string, rateLimit?: string}, node?: string): NodeUpdate;
+        /** Return to the version in the other slot. Role: admin. */
+        rollback(request?: {node?: string, reboot?: boolean}, node?: string): NodeUpdate;
+        /** Discard a staged update. Role: operator. */
+        reset(request?: {node?: string, retry?: boolean}, node?: string): NodeUpdate;
     };
 }
 // END GENERATED
