@@ -101,7 +101,7 @@ public:
         : m_boot(std::move(boot))
         , m_runDirectory(std::move(runDirectory))
     {
-        for (const QString &path : maskDirectories(m_runDirectory) << m_runDirectory) {
+        for (const QString &path : maskDirectories(m_runDirectory) + QStringList(m_runDirectory)) {
             if (QFileInfo::exists(path))
                 m_watcher.addPath(path);
         }

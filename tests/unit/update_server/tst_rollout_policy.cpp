@@ -157,7 +157,7 @@ public:
         policy.maxParallel = m_random.bounded(5, 40);
         policy.maxPerPeriod = m_random.bounded(30, 120);
         policy.periodSeconds = policy.timeoutSeconds = 6'000;
-        policy.maxFailures = m_random.bounded(4);
+        policy.maxFailures = m_random.bounded(1, 6);
         m_ledger = currentLedger(group(), {});
         for (int i = 0; i < kSize; ++i)
             m_machines.append({machineNamed(QString::number(i))});
@@ -307,7 +307,7 @@ private Q_SLOTS:
 
     void thousandMachinesKeepTheQuotas()
     {
-        for (quint32 seed = 1; seed <= 3; ++seed)
+        for (quint32 seed = 1; seed <= 5; ++seed)
             QCOMPARE(Fleet(seed).run(), QString());
     }
 
