@@ -30,6 +30,7 @@ std::vector<Target> targets();
 Target walTarget();
 Target releaseHeaderTarget();
 Target omahaTarget();
+Target updateConfTarget();
 Target sshFilesTarget();
 Target imageNameTarget();
 Target imageDocumentTarget();

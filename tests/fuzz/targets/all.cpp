@@ -5,7 +5,7 @@ namespace qd::fuzz {
 
 std::vector<Target> targets()
 {
-    return {releaseHeaderTarget(),    omahaTarget(),           walTarget(),
+    return {releaseHeaderTarget(), updateConfTarget(),    omahaTarget(),           walTarget(),
             walSnapshotTarget(),      peerFrameTarget(),       snapshotShipTarget(),
             raftMessageTarget(),      httpRequestTarget(),     formTarget(),
             storeCommandTarget(),     keyspaceTarget(),        rpcFrameTarget(),
