@@ -8,7 +8,6 @@
 
 #include <QCoreApplication>
 #include <QDir>
-#include <QRegularExpression>
 #include <QTemporaryFile>
 #include <sys/stat.h>
 
@@ -46,18 +45,21 @@ Result<QByteArray> readUserData(const QString &path)
     QTemporaryFile copy; // `path` may be a pipe
     if (!copy.open() || copy.write(*bytes) < 0 || !copy.flush())
         return fail(code::io, "cannot write a temporary file: " + copy.errorString());
+    // Unlike --validate, --preview fails only for errors. It changes nothing.
+    const QString ip = nodeAddresses({}, {}, 0).ip;
     const auto checked = runToEnd(
-        {QCoreApplication::applicationDirPath() + "/quarterdeck-cloudinit", "--validate",
+        {"env", "COREOS_PRIVATE_IPV4=" + ip, "COREOS_PUBLIC_IPV4=" + ip,
+         QCoreApplication::applicationDirPath() + "/quarterdeck-cloudinit", "--preview",
          "--from-file=" + copy.fileName()},
         60'000);
     if (!checked)
         return fail(checked.error());
-    static const QRegularExpression harmless(R"(^line \d+: (warning|info): )");
-    const QStringList findings =
-        (checked->output + checked->errors).split(u'\n', Qt::SkipEmptyParts);
-    for (const QString &finding : findings)
-        fprintf(stderr, "%s: %s\n", qPrintable(path), qPrintable(finding));
-    if (checked->exitCode != 0 && (findings.isEmpty() || findings.filter(harmless) != findings))
+    for (const QString &line : checked->output.split(u'\n')) {
+        if (line.startsWith(u"line "))
+            fprintf(stderr, "%s: %s\n", qPrintable(path), qPrintable(line));
+    }
+    fputs(qPrintable(checked->errors), stderr);
+    if (checked->exitCode != 0)
         return fail(code::badInput, QStringLiteral("%1 is not valid user data").arg(path));
     return bytes;
 }
