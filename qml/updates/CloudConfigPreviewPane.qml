@@ -90,7 +90,8 @@ Rectangle {
                 }
                 UiText {
                     width: entry.inner - kind.width - Theme.sm
-                    text: entry.modelData.summary || (entry.modelData.target ?? "")
+                    text: [entry.modelData.target, entry.modelData.summary].filter(part => part)
+                        .join(": ")
                     wrapMode: Text.Wrap
                 }
             }

@@ -75,7 +75,7 @@ DetailBody {
                     spacing: Theme.sm
 
                     UiText {
-                        text: qsTr("%1 of %2 slots in use").arg(panel.holders.length)
+                        text: qsTr("Reboot slots in use: %1 of %2").arg(panel.holders.length)
                             .arg(panel.lock.max)
                         font.pixelSize: Theme.title
                         font.weight: Font.DemiBold

@@ -52,7 +52,6 @@ RowLayout {
         mono: true
     }
     UiButton {
-        Layout.preferredWidth: 72
         danger: row.position === 0
         text: row.position === 0 ? qsTr("Unlock") : qsTr("Cancel")
         enabled: row.actions.model.mayChange && (row.position === 0 || !!row.ticket.nodeName)

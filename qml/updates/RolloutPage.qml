@@ -63,8 +63,19 @@ DetailBody {
                 tone: Tone.Bad
                 lines: halt.group.state !== "Halted" ? [] : [
                     qsTr("The rollout of %1 in %2 is halted.").arg(halt.group.targetVersion)
-                        .arg(halt.group.name), halt.group.reason,
-                    qsTr("Publish a fixed release, or resume the group below.")]
+                        .arg(halt.group.name), halt.group.reason]
+
+                UiButton {
+                    anchors.right: parent.right
+                    anchors.margins: Theme.sm
+                    y: 1
+                    ghost: true
+                    height: 26
+                    glyph: "play"
+                    text: qsTr("Resume")
+                    enabled: page.model.mayChange
+                    onClicked: page.actions.resume(halt.group)
+                }
             }
         }
         Item {
@@ -171,6 +182,7 @@ DetailBody {
         }
         Panel {
             width: parent.width
+            visible: page.groups.length > 0
             title: qsTr("Groups")
 
             Column {

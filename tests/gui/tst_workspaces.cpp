@@ -584,12 +584,12 @@ private Q_SLOTS:
         desk.press(Qt::Key_5);
         desk.click("loadUserData");
         QVERIFY(desk.says("Line 9: unrecognized key"));
-        QVERIFY(desk.says("Write /etc/coreos/update.conf"));
+        QVERIFY(desk.says("/etc/coreos/update.conf: mode 0644"));
         QMetaObject::invokeMethod(desk.item("userDataText"), "goToLine", Q_ARG(int, 5));
         QVERIFY(desk.says("coreos.update.group: string, sets GROUP"));
         desk.type("#");
         QVERIFY(desk.says("Unsaved changes"));
-        QVERIFY(desk.lacks("Write /etc/coreos/update.conf"));
+        QVERIFY(desk.lacks("/etc/coreos/update.conf: mode 0644"));
         const QString text = desk.textOf("userDataText");
 
         desk.window()->close();
