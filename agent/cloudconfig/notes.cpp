@@ -64,7 +64,8 @@ void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &o
         }
         for (const Field &field : serviceSchema(sectionName).fields) {
             const YamlNode *const value = section->find(field.key);
-            if (value == nullptr || value->text.isEmpty() || isOwnStore(value->text))
+            if (value == nullptr || !fits(*value, field.type) || value->text.isEmpty() ||
+                isOwnStore(value->text))
                 continue;
             for (const IneffectiveKeys &rule : kIneffectiveKeys) {
                 if (matchesWhole(rule.section, sectionName) && matchesWhole(rule.keys, field.key))

@@ -148,7 +148,7 @@ private:
     Result<void> addUnit(const YamlNode &source, qsizetype at);
     void addServices(const YamlNode &coreos);
     void addService(const QString &unit, const QMap<QString, QByteArray> &variables);
-    void addUpdateUnits(const YamlNode *update);
+    void addUpdateUnits(const YamlNode &coreos);
     const FileWrite *plannedFile(const QString &path) const;
     void warn(int line, const QString &message)
     {
@@ -429,10 +429,13 @@ void Planner::addServices(const YamlNode &coreos)
     addService(QStringLiteral("quarterdeckd.service"), agents);
 }
 
-void Planner::addUpdateUnits(const YamlNode *update)
+void Planner::addUpdateUnits(const YamlNode &coreos)
 {
-    if (update == nullptr)
-        return;
+    const YamlNode none;
+    const auto section = [&](const char *key) {
+        return child(&coreos, key) != nullptr ? child(&coreos, key) : &none;
+    };
+    const YamlNode *const update = section("update");
     // A unit that the document itself masks or stops must stay stopped.
     const auto mayRestart = [this](const QString &name) {
         return std::ranges::none_of(m_plan.units, [&name](const UnitChange &unit) {
@@ -442,9 +445,11 @@ void Planner::addUpdateUnits(const YamlNode *update)
     const QString locksmith = QStringLiteral("locksmithd.service");
     const QString engine = QStringLiteral("update-engine.service");
     const QByteArray strategy = text(*update, "reboot_strategy").trimmed();
+    // The unit may have started before its drop-in was written.
+    const bool hasDropIn = !variablesOf(*section("locksmith"), "locksmith").isEmpty();
     if (strategy == "off")
         m_plan.units.append({.name = locksmith, .runtime = true, .mask = true, .command = "stop"});
-    else if (!strategy.isEmpty() && mayRestart(locksmith))
+    else if ((!strategy.isEmpty() || hasDropIn) && mayRestart(locksmith))
         m_plan.units.append({.name = locksmith, .runtime = true, .command = "restart"});
     const bool changesEngine = !(text(*update, "group") + text(*update, "server")).isEmpty();
     if (changesEngine && mayRestart(engine))
@@ -471,9 +476,10 @@ Result<Plan> Planner::plan(const YamlNode &root)
     addEnvironment();
     if (const auto good = addUnits(child(coreos, "units")); !good)
         return fail(good.error());
-    if (coreos != nullptr)
+    if (coreos != nullptr) {
         addServices(*coreos);
-    addUpdateUnits(child(coreos, "update"));
+        addUpdateUnits(*coreos);
+    }
     return m_plan;
 }
 

@@ -78,6 +78,7 @@ private Q_SLOTS:
             "restart locksmithd.service, restart update-engine.service");
         QCOMPARE(
             commands("update: {group: a}, units: [{name: update-engine.service, mask: on}]"), "");
+        QCOMPARE(commands("locksmith: {group: db}"), "restart locksmithd.service");
         QCOMPARE(commands("update: {}"), "");
     }
     void generatedFiles()
