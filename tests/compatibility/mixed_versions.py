@@ -134,6 +134,19 @@ class MixedVersions(Case):
         self.assertNotIn("node-1", [unit["machineName"] for unit in cluster.units().values()])
         wait_for(lambda: cluster.nodes()["node-1"]["cordon"] == "None", 15, "the end of the cordon")
 
+    def test_a_release_is_stored_only_on_upgraded_nodes(self):
+        cluster = self.cluster
+        payload = Path(cluster.dir, "update.gz")
+        payload.write_bytes(b"CrAU payload")
+
+        def copies():
+            return [row["copies"] for row in cluster.items("release", "list")]
+        self.upgrade(1)
+        cluster.ctl("release", "publish", str(payload), "--release-version", "1.0.0")
+        self.assertEqual(copies(), [["node-1"]])
+        self.upgrade(2)
+        wait_for(lambda: copies() == [["node-1", "node-2"]], 60, "a copy on the second node")
+
 
 if __name__ == "__main__":
     main()

@@ -5,6 +5,7 @@ import hashlib
 import http.client
 import os
 import tempfile
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -14,8 +15,8 @@ from xml.etree import ElementTree
 from bare_agents import await_votes
 from control_client import ControlClient, decode
 from image_nodes import ImageNode, Refused
-from qdtest import Case, main, proves, wait_for
-from update_case import update_tool
+from qdtest import FULL, Case, main, proves, wait_for
+from update_case import UpdateCase, update_tool
 
 APP_ID = "{e96281a6-d1af-4bde-9a0a-97b76e56dc57}"
 PAYLOAD = b"CrAU" + os.urandom(9_000_000)  # more than the server buffers for one client
@@ -93,10 +94,11 @@ class ServerNode(ImageNode):
             client.input.read(4)
             return {(row["kind"], row["subject"]) for row in decode(client.input.read)["page"]}
 
-    def stored(self):
-        """The server's keys, with their indexes."""
+    def stored(self, below=""):
+        """The indexes of the server's keys."""
         try:
-            return self.call("store.get", key="/_qd/update", recursive=True, sorted=True, quorum=True)["node"]
+            listing = self.call("store.get", key="/_qd/update/server" + below, recursive=True, quorum=True)
+            return {entry["key"]: entry["modifiedIndex"] for entry in listing["children"]}
         except Refused as error:
             if error.code != "etcd.100":
                 raise
@@ -206,10 +208,9 @@ class UpdateServer(Case):
         expected = {("release.published", "1000.0.0"), ("rollout.started", group), ("rollout.complete", group)}
         wait_for(lambda: expected <= self.first.events(), 20, "the events")
         wait_for(lambda: self.first.call("update.history")["items"], 20, "a sample")
-        wait_for(lambda: len(self.holders(self.first, "1000.0.0")) == 3, 60, "the third copy")
-        before = self.first.stored()
+        before = self.first.stored("/external")
         self.assertEqual((machine.answer(), waiting.answer()), ("", ""))
-        self.assertEqual(self.first.stored(), before)
+        self.assertEqual(self.first.stored("/external"), before)
 
     @proves()
     def test_04_ranges_and_bad_requests(self):
@@ -264,8 +265,10 @@ class UpdateServer(Case):
             self.assertEqual(list(pool.map(Flatcar.answer, machines)).count("1000.0.0"), 5)
         self.first.call("group.set", name=group, timeoutSeconds=1)
         wait_for(lambda: self.first.row("group.list", name=group, state="Halted", failed=5), 30, "the timeouts")
+        ledger = "/_qd/update/server/external/rollouts/" + group.encode().hex()
+        self.assertIn(ledger, self.first.stored())
         self.first.call("group.remove", name=group)
-        wait_for(lambda: "rollouts/" + group.encode().hex() not in str(self.first.stored()), 20, "the ledger's removal")
+        wait_for(lambda: ledger not in self.first.stored(), 20, "the ledger's removal")
 
     @proves()
     def test_07_anonymous_writes_are_limited(self):
@@ -276,6 +279,7 @@ class UpdateServer(Case):
 
     @proves()
     def test_08_copies_are_repaired_and_reads_fail_over(self):
+        wait_for(lambda: len(self.holders(self.first, "1000.0.0")) == 3, 60, "the third copy")
         holders = self.holders(self.first, "1000.0.0")
         (spare,) = set(self.nodes) - set(holders)
         name = hashlib.sha256(PAYLOAD).hexdigest()
@@ -303,6 +307,40 @@ class UpdateServer(Case):
             file.write(b"damage")
         wait_for(lambda: all(map(is_intact, holders[1:])), 90, "the repair of both files")
         self.assertTrue(fetch(url).data == PAYLOAD)
+
+
+if FULL:
+    class Members(UpdateCase):
+        count = 3
+
+        def await_reason(self, number, text):
+            wait_for(lambda: text in self.status(number).get("reason", ""), 60, f"{text} on node {number}")
+
+        @proves("U83")
+        def test_a_removed_canary_and_a_new_period_wake_the_waiting_nodes(self):
+            ctl = self.cluster.ctl
+            ctl("update", "configure", "--all", "--strategy", "off")
+            ctl("update", "configure", "node-1", "node-2", "--group", "beta")
+            ctl("update", "policy", "stable", "--max-per-period", "1")
+            self.publish("2.0.0")
+            self.wait_status(3, state="NeedReboot")
+            staged = time.monotonic()
+            self.await_reason(1, "The channel beta has no release")
+            ctl("update", "configure", "node-1", "--group", "stable")
+            self.await_reason(1, "Waiting for the canary node-3 to finish")
+
+            impostor = Flatcar(self.cluster.endpoint(1) + "/v1/update/", "stable", "2.0.0",
+                               self.cluster.nodes()["node-3"]["id"])
+            impostor.report(3, 0, 'errorcode="54"')
+            impostor.check()
+            (group,) = (row for row in self.cluster.items("update", "groups") if row["name"] == "stable")
+            self.assertEqual(group["reason"], "Waiting for the canary node-3 to finish")
+
+            ctl("node", "remove", "node-3")
+            self.await_reason(1, "at most 1 per 3600 s")
+            ctl("update", "policy", "stable", "--period", str(int(time.monotonic() - staged) + 10))
+            self.wait_status(1, state="NeedReboot")
+            wait_for(lambda: "node-3" not in ctl("update", "instances").stdout, 30, "the removal of its record")
 
 
 if __name__ == "__main__":
