@@ -58,7 +58,8 @@ Result<void> drive(window::Stage &stage, const QString &file)
         if (!result)
             complain(result.error());
         stage.window()->setProperty("driven", bool(result));
-        stage.window()->close();
+        if (!stage.window()->close()) // an editor has unsaved text
+            Q_EMIT qApp->lastWindowClosed();
     });
     return {};
 }

@@ -69,7 +69,7 @@ AbstractButton {
             x: version.width + Theme.md
             anchors.verticalCenter: version.verticalCenter
             width: parent.width - x
-            visible: !tile.downloading
+            visible: !tile.downloading && tile.tone !== Tone.Good
             text: Format.oneLine(tile.node.reason ?? "")
             color: Theme.textMuted
             font.pixelSize: Theme.caption

@@ -19,7 +19,7 @@ RowLayout {
     })[row.group.state] ?? ({ "text": qsTr("Idle"), "tone": Tone.Neutral })
     readonly property string progress: {
         if (!row.group.instances)
-            return qsTr("No machines");
+            return qsTr("No machine has checked for updates");
         if (!row.group.targetVersion)
             return qsTr("Machines: %1").arg(row.group.instances);
         return [qsTr("%1 of %2 updated").arg(row.group.updated).arg(row.group.instances),
