@@ -107,7 +107,9 @@ private:
             {"install", {3, 1}},
             {"defer", {3, 9}},
             {"fail", {3, 0, 9}},
-            {"rollback", {3, 0, omaha::kErrorRolledBack, m_offered[name]}}};
+            {"rollback",
+             {3, 0, omaha::kErrorRolledBack, m_offered[name],
+              "Version 2.0.0 was rolled back: it did not boot"}}};
         if (verb == "leaves") {
             forgetMachine(ledger(), name);
             return {};

@@ -80,6 +80,13 @@ void recordFailure(const RolloutPolicy &policy, Ledger &ledger, const Grant &fai
             count == 1 ? what : QString::number(count) + " machines failed; most recently " + what;
 }
 
+/// The message of our own client, without the part that the status already says.
+QString rollbackCause(QString message)
+{
+    static const QRegularExpression preamble(R"(\AVersion \S+ was rolled back:? ?)");
+    return message.remove(preamble);
+}
+
 /// The failure that the request reports or implies, without the machine's details.
 std::optional<Grant>
 reportedFailure(const Ledger &ledger, const omaha::Request &request, bool isCrau)
@@ -96,7 +103,7 @@ reportedFailure(const Ledger &ledger, const omaha::Request &request, bool isCrau
                 .message = event.message.isEmpty() ? number : event.message};
         }
         if (event.previousVersion.isEmpty() || event.previousVersion == ledger.version)
-            return Grant{.status = status::rolledBack, .message = event.message};
+            return Grant{.status = status::rolledBack, .message = rollbackCause(event.message)};
     }
     const Grant *grant = grantOf(ledger.grants, request.machineId);
     if (!grant || request.version == ledger.version)
