@@ -30,6 +30,7 @@ std::vector<Target> targets();
 Target walTarget();
 Target releaseHeaderTarget();
 Target omahaTarget();
+Target updateRecordTarget();
 Target updateConfTarget();
 Target sshFilesTarget();
 Target imageNameTarget();

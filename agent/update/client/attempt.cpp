@@ -73,8 +73,6 @@ void UpdateEngine::finishAttempt()
     checkWithin(m_schedule.nextDelay(m_ending, now));
     if (m_hasOffer)
         checkWithin(m_schedule.offerDelay(now));
-    if (m_isRequested)
-        checkWithin(0);
 }
 
 void UpdateEngine::setOutcome(Outcome outcome, const QString &reason)
@@ -140,9 +138,10 @@ Task<> UpdateEngine::attempt()
     m_status.lastCheck = QDateTime::fromMSecsSinceEpoch(m_setup.clock.wallUs() / 1000);
     m_ending.pollIntervalSeconds = response->pollIntervalSeconds;
     m_status.offeredVersion = response->heldVersion.left(64);
-    const bool isWithheld = m_ending.isOwnServer && !response->update;
-    m_status.withheldVersion = isWithheld ? m_status.stagedVersion() : QString();
+    Record::Target &target = m_status.record.target;
+    target.isWithheld = target.isStaged && m_ending.isOwnServer && !response->update;
     setVersionToBoot(m_status.versionToBoot());
+    co_await save();
     if (response->update)
         co_return co_await handleOffer(*source, *response->update);
     setOutcome(
@@ -231,10 +230,11 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
         co_return {};
     }
 
-    const Exclusive exclusive(*this);
+    std::optional<Exclusive> exclusive(std::in_place, *this);
     const auto installed = co_await install(source, offer);
     const auto all = co_await inWorker(m_worker, &SystemDisk::allSlots, m_disk);
     apply(all);
+    exclusive.reset();
     m_status.failedVersion.clear();
     if (installed) {
         m_status.outcome = Outcome::UpToDate;

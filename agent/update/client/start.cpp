@@ -127,7 +127,11 @@ private:
     /// Returns the number of the attempt that it started, or 0.
     Task<qint64> perform(QByteArray name, QString caller)
     {
-        co_await m_engine.refresh();
+        // Any user may request the status, which must not queue up disk work.
+        if (name != "status" || !std::exchange(m_isRefreshing, true)) {
+            co_await m_engine.refresh();
+            m_isRefreshing = false;
+        }
         if (name == "check")
             co_return m_engine.startCheck();
         const Status &status = m_engine.status();
@@ -167,6 +171,7 @@ private:
     control::NodeLookup m_nodes;
     control::ClusterCollection<NodeUpdate> m_rows;
     http::ChangeReporter m_changes;
+    bool m_isRefreshing = false;
     http::Server m_socket;
     UpdateEngine m_engine;
 };

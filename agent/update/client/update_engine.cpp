@@ -230,7 +230,7 @@ void UpdateEngine::onSettingsChanged()
         if (isOtherSource)
             m_schedule = Schedule(m_random);
         if (!now.server.isEmpty())
-            m_status.withheldVersion.clear();
+            m_status.record.target.isWithheld = false;
         m_status.outcome = NodeUpdate::State::Idle;
         m_status.outcomeReason.clear();
         m_status.offeredVersion.clear();
@@ -255,6 +255,8 @@ void UpdateEngine::checkWithin(qint64 delayMs)
 {
     if (m_status.phase != Phase::Idle || !mayCheck(m_status, settings()))
         return;
+    if (m_isRequested)
+        delayMs = 0;
     if (m_checkTimer.isActive() && m_checkTimer.remainingTime() <= delayMs)
         return;
     m_checkTimer.start(int(delayMs));

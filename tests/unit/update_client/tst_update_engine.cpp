@@ -497,6 +497,8 @@ private Q_SLOTS:
         QTRY_COMPARE(node.coordinator->staged, "");
         QVERIFY(node.reaches(State::NeedReboot));
         VERIFY_REASON(node, "halted");
+        node.start();
+        QCOMPARE(node.coordinator->staged, "");
         node.server.holdReason.clear();
         Q_EMIT node.server.offerChanged("stable");
         QTRY_COMPARE(node.coordinator->staged, "2.0.0");

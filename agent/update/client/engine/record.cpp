@@ -81,11 +81,9 @@ QByteArray encodeRecord(const Record &record)
         {"rolledBackVersion", record.rolledBackVersion},
         {"rollbackReason", record.rollbackReason}};
     object["target"] = QJsonObject{
-        {"version", record.target.version},
-        {"headerSha256", record.target.headerSha256},
-        {"syncedBytes", record.target.syncedBytes},
-        {"staged", record.target.isStaged},
-        {"healthError", record.target.healthError}};
+        {"version", record.target.version},         {"headerSha256", record.target.headerSha256},
+        {"syncedBytes", record.target.syncedBytes}, {"staged", record.target.isStaged},
+        {"withheld", record.target.isWithheld},     {"healthError", record.target.healthError}};
     if (record.report) {
         object["report"] = QJsonObject{
             {"result", record.report->result},
@@ -116,9 +114,12 @@ Result<Record> parseRecord(const QByteArray &json)
     record.rollbackReason = object["rollbackReason"].toString();
     const QJsonValue target = object["target"];
     record.target = {
-        target["version"].toString(), target["headerSha256"].toString(),
+        target["version"].toString(),
+        target["headerSha256"].toString(),
         std::clamp<qint64>(target["syncedBytes"].toInteger(), 0, kMaxImageBytes),
-        target["staged"].toBool(), target["healthError"].toString()};
+        target["staged"].toBool(),
+        target["healthError"].toString(),
+        target["withheld"].toBool()};
     if (const QJsonValue report = object["report"]; report.isObject()) {
         record.report = {
             omaha::kEventUpdateComplete, report["result"].toInt(), report["errorCode"].toInt(),

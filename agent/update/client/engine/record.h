@@ -19,7 +19,8 @@ struct Record {
         QString headerSha256;
         qint64 syncedBytes = 0; ///< of the image; a download resumes here
         bool isStaged = false;
-        QString healthError; ///< why its trial boot gave up
+        QString healthError;     ///< why its trial boot gave up
+        bool isWithheld = false; ///< staged, but the own server no longer offers it
 
         bool operator==(const Target &) const = default;
     };

@@ -25,8 +25,7 @@ struct Status {
     QString trialReason;
     QString failedVersion; ///< whose installation failed last
     QString failure;
-    QString withheldVersion; ///< staged, but the own server no longer offers it
-    QString offeredVersion;  ///< being installed, or held back by the policy
+    QString offeredVersion; ///< being installed, or held back by the policy
     qint64 doneBytes = 0;
     qint64 totalBytes = 0;
     QDateTime lastCheck;
@@ -36,10 +35,7 @@ struct Status {
     bool isInstalling() const { return phase > Phase::Checking && phase < Phase::ReportingError; }
     QString stagedVersion() const { return disk && !isTrial() ? disk->stagedVersion() : QString(); }
     /// The staged version, unless its rollout has been paused, halted or replaced.
-    QString versionToBoot() const
-    {
-        return stagedVersion() == withheldVersion ? QString() : stagedVersion();
-    }
+    QString versionToBoot() const { return record.target.isWithheld ? QString() : stagedVersion(); }
 };
 
 /// Fails, with the reason, if the engine must not check now.
