@@ -49,7 +49,7 @@ class OnANode(UpdateCase):
         self.sh(1, f"mkdir -p /etc/coreos {DROP_IN}\n"
                    f"printf 'REBOOT_STRATEGY=off\\nSERVER={server}\\n{more}' >/etc/coreos/update.conf\n"
                    f"printf '[Service]\\nEnvironment=ALL_PROXY={proxy}\\n' >{DROP_IN}/proxy.conf\n"
-                   "systemctl daemon-reload; systemctl restart update-engine")
+                   "systemctl daemon-reload; systemctl reset-failed; systemctl restart update-engine")
 
     def client(self, *flags: str) -> Any:
         return self.cluster.in_node(1, "env", "UPDATE_ENGINE_CLIENT_RETRY_MS=200", "update_engine_client", *flags,

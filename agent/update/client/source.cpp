@@ -89,6 +89,7 @@ public:
         const QByteArray bytes = m_file->read(size);
         if (bytes.isEmpty())
             co_return fail(giveUpUrl(errorOf(*m_file), offer));
+        m_failures = 0;
         const qint64 unwanted = std::min<qint64>(m_wanted - m_position, bytes.size());
         m_position += bytes.size();
         m_wanted = std::max(m_wanted, m_position);
@@ -148,7 +149,7 @@ private:
 
     Task<> open(omaha::Update offer, qint64 offset)
     {
-        const qsizetype index = m_failures % std::max<qsizetype>(offer.codebases.size(), 1);
+        const qsizetype index = m_urlIndex % std::max<qsizetype>(offer.codebases.size(), 1);
         const QUrl url(offer.codebases.value(index) + offer.packageName);
         if (url.scheme() != u"http" && url.scheme() != u"https")
             co_return fail(code::badInput, QStringLiteral("The download URL is not HTTP or HTTPS"));
@@ -168,11 +169,12 @@ private:
         co_return {};
     }
 
-    /// Moves on to the next URL. No error is final while one is untried.
+    /// Moves on to the next URL. No error is final until all have failed in a row.
     Error giveUpUrl(Error error, const omaha::Update &offer)
     {
         m_file.reset();
-        if (++m_failures < offer.codebases.size())
+        ++m_urlIndex;
+        if (++m_failures <= offer.codebases.size() && offer.codebases.size() > 1)
             error.code = code::unreachable;
         return error;
     }
@@ -182,7 +184,8 @@ private:
     Reply m_file;
     qint64 m_position = 0; ///< in the file, of the next byte of m_file
     qint64 m_wanted = 0;   ///< the offset at which the next read() can use m_file
-    qsizetype m_failures = 0;
+    qsizetype m_urlIndex = 0;
+    qsizetype m_failures = 0; ///< since the last byte
 };
 
 } // namespace
