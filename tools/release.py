@@ -25,10 +25,11 @@ class ReleaseError(Exception):
     pass
 
 
-def run(*command: Union[str, Path]) -> None:
+def run(*command: Union[str, Path]) -> str:
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise ReleaseError(done.stderr.strip() or f"{command[0]} exited with status {done.returncode}")
+    return done.stdout.strip()
 
 
 def check_request(version: str, cluster: Path) -> None:
@@ -75,15 +76,24 @@ def write_image(path: Path, version: str, programs: Programs) -> None:
                 tar.addfile(entry, io.BytesIO(content))
 
 
-def pack(tool: Path, cluster: Path, version: str, programs: Programs, notes: str = "") -> Path:
-    """Writes CLUSTER/releases/quarterdeck-VERSION.release, signed with the cluster's key."""
+def source_component(built: Path) -> str:
+    """Such as "quarterdeck 0.1.0+1a2b3c4d": the programs' own version, and the commit if it is known."""
+    component = "quarterdeck " + run(built / "quarterdeck-unitd", "--version").split()[-1]
+    try:
+        return component + "+" + run("git", "-C", Path(__file__).parent, "rev-parse", "--short", "HEAD")
+    except (ReleaseError, OSError):
+        return component
+
+
+def pack(tool: Path, cluster: Path, version: str, programs: Programs, *options: str) -> Path:
+    """Writes CLUSTER/releases/quarterdeck-VERSION.release, signed with the cluster's key. `options` go to
+    `quarterdeck-update release pack`."""
     release = cluster / "releases" / f"quarterdeck-{version}.release"
     release.parent.mkdir(exist_ok=True)
-    components = [word for name in programs for word in ("--component", f"{name} {version}")]
     with tempfile.NamedTemporaryFile(dir=release.parent) as image:
         write_image(Path(image.name), version, programs)
         run(tool, "release", "pack", "--version", version, "--board", BOARD, "--key", cluster / "release-key.pem",
-            *(["--notes", notes] if notes else []), *components, image.name, release)
+            *options, image.name, release)
     return release
 
 
@@ -101,10 +111,11 @@ def main() -> int:
         if options.check:
             return 0
         programs: Programs = {name: stripped(built / name, options.build_dir / "stripped") for name in PROGRAMS}
+        details = ["--component", source_component(built)]
         if options.broken:
             programs = {**programs, "quarterdeckd": BROKEN_AGENT}
-        notes = "Broken on purpose: the agent cannot start" if options.broken else ""
-        print(pack(built / "quarterdeck-update", options.dir.resolve(), options.version, programs, notes))
+            details += ["--notes", "Broken on purpose: the agent cannot start"]
+        print(pack(built / "quarterdeck-update", options.dir.resolve(), options.version, programs, *details))
     except (ReleaseError, OSError) as error:
         print(f"qd: release: {error}", file=sys.stderr)
         return 1

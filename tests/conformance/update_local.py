@@ -62,16 +62,16 @@ class Slots(SlotCase):
     @proves("U81", "U82")
     def test_2_the_units_apply_edits_and_stop_their_parts(self):
         self.sh(1, "systemctl stop update-engine")  # although it was never started
-        self.wait_status(1, state="stopped", group="stable", strategy="best-effort")
+        self.wait_status(1, state="Stopped", group="stable", strategy="best-effort")
         self.sh(1, "echo GROUP=beta >/etc/coreos/update.conf; systemctl restart update-engine")
-        self.assertNotEqual(self.wait_status(1, group="beta")["state"], "stopped")
+        self.assertNotEqual(self.wait_status(1, group="beta")["state"], "Stopped")
         self.assertEqual(Path(self.cluster.dir, "node-1/etc/coreos/update.conf").read_text(), "GROUP=beta\n")
         self.sh(1, "cd /etc/systemd/system; mkdir locksmithd.service.d; "
                    r"printf '[Service]\nEnvironment=REBOOT_STRATEGY=off\n' >locksmithd.service.d/off.conf; "
                    "systemctl daemon-reload; systemctl restart locksmithd")
         self.wait_status(1, strategy="off")
         self.sh(1, "systemctl mask update-engine")
-        self.wait_status(1, state="stopped")
+        self.wait_status(1, state="Stopped")
         self.sh(1, "systemctl unmask update-engine")
 
     @proves("U72", "U145")

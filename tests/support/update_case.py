@@ -26,7 +26,8 @@ def build_release(cluster: LocalCluster, version: str, broken: bool = False, pad
         programs["quarterdeckd"] = agent or release.BROKEN_AGENT
     if padding:
         programs["padding"] = os.urandom(padding)
-    return str(release.pack(Path(program("quarterdeck-update")), Path(cluster.dir), version, programs))
+    return str(release.pack(Path(program("quarterdeck-update")), Path(cluster.dir), version, programs,
+                            "--component", f"quarterdeck {BUILT_IN_VERSION}"))
 
 
 def build_full_release(cluster: LocalCluster, version: str, broken: bool = False) -> str:
@@ -98,7 +99,7 @@ class UpdateCase(Case):
         return next((row for row in rows if row["nodeName"] == f"node-{number}" and not row.get("stale")), {})
 
     def wait_status(self, number: int, seconds: int = 60, **fields: Any) -> dict[str, Any]:
-        """Waits until the node's row has these values, such as state="needReboot". Returns the row."""
+        """Waits until the node's row has these values, such as state="NeedReboot". Returns the row."""
         def matching() -> Optional[dict[str, Any]]:
             row = self.status(number)
             return row if all(row.get(name) == value for name, value in fields.items()) else None
