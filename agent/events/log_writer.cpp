@@ -35,6 +35,8 @@ LogWriter::~LogWriter()
 
 void LogWriter::start()
 {
+    if (std::exchange(m_isStarted, true))
+        return;
     const DecodedSegment left = m_file.load();
     for (const Entry &entry : left.entries)
         enqueue(entry);
@@ -46,6 +48,7 @@ void LogWriter::start()
 
 void LogWriter::append(const Entry &entry)
 {
+    start(); // or the entry would overwrite what the previous run has left
     if (m_bytes >= kMaxQueueBytes) {
         const auto isReplaced = [&entry](const Entry &queued) { return queued.id == entry.id; };
         if (entry.isProvisional) // its final entry is counted

@@ -74,6 +74,7 @@ private:
     QList<Entry> m_inFlight;
     qsizetype m_bytes = 0; ///< of both
     qsizetype m_flushRemaining = 0;
+    bool m_isStarted = false;
     bool m_isFailing = false;
     Gap m_gap;
     int m_gapCount = 0;

@@ -5,6 +5,7 @@
 #include "shared/api/methods/events.h"
 #include "shared/api/methods/quorum.h"
 #include "shared/base/random.h"
+#include "shared/model/quorum_tracker.h"
 #include "shared/rpc/serve.h"
 
 namespace qd::events {
@@ -36,9 +37,14 @@ void recordQuorumChanges(const rpc::CollectionPtr &rows, const QString &machineI
 {
     QObject::connect(
         rows.get(), &rpc::LiveCollection::advanced, &service,
-        [rows, machineId, &service, hadQuorum = true]() mutable {
+        [rows, machineId, &service, hadQuorum = true, isStarting = true]() mutable {
             const auto status = codec::fromCbor<QuorumStatus>(decodedRow(rows, machineId));
-            if (status && std::exchange(hadQuorum, status->quorum) != status->quorum)
+            if (!status)
+                return;
+            // An agent that has just started needs a moment to find the leader.
+            isStarting = isStarting && !status->quorum &&
+                         status->staleSeconds * 1'000 < QuorumTracker::kElectionGraceMs;
+            if (!isStarting && std::exchange(hadQuorum, status->quorum) != status->quorum)
                 service.record(quorumEvent(*status));
         });
 }

@@ -10,6 +10,7 @@
 #include "agent/node/workload_features.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "agent/update/boot.h"
+#include "agent/update/disk/boot_record.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/units.h"
 #include "shared/base/log.h"
@@ -76,7 +77,10 @@ fleet::Service::Setup fleetSetup(const Config &config, const MemberInfo &self)
                             journalFolder(config, self)](const QString &unit, const QString &run) {
         return hasEndedWell(folder, unit, run);
     };
-    return {self.machineId,     self.address,        config.metadata, QStringLiteral(QD_VERSION),
+    const QString release =
+        update::loadBootRecord(config.paths.run).value_or(update::BootRecord()).version;
+    const QString version = release.isEmpty() ? QStringLiteral(QD_VERSION) : release;
+    return {self.machineId,     self.address,        config.metadata, version,
             config.presenceTtl, capacityOfMachine(), ended,           config.paths.restored()};
 }
 

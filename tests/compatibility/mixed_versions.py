@@ -1,45 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster of commit bd92175 is upgraded one node at a time, under writes (docs/compatibility.md)."""
-import itertools
 import json
 import os
 import shutil
 import signal
 import subprocess
-import threading
 from pathlib import Path
 
 from baseline import old_program
 from local_cluster import LocalCluster, call, get, put
 from qdtest import Case, main, program, wait_for
+from store_writer import StoreWriter
 
 NODES = (1, 2, 3)
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n"
-
-
-class Writer(threading.Thread):
-    """Writes new keys through each node in turn, and remembers the acknowledged ones."""
-
-    def __init__(self, cluster):
-        super().__init__(daemon=True)
-        self.cluster = cluster
-        self.acknowledged = {}  # key: the node that acknowledged it
-        self.stopped = threading.Event()
-
-    def run(self):
-        for count, node in enumerate(itertools.cycle(NODES)):
-            if self.stopped.wait(0.02):
-                return
-            if put(self.cluster.endpoint(node), f"/writes/{count}", count):
-                self.acknowledged[f"/writes/{count}"] = node
-
-    def await_writes(self):
-        before = len(self.acknowledged)
-        wait_for(lambda: set(list(self.acknowledged.values())[before:]) == set(NODES), 30, "a write through each node")
-
-    def stop(self):
-        self.stopped.set()
-        self.join()
 
 
 class MixedVersions(Case):
@@ -98,7 +72,7 @@ class MixedVersions(Case):
         self.start_on_each_node("before")
         wait_for(lambda: len(self.sleepers()) == 3, 15, "three units")
         running = self.sleepers()
-        writer = Writer(cluster)
+        writer = StoreWriter(cluster)
         writer.start()
         self.addCleanup(writer.stop)
         for node in NODES:

@@ -3,8 +3,9 @@
 #include "console/cli/live_rows.h"
 #include "console/cli/update_output.h"
 #include "shared/api/methods/cluster.h"
+#include "shared/api/methods/reboots.h"
 #include "shared/api/methods/releases.h"
-#include "shared/api/methods/updates.h"
+#include "shared/base/task.h"
 
 #include <QTimer>
 
@@ -15,8 +16,14 @@ constexpr qint64 kDefaultWaitSeconds = 3'600;
 constexpr qint64 kMaxWaitSeconds = 14 * qint64(86'400);
 
 /// Adds a stale row for each member that has none, and sorts by name.
-QList<NodeUpdate> withMissingNodes(QList<NodeUpdate> rows, const QList<Node> &nodes)
+QList<NodeUpdate>
+withMissingNodes(QList<NodeUpdate> rows, const QList<Node> &nodes, const QList<RebootQueue> &locks)
 {
+    QSet<QString> holders;
+    for (const RebootQueue &lock : locks) {
+        for (const RebootTicket &ticket : lock.holders)
+            holders.insert(ticket.node);
+    }
     QSet<QString> present;
     for (const NodeUpdate &row : std::as_const(rows))
         present.insert(row.node);
@@ -27,7 +34,10 @@ QList<NodeUpdate> withMissingNodes(QList<NodeUpdate> rows, const QList<Node> &no
         row.id = row.node = node.id;
         row.nodeName = node.name;
         row.stale = true;
-        row.reason = QStringLiteral("The node is unreachable, or its agent has no update engine");
+        row.reason =
+            holders.contains(node.id)
+                ? QStringLiteral("The node holds the reboot lock and has not come back yet")
+                : QStringLiteral("The node is unreachable, or its agent has no update engine");
         rows.append(row);
     }
     std::ranges::stable_sort(rows, {}, &NodeUpdate::nodeName);
@@ -101,16 +111,32 @@ void printUpdateStatus(
     run.finish();
 }
 
+Task<> gatherUpdateStatus(Invocation *run, Node only, QList<Node> all)
+{
+    session::Client &client = run->client();
+    auto listingCall = fromFuture(session::call(client, api::kUpdateStatus));
+    auto listing = co_await listingCall;
+    if (!listing)
+        co_return fail(listing.error());
+    auto groupCall = fromFuture(session::call(client, api::kGroupList));
+    auto lockCall = fromFuture(session::call(client, api::kRebootLockQueues));
+    const auto groups = co_await groupCall;
+    const auto locks = co_await lockCall;
+    if (!groups || !locks)
+        co_return fail(groups ? locks.error() : groups.error());
+    listing->items = withMissingNodes(listing->items, all, locks->items);
+    listing->items.removeIf(
+        [&](const NodeUpdate &row) { return !only.id.isEmpty() && row.node != only.id; });
+    listing->warnings = warningsAbout(listing->warnings, only, all);
+    printUpdateStatus(*run, *listing, groups->items);
+    co_return {};
+}
+
 void showUpdateStatus(Invocation &run, const Node &only, const QList<Node> &all)
 {
-    run.then(session::call(run.client(), api::kUpdateStatus), [&run, only, all](auto listing) {
-        listing.items = withMissingNodes(listing.items, all);
-        listing.items.removeIf(
-            [&](const NodeUpdate &row) { return !only.id.isEmpty() && row.node != only.id; });
-        listing.warnings = warningsAbout(listing.warnings, only, all);
-        run.then(session::call(run.client(), api::kGroupList), [&run, listing](const auto &groups) {
-            printUpdateStatus(run, listing, groups.items);
-        });
+    gatherUpdateStatus(&run, only, all).spawn(&run, [&run](const Result<void> &shown) {
+        if (!shown)
+            run.fail(shown.error());
     });
 }
 
@@ -123,10 +149,12 @@ public:
         , m_nodes(session::subscribe(run.client(), api::kNodes), &Node::id)
         , m_updates(session::subscribe(run.client(), api::kNodeUpdates), &NodeUpdate::id)
         , m_groups(session::subscribe(run.client(), api::kUpdateGroups), &UpdateGroup::name)
+        , m_locks(session::subscribe(run.client(), api::kRebootQueues), &RebootQueue::key)
     {
         follow(m_nodes);
         follow(m_updates);
         follow(m_groups);
+        follow(m_locks);
         if (m_version.isEmpty()) {
             run.onInterrupt([&run] { run.finish(); });
             return;
@@ -149,7 +177,8 @@ private:
     {
         if (!m_nodes.arrived() || !m_updates.arrived() || !m_groups.arrived() || m_run.isOver())
             return;
-        const QList<NodeUpdate> rows = withMissingNodes(m_updates.values(), m_nodes.values());
+        const QList<NodeUpdate> rows =
+            withMissingNodes(m_updates.values(), m_nodes.values(), m_locks.values());
         for (const UpdateGroup &group : activeGroups(m_groups.values()))
             report("group " + group.name, rolloutText(group), "group", group);
         for (NodeUpdate row : rows) {
@@ -219,6 +248,7 @@ private:
     LiveRows<Node> m_nodes;
     LiveRows<NodeUpdate> m_updates;
     LiveRows<UpdateGroup> m_groups;
+    LiveRows<RebootQueue> m_locks;
     QHash<QString, QString> m_reported;
     QString m_obstacle = QStringLiteral("the cluster has not answered");
 };

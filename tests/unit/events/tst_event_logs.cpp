@@ -216,6 +216,23 @@ private Q_SLOTS:
         QCOMPARE(gap.details, QStringLiteral("lost=%1").arg(kRecords - rows.size()));
     }
 
+    void aRecordBeforeTheStartKeepsTheQueueOfThePreviousRun()
+    {
+        World world;
+        world.store.hasQuorum = false;
+        world.audit()->record({"root", "etcd", "PUT", "/from/the/previous/run", 200});
+
+        world.store.hasQuorum = true;
+        AuditLog log(
+            {"one", "later", world.queueDirectory.path(), nodeName}, world.store, world.clock);
+        log.record({"root", "etcd", "PUT", "/early", 200});
+        log.start();
+        QTRY_VERIFY_WITH_TIMEOUT(isAllStored(log), kWaitMs);
+        const auto rows = rowsOf<AuditRecord>(log);
+        QCOMPARE(rows.size(), 2);
+        QVERIFY(rows[0].action != "log.gap" && rows[1].action != "log.gap");
+    }
+
     void aNewLeaderStoresWhatTheOldOneCouldNot()
     {
         World world;
