@@ -390,6 +390,9 @@ Result<void> enterOwnRoot(const NodeSpec &spec)
     if (done && (chdir(QFile::encodeName(root)) != 0 || syscall(SYS_pivot_root, ".", ".") != 0 ||
                  umount2(".", MNT_DETACH) != 0 || chdir("/") != 0))
         done = errnoFailure(QStringLiteral("cannot enter the node's root file system"));
+    // Binding the cluster's directory has copied the new root, and with it the host's cgroups.
+    if (done)
+        umount2(QFile::encodeName(root), MNT_DETACH);
     return done.and_then(mountOwnDevices);
 }
 

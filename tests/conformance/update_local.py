@@ -192,6 +192,7 @@ class CloudConfig(SlotCase):
         self.sh(1, f"echo changed >{self.scratch}/host-file; test -z \"$(find /dev -type b)\"")
         self.assertEqual((self.scratch / "host-file").read_text(), "the host's")
         self.assertEqual(self.sh(1, "stat -fc %T / /etc /opt /root | sort -u"), "overlayfs")
+        self.assertNotIn("/boot/root", self.sh(1, "findmnt --raw --output=target"))  # runc would use its cgroups
         config = self.scratch / "config.yml"
         config.write_text(CLOUD_CONFIG.format(user=self.user, scratch=self.scratch))
         self.assertIn("stop it first", self.refusal(self.cluster.dir, "--cloud-config", config))
