@@ -91,7 +91,10 @@ FocusScope {
             objectName: "loadUserData"
             text: qsTr("Load from node")
             enabled: page.mayAdminister
-            onClicked: page.replaceText(() => page.draft.loadFromNode(page.nodeName))
+            onClicked: page.replaceText(() => {
+                page.draft.node = node.value; // even if the console reconnects to another node
+                page.draft.loadFromNode(page.nodeName);
+            })
         }
         UiButton {
             objectName: "saveUserData"
@@ -122,8 +125,8 @@ FocusScope {
                 marks: page.findings.map(finding => Object.assign({}, finding, {
                     "severity": finding.severity === "error" ? "Error" : "Warning"
                 }))
-                area.placeholderText: qsTr("Start with the line #cloud-config, open a file, or "
-                                           + "load a node's user data.")
+                area.placeholderText: qsTr("Start with the line #cloud-config,\nopen a file, or "
+                                           + "load from a node.")
                 onEdited: text => page.draft.text = text
 
                 YamlColors {

@@ -52,7 +52,7 @@ DetailPane {
     function confirm(method: string, title: string, actText: string, text: string): void {
         details.actions.confirmCall(method, details.target, {
             title, actText, text, "subject": details.title, "danger": true,
-            "done": qsTr("%1 requested on %2").arg(actText).arg(details.title)
+            "done": qsTr("%1 accepted the request").arg(details.title)
         });
     }
 

@@ -136,7 +136,7 @@ Item {
         actions.edit({
             "title": qsTr("Rollout policy of %1").arg(group.name),
             "text": qsTr("Canaries must succeed before other nodes start. A maximum of 0 means no "
-                         + "limit."),
+                         + "limit, but at most 500 nodes update in parallel."),
             "fields": [
                 { "key": "channel", "label": qsTr("Channel"), "value": group.channel, "wide": true,
                   "choices": actions.channelChoices("") },

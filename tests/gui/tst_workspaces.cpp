@@ -469,7 +469,7 @@ private Q_SLOTS:
 
     void aRolloutIsPromotedAndTuned()
     {
-        UpdatesDesk desk;
+        UpdatesDesk desk("normal", {1280, 1100}); // notifications must not cover the groups
         QVERIFY(desk.open());
         QVERIFY(desk.says("Downloading 62%"));
         QVERIFY(desk.says("1 rolled back"));
