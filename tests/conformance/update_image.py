@@ -172,7 +172,7 @@ class Node(MachineCase):
         self.assertGreater(int(shell("findmnt -bno SIZE /")), 5 * GIB)
         self.assertEqual(shell("type -P apt apt-get dpkg perl python3; ls -d /etc/apt; getent passwd core"),
                          "core:x:500:500:CoreOS Admin:/home/core:/bin/bash")
-        shell("type cgpt update_engine_client locksmithctl coreos-cloudinit qdctl runc skopeo umoci nft")
+        shell("type cgpt update_engine_client locksmithctl coreos-cloudinit qdctl runc skopeo umoci /usr/sbin/nft")
         table = shell("sudo cgpt show /dev/vda")
         for row in ('4096 +262144 +1 +Label: "EFI-SYSTEM"', '2 +Label: "BIOS-BOOT"', '2097152 +3 +Label: "USR-A"',
                     '2097152 +4 +Label: "USR-B"', '6 +Label: "OEM"', '7 +Label: "OEM-CONFIG"', '9 +Label: "ROOT"',
@@ -217,7 +217,7 @@ class Node(MachineCase):
     @proves("U73")
     def test_6_a_broken_update_is_rolled_back(self):
         self.qdctl("release", "publish", *build("1.2.0", "--release-only", "--broken"), "--channel", "beta")
-        self.machine.wait_for_boot(3)
+        self.machine.wait_for_boot(4)
         self.assertRegex(self.machine.console_text(), r"(?s)booting partition 3, trial=1.*Kernel panic")
         self.assert_runs("1.1.0", 4)
         wait_for(lambda: "rolled back" in self.qdctl("update", "status").lower() or time.sleep(2), BOOT_SECONDS,

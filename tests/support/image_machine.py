@@ -51,7 +51,7 @@ class ImageMachine:
 
     def told(self):
         """For the report of a failed test."""
-        journal = self.ssh("journalctl --boot --lines 60 --no-pager").stdout
+        journal = self.ssh("journalctl --boot --lines 60 --unit coreos-cloudinit --unit quarterdeckd").stdout
         return f"Console:\n{self.console_text()[-4000:]}\nJournal:\n{journal}"
 
     def ssh(self, script, stdin=subprocess.DEVNULL):
@@ -73,10 +73,10 @@ class ImageMachine:
         wait_for(lambda: self.ssh(script).returncode == 0 or time.sleep(2), BOOT_SECONDS, what)
 
     def wait_for_boot(self, count=1):
-        """Waits for that many login prompts since start(), and then for the end of the boot."""
+        """Waits for the end of a boot. `count` is its number since start(), including failed boots."""
         def has_prompt():
             assert self.process.poll() is None, "QEMU has exited"
-            return self.console_text().count(" login: ") >= count or time.sleep(0.2)
+            return " login: " in "".join(self.console_text().split("booting partition")[count:]) or time.sleep(0.2)
         wait_for(has_prompt, BOOT_SECONDS, f"boot {count}")
         self.wait_until("systemctl is-system-running --wait | grep -E 'running|degraded'", "SSH")
 
