@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import struct
+import tempfile
 import time
 from pathlib import Path
 
@@ -14,6 +15,53 @@ from update_case import UpdateCase
 LOCK = "/coreos.com/updateengine/rebootlock/semaphore"
 TICKETS = "/_qd/update/reboots"
 SLEEPER = "[Service]\nExecStart=/bin/sleep infinity\n"
+# The reboot timer that CoreOS documented, before locksmith had windows.
+TIMER_RECIPE = """#cloud-config
+
+coreos:
+  update:
+    reboot-strategy: off
+  units:
+    - name: update-window.service
+      runtime: true
+      content: |
+        [Unit]
+        Description=Reboot if an update has been downloaded
+
+        [Service]
+        ExecStart=/opt/bin/update-window.sh
+    - name: update-window.timer
+      runtime: true
+      command: start
+      content: |
+        [Unit]
+        Description=Reboot timer
+
+        [Timer]
+        OnCalendar=*-*-* 05,06:00,30:00
+write_files:
+  - path: /opt/bin/update-window.sh
+    permissions: 0755
+    owner: root
+    content: |
+      #!/bin/bash
+      # If etcd is active, this uses locksmith. Otherwise, it randomly delays.
+      delay=$(/usr/bin/expr $RANDOM % 3600 )
+      rebootflag='NEED_REBOOT'
+
+      if update_engine_client -status | grep $rebootflag; then
+          echo -n "etcd is "
+          if systemctl is-active etcd; then
+              echo "Update reboot with locksmithctl."
+              locksmithctl reboot
+          else
+              echo "Update reboot in $delay seconds."
+              sleep $delay
+              reboot
+          fi
+      fi
+      exit 0
+"""
 
 
 class RebootCase(UpdateCase):
@@ -58,7 +106,7 @@ class RebootCase(UpdateCase):
         """Waits until these nodes have rebooted, and no slot or ticket is left."""
         wait_for(lambda: self.rebooted() >= nodes, seconds, f"reboots of {nodes}")
         wait_for(lambda: self.holders() == [], seconds, "the free lock")
-        wait_for(lambda: self.cluster.ctl("store", "ls", TICKETS, check=False).stdout == "" and self.holders() == [],
+        wait_for(lambda: self.cluster.ctl("store", "ls", TICKETS).stdout == "" and self.holders() == [],
                  seconds, "the end of the tickets")
         self.assertEqual(self.rebooted(), nodes)
 
@@ -148,7 +196,7 @@ class Reboots(RebootCase):
         login = struct.pack("hi32s4s32s", 7, 1, os.ttyname(terminal).removeprefix("/dev/").encode(), b"", b"core")
         self.inside(1, "/run/utmp").write_bytes(login.ljust(400 if os.uname().machine == "aarch64" else 384, b"\0"))
         self.addCleanup(self.inside(1, "/run/utmp").unlink)
-        self.configure(1, REBOOT_STRATEGY="etcd-lock", REBOOT_WINDOW_LENGTH="72h",
+        self.configure(1, REBOOT_STRATEGY="etcd-lock", REBOOT_NOTICE=300, REBOOT_WINDOW_LENGTH="72h",
                        REBOOT_WINDOW_START=time.strftime("%a 12:00", time.gmtime(time.time() - 36 * 3600)))
         self.await_reason(1, "Users are logged in")
         self.assertRegex(os.read(master, 1000).decode(),
@@ -178,17 +226,22 @@ class Reboots(RebootCase):
 
     @proves("U102")
     def test_5_a_dead_voter_blocks_reboots_until_it_is_removed(self):
-        self.locksmithctl(1, "set-max", "3")
         self.locksmithctl(1, "lock", "stranger")
+        self.cluster.ctl("update", "reboot", "node-3")
+        self.await_reason(3, "held by stranger")
+        if self.cluster.await_leader() == 3:  # so that no write below meets an election
+            self.cluster.ctl("raft", "transfer", "node-1")
         self.cluster.crash(3)
+        self.locksmithctl(1, "set-max", "3")
         self.cluster.ctl("update", "reboot", "node-2")
         self.await_reason(2, "Waiting for node-3: the quorum needs this node")
         self.cluster.ctl("update", "cancel", "node-2")
         self.locksmithctl(1, "lock", self.ids[3])
-        self.cluster.ctl("node", "remove", "node-3", "--yes")
+        self.cluster.ctl("node", "remove", "node-3")
         wait_for(lambda: self.holders() == ["stranger"], 30, "the removed node's slot")
         self.await_event("reboot.lockFreed", "node-3")
-        self.assertEqual(self.rebooted(), set())
+        self.locksmithctl(1, "unlock", "stranger")
+        self.await_end(set())
 
 
 class SlowReboots(RebootCase):
@@ -204,12 +257,13 @@ class SlowReboots(RebootCase):
         self.await_reason(2, "slot was taken away")
         self.await_reason(2, "Users are logged in")
         self.configure(2, REBOOT_STRATEGY="best-effort", REBOOT_NOTICE=5)
+        self.cluster.ctl("node", "cordon", "node-2")  # it is the operator's from here on
         killed = time.monotonic()
         os.kill(self.cluster.agent_pid(2), signal.SIGKILL)
         wait_for(self.rebooted, 60, "the reboot")
         self.assertGreater(time.monotonic() - killed, 5)
         self.await_end({2})
-        self.assertEqual(self.cordoned(), set())
+        self.assertEqual(self.cordoned(), {2})
 
     @proves("U90", "U91")
     def test_2_without_a_quorum_only_best_effort_reboots(self):
@@ -219,6 +273,33 @@ class SlowReboots(RebootCase):
         self.await_reason(1, "Waiting for the store")
         self.configure(1, REBOOT_STRATEGY="best-effort")
         wait_for(lambda: self.rebooted() == {1}, 120, "the reboot")
+
+
+class TimerRecipe(RebootCase):
+    count = 1
+    network = "own"
+
+    @classmethod
+    def setUpClass(cls):
+        user_data = cls.enterClassContext(tempfile.NamedTemporaryFile("w"))
+        user_data.write(TIMER_RECIPE)
+        user_data.flush()
+        cls.flags = ("--cloud-config", user_data.name)
+        super().setUpClass()
+
+    @proves("U93", "U129", "U130", "U132", "U133", "U136", "U137")
+    def test_the_timers_service_reboots_into_a_staged_update(self):
+        wait_for(lambda: self.cluster.in_node(1, "systemctl", "is-active", "update-window.timer", check=False).stdout
+                 == "active\n", 30, "the timer")
+        self.assertRegex(self.sh(1, "systemctl list-timers update-window.timer"), r" 0[56]:[03]0:00 ")
+        self.sh(1, "systemctl start etcd2")
+        self.publish("1.0.0")
+        self.await_reason(1, "the reboot strategy is off")
+        self.cluster.in_node(1, "systemctl", "start", "update-window.service", check=False)  # as the timer does
+        self.wait_version(1, "1.0.0")
+        self.await_end({1})
+        self.assertIn("etcd is active Update reboot with locksmithctl.",
+                      " ".join(self.sh(1, "journalctl -o cat -t update-window.sh").split()))
 
 
 if __name__ == "__main__":

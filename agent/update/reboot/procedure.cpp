@@ -73,8 +73,7 @@ Task<> RebootProcedure::step()
         co_return {};
 
     const auto failure = co_await attempt(); // it returns only if the node does not reboot
-    m_isCommitted = false;
-    m_claim.reset();
+    forgetAttempt();
     if (!isWanted())
         co_return {};
     m_retryMs = std::clamp(m_retryMs * 2, kRebootPollMs, kMaxRebootRetryMs);
@@ -104,8 +103,7 @@ Task<> RebootProcedure::recover()
     if (isSameBoot && m_ticket->phase == Ticket::Phase::Rebooting) {
         m_request = m_ticket->cause;
         co_await attempt();
-        m_isCommitted = false;
-        m_claim.reset();
+        forgetAttempt();
     } else if (isSameBoot && m_ticket->isRequested && m_request.isEmpty()) {
         m_request = m_ticket->cause;
     } else if (!isSameBoot && !m_isVerifying) {
@@ -217,7 +215,7 @@ Task<> RebootProcedure::survive(Error outage)
     if (!facts && isAllowed()) {
         record("reboot.uncoordinated", QStringLiteral("The store has no quorum"), true);
         co_await reboot();
-        m_isCommitted = false;
+        forgetAttempt();
     }
     m_outageSinceMs.reset();
     co_return fail(outage);
@@ -227,7 +225,6 @@ Task<> RebootProcedure::survive(Error outage)
 Task<> RebootProcedure::attempt()
 {
     m_queuedSinceMs.reset();
-    m_isClaimLost = false;
     auto done = co_await setPhase(std::max(m_ticket->phase, Ticket::Phase::Draining));
     if (done && m_ticket->usesLock)
         done = co_await takeSlot();
@@ -261,6 +258,12 @@ Task<> RebootProcedure::attempt()
     if (!facts)
         co_return fail(facts.error());
     co_return co_await reboot();
+}
+
+void RebootProcedure::forgetAttempt()
+{
+    m_isCommitted = m_isClaimLost = false;
+    m_claim.reset();
 }
 
 Task<> RebootProcedure::takeSlot()
@@ -315,7 +318,8 @@ Task<RebootFacts> RebootProcedure::confirm(qint64 patienceMs)
 Task<> RebootProcedure::drain()
 {
     const int timeoutSeconds = m_settings.current().drainTimeoutSeconds;
-    if (timeoutSeconds <= 0)
+    // On the only node, a drain would move nothing, and delete the pods that have no controller.
+    if (timeoutSeconds <= 0 || m_membership.members().size() < 2)
         co_return {};
     setStatus(Phase::Rebooting, QStringLiteral("Draining"));
     auto begin = fromCallback<FleetTask>(

@@ -48,6 +48,7 @@ private:
     Task<bool> awaitTurn();
     Task<> survive(Error outage);
     Task<> attempt();
+    void forgetAttempt();
     Task<> takeSlot();
     Task<RebootFacts> confirm(qint64 patienceMs);
     Task<> drain();
