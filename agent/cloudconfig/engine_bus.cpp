@@ -11,7 +11,7 @@ namespace qd::cloudconfig {
 
 namespace {
 
-constexpr int kCallTimeoutMs = 25'000; ///< the D-Bus default
+constexpr int kCallTimeoutMs = 120'000; ///< a reload can be slow while the machine boots
 
 tl::unexpected<Error> callFailed(const QString &method, const Error &error)
 {
