@@ -32,7 +32,7 @@ class Rollout(UpdateCase):
     def events(self, kind):
         return self.cluster.items("events", "--kind", kind)
 
-    @proves("U67", "U69", "U71", "U77", "U114", "U171")
+    @proves("U67", "U69", "U77", "U171")
     def test_1_a_release_reaches_every_node_and_no_write_is_lost(self):
         unit = Path(self.cluster.dir, "steady.service")
         unit.write_text("[Service]\nExecStart=/bin/sleep 9000\n")
@@ -46,7 +46,8 @@ class Rollout(UpdateCase):
         writer.await_writes()
 
         release = (build_full_release if FULL else build_release)(self.cluster, "7.0.0")
-        self.assertIn("Release 7.0.0 published to stable", self.ctl("release", "publish", release, "--channel", "stable").stdout)
+        published = self.ctl("release", "publish", release, "--channel", "stable")
+        self.assertIn("Release 7.0.0 published to stable", published.stdout)
         wait_for(lambda: self.versions() == ["7.0.0"] * 3, 90, "three updated nodes")
         self.await_rollout("7.0.0")
         writer.await_writes()
@@ -105,7 +106,8 @@ class Rollout(UpdateCase):
         path = Path(self.cluster.dir, "user-data")
         path.write_bytes(b"\xef\xbb\xbf#cloud-config\r\nwrite_files:\r\n  - path: /etc/ip\r\n    content: $private_ipv4\r\n")
         self.assertEqual(self.ctl("cloud-config", "validate", str(path)).stdout, "No problems\n")
-        self.assertIn(f"\n    {self.cluster.addresses[1]}\n", self.ctl("cloud-config", "preview", str(path), "--node", "node-2").stdout)
+        preview = self.ctl("cloud-config", "preview", str(path), "--node", "node-2")
+        self.assertIn(f"\n    {self.cluster.addresses[1]}\n", preview.stdout)
         path.write_text("#cloud-config\nhostnam: a\n")
         self.assertIn("line 2: warning: unrecognized key", self.ctl("cloud-config", "validate", str(path), status=1).stdout)
 
@@ -120,7 +122,7 @@ class Rollout(UpdateCase):
             self.await_rollout("7.1.0")
             self.assertEqual(self.versions(), ["7.1.0"] * 3)
 
-        @proves("U151", "U153")
+        @proves("U153")
         def test_7_rollback_and_downgrade(self):
             self.ctl("update", "rollback", "node-2")
             self.wait_status(2, state="RolledBack", version="7.0.0")

@@ -80,7 +80,7 @@ Applet updatePolicyApplet()
     applet.options = {
         singleOption("channel", "NAME", "the channel that the group follows"),
         numberOption("canary", "N", "nodes that must succeed before any other starts"),
-        numberOption("max-parallel", "N", "updates in flight at once; 0: no limit"),
+        numberOption("max-parallel", "N", "updates in flight at once; 0: the maximum, 500"),
         numberOption("max-per-period", "N", "updates that start in any period; 0: no limit"),
         numberOption("period", "SECONDS", "the length of that period"),
         {"office-hours",
