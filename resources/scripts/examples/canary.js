@@ -43,7 +43,9 @@ function failedUnits() {
 }
 
 function setGroup(name) {
-    eventually(function () { return cluster.api.update.configure({ node: node.id, group: name }); });
+    eventually(function () {
+        return cluster.api.update.configure({ node: node.id, group: name });
+    });
 }
 
 const home = eventually(canaryState).group;
@@ -80,5 +82,7 @@ if (broken.length > 0) {
     exit(1);
 }
 setGroup(home);
-eventually(function () { return cluster.api.channel.promote({ name: "canary", to: group.channel }); });
+eventually(function () {
+    return cluster.api.channel.promote({ name: "canary", to: group.channel });
+});
 print("The channel " + group.channel + " now offers " + version);
