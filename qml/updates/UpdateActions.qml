@@ -43,7 +43,8 @@ Item {
     }
 
     function channelChoices(none: string): var {
-        return actions.choices(Array.from(actions.model.channels).map(channel => channel.name), none);
+        const names = Array.from(actions.model.channels).map(channel => channel.name);
+        return actions.choices(names, none);
     }
 
     function checkAll(): void {
