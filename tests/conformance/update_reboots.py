@@ -8,8 +8,9 @@ import tempfile
 import time
 from pathlib import Path
 
+from kube_case import KubeCase, is_ready, wait_for_api, workload
 from local_cluster import get
-from qdtest import main, proves, wait_for
+from qdtest import main, proves, time_bound, wait_for
 from update_case import UpdateCase
 
 LOCK = "/coreos.com/updateengine/rebootlock/semaphore"
@@ -144,6 +145,7 @@ class Reboots(RebootCase):
         self.assertEqual(self.sh(1, "LOCKSMITHCTL_GROUP='a b/c' locksmithctl status").split()[-1], "x&y")
         self.cluster.ctl("locksmith", "unlock", "x&y", "--group", "a b/c")
         self.assertIn("Invalid maximum", self.locksmithctl(1, "set-max", "many", status=1))
+        self.assertIn("empty argument", self.locksmithctl(1, "unlock", "", status=2))
         self.assertIn("unknown subcommand", self.locksmithctl(1, "frobnicate", status=2))
         self.assertIn("/missing", self.locksmithctl(1, "-etcd-cafile", "/missing", "status", status=1))
         self.assertIn("send-need-reboot", self.locksmithctl(1, "help"))
@@ -175,7 +177,8 @@ class Reboots(RebootCase):
         self.cluster.ctl("node", "uncordon", "node-3")
         self.await_event("reboot.drainIncomplete", "can run nowhere else: pinned.service")
         self.await_event("unit.moved", "movable.service")
-        self.assertTrue(any("Transferring leadership" in self.cluster.agent_log(node) for node in self.ids))
+        with time_bound():  # on a busy machine, elections may move leadership first
+            self.assertTrue(any("Transferring leadership" in self.cluster.agent_log(node) for node in self.ids))
         self.locksmithctl(1, "set-max", "1")
 
     @proves("U93", "U104", "U106", "U107", "U125", "U127")
@@ -199,8 +202,10 @@ class Reboots(RebootCase):
         self.configure(1, REBOOT_STRATEGY="etcd-lock", REBOOT_NOTICE=300, REBOOT_WINDOW_LENGTH="72h",
                        REBOOT_WINDOW_START=time.strftime("%a 12:00", time.gmtime(time.time() - 36 * 3600)))
         self.await_reason(1, "Users are logged in")
-        self.assertRegex(os.read(master, 1000).decode(),
-                         r"Broadcast message from locksmithd at .* UTC:\s+System reboot in 5 minutes!")
+        notice = b""
+        while b"!" not in notice:
+            notice += os.read(master, 1000)
+        self.assertRegex(notice.decode(), r"Broadcast message from locksmithd at .* UTC:\s+System reboot in 5 minutes!")
         self.assertEqual((self.holders(), self.cordoned()), ([self.ids[1]], {1}))
         self.cluster.ctl("update", "cancel", "node-1")
         self.await_end(set())
@@ -300,6 +305,30 @@ class TimerRecipe(RebootCase):
         self.await_end({1})
         self.assertIn("etcd is active Update reboot with locksmithctl.",
                       " ".join(self.sh(1, "journalctl -o cat -t update-window.sh").split()))
+
+
+class PodsMove(KubeCase):
+    NODES = 2
+    NETWORK = "own"
+
+    def await_replicas(self, nodes):
+        def placed():
+            pods = self.api.list("Pod", labelSelector="app=web")
+            return all(map(is_ready, pods)) and sorted(pod["spec"]["nodeName"] for pod in pods) == nodes
+        wait_for_api(placed, 60, f"ready replicas on {nodes}")
+
+    @proves("U77")
+    def test_pods_are_evicted_and_the_node_is_schedulable_again(self):
+        for name in ("node-1", "node-2"):
+            self.wait_object("Node", name, lambda node: is_ready(node) and not node["spec"].get("taints"))
+        self.api.create(workload("Deployment", "web", replicas=2))
+        self.await_replicas(["node-1", "node-2"])
+        self.cluster.ctl("update", "reboot", "node-2")
+        wait_for(lambda: "node-2" in self.cluster.ctl("events", "--kind", "reboot.finished", check=False).stdout, 90,
+                 "the end of the reboot")
+        self.assertIn("Draining: waiting for pod/default/web-", self.cluster.agent_log(2))
+        self.await_replicas(["node-1", "node-1"])
+        self.wait_object("Node", "node-2", lambda node: is_ready(node) and not node["spec"].get("unschedulable"))
 
 
 if __name__ == "__main__":

@@ -2,11 +2,12 @@
 #include "agent/update/reboot_lock.h"
 #include "agent/update/tools/agent_call.h"
 #include "agent/update/tools/commands.h"
+#include "shared/base/task.h"
 #include "shared/base/text_file.h"
 #include "shared/http/client_tls.h"
 #include "shared/options/go_parser.h"
 
-#include <QEventLoop>
+#include <QCoreApplication>
 #include <QJsonDocument>
 #include <QNetworkAccessManager>
 #include <QNetworkProxy>
@@ -192,67 +193,91 @@ private:
     QNetworkAccessManager m_network;
 };
 
-/// Calls a method of the lock and waits for its result.
-template <class T, class... Parameters, class... Arguments>
-Result<T>
-awaitLock(RebootLock &lock, void (RebootLock::*method)(Parameters...), Arguments... values)
+template <class T, class Method, class... Arguments>
+Task<T> callLock(RebootLock *lock, Method method, Arguments... values)
 {
-    QEventLoop loop;
-    std::optional<Result<T>> outcome;
-    (lock.*method)(values..., [&](const Result<T> &result) {
-        outcome = result;
-        loop.quit();
-    });
-    loop.exec();
-    return *outcome;
+    return fromCallback<T>([=](const auto &done) { (lock->*method)(values..., done); });
 }
 
-int printLockStatus(RebootLock &lock, const QString &group)
+Task<> printLockStatus(RebootLock *lock, QString group)
 {
-    const auto state = awaitLock<RebootLock::State>(lock, &RebootLock::read, group);
+    const auto state = co_await callLock<RebootLock::State>(lock, &RebootLock::read, group);
     if (!state)
-        return locksmithFailure("Error getting semaphore: " + state.error().text());
+        co_return fail(state.error().during("Error getting semaphore"));
     std::printf("Available: %lld\nMax: %lld\n", state->semaphore.free, state->semaphore.max);
     const QStringList holders = state->semaphore.holders.value_or(QStringList());
     if (!holders.isEmpty())
         std::printf("\nMACHINE ID\n%s\n", qUtf8Printable(holders.join(u'\n')));
-    return 0;
+    co_return {};
 }
 
-int setLockMax(RebootLock &lock, const QString &group, const QString &text)
+Task<> setLockMax(RebootLock *lock, QString group, QString text)
 {
     bool isNumber = false;
     const qint64 max = text.toInt(&isNumber);
+    if (text.isEmpty())
+        co_return fail(code::badInput, "New maximum value must be set.");
     if (!isNumber || max < 0)
-        return locksmithFailure(
-            text.isEmpty() ? QStringLiteral("New maximum value must be set.")
-                           : "Invalid maximum value: " + text);
-    const auto change = awaitLock<RebootLock::Change>(lock, &RebootLock::setMax, group, max);
+        co_return fail(code::badInput, "Invalid maximum value: " + text);
+    const auto change =
+        co_await callLock<RebootLock::Change>(lock, &RebootLock::setMax, group, max);
     if (!change)
-        return locksmithFailure("Error setting value: " + change.error().text());
+        co_return fail(change.error().during("Error setting value"));
     std::printf("Old: %lld\nNew: %lld\n", change->before.semaphore.max, max);
-    return 0;
+    co_return {};
 }
 
-int rebootWithLock(RebootLock &lock, const QString &group, const QString &machine)
+Task<> changeSlot(RebootLock *lock, QString group, QString machine, bool takes)
 {
-    const auto state = awaitLock<RebootLock::State>(lock, &RebootLock::read, group);
-    if (!state)
-        return locksmithFailure("Error locking: " + state.error().text());
-    const bool wasHeld = state->semaphore.holds(machine);
-    if (!wasHeld) {
-        if (const auto claim = awaitLock<Claim>(lock, &RebootLock::take, group, machine); !claim)
-            return locksmithFailure("Error locking: " + claim.error().text());
+    if (takes) {
+        const auto claim = co_await callLock<Claim>(lock, &RebootLock::take, group, machine);
+        co_return claim ? Result<void>() : fail(claim.error().during("Error locking"));
     }
+    const auto state =
+        co_await callLock<RebootLock::State>(lock, &RebootLock::release, group, machine);
+    co_return state ? Result<void>() : fail(state.error().during("Error unlocking"));
+}
+
+Task<> rebootWithLock(RebootLock *lock, QString group, QString machine)
+{
+    const auto state = co_await callLock<RebootLock::State>(lock, &RebootLock::read, group);
+    if (!state)
+        co_return fail(state.error().during("Error locking"));
+    const bool wasHeld = state->semaphore.holds(machine);
+    Result<void> slot;
+    if (!wasHeld)
+        slot = co_await changeSlot(lock, group, machine, true);
+    if (!slot)
+        co_return slot;
     const auto queued = callAgent("POST", "/reboot");
     if (queued)
-        return 0;
-    if (!wasHeld && !awaitLock<RebootLock::State>(lock, &RebootLock::release, group, machine))
-        locksmithFailure(QStringLiteral("The slot is still held; run `locksmithctl unlock`."));
-    return locksmithFailure("Error rebooting: " + queued.error().text());
+        co_return {};
+    if (!wasHeld)
+        slot = co_await changeSlot(lock, group, machine, false);
+    if (!slot)
+        locksmithFailure(slot.error().text());
+    co_return fail(queued.error().during("Error rebooting"));
 }
 
-int runLockCommand(const LocksmithFlags &flags, const QString &command, QString argument)
+Task<> lockCommand(RebootLock *lock, QString group, QString command, QString argument)
+{
+    if (command == u"status")
+        co_return co_await printLockStatus(lock, group);
+    if (command == u"set-max")
+        co_return co_await setLockMax(lock, group, argument);
+    if (argument.isEmpty()) {
+        const auto file = readFileBytes(QStringLiteral("/etc/machine-id"), 64);
+        argument = QString::fromLatin1(file.value_or("")).trimmed();
+    }
+    if (argument.isEmpty())
+        co_return fail(code::io, "Cannot read machine-id");
+    if (command == u"reboot")
+        co_return co_await rebootWithLock(lock, group, argument);
+    const bool takes = command == u"lock";
+    co_return co_await changeSlot(lock, group, argument, takes);
+}
+
+int runLockCommand(const LocksmithFlags &flags, const QString &command, const QString &argument)
 {
     const auto tls = http::clientTls(
         {flags.value("etcd-certfile"), flags.value("etcd-keyfile"), flags.value("etcd-cafile")});
@@ -260,25 +285,13 @@ int runLockCommand(const LocksmithFlags &flags, const QString &command, QString 
         return locksmithFailure("Error initializing etcd client: " + tls.error().text());
     EtcdHttpStore etcd(flags, *tls);
     RebootLock lock(etcd);
-    const QString group = flags.value("group");
-    if (command == u"status")
-        return printLockStatus(lock, group);
-    if (command == u"set-max")
-        return setLockMax(lock, group, argument);
-    if (argument.isEmpty()) {
-        const auto file = readFileBytes(QStringLiteral("/etc/machine-id"), 64);
-        argument = QString::fromLatin1(file.value_or("")).trimmed();
-    }
-    if (argument.isEmpty())
-        return locksmithFailure(QStringLiteral("Cannot read machine-id"));
-    if (command == u"reboot")
-        return rebootWithLock(lock, group, argument);
-    if (command == u"lock") {
-        const auto claim = awaitLock<Claim>(lock, &RebootLock::take, group, argument);
-        return claim ? 0 : locksmithFailure("Error locking: " + claim.error().text());
-    }
-    const auto state = awaitLock<RebootLock::State>(lock, &RebootLock::release, group, argument);
-    return state ? 0 : locksmithFailure("Error unlocking: " + state.error().text());
+    const auto finish = [](const Result<void> &done) {
+        QCoreApplication::exit(done ? 0 : locksmithFailure(done.error().text()));
+    };
+    QTimer::singleShot(0, &lock, [&] {
+        lockCommand(&lock, flags.value("group"), command, argument).spawn(&lock, finish);
+    });
+    return QCoreApplication::exec();
 }
 
 /// Returns the operands. A flag overrides its environment variable.
@@ -339,6 +352,8 @@ int runLocksmithctl(const QStringList &arguments)
             2);
     if (operands->size() - 1 > maxArguments[command])
         return locksmithFailure("locksmithctl: too many arguments for " + command, 2);
+    if (operands->size() > 1 && operands->last().isEmpty()) // it must not mean this machine
+        return locksmithFailure("locksmithctl: empty argument for " + command, 2);
     if (command == u"reboot" && geteuid() != 0)
         return locksmithFailure(QStringLiteral("Must be root to initiate reboot."));
     if (command != u"send-need-reboot")
