@@ -3,6 +3,7 @@
 import os
 import random
 import re
+import socket
 import subprocess
 import tempfile
 import time
@@ -157,9 +158,9 @@ class OnANode(UpdateCase):
     @proves()
     def test_other_users_may_only_look(self) -> None:
         # A copy, because the user may not reach the build tree.
-        self.sh(1, 'cp "$(command -v update_engine_client)" /dev/shm/update_engine_client')
-        self.addCleanup(self.sh, 1, "rm /dev/shm/update_engine_client")
-        nobody = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/dev/shm/update_engine_client")
+        self.sh(1, 'cp "$(command -v update_engine_client)" /run/update_engine_client')
+        self.addCleanup(self.sh, 1, "rm /run/update_engine_client")
+        nobody = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/run/update_engine_client")
         self.assertRegex(self.cluster.in_node(1, *nobody, "-status").stdout, STATUS_BLOCK)
         run = self.cluster.in_node(1, *nobody, "-reset_status", check=False)
         self.assertEqual(run.returncode, 1)
@@ -170,6 +171,10 @@ class OnANode(UpdateCase):
 
 class Faults(Case):
     """An agent alone, with its system disk and its update state on small file systems."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        own_mounts()
 
     def setUp(self) -> None:
         super().setUp()
@@ -204,13 +209,17 @@ class Faults(Case):
                     f"{self.work}/image", f"{self.work}/{version}")
         return f"{self.work}/{version}"
 
-    def start(self, more: str = "") -> None:
+    def start(self, more: str = "", flags: tuple[str, ...] = ()) -> None:
         (self.work / "update.conf").write_text(f"REBOOT_STRATEGY=off\nSERVER={self.omaha.url()}\n{more}")
-        self.agent.start()
+        self.agent.start(*flags)
 
     def client(self, flag: str) -> Any:
         return subprocess.run([program("quarterdeck-update"), "update_engine_client", flag], capture_output=True,
                               text=True, timeout=120, env={**os.environ, "QD_RUN": f"{self.agent.dir}/run"})
+
+    def progress(self) -> float:
+        status = self.client("-status").stdout
+        return 1 if "NEED_REBOOT" in status else float(re.findall("PROGRESS=(.*)", status)[0])
 
     def boots(self) -> str:
         """The version that a copy of the disk boots. It must not have to skip a damaged slot."""
@@ -233,10 +242,26 @@ class Faults(Case):
         self.assertEqual(self.client("-update").returncode, 0)
         self.assertEqual(self.boots(), "2.0.0")
 
+    @proves("U117")
+    def test_log_reaches_journald(self) -> None:
+        run = SmallDisk("/run", 1)  # in this process's own mount namespace
+        self.addCleanup(run.unmount)
+        os.makedirs("/run/systemd/journal")
+        journald = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        journald.bind("/run/systemd/journal/socket")
+        journald.settimeout(60)
+        Path(self.agent.log_path()).touch()
+        stderr = os.stat(self.agent.log_path())
+        self.agent.environment = {"JOURNAL_STREAM": f"{stderr.st_dev}:{stderr.st_ino}"}
+        self.start(flags=("--unit-engine", f"{self.work}/no-systemd"))
+        self.client("-check_for_update")
+        self.assertRegex(journald.recv(9000).decode(), r"(?s)OBJECT_SYSTEMD_UNIT=update-engine.service\n.*Checking")
+        self.assertNotIn("Checking for an update", self.agent.log())
+
     @proves()
     def test_kills(self) -> None:
         generator = random.Random(19)
-        self.start("RATE_LIMIT=1M\n")
+        self.start("RATE_LIMIT=300K\n")
         self.client("-check_for_update")
         record = Path(self.agent.dir, "state/update/engine.json")
         wait_for(lambda: record.exists() and re.search('"syncedBytes": [1-9]|"staged": true', record.read_text()), 30,
@@ -250,7 +275,8 @@ class Faults(Case):
             if version == "2.0.0":
                 wait_for(lambda: self.client("-reset_status").returncode == 0, 20, "a reset")
             self.client("-check_for_update")
-            time.sleep(generator.uniform(0.2, 0.7))  # only chooses the moment of the kill
+            goal = generator.uniform(0, 1.3)  # beyond 1: during or after the activation
+            wait_for(lambda: self.progress() >= min(goal, 1), 30, "the moment of the kill")
         self.assertEqual(self.client("-update").returncode, 0)
         self.assertEqual(self.boots(), "2.0.0")
         self.assertNotIn("3/0", self.omaha.events())
@@ -258,5 +284,4 @@ class Faults(Case):
 
 
 if __name__ == "__main__":
-    own_mounts()
     main()
