@@ -27,8 +27,8 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./qd image", description=__doc__)
     parser.add_argument("--build-dir", type=Path, default=SOURCE / "build/dev", help=argparse.SUPPRESS)
     parser.add_argument("--version", metavar="V", help="MAJOR.MINOR.PATCH (default: that of the programs)")
-    parser.add_argument("--broken", nargs="?", const="init", choices=system.FAULTS,
-                        help="make a release that fails to boot in this way (default: init)")
+    parser.add_argument("--broken", nargs="?", const="mount", choices=["mount", *system.FAULTS],
+                        help="make a release that fails to boot in this way (default: mount)")
     parser.add_argument("--key", type=Path, metavar="PEM",
                         help="the private Ed25519 key (default: .qd/image/signing-key.pem, created on first use)")
     parser.add_argument("--out", type=Path, metavar="DIR", default=SOURCE / "build/image",
@@ -64,14 +64,14 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
     key = options.key or default_key(tool)
     public_key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", key])
     system.add_own_files(debian, usr, version, public_key, scratch)
-    if options.broken:
+    if options.broken in system.FAULTS:
         name, content = system.FAULTS[options.broken]
         system.write(usr / name, content.encode(), 0o755 if content.startswith("#!") else 0o644)
     squashfs = scratch / "usr.squashfs"
-    system.make_squashfs(debian, usr, squashfs)
     if options.broken == "mount":
-        with squashfs.open("r+b") as file:
-            file.write(bytes(disk.SECTOR_BYTES))
+        squashfs.write_bytes(bytes(1 << 20))  # no file system, and quick to publish
+    else:
+        system.make_squashfs(debian, usr, squashfs)
 
     packages = dict(line.split() for line in debian.read("usr/share/debian-packages.txt").decode().splitlines())
     details = [word for package, name in COMPONENTS.items() for word in ("--component", f"{name} {packages[package]}")]

@@ -23,13 +23,12 @@ EXCLUDED = re.compile("|".join((
     r"usr/(lib|libexec|share)/(dpkg|perl5?|grub|debconf|lintian)(/.*)?",
     LIBRARIES + r"/perl.*", r"usr/boot/(initrd|grub)(/.*)?", r"etc/(apt|dpkg|perl|grub\.d|kernel)(/.*)?",
     r"etc/(hostname|.*-|\.[^/]*)", r"var/(cache|log|lib/(apt|dpkg|ucf|systemd|dbus))/.*")))
-# Each way in which --broken makes a release fail: the file of /usr that it replaces, and the new content.
+# For the modes of --broken that replace a file of /usr: its name and the new content.
 FAULTS = {
     "init": ("lib/systemd/systemd", "#!/bin/sh\nexit 1\n"),
     "hang": ("lib/systemd/systemd", "#!/bin/sh\nexec sleep infinity\n"),
     "agent": ("bin/quarterdeckd", "#!/bin/sh\necho 'This release is broken on purpose.' >&2\nexit 1\n"),
     "emergency": ("share/factory/etc/fstab", "none /mnt no-such-file-system defaults 0 0\n"),
-    "mount": ("share/broken", "build.py erases the superblock of this file system.\n"),
 }
 
 

@@ -139,7 +139,10 @@ class Node(MachineCase):
         cls.machine.start()
 
     def qdctl(self, *words):
-        return run(program("qdctl"), "--config", SCRATCH / "qdctl", *words)
+        result = subprocess.run([program("qdctl"), "--config", SCRATCH / "qdctl", *words], capture_output=True,
+                                text=True, check=False)
+        assert result.returncode == 0, f"qdctl {words}: {result.stderr[-2000:]}"
+        return result.stdout
 
     def configure(self, *lines):
         self.machine.run(f"printf '%s\\n' GROUP=beta HEALTH_DELAY=1 REBOOT_NOTICE=0 {' '.join(lines)} | "
@@ -218,7 +221,7 @@ class Node(MachineCase):
     def test_6_a_broken_update_is_rolled_back(self):
         self.qdctl("release", "publish", *build("1.2.0", "--release-only", "--broken"), "--channel", "beta")
         self.machine.wait_for_boot(4)
-        self.assertRegex(self.machine.console_text(), r"(?s)booting partition 3, trial=1.*Kernel panic")
+        self.assertRegex(self.machine.console_text(), r"(?s)booting partition 3, trial=1.*cannot mount partition 3")
         self.assert_runs("1.1.0", 4)
         wait_for(lambda: "rolled back" in self.qdctl("update", "status").lower() or time.sleep(2), BOOT_SECONDS,
                  "the report of the rollback")
@@ -259,8 +262,8 @@ class TrialBoot(MachineCase):
         self.assertEqual(self.machine.flags(4)[1:], (0, 0))
 
     @proves("U73")
-    def test_a_failed_mount(self):
-        self.assert_falls_back("mount", "cannot mount partition 4")
+    def test_a_broken_init(self):
+        self.assert_falls_back("init", "Kernel panic")
 
     @proves("U73")
     def test_emergency_mode(self):
