@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from baseline import old_program
-from local_cluster import LocalCluster, call, get, put
+from local_cluster import LocalCluster, call, get
 from qdtest import Case, main, program, wait_for
 from store_writer import StoreWriter
 
@@ -42,7 +42,8 @@ class MixedVersions(Case):
         self.await_health()
 
     def await_health(self):
-        wait_for(lambda: self.cluster.ctl("cluster", "health", "--nodes", "3", check=False).returncode == 0, 60, "health")
+        wait_for(lambda: self.cluster.ctl("cluster", "health", "--nodes", "3", check=False).returncode == 0, 60,
+                 "health")
 
     def lead(self, node):
         wait_for(lambda: self.cluster.leader() == node
