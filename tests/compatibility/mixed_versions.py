@@ -41,6 +41,13 @@ class MixedVersions(Case):
         self.assertTrue(os.path.samefile(f"/proc/{new}/exe", program("quarterdeckd")))
         self.await_health()
 
+    def call_node_1(self, *words):
+        """Old agents lack the new methods, and qdctl otherwise uses whichever node responds first."""
+        path = Path(self.cluster.dir, "console/profiles/local.json")
+        profile = json.loads(path.read_text())
+        path.write_text(json.dumps({**profile, "addresses": [f"{self.cluster.addresses[0]}:7443"]}))
+        return self.cluster.ctl(*words).stdout
+
     def await_health(self):
         wait_for(lambda: self.cluster.ctl("cluster", "health", "--nodes", "3", check=False).returncode == 0, 60,
                  "health")
@@ -102,7 +109,7 @@ class MixedVersions(Case):
         before = cluster.in_node(1, *boot_id).stdout
         script = Path(cluster.dir, "reboot.js")
         script.write_text('cluster.api.update.reboot({node: "node-1"});\n')
-        cluster.ctl("run", str(script))
+        self.call_node_1("run", str(script))
         wait_for(lambda: cluster.in_node(1, *boot_id, check=False).stdout not in ("", before), 60, "the reboot")
         wait_for(lambda: get(cluster.endpoint(2), "/coreos.com/updateengine/rebootlock/semaphore", query="?quorum=true")
                  == '{"semaphore":1,"max":1,"holders":[]}', 60, "the free lock")
@@ -115,9 +122,9 @@ class MixedVersions(Case):
         payload.write_bytes(b"CrAU payload")
 
         def copies():
-            return [row["copies"] for row in cluster.items("release", "list")]
+            return [row["copies"] for row in json.loads(self.call_node_1("release", "list", "--json"))["items"]]
         self.upgrade(1)
-        cluster.ctl("release", "publish", str(payload), "--release-version", "1.0.0")
+        self.call_node_1("release", "publish", str(payload), "--release-version", "1.0.0")
         self.assertEqual(copies(), [["node-1"]])
         self.upgrade(2)
         wait_for(lambda: copies() == [["node-1", "node-2"]], 60, "a copy on the second node")

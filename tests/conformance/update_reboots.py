@@ -107,12 +107,13 @@ class RebootCase(UpdateCase):
         """Waits until these nodes have rebooted, and no slot or ticket is left."""
         wait_for(lambda: self.rebooted() >= nodes, seconds, f"reboots of {nodes}")
         wait_for(lambda: self.holders() == [], seconds, "the free lock")
-        wait_for(lambda: self.cluster.ctl("store", "ls", TICKETS).stdout == "" and self.holders() == [],
+        wait_for(lambda: self.cluster.ctl("store", "ls", "--quorum", TICKETS).stdout == "" and self.holders() == [],
                  seconds, "the end of the tickets")
         self.assertEqual(self.rebooted(), nodes)
 
     def cordoned(self):
-        self.holders()  # node 1, which qdctl calls first, catches up
+        for node in self.ids:  # qdctl may call any of them
+            wait_for(lambda: self.holders(node) is not None, 30, f"a quorum read on node {node}")
         return {int(name[-1]) for name, node in self.cluster.nodes().items() if node["cordon"] != "None"}
 
     def await_event(self, kind, text):
