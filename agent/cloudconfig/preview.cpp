@@ -141,7 +141,7 @@ api::CloudConfigPreview preview(const QByteArray &userData, const NodeFacts &fac
         const auto isError = [](const Finding &each) { return each.kind == Finding::Kind::Error; };
         if (std::ranges::none_of(findings, isError))
             findings.append({0, Finding::Kind::Error, plan.error().text()});
-        std::ranges::stable_partition(findings, isError);
+        std::stable_partition(findings.begin(), findings.end(), isError);
     }
     if (const qsizetype extra = findings.size() - kMaxPreviewItems; extra > 0) {
         findings.resize(kMaxPreviewItems);

@@ -157,8 +157,9 @@ bool BootLoader::hasTrialFailed(int exits)
     m_checkedMs = now;
     const auto slot = update::SystemDisk(m_record.disk).slot(m_record.partition);
     m_isTrial = !slot || !slot->partition.flags().successful;
+    const update::Settings settings = update::loadSettings(m_record, kNodeRunDirectory);
     const qint64 timeoutMs =
-        update::loadSettings(m_record, kNodeRunDirectory).healthTimeoutSeconds * qint64(1000);
+        (qint64(settings.healthTimeoutSeconds) + settings.healthDelaySeconds) * 1000;
     if (!m_isTrial || (exits < kMaxTrialExits && now - m_bootedMs < timeoutMs + kWatchdogGraceMs))
         return false;
     fprintf(

@@ -271,8 +271,10 @@ class Faults(Case):
             version = self.boots()
             self.assertIn(version, ("1.0.0", "2.0.0"))
             self.start("RATE_LIMIT=20M\n")
-            self.assertEqual("NEED_REBOOT" in self.client("-status").stdout, version == "2.0.0")
-            if version == "2.0.0":
+            needs_reboot = "NEED_REBOOT" in self.client("-status").stdout
+            self.assertTrue(needs_reboot or version == "1.0.0")
+            if needs_reboot:  # a pending report starts a check, which may have staged it since
+                self.assertEqual(self.boots(), "2.0.0")
                 wait_for(lambda: self.client("-reset_status").returncode == 0, 20, "a reset")
             self.client("-check_for_update")
             goal = generator.uniform(0, 1.3)  # beyond 1: during or after the activation

@@ -97,7 +97,7 @@ class RebootCase(UpdateCase):
         self.log_offsets[node] = wait_for(end, seconds, f"{text!r} on node {node}")
 
     def holders(self, node=1):
-        value = get(self.cluster.endpoint(node), LOCK, query="?quorum=true")
+        value = get(self.cluster.endpoint(node), LOCK, timeout=60, query="?quorum=true")
         return value and (json.loads(value)["holders"] or [])
 
     def rebooted(self):
@@ -218,7 +218,7 @@ class Reboots(RebootCase):
         self.inside(2, "/etc/systemd/system/gate.service").write_text(SLEEPER)
         self.configure(2, REBOOT_STRATEGY="off", HEALTH_UNITS="gate.service")
         self.configure(3, REBOOT_STRATEGY="etcd-lock")
-        self.locksmithctl(2, "reboot")
+        self.cluster.in_node(2, "locksmithctl", "reboot", check=False)  # the reboot can end it
         self.await_reason(2, "gate.service is not active")
         os.kill(self.cluster.agent_pid(2), signal.SIGKILL)
         self.require_reboot(3)
@@ -272,13 +272,16 @@ class SlowReboots(RebootCase):
         self.assertEqual(self.cordoned(), {2})
 
     @proves("U90", "U91")
-    def test_2_without_a_quorum_only_best_effort_reboots(self):
-        self.configure(1, REBOOT_STRATEGY="etcd-lock")
+    def test_2_a_voter_waits_while_there_is_no_quorum(self):
+        self.configure(1, REBOOT_STRATEGY="best-effort")
         self.cluster.crash(2)
         self.require_reboot(1)
         self.await_reason(1, "Waiting for the store")
-        self.configure(1, REBOOT_STRATEGY="best-effort")
-        wait_for(lambda: self.rebooted() == {1}, 120, "the reboot")
+        patience = time.monotonic() + 70  # other nodes go without the store after 60 s
+        wait_for(lambda: self.rebooted() or time.monotonic() > patience, 120, "the end of the outage")
+        self.assertEqual(self.rebooted(), set())
+        self.cluster.start_node(2)
+        wait_for(lambda: 1 in self.rebooted(), 120, "the reboot")
 
 
 class TimerRecipe(RebootCase):

@@ -92,6 +92,10 @@ class Rollout(UpdateCase):
         run = self.ctl("update", "configure", "node-9", "node-2", "--strategy", "etcd-lock", status=1)
         self.assertIn("node-9", run.stderr)
         self.assertIn("node-2: group stable, strategy etcd-lock", run.stdout)
+        number = next(number for number in NODES if not self.wait_status(number, stale=False)["skippedVersions"])
+        self.ctl("update", "configure", f"node-{number}", "--group", "stabel")
+        self.wait_status(number, state="Failed", reason='Unknown update group "stabel"')
+        self.ctl("update", "configure", f"node-{number}", "--group", "")
         self.assertIn("Timed out", self.ctl("update", "status", "--wait", "9.9.9", "--timeout", "1", status=1).stderr)
 
     @proves()

@@ -144,8 +144,9 @@ Task<> UpdateEngine::attempt()
     co_await save();
     if (response->update)
         co_return co_await handleOffer(*source, *response->update);
+    const Outcome refusal = response->heldVersion.isEmpty() ? Outcome::UpToDate : Outcome::Waiting;
     setOutcome(
-        response->heldVersion.isEmpty() ? Outcome::UpToDate : Outcome::Waiting,
+        response->isFault ? Outcome::Failed : refusal,
         response->reason.isEmpty() ? QStringLiteral("No newer version is available")
                                    : response->reason);
     co_return {};

@@ -195,7 +195,8 @@ QByteArray encode(const Response &response)
         Attributes attributes{
             {"status", response.checkStatus},
             {"_reason", response.reason},
-            {"_held", response.heldVersion}};
+            {"_held", response.heldVersion},
+            {"_fault", response.isFault ? QStringLiteral("true") : QString()}};
         if (response.pollIntervalSeconds > 0)
             attributes.append({"PollInterval", QString::number(response.pollIntervalSeconds)});
         openElement(xml, "updatecheck", attributes);
@@ -253,6 +254,7 @@ Result<Response> parseResponse(const QByteArray &xml)
             response.pollIntervalSeconds = std::max(0, text("PollInterval").toInt());
             response.reason = text("_reason");
             response.heldVersion = text("_held");
+            response.isFault = text("_fault") == u"true";
         } else if (path == check + "/urls/url" && !text("codebase").isEmpty()) {
             update.codebases.append(text("codebase"));
         } else if (path == check + "/manifest") {

@@ -71,8 +71,9 @@ struct Response {
     QString checkStatus; ///< "ok", "noupdate" or "error-..."; empty: there was no check
     std::optional<Update> update;
     int pollIntervalSeconds = 0;
-    QString reason;      ///< extension `_reason`: why there is no update
-    QString heldVersion; ///< extension `_held`: the version that the policy holds back
+    QString reason;       ///< extension `_reason`: why there is no update
+    QString heldVersion;  ///< extension `_held`: the version that the policy holds back
+    bool isFault = false; ///< extension `_fault`: `reason` is something that an operator must fix
 
     bool operator==(const Response &) const = default;
 };

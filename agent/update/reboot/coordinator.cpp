@@ -156,6 +156,8 @@ QString RebootProcedure::scheduleObstacle() const
         return operatorMust + QStringLiteral("the reboot strategy is off");
     if (settings.isLocksmithStopped)
         return operatorMust + QStringLiteral("locksmithd.service is stopped");
+    if (m_staged.isEmpty() && m_files.isPackageManagerBusy())
+        return QStringLiteral("Waiting for the package manager to finish");
     const auto window = Window::parse(settings.windowStart, settings.windowLength);
     if (!window)
         return operatorMust + window.error().text();

@@ -102,8 +102,12 @@ Task<> RebootProcedure::recover()
     // After Rebooting was stored, the shutdown may be in progress, and the slot must stay held.
     if (isSameBoot && m_ticket->phase == Ticket::Phase::Rebooting) {
         m_request = m_ticket->cause;
+        const bool wasRequested = m_ticket->isRequested;
+        const QString resumed = m_request;
         co_await attempt();
         forgetAttempt();
+        if (!wasRequested && m_request == resumed) // the window and the rollout apply again
+            m_request.clear();
     } else if (isSameBoot && m_ticket->isRequested && m_request.isEmpty()) {
         m_request = m_ticket->cause;
     } else if (!isSameBoot && !m_isVerifying) {
@@ -196,15 +200,17 @@ Task<bool> RebootProcedure::awaitTurn()
     co_return false;
 }
 
-/// Reboots without the store if the strategy allows it, and the outage is not known to be another
-/// node's reboot. Otherwise it returns `outage`.
+/// Reboots without the store if the strategy allows it, and no other node's quorum needs this one.
+/// Otherwise it returns `outage`.
 Task<> RebootProcedure::survive(Error outage)
 {
     const auto isAllowed = [this] {
         const RebootFacts known = m_board.facts();
+        const bool isNeeded = !known.members.contains(m_self) ||
+                              (known.voters.contains(m_self) && known.voters.size() > 1);
         return isWanted() && m_request.isEmpty() && !m_isTrial && !m_isVerifying &&
                m_settings.current().strategy != Strategy::EtcdLock &&
-               (known.leaving() & known.voters).isEmpty();
+               (known.leaving() & known.voters).isEmpty() && !isNeeded;
     };
     const qint64 time = m_clock.monotonicMs();
     m_outageSinceMs = isAllowed() ? std::optional(m_outageSinceMs.value_or(time)) : std::nullopt;

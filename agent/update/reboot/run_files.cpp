@@ -61,6 +61,20 @@ bool RunFiles::isRebootRequired() const
     return flag.exists() && (!cancelled.exists() || flag.lastModified() > cancelled.lastModified());
 }
 
+bool RunFiles::isPackageManagerBusy() const
+{
+    const QString directory = QFileInfo(m_run).path() + QStringLiteral("/var/lib/dpkg/");
+    for (const char *name : {"lock-frontend", "lock"}) {
+        const QByteArray path = QFile::encodeName(directory + QLatin1String(name));
+        const FileDescriptor file(::open(path.constData(), O_RDONLY | O_CLOEXEC));
+        struct flock lock {};
+        lock.l_type = F_WRLCK;
+        if (file.isValid() && fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK)
+            return true;
+    }
+    return false;
+}
+
 void RunFiles::check()
 {
     const bool isRequired = isRebootRequired();

@@ -21,6 +21,8 @@ public:
 
     /// Whether reboot-required exists, and has been touched since the last cancel().
     bool isRebootRequired() const;
+    /// Whether dpkg or apt holds its lock. Their hooks create reboot-required before they finish.
+    bool isPackageManagerBusy() const;
     /// Otherwise reboot-required is checked once a minute.
     void setWatching(bool isWatching);
     /// Until the next boot, or until reboot-required is touched or another version is staged.

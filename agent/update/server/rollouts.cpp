@@ -131,6 +131,7 @@ Task<omaha::Response> Rollouts::exchange(Inquiry inquiry)
     if (const auto fresh = co_await m_stored.refresh(kCatalogKey); !fresh)
         co_return fail(fresh.error());
     omaha::Response response = refusal(request, "Unknown update group \"" + request.track + '"');
+    response.isFault = request.hasUpdateCheck;
     const bool hasGroup =
         findBy(m_stored.catalog().groups, &GroupRecord::name, request.track) != nullptr;
     if (m_stored.catalog().releases.isEmpty())

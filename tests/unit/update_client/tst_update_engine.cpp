@@ -497,6 +497,7 @@ private Q_SLOTS:
         QTRY_COMPARE(node.coordinator->staged, "");
         QVERIFY(node.reaches(State::NeedReboot));
         VERIFY_REASON(node, "halted");
+        QVERIFY(!operationName(node.engine->status()).contains("NEED_REBOOT"));
         node.start();
         QCOMPARE(node.coordinator->staged, "");
         node.server.holdReason.clear();

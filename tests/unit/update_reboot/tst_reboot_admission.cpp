@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Who may reboot: single decisions, then a cluster of nodes that decide concurrently and crash.
 #include "agent/update/reboot/engine/admission.h"
+#include "agent/update/reboot/run_files.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
+#include <QTemporaryDir>
+#include <fcntl.h>
 
 using namespace qd;
 using namespace qd::update;
@@ -325,6 +328,21 @@ private Q_SLOTS:
             "can run nowhere else: pinned.service; not moved in time: pod/default/web");
         drain.moves[1].state = UnitMove::State::Moved;
         QCOMPARE(*awaitedMoves(drain), QStringList());
+    }
+
+    void aLockOfDpkgIsNoticed()
+    {
+        const QTemporaryDir root;
+        const RunFiles files(root.filePath("run/quarterdeck"));
+        QVERIFY(!files.isPackageManagerBusy());
+        QVERIFY(QDir().mkpath(root.filePath("var/lib/dpkg")));
+        QFile file(root.filePath("var/lib/dpkg/lock-frontend"));
+        QVERIFY(file.open(QIODevice::WriteOnly));
+        QVERIFY(!files.isPackageManagerBusy());
+        struct flock lock {};
+        lock.l_type = F_WRLCK;
+        QCOMPARE(fcntl(file.handle(), F_OFD_SETLK, &lock), 0);
+        QVERIFY(files.isPackageManagerBusy());
     }
 
     void fiftyNodesRebootSafelyDespiteKills()

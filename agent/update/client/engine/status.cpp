@@ -210,7 +210,7 @@ QString operationName(const Status &status)
     static constexpr const char *kNames[] = {
         "IDLE",        "CHECKING_FOR_UPDATE", "UPDATE_AVAILABLE",
         "DOWNLOADING", "FINALIZING",          "REPORTING_ERROR_EVENT"};
-    const bool needsReboot = status.phase <= Phase::Checking && !status.stagedVersion().isEmpty();
+    const bool needsReboot = status.phase <= Phase::Checking && !status.versionToBoot().isEmpty();
     return QStringLiteral("UPDATE_STATUS_") +
            QLatin1String(needsReboot ? "UPDATED_NEED_REBOOT" : kNames[int(status.phase)]);
 }

@@ -315,7 +315,10 @@ omaha::Response decide(
         return refusal(request, {});
     if (const QString reason = obstacle(group, release, request); !release || !reason.isEmpty()) {
         releaseUnstaged(ledger, request.machineId);
-        return refusal(request, reason);
+        omaha::Response response = refusal(request, reason);
+        response.isFault = !group.targetVersion.isEmpty() && needsUpdate(group, request.version) &&
+                           (!release || release->copies.isEmpty());
+        return response;
     }
     omaha::Response response = refusal(request, admit(group, ledger, inquiry, nowMs));
     if (!response.reason.isEmpty()) {
