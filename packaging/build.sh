@@ -36,6 +36,7 @@ build_package() {
     install -D -m 644 "$packaging/copyright" "$root/usr/share/doc/$name/copyright"
     mapfile -t programs < <(find "$root/usr/bin" -type f)
     [ ${#programs[@]} -gt 0 ] || die "$build installs no program in the component $1"
+    [ "$1" != cli ] || "$packaging/cli_support_files.sh" "$root/usr/bin/qdctl" "$root/usr/share"
 
     mkdir "$root/DEBIAN"
     libraries=$(dpkg-shlibdeps -O "${programs[@]}" | sed -n 's/^shlibs:Depends=//p')

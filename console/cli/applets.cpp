@@ -1,29 +1,33 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/applets.h"
 
+#include "console/cli/list_view.h"
+
 namespace qd::cli {
 
 const QList<Applet> &applets()
 {
-    static const QList<Applet> all =
-        QList<Applet>{pairApplet(),          profileListApplet(),  profileRemoveApplet(),
-                      clusterHealthApplet(), clusterTokenApplet(), nodeListApplet(),
-                      nodeRemoveApplet()} +
+    static const QList<Applet> all = withListOptions(
+        QList<Applet>{
+            pairApplet(), profileListApplet(), profileUseApplet(), profileRemoveApplet(),
+            clusterHealthApplet(), clusterTokenApplet(), nodeListApplet(), nodeRemoveApplet()} +
         nodeTaskApplets() + accessApplets() +
-        QList<Applet>{raftStatusApplet(),   raftAlarmsApplet(),   raftPromoteApplet(),
-                      raftTransferApplet(), raftRestartApplet(),  storeGetApplet(),
-                      storeSetApplet(),     storeLsApplet(),      storeRmApplet(),
-                      storeWatchApplet(),   storeHistoryApplet(), storeExportApplet(),
-                      storeImportApplet(),  storeStatsApplet(),   unitListApplet(),
-                      unitSubmitApplet(),   unitRolloutApplet()} +
+        QList<Applet>{
+            raftStatusApplet(), raftAlarmsApplet(), raftPromoteApplet(), raftTransferApplet(),
+            raftRestartApplet(), storeGetApplet(), storeSetApplet(), storeLsApplet(),
+            storeRmApplet(), storeWatchApplet(), storeHistoryApplet(), storeExportApplet(),
+            storeImportApplet(), storeStatsApplet(), unitListApplet(), unitSubmitApplet(),
+            unitEditApplet(), unitRolloutApplet()} +
         unitVerbApplets() +
-        QList<Applet>{unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
-                      fleetApplet(),       runApplet(),     scriptHostApplet()} +
+        QList<Applet>{
+            unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
+            fleetApplet(), runApplet(), scriptHostApplet()} +
         QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
         systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets() +
         containerApplets() + imageApplets() + networkApplets() + kubeconfigApplets() +
-        podApplets() + releaseApplets() + rolloutApplets() + updateApplets() + cloudConfigApplets();
+        podApplets() + releaseApplets() + rolloutApplets() + updateApplets() +
+        cloudConfigApplets() + QList<Applet>{logsApplet()} + helpApplets() + completionApplets());
     return all;
 }
 

@@ -10,6 +10,7 @@ const QList<Applet> &applets();
 
 Applet pairApplet();
 Applet profileListApplet();
+Applet profileUseApplet();
 Applet profileRemoveApplet();
 Applet clusterHealthApplet();
 Applet clusterTokenApplet();
@@ -48,6 +49,7 @@ Applet storeImportApplet();
 Applet storeStatsApplet();
 Applet unitListApplet();
 Applet unitSubmitApplet();
+Applet unitEditApplet();
 Applet unitRolloutApplet();
 /// load, start, stop, unload: they differ in a word.
 QList<Applet> unitVerbApplets();
@@ -55,6 +57,9 @@ Applet unitDestroyApplet();
 Applet unitCatApplet();
 Applet unitStatusApplet();
 Applet journalApplet();
+Applet logsApplet();
+QList<Applet> helpApplets();
+QList<Applet> completionApplets();
 Applet eventsApplet();
 Applet auditApplet();
 QList<Applet> containerApplets();

@@ -245,7 +245,7 @@ const QList<Option> &commonOptions()
     static const QList<Option> options{
         {"config", "DIR",
          "directory of profiles and keys (default: $QD_CONFIG_DIR or ~/.config/quarterdeck)"},
-        {"profile", "NAME", "cluster profile to use (optional if there is only one)"},
+        {"profile", "NAME", "cluster profile to use (default: see qdctl profile use)"},
         {kJson, {}, "print output as JSON"},
         {kHelp, {}, "show this help", QLatin1Char('h')},
         {kVersion, {}, "show the version"}};

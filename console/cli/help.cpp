@@ -3,6 +3,7 @@
 
 #include "console/cli/arguments.h"
 
+#include <QSet>
 #include <algorithm>
 
 namespace qd::cli {
@@ -75,7 +76,7 @@ QString usageOf(const Applet &applet)
     return out + QLatin1Char('\n');
 }
 
-QString exitsOf(const QStringList &own)
+QList<Pair> exitsOf(const QStringList &own)
 {
     QList<Pair> rows{
         {QStringLiteral("0"), QStringLiteral("success")},
@@ -92,10 +93,10 @@ QString exitsOf(const QStringList &own)
         else
             rows.append({status, text});
     }
-    return columns(rows);
+    return rows;
 }
 
-QString optionsOf(const Applet &applet)
+QList<Pair> optionsOf(const Applet &applet)
 {
     QList<Pair> rows;
     for (const Option &option : applet.options)
@@ -107,10 +108,151 @@ QString optionsOf(const Applet &applet)
         if (option.name != QLatin1String("version") && (!json || applet.json))
             rows.append({shown(option), option.help});
     }
-    return columns(rows);
+    return rows;
+}
+
+QList<Pair> argumentsOf(const Applet &applet)
+{
+    QList<Pair> rows;
+    for (const Argument &argument : applet.arguments)
+        rows.append({argument.name, argument.help});
+    return rows;
+}
+
+QList<Pair> globalOptionRows()
+{
+    QList<Pair> rows;
+    for (const Option &option : commonOptions())
+        rows.append({shown(option), option.help});
+    return rows;
+}
+
+struct HelpSection {
+    QString title;
+    QList<Pair> commands; ///< first word and summary; an empty summary is the applet's own
+};
+
+/// The overview. A command that is not listed here goes into the last section.
+QList<HelpSection> helpSections(const QList<Applet> &applets)
+{
+    QList<HelpSection> sections{
+        {"workloads",
+         {{"unit", "Submit, edit, start, stop and roll out cluster units."},
+          {"pod", "List pods and perform rolling updates."},
+          {"container", "Run, inspect and stop containers."},
+          {"image", "Pull, import and remove container images."},
+          {"store", "Read, write and watch keys."}}},
+        {"monitoring", {{"logs", {}}, {"journal", {}}, {"events", {}}, {"audit", {}}, {"top", {}}}},
+        {"cluster and nodes",
+         {{"cluster", "Check the cluster's health and issue tokens."},
+          {"node", "List, cordon, drain and remove nodes."},
+          {"raft", "Inspect Raft, transfer leadership and restart agents."},
+          {"network", "Inspect and test the overlay network."},
+          {"access", "List and revoke certificates, and rotate the CA."},
+          {"systemctl", "Manage the units of one node."},
+          {"systemd-run", {}},
+          {"cloud-config", "Validate, preview and set a node's user data."}}},
+        {"updates",
+         {{"release", "Publish and remove releases."},
+          {"channel", "Assign releases to channels."},
+          {"update", "Follow and control the rollout of releases."},
+          {"locksmith", "Manage the reboot lock."}}},
+        {"setup and tools",
+         {{"pair", {}}, {"profile", "List, select and remove cluster profiles."}}}};
+    QSet<QString> listed;
+    for (const HelpSection &section : std::as_const(sections)) {
+        for (const Pair &command : section.commands)
+            listed.insert(command.first);
+    }
+    QHash<QString, QString> summaries;
+    for (const Applet &applet : applets) {
+        const QString &word = applet.words.first();
+        summaries.insert(word, applet.summary);
+        if (!applet.hidden && !listed.contains(word))
+            sections.last().commands.append({word, {}});
+        listed.insert(word);
+    }
+    for (HelpSection &section : sections) {
+        for (Pair &command : section.commands) {
+            if (command.second.isEmpty())
+                command.second = summaries.value(command.first);
+        }
+    }
+    return sections;
+}
+
+QString overviewOf(const QList<Applet> &applets)
+{
+    QString out = "Manage a Quarterdeck cluster. For details, run qdctl help COMMAND.\n";
+    for (const HelpSection &section : helpSections(applets)) {
+        out += u'\n' + section.title + ":\n";
+        for (const Pair &command : section.commands)
+            out +=
+                QStringLiteral("  %1  %2\n").arg(command.first.leftJustified(12), command.second);
+    }
+    return out;
+}
+
+/// One line of text that roff prints literally.
+QString roffLine(QString text)
+{
+    text.replace(u'\\', "\\e").replace(u'-', "\\-").replace(u'\'', "\\(aq").replace(u'`', "\\(ga");
+    text.replace(u'~', "\\(ti").replace(u'^', "\\(ha").replace(u'\n', u' ');
+    return "\\&" + text + u'\n';
+}
+
+QString roffList(const QString &heading, const QList<Pair> &rows)
+{
+    QString out = rows.isEmpty() ? QString() : ".SS " + heading + u'\n';
+    for (const Pair &row : rows)
+        out += ".TP\n.B\n" + roffLine(row.first.trimmed()) + roffLine(row.second);
+    return out;
+}
+
+QString roffHeader(const QString &name, const QString &summary)
+{
+    return QStringLiteral(".TH %1 1 \"\" \"Quarterdeck " QD_VERSION
+                          "\"\n.nh\n.ad l\n.SH NAME\n%2 \\- %3")
+        .arg(name.toUpper(), name, roffLine(summary));
+}
+
+QString roffCommand(const Applet &applet)
+{
+    QString out = ".SH QDCTL " + applet.name().toUpper() + "\n.B\n" +
+                  roffLine(usageOf(applet).section(u' ', 1).trimmed()) + ".PP\n" +
+                  roffLine(applet.summary + u' ' + applet.details) +
+                  roffList("Arguments", argumentsOf(applet)) +
+                  roffList("Options", optionsOf(applet)) + ".SS Examples\n";
+    for (const QString &example : applet.examples)
+        out += roffLine(example) + ".br\n";
+    return out + roffList("Exit status", exitsOf(applet.exits));
 }
 
 } // namespace
+
+QMap<QString, QString> manPages(const QList<Applet> &applets)
+{
+    QMap<QString, QString> pages;
+    QString index = roffHeader("qdctl", "manage a Quarterdeck cluster") +
+                    ".SH SYNOPSIS\n.B qdctl\nCOMMAND [OPTIONS]\n.SH COMMANDS\n";
+    for (HelpSection &section : helpSections(applets)) {
+        for (Pair &command : section.commands) {
+            const QString name = "qdctl-" + command.first;
+            QString page = roffHeader(name, command.second);
+            for (const Applet &applet : applets) {
+                if (!applet.hidden && applet.words.first() == command.first)
+                    page += roffCommand(applet);
+            }
+            pages.insert(name + ".1", page + ".SH SEE ALSO\n.BR qdctl (1)\n");
+            command.first = name + "(1)";
+        }
+        index += roffList(section.title.at(0).toUpper() + section.title.mid(1), section.commands);
+    }
+    pages.insert(
+        "qdctl.1", index + ".SH ALL COMMANDS\n" + roffList("Options", globalOptionRows()) +
+                       roffList("Exit status", exitsOf({})));
+    return pages;
+}
 
 QString helpOfGroup(const QList<Applet> &applets, const QStringList &group)
 {
@@ -123,16 +265,15 @@ QString helpOfGroup(const QList<Applet> &applets, const QStringList &group)
             name += QLatin1Char(' ') + shown(argument);
         rows.append({name, applet.summary});
     }
-    QList<Pair> options;
-    for (const Option &option : commonOptions())
-        options.append({shown(option), option.help});
     const QString words = (QStringList{QStringLiteral("qdctl")} + group).join(QLatin1Char(' '));
     QString out = QStringLiteral("usage: %1 COMMAND [OPTIONS]\n\n").arg(words);
     if (group.isEmpty())
-        out += QStringLiteral("Manage a Quarterdeck cluster from the command line.\n\n");
-    out += QStringLiteral("commands (see qdctl COMMAND --help for details):\n") + columns(rows);
-    out += QStringLiteral("\nglobal options (allowed in any position):\n") + columns(options);
-    out += QStringLiteral("\nexit status:\n") + exitsOf({});
+        out += overviewOf(applets);
+    else
+        out += QStringLiteral("commands (see qdctl COMMAND --help for details):\n") + columns(rows);
+    out += QStringLiteral("\nglobal options (allowed in any position):\n") +
+           columns(globalOptionRows());
+    out += QStringLiteral("\nexit status:\n") + columns(exitsOf({}));
     return out;
 }
 
@@ -141,17 +282,13 @@ QString helpOf(const Applet &applet)
     QString out = usageOf(applet) + QLatin1Char('\n') + applet.summary + QLatin1Char('\n');
     if (!applet.details.isEmpty())
         out += applet.details + QLatin1Char('\n');
-    if (!applet.arguments.isEmpty()) {
-        QList<Pair> rows;
-        for (const Argument &argument : applet.arguments)
-            rows.append({argument.name, argument.help});
-        out += QStringLiteral("\narguments:\n") + columns(rows);
-    }
-    out += QStringLiteral("\noptions:\n") + optionsOf(applet);
+    if (!applet.arguments.isEmpty())
+        out += QStringLiteral("\narguments:\n") + columns(argumentsOf(applet));
+    out += QStringLiteral("\noptions:\n") + columns(optionsOf(applet));
     out += QStringLiteral("\nexamples:\n");
     for (const QString &example : applet.examples)
         out += QStringLiteral("  ") + example + QLatin1Char('\n');
-    return out + QStringLiteral("\nexit status:\n") + exitsOf(applet.exits);
+    return out + QStringLiteral("\nexit status:\n") + columns(exitsOf(applet.exits));
 }
 
 } // namespace qd::cli

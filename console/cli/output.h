@@ -5,7 +5,7 @@
 
 #include <QByteArray>
 #include <QJsonObject>
-#include <QString>
+#include <QStringList>
 #include <functional>
 #include <memory>
 
@@ -55,6 +55,9 @@ public:
         m_stale = stale;
         m_mark = std::move(mark);
     }
+
+    /// If set, a Table prints only the rows that it accepts. It is first called without cells.
+    std::function<bool(const QStringList &headings, const QStringList &cells)> rowFilter;
 
 private:
     Sink m_out;

@@ -2,6 +2,7 @@
 #include "console/cli/program.h"
 
 #include "console/cli/help.h"
+#include "console/cli/list_view.h"
 #include "console/cli/stale_output.h"
 #include "console/session/renewal.h"
 #include "shared/security/verify.h"
@@ -134,7 +135,10 @@ void Program::begin()
                 m_invocation->fail(error);
         });
     }
-    runWithStaleness(*m_invocation);
+    if (usesListOptions(m_line))
+        runListView(*m_invocation, m_opened.client.get());
+    else
+        runWithStaleness(*m_invocation);
 }
 
 void Program::interrupt()

@@ -16,8 +16,8 @@ using session::Staleness;
 /// The exceptions read one node's live state, or report the loss of quorum in their own way.
 bool printsReplicatedState(const Applet &applet)
 {
-    static const QStringList exceptions{"systemctl",   "systemd-run",    "journal",
-                                        "script-host", "cluster health", "container"};
+    static const QStringList exceptions{"systemctl",      "systemd-run", "journal", "script-host",
+                                        "cluster health", "container",   "logs"};
     return !exceptions.contains(applet.words.value(0)) && !exceptions.contains(applet.name());
 }
 

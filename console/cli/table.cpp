@@ -37,12 +37,34 @@ void Table::add(QList<Cell> row)
     m_rows.append(std::move(row));
 }
 
+QList<QList<Cell>> Table::selectedRows(const Output &out) const
+{
+    QList<QList<Cell>> rows = m_rows;
+    if (!out.rowFilter)
+        return rows;
+    out.rowFilter(m_headings, {});
+    rows.removeIf([&](const QList<Cell> &row) {
+        QStringList cells;
+        for (const Cell &cell : row)
+            cells.append(cell.text);
+        return !out.rowFilter(m_headings, cells);
+    });
+    return rows;
+}
+
+void Table::printFirstColumn(Output &out) const
+{
+    for (const auto &row : selectedRows(out))
+        out.line(row.first().text);
+}
+
 void Table::print(Output &out) const
 {
+    const QList<QList<Cell>> rows = selectedRows(out);
     QList<int> widths;
     for (qsizetype column = 0; column < m_headings.size(); ++column) {
         int width = shownWidth(m_headings.at(column));
-        for (const auto &row : m_rows)
+        for (const auto &row : rows)
             width = std::max(width, shownWidth(row.at(column).text));
         widths.append(width);
     }
@@ -61,13 +83,12 @@ void Table::print(Output &out) const
     QList<Cell> head;
     for (qsizetype column = 0; column < m_headings.size(); ++column) {
         Cell cell(m_headings.at(column), Tone::Head);
-        cell.right = std::any_of(m_rows.cbegin(), m_rows.cend(), [column](const auto &row) {
-            return row.at(column).right;
-        });
+        cell.right = std::any_of(
+            rows.cbegin(), rows.cend(), [column](const auto &row) { return row.at(column).right; });
         head.append(cell);
     }
     print(head);
-    for (const auto &row : m_rows)
+    for (const auto &row : rows)
         print(row);
 }
 

@@ -43,8 +43,12 @@ public:
     void add(QList<Cell> row);
     bool isEmpty() const { return m_rows.isEmpty(); }
     void print(Output &out) const;
+    /// One line per row, without a heading.
+    void printFirstColumn(Output &out) const;
 
 private:
+    QList<QList<Cell>> selectedRows(const Output &out) const;
+
     QStringList m_headings;
     QList<QList<Cell>> m_rows;
 };

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/session/user_profiles.h"
 
+#include "shared/base/text_file.h"
+
 #include <QFile>
+#include <QSaveFile>
 
 namespace qd::session {
 namespace {
@@ -21,7 +24,8 @@ bool belongsToLocalCluster(const QString &folder)
 } // namespace
 
 UserProfiles::UserProfiles(const QString &folder)
-    : m_secrets(inside(folder, QStringLiteral("keys")), belongsToLocalCluster(folder))
+    : m_defaultFile(inside(folder, QStringLiteral("default-profile")))
+    , m_secrets(inside(folder, QStringLiteral("keys")), belongsToLocalCluster(folder))
     , m_store(inside(folder, QStringLiteral("profiles")), m_secrets)
 {
 }
@@ -33,6 +37,24 @@ void UserProfiles::add(
         const auto saved = warning ? m_store.update(profile) : Result<void>();
         done(saved ? warning : fail(saved.error()));
     });
+}
+
+QString UserProfiles::defaultName() const
+{
+    const QByteArray text = readTextFile(m_defaultFile, kMaxConfigFileBytes).value_or(QByteArray());
+    const QString name = QString::fromUtf8(text).section(u'\n', 0, 0);
+    return !name.isEmpty() && m_store.load(name) ? name : QString();
+}
+
+Result<void> UserProfiles::setDefault(const QString &name)
+{
+    if (name.isEmpty() && !QFile::exists(m_defaultFile))
+        return {};
+    QSaveFile file(m_defaultFile);
+    if (!file.open(QIODevice::WriteOnly) || file.write(name.toUtf8() + '\n') < 0 || !file.commit())
+        return fail(
+            code::io, QStringLiteral("Cannot write %1: %2").arg(m_defaultFile, file.errorString()));
+    return {};
 }
 
 Result<Profile> UserProfiles::choose(const QString &name) const
@@ -55,10 +77,13 @@ Result<Profile> UserProfiles::choose(const QString &name) const
         return fail(
             code::notFound,
             QStringLiteral("There is no profile \"%1\"; there is %2.").arg(name, list));
+    if (const qsizetype index = names.indexOf(defaultName()); index >= 0)
+        return all.at(index);
     if (all.size() > 1)
         return fail(
             code::badInput,
-            QStringLiteral("There are several profiles (%1): choose one with --profile.")
+            QStringLiteral("There are several profiles (%1): choose one with --profile, or set a "
+                           "default with qdctl profile use NAME.")
                 .arg(list));
     return all.first();
 }

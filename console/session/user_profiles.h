@@ -17,11 +17,16 @@ public:
     KeyStore &keys() { return m_secrets; }
     /// Saves a newly paired profile, with its key in the keychain if possible.
     void add(const Profile &profile, const QByteArray &keyPem, const KeyStore::Stored &done);
-    /// The profile of that name; with no name the only one. code::notFound; code::badInput when
-    /// there are several and none was named.
+    /// The profile of that name; with no name, the default or the only one. code::notFound;
+    /// code::badInput when there are several and none was named or is the default.
     Result<Profile> choose(const QString &name) const;
+    /// Empty if no default is set, or if its profile no longer exists.
+    QString defaultName() const;
+    /// An empty name clears the default.
+    Result<void> setDefault(const QString &name);
 
 private:
+    QString m_defaultFile;
     KeyStore m_secrets;
     ProfileStore m_store;
 };

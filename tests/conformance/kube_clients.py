@@ -6,7 +6,7 @@ import time
 
 from kube_case import IMAGE, KubeCase, container, is_ready, manifest, pod, workload
 from qdctl_case import Background
-from qdtest import SOURCE, main, proves
+from qdtest import SOURCE, main, proves, wait_for
 
 QUICK = ("--update-period", "0", "--poll-interval", "50ms")
 
@@ -118,6 +118,8 @@ class Clients(KubeCase):
         self.assertEqual(row[:5] + row[6:], ["other", "talker", "1/1", "Running", "0", address, "node-1"])
         self.assertEqual(self.cluster.items("pod", "list", "-l", "app=d"), [])
         self.assertEqual(len(self.cluster.items("pod", "list", "-n", "other")), 1)
+        wait_for(lambda: self.cluster.ctl("logs", "pod/talker", "--namespace", "other", "-n", "1").stdout == "zwö\n",
+                 60, "the last line of the log")
         lines, _ = self.script("""
             const scope = {namespace: "other"};
             print(cluster.kube.exec("talker", ["sh", "-c", "tr a-z A-Z; echo e >&2; exit 3"],

@@ -45,6 +45,41 @@ class Qdctl(QdctlCase):
         self.assertIn("/cli/none", self.expect(FAILED, "store", "set", "/cli/none", "x", "--update").stderr)
         self.assertEqual(self.expect(DONE, "store", "get", "/cli/colour").stdout, "red\n")
 
+    def bash_completion(self, line, config=None):
+        """The words that bash gets for the line, after it has evaluated them as it does on Enter."""
+        script = """source <(qdctl completion bash); COMP_LINE=$1 COMP_POINT=${#1}; _qdctl qdctl "${1##*[ =]}"
+                    for word in "${COMPREPLY[@]}"; do eval "printf '%s\\n' $word"; done"""
+        environment = dict(os.environ, QD_CONFIG_DIR=config or os.path.join(self.cluster.dir, "console"),
+                           PATH=os.path.dirname(program("qdctl")) + ":" + os.environ["PATH"],
+                           QD_COMPLETION_TIMEOUT_MS="60000")
+        run = subprocess.run(["bash", "-c", script, "bash", line], env=environment, capture_output=True, text=True,
+                             timeout=90, check=True)
+        self.assertEqual(run.stderr, "")
+        return run.stdout.splitlines()
+
+    @proves()
+    def test_bash_completes_live_names(self):
+        keys = ["/names/$(echo x) `echo y`;'\"*", "/names/dir/"]
+        self.expect(DONE, "store", "set", keys[0], "1")
+        self.expect(DONE, "store", "set", "/names/dir/a", "1")
+        wait_for(lambda: self.bash_completion("qdctl store get /names/") == keys, 60, "both keys")
+        self.assertEqual(self.bash_completion("qdctl top --node=no"), ["node-1", "node-2", "node-3"])
+        self.assertEqual(self.bash_completion("qdctl --profile "), ["local"])
+        self.assertEqual(self.bash_completion("qdctl node drain ", config=self.through("127.0.0.1:1")), [])
+
+    @proves()
+    def test_a_filtered_list_is_watched(self):
+        self.expect(DONE, "store", "set", "/watched/one", "1")
+        wait_for(lambda: self.ctl("store", "ls", "/watched").stdout, 60, "the directory")
+        watch = Background(self.cluster, "store", "ls", "/watched", "--watch", "--filter", "!skip")
+        self.addCleanup(watch.process.kill)
+        watch.await_line("/watched/one", 60)
+        self.expect(DONE, "store", "set", "/watched/skip", "1")
+        self.expect(DONE, "store", "set", "/watched/two", "1")
+        watch.await_line("/watched/two", 60)
+        self.assertEqual(watch.end(), DONE)
+        self.assertNotIn("/watched/skip", watch.lines())
+
     @proves()
     def test_store_directories_and_times(self):
         self.expect(DONE, "store", "set", "/tree/a/b", "1")

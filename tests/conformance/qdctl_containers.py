@@ -105,6 +105,9 @@ class ContainerCommands(ContainerCommandCase):
             self.assertRegex(table, rf"[0-9a-f]{{12}} +{runtime} +node-2 +{runtime} +tool:1 +running")
         self.assertEqual(self.expect(DONE, "container", "list", "-q", "--runtime", "docker").stdout,
                          self.containers()["docker"]["id"][:12] + "\n")
+        self.assertEqual(self.expect(DONE, "container", "list", "-q", "--filter", "name=docker").stdout,
+                         self.containers()["docker"]["id"][:12] + "\n")
+        self.assertIn("Unknown container", self.expect(FAILED, "logs", "container/missing").stderr)
         self.assertIn("Unknown container", self.expect(FAILED, "container", "stop", "missing").stderr)
         self.assertIn("already has", self.expect(FAILED, "container", "run", "--node", "node-2", "--name", "docker",
                                                  "tool:1").stderr)

@@ -2,11 +2,12 @@
 """qdctl's unit verbs, the journal and the example scripts against three real nodes with unit engines."""
 import json
 import os
+import re
 import tempfile
 
 from local_cluster import LocalCluster, catch_up
 from qdctl_case import DONE, FAILED, Background, QdctlCase
-from qdtest import SOURCE, main, proves, wait_for
+from qdtest import SOURCE, main, program, proves, wait_for
 
 HELLO = """[Unit]
 Description=Says hello
@@ -240,6 +241,25 @@ class Units(QdctlCase):
         self.expect(DONE, "unit", "destroy", "gate.service")
         self.assertEqual(opening.process.wait(timeout=10), FAILED)
         self.assertEqual(opening.text(opening.errors), "qdctl: gate.service was destroyed meanwhile.\n")
+
+    @proves()
+    def test_edit_and_logs(self):
+        def edit(editor):
+            return self.ctl("unit", "edit", "edited", env=dict(os.environ, SYSTEMD_EDITOR=editor, TMPDIR=self.units))
+
+        self.submit("edited.service", HELLO)
+        self.expect(DONE, "unit", "start", "edited")
+        self.assertIn("Edit cancelled", edit("true").stderr)
+        self.assertEqual(edit("sed -i s/hello/howdy/").stdout, "edited.service edited\n")
+        wait_for(lambda: "howdy" in self.ctl("logs", "edited", "-n", "3").stdout, 60, "the new version's log")
+        # Another client changes the unit while the editor is open.
+        other = (f"{program('qdctl')} --config {self.cluster.dir}/console "
+                 f"unit submit --replace {self.units}/edited.service")
+        conflict = edit(other + " && sed -i s/howdy/mine/")
+        self.assertEqual(conflict.returncode, FAILED, conflict.stderr)
+        with open(re.search(r"is in (.*)\.\n", conflict.stderr)[1], encoding="utf-8") as kept:
+            self.assertIn("echo mine", kept.read())
+        self.assertNotIn("mine", self.expect(DONE, "unit", "cat", "edited").stdout)
 
     @proves("F41")
     def test_several_at_once(self):

@@ -123,6 +123,9 @@ class Install(Case):
     def test_2_one_node_runs_a_unit(self):
         node = self.first
         node.install("cli")
+        files = node.run("dpkg-query", "--listfiles", "quarterdeck-cli")
+        for path in ("man1/qdctl.1.gz", "man1/qdctl-unit.1.gz", "completions/qdctl", "_qdctl", "qdctl.fish"):
+            self.assertIn(path, files)
         node.run("quarterdeckd", "init", "--address", node.address, "--cluster-name", "lab")
         node.run("systemctl", "enable", "--now", "quarterdeckd")
         token = node.run("quarterdeckd", "token", "--kind", "console", "--role", "admin")

@@ -42,11 +42,6 @@ Cell containerStateCell(const Container &container)
 
 void printContainers(Invocation &run, const QList<Container> &containers)
 {
-    if (run.values().has("quiet")) {
-        for (const Container &container : containers)
-            run.out().line(visible(shortId(container.id)));
-        return;
-    }
     Table table(
         {"ID", "NAME", "NODE", "RUNTIME", "IMAGE", "STATE", "CREATED", "ADDRESS", "PORTS", "UNIT",
          "COMMAND"});
@@ -59,7 +54,10 @@ void printContainers(Invocation &run, const QList<Container> &containers)
              containerStateCell(row), ageText(row.created), row.address, row.ports.join(u','),
              row.unit, command});
     }
-    table.print(run.out());
+    if (run.values().has("quiet"))
+        table.printFirstColumn(run.out());
+    else
+        table.print(run.out());
 }
 
 Applet containerListApplet()

@@ -40,7 +40,9 @@ void list(Invocation &run)
         const QDateTime expires = QSslCertificate(profile.certificate).expiryDate();
         const bool over = expires < QDateTime::currentDateTimeUtc();
         const QString keyStore = locationName(profiles.keys().location(profile.name));
-        items.append(describe(profile, expires, keyStore));
+        QJsonObject item = describe(profile, expires, keyStore);
+        item.insert(QStringLiteral("default"), profile.name == profiles.defaultName());
+        items.append(item);
         table.add(
             {profile.name,
              profile.clusterName,

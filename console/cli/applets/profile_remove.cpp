@@ -37,6 +37,10 @@ void remove(Invocation &run)
                     .arg(name, removed.error().text());
             return run.fail({removed.error().code, text, {}, nullptr});
         }
+        if (profiles.defaultName() == name) {
+            if (const auto cleared = profiles.setDefault({}); !cleared)
+                run.out().error(explain(cleared.error()));
+        }
         profiles.store().remove(name);
         finishRemoval(run, name, removed);
     });

@@ -38,8 +38,10 @@ void print(Invocation &run, const session::StoreAnswer &answer)
     } else if (run.values().has(QStringLiteral("long"))) {
         printLong(run, entries);
     } else {
+        Table table({"KEY"});
         for (const StoreEntry &entry : entries)
-            run.out().line(visible(shownKey(entry)));
+            table.add({shownKey(entry)});
+        table.printFirstColumn(run.out());
     }
     run.finish();
 }

@@ -2,13 +2,10 @@
 #include "console/api/unit_edit.h"
 #include "console/cli/applets.h"
 #include "console/cli/edit_frame.h"
+#include "console/cli/editor.h"
 #include "console/cli/named_node.h"
 #include "console/cli/unit_progress.h"
 #include "shared/base/text_file.h"
-
-#include <QFile>
-#include <QProcess>
-#include <QTemporaryDir>
 
 namespace qd::cli {
 namespace {
@@ -19,29 +16,6 @@ using session::NodeUnitsApi;
 const QString kUnit = QStringLiteral("UNIT");
 const QString kFull = QStringLiteral("full");
 const QString kFile = QStringLiteral("file");
-
-/// The editor that systemctl would take.
-QString editorCommand()
-{
-    for (const char *name : {"SYSTEMD_EDITOR", "EDITOR", "VISUAL"}) {
-        const QString command = qEnvironmentVariable(name);
-        if (!command.isEmpty())
-            return command;
-    }
-    return QFile::exists(QStringLiteral("/usr/bin/editor")) ? QStringLiteral("editor")
-                                                            : QStringLiteral("vi");
-}
-
-Result<QString> asUnitText(const QString &path, const Result<QByteArray> &bytes)
-{
-    if (!bytes)
-        return fail(bytes.error());
-    if (const int line = firstNonUtf8Line(*bytes); line > 0)
-        return fail(
-            code::badInput, QStringLiteral("%1:%2: invalid UTF-8; save the file as UTF-8")
-                                .arg(path, QString::number(line)));
-    return QString::fromUtf8(*bytes);
-}
 
 /// One edit: reads what there is, has it changed, and writes it only over what was read.
 class Edit : public QObject {
@@ -79,50 +53,19 @@ private:
     }
     void openEditor()
     {
-        QFile file(m_folder.filePath(m_full ? m_unit : QStringLiteral("override.conf")));
         QString text = own().text;
         if (m_full && own().sum.isEmpty() && !m_files.files.isEmpty())
             text = m_files.files.first().text;
         if (!m_full)
             text = framed(own(), m_files.files);
-        if (!file.open(QIODevice::WriteOnly) || file.write(text.toUtf8()) < 0)
-            return m_run.fail(
-                {code::io,
-                 QStringLiteral("Cannot write %1: %2.").arg(file.fileName(), file.errorString()),
-                 {},
-                 nullptr});
-        file.close();
         m_before = m_full ? text : own().text;
-        connect(&m_editor, &QProcess::finished, this, &Edit::editorEnded);
-        connect(&m_editor, &QProcess::errorOccurred, this, [this](QProcess::ProcessError error) {
-            if (error == QProcess::FailedToStart)
-                editorEnded(127);
-        });
-        m_run.onInterrupt([] {}); // Ctrl+C is the editor's
-        m_editor.setProcessChannelMode(QProcess::ForwardedChannels);
-        m_editor.setInputChannelMode(QProcess::ForwardedInputChannel);
-        // As a shell's command: "code --wait" is one, too.
-        m_editor.start(
-            QStringLiteral("/bin/sh"),
-            {QStringLiteral("-c"), editorCommand() + QStringLiteral(" \"$1\""),
-             QStringLiteral("sh"), file.fileName()});
-        m_written = file.fileName();
+        m_editor.open(
+            m_full ? m_unit : QStringLiteral("override.conf"), text,
+            [this](const QString &edited) { editorEnded(edited); });
     }
-    void editorEnded(int status)
+    void editorEnded(const QString &text)
     {
-        if (status != 0)
-            return m_run.fail(
-                {code::cancelled,
-                 QStringLiteral("The editor \"%1\" ended with status %2: nothing is changed.")
-                     .arg(editorCommand())
-                     .arg(status),
-                 {},
-                 nullptr});
-        const auto text =
-            asUnitText(m_written, readTextFile(m_written, kMaxUnitFileBytes, LineEnds::Keep));
-        if (!text)
-            return m_run.fail(text.error());
-        const QString wanted = m_full ? *text : unframed(*text);
+        const QString wanted = m_full ? text : unframed(text);
         if (wanted.trimmed().isEmpty() || wanted == m_before) {
             m_run.out().note(QStringLiteral("Editing \"%1\" canceled: %2.")
                                  .arg(
@@ -154,7 +97,7 @@ private:
             m_engine.save({m_unit, m_full, text, own().sum, reload}),
             [this](const Result<UnitText> &file) {
                 if (!file) {
-                    keepWritten();
+                    m_editor.keepFile();
                     return m_run.fail(file.error());
                 }
                 if (m_run.json())
@@ -167,24 +110,14 @@ private:
                 m_run.finish();
             });
     }
-    /// What somebody has typed outlives a refusal.
-    void keepWritten()
-    {
-        if (m_written.isEmpty())
-            return;
-        m_folder.setAutoRemove(false);
-        m_run.out().note(QStringLiteral("What you wrote is in %1.").arg(m_written));
-    }
 
     Invocation &m_run;
     NodeUnitsApi m_engine;
     QString m_unit;
     bool m_full;
     NodeUnitFiles m_files;
-    QTemporaryDir m_folder;
-    QProcess m_editor;
+    Editor m_editor{m_run};
     QString m_before;
-    QString m_written; ///< the file that an editor has changed
 };
 
 /// "# PATH", then the file, as systemctl cat has it.

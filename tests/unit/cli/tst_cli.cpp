@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/completion.h"
 #include "console/cli/health.h"
 #include "console/cli/help.h"
 #include "console/cli/suggest.h"
@@ -165,10 +166,23 @@ private Q_SLOTS:
     void everyAppletHasItsHelp()
     {
         const QString whole = helpOfGroup(applets(), {});
+        QVERIFY2(whole.count(u'\n') <= 60, qPrintable(whole));
+        const QMap<QString, QString> pages = manPages(applets());
         for (const Applet &applet : applets()) {
+            const QString &word = applet.words.first();
+            const QString parent =
+                helpOfGroup(applets(), applet.words.first(applet.words.size() - 1));
             QVERIFY2(
-                whole.contains(QStringLiteral("\n  ") + applet.name()) != applet.hidden,
+                parent.contains("\n  " + applet.name() + u' ') != applet.hidden,
                 qPrintable(applet.name()));
+            QVERIFY(applet.hidden || whole.contains("\n  " + word + u' '));
+            QCOMPARE(
+                pages.value("qdctl-" + word + ".1")
+                    .contains(".SH QDCTL " + applet.name().toUpper() + u'\n'),
+                !applet.hidden);
+            Shell helpCommand(std::make_shared<FakeClient>());
+            QCOMPARE(helpCommand.run(QStringList{s("help")} + applet.words), 0);
+            QCOMPARE(QString::fromUtf8(helpCommand.out), helpOf(applet));
             Shell shell(std::make_shared<FakeClient>());
             QCOMPARE(shell.run(applet.words + QStringList{s("--help")}), 0);
             const QString help = QString::fromUtf8(shell.out);
@@ -201,6 +215,101 @@ private Q_SLOTS:
                 QCOMPARE(read.applet, &applet);
             }
         }
+    }
+
+    void invalidHelpAndLogsLinesAreUsageErrors()
+    {
+        for (const char *line :
+             {"help nod", "help unit strat", "completion csh", "logs job/a", "logs pod/",
+              "logs pod/../x", "logs a --previous", "logs pod/a --node n",
+              "node list --filter=", "node list --filter a~("}) {
+            Shell shell(std::make_shared<FakeClient>());
+            QVERIFY2(shell.run(words(line)) == 2, line);
+            QVERIFY(shell.out.isEmpty() && shell.client->asked.isEmpty());
+        }
+    }
+
+    void completionFollowsTheAppletTable()
+    {
+        // The candidates, then the query for live names.
+        const std::pair<const char *, const char *> rows[] = {
+            {"un", "unit|"},
+            {"__", "|"},
+            {"--profile p unit st", "start status stop|"},
+            {"help store h", "history|"},
+            {"unit list --wa", "--watch|"},
+            {"cluster token --kind ", "console node|"},
+            {"cluster token --kind=n", "--kind=node|"},
+            {"run a.js --", "|"},
+            {"unit cat a ", "|"},
+            {"unit stop a --config 'x y' ", "|unit list --json --config=x y"},
+            {"systemctl stop --node n ", "|systemctl list-units --all --json --node=n"},
+            {"store get /a/b", "|store ls --json -- /a/"},
+            {"logs p", "pod/|unit list --json"},
+            {"logs --namespace x pod/", "|pod list --json --namespace=x"},
+            {"container rm ", "|container list --json"},
+            {"top --node=", "|node list --json"},
+            {"--profile ", "|profile list --json"},
+            {"channel promote a --to ", "|channel list --json"},
+            {"update pin ", "|update groups --json"},
+            {"update pin g ", "|release list --json"}};
+        for (const auto &[line, expected] : rows) {
+            const Completion found = complete(splitShellLine(line).words, applets());
+            QCOMPARE(
+                QString(found.candidates().join(u' ') + u'|' + found.query.join(u' ')),
+                s(expected));
+        }
+        QVERIFY(complete({"unit", "submit", ""}, applets()).wantsFiles);
+        const QJsonArray pods{
+            QJsonObject{{"metadata", QJsonObject{{"name", "web"}}}},
+            QJsonObject{{"metadata", QJsonObject{{"name", "w\nx"}}}}};
+        QCOMPARE(complete({"logs", "pod/w"}, applets()).candidates(pods), QStringList{"pod/web"});
+        QCOMPARE(quoteForBash({"--node=a b"}, "qdctl --node=a", "a"), QStringList{"a\\ b"});
+        QCOMPARE(quoteForBash({"/a b", "/a$b"}, "qdctl \"/a", "/a"), QStringList{"/a b"});
+    }
+
+    void aFilterSelectsRowsAndItems()
+    {
+        const auto client = std::make_shared<FakeClient>();
+        const QList<Node> nodes{node("web-1"), node("web-2", Node::State::Lost), node("db")};
+        client->answers.insert("node.list", listAnswer(1, codec::listToCbor(nodes)));
+        const std::pair<const char *, const char *> rows[] = {
+            {"WEB", "web-1 web-2"},     {"!web", "db"},
+            {"name=web", ""},           {"state!=ready", "web-2"},
+            {"name~^d|2$", "db web-2"}, {"name!~2 --filter web", "web-1"}};
+        for (const auto &[term, expected] : rows) {
+            const QStringList line = words("node list --filter") + words(term);
+            Shell table(client);
+            QCOMPARE(table.run(line), 0);
+            QStringList names;
+            for (const QString &row : table.lines().mid(1))
+                names.append(row.section(u' ', 0, 0));
+            QCOMPARE(names, words(expected));
+            Shell json(client);
+            QCOMPARE(json.run(line + words("--json")), 0);
+            QCOMPARE(json.json().value("items").toArray().size(), names.size());
+        }
+        for (const char *line : {"node list --filter nme!=a", "node list --filter nme!=a --json"}) {
+            Shell shell(client);
+            QCOMPARE(shell.run(words(line)), 2);
+            QVERIFY(shell.out.isEmpty() && shell.err.contains("Unknown field \"nme\""));
+        }
+    }
+
+    void aWatchReportsALostConnectionAndRecovers()
+    {
+        const auto client = std::make_shared<FakeClient>();
+        QCOMPARE(Shell(client).run(words("node list --watch")), 1);
+        client->answers.insert("node.list", listAnswer(1, {codec::toCbor(node("a"))}));
+        Shell shell(client);
+        shell.start(words("node list --watch --json"));
+        QTRY_COMPARE_WITH_TIMEOUT(shell.lines().size(), 1, 60'000);
+        client->now = session::Client::State::Connecting;
+        QTRY_VERIFY_WITH_TIMEOUT(shell.err.contains("was lost"), 60'000);
+        client->now = session::Client::State::Connected;
+        QTRY_COMPARE_WITH_TIMEOUT(shell.lines().size(), 2, 60'000);
+        shell.program->interrupt();
+        QCOMPARE(shell.await(), 0);
     }
 
     void distanceCountsLetters()

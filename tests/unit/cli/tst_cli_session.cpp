@@ -173,7 +173,18 @@ private Q_SLOTS:
         const Ran unknown = qdctl(dir.path(), {s("node"), s("list"), s("--profile=tree")});
         QCOMPARE(unknown.status, 1);
         QVERIFY(unknown.err.contains("There is no profile \"tree\"; there is one, two."));
+        QCOMPARE(qdctl(dir.path(), {"profile", "use", "tree"}).status, 1);
+        QCOMPARE(qdctl(dir.path(), {"profile", "use", ""}).status, 2);
+        QCOMPARE(qdctl(dir.path(), {"profile", "use", "one"}).status, 0);
+        QCOMPARE(qdctl(dir.path(), {"node", "list"}).status, 0);
+        QCOMPARE(qdctl(dir.path(), {"profile", "use", "--clear"}).status, 0);
+        QCOMPARE(qdctl(dir.path(), {"node", "list"}).status, 2);
+        QCOMPARE(qdctl(dir.path(), {"profile", "use", "two"}).status, 0);
+        QCOMPARE(qdctl(dir.path(), {"profile", "use"}).out, "two\n");
+        QCOMPARE(session::UserProfiles(dir.path()).choose({})->name, s("two"));
+        QCOMPARE(session::UserProfiles(dir.path()).choose("one")->name, s("one"));
         QCOMPARE(qdctl(dir.path(), {s("profile"), s("remove"), s("two")}).status, 0);
+        QCOMPARE(qdctl(dir.path(), {"profile", "use"}).out, "");
         QCOMPARE(qdctl(dir.path(), {s("profile"), s("remove"), s("two")}).status, 1);
         QCOMPARE(qdctl(dir.path(), {s("node"), s("list")}).status, 0);
         QVERIFY(!QFile::exists(dir.filePath(s("keys/two.key"))));
