@@ -36,6 +36,12 @@ coreos:
         Type=oneshot
         ExecStart=/usr/bin/quarterdeckd init --address $private_ipv4 --cluster-name lab
 """
+SHORT_DEADLINE = """write_files:
+  - path: /etc/coreos/update.conf
+    content: |
+      HEALTH_TIMEOUT="2s" # the watchdog reads durations, quotes and comments as the agent does
+      HEALTH_DELAY=1
+"""
 ETCD_BOOTSTRAP = """#cloud-config
 coreos:
   etcd2:
@@ -248,8 +254,7 @@ class TrialBoot(MachineCase):
     """Puts a broken release into USR-B of a disk that is not running, which saves the download."""
 
     def assert_falls_back(self, fault, message):
-        settings = "write_files:\n  - path: /etc/coreos/update.conf\n    content: HEALTH_TIMEOUT=1\n"
-        self.install("-c", user_data(settings))
+        self.install("-c", user_data(SHORT_DEADLINE))
         tool, disk = program("quarterdeck-update"), self.machine.disk
         run(tool, "release", "install", "--disk", disk, "--partition", "4",
             *build("2.0.0", "--release-only", "--broken", fault))
