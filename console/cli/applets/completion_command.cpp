@@ -89,9 +89,11 @@ void queryNames(
     QObject::connect(process, &QProcess::finished, &run, [process, done] {
         done(QJsonDocument::fromJson(process->readAll()).object().value("items").toArray());
     });
+    QObject::connect(process, &QProcess::errorOccurred, &run, [done](QProcess::ProcessError error) {
+        if (error == QProcess::FailedToStart)
+            done({});
+    });
     process->start(QCoreApplication::applicationFilePath(), query);
-    if (!process->waitForStarted())
-        return done({});
     const int timeoutMs = qEnvironmentVariableIntValue("QD_COMPLETION_TIMEOUT_MS");
     QTimer::singleShot(timeoutMs > 0 ? timeoutMs : kCompletionTimeoutMs, process, &QProcess::kill);
 }

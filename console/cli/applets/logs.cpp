@@ -5,6 +5,8 @@
 #include "console/kube/client.h"
 #include "shared/kube/labels.h"
 
+#include <climits>
+
 namespace qd::cli {
 namespace {
 
@@ -33,7 +35,7 @@ void printPodLog(Invocation &run, const QString &pod)
         {.container = values.text("container"),
          .follow = values.has("follow"),
          .previous = values.has("previous"),
-         .tailLines = intOption(values, "lines", -1)}));
+         .tailLines = int(qMin<qint64>(values.number("lines", -1), INT_MAX))}));
     QObject::connect(stream, &kubeclient::Stream::received, &run, [&run](const QByteArray &bytes) {
         run.out().bytes(bytes);
         finishIfOutputFailed(run);
