@@ -21,7 +21,7 @@ const QList<Applet> &applets()
         unitVerbApplets() +
         QList<Applet>{
             unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
-            fleetApplet(), runApplet(), scriptHostApplet()} +
+            fleetApplet(), runApplet(), replApplet(), scriptHostApplet()} +
         QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
         systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets() +

@@ -76,6 +76,7 @@ QList<Applet> cloudConfigApplets();
 /// fleetctl, as an applet of its own.
 Applet fleetApplet();
 Applet runApplet();
+Applet replApplet();
 /// What the script supervisor starts; not for people.
 Applet scriptHostApplet();
 

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
 
 namespace qd::scripting {
+
+inline constexpr std::chrono::milliseconds kCancelCheckInterval{100};
 
 /// A value that the client's thread owes the script's. A call of a script looks synchronous because
 /// `take` halts the script's own thread, which has nothing else to do; no other thread may call it.
@@ -19,11 +23,13 @@ public:
         m_value = std::move(value);
         m_given.notify_all();
     }
-    T take()
+    /// Returns nothing if `cancelled` is set before the value arrives.
+    std::optional<T> take(const std::atomic<bool> &cancelled)
     {
         std::unique_lock lock(m_mutex);
-        m_given.wait(lock, [this] { return m_value.has_value(); });
-        return std::move(*m_value);
+        while (!m_value && !cancelled.load())
+            m_given.wait_for(lock, kCancelCheckInterval);
+        return std::move(m_value);
     }
 
 private:

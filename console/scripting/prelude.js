@@ -763,6 +763,8 @@
 
     cluster.kube = global.__kubeCalls(checks, freeze); // kube_calls.js
     delete global.__kubeCalls;
+    Object.assign(cluster, global.__fleetCalls(cluster, checks, freeze)); // fleet_calls.js
+    delete global.__fleetCalls;
 
     guardCluster();
     guardRebootLock();

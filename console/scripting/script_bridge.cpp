@@ -23,6 +23,7 @@
 
 #include <QCborArray>
 #include <QDateTime>
+#include <QDeadlineTimer>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -106,6 +107,11 @@ QFuture<Result<QCborMap>> markedCall(
         });
 }
 
+Error interruptedError()
+{
+    return Error{code::unreachable, QStringLiteral("Interrupted")};
+}
+
 template <class Json>
 QString textOf(const Json &json)
 {
@@ -178,6 +184,7 @@ QString ScriptBridge::methods() const
             method.name,
             QJsonObject{
                 {QStringLiteral("isBound"), method.isForScripts()},
+                {QStringLiteral("isChange"), method.isChange},
                 {QStringLiteral("streams"), method.returns != api::MethodInfo::Returns::Value},
                 {QStringLiteral("fields"), fieldNames(method.request)}});
     QJsonObject collections;
@@ -196,11 +203,14 @@ template <class T>
 Result<T> ScriptBridge::halt(const std::function<QFuture<Result<T>>()> &start)
 {
     const auto owed = std::make_shared<Handover<Result<T>>>();
-    QMetaObject::invokeMethod(&m_client, [this, owed, start] {
-        start().then(&m_client, [owed](const Result<T> &result) { owed->give(result); });
+    // The operation outlives an interrupted caller, so `start` must capture by value.
+    const auto kept = std::make_shared<std::function<QFuture<Result<T>>()>>(start);
+    QMetaObject::invokeMethod(&m_client, [this, owed, kept] {
+        (*kept)().then(&m_client, [owed, kept](const Result<T> &result) { owed->give(result); });
     });
     m_engine.m_turn.startedMs.store(0); // waiting is not working: the watchdog looks away
-    const Result<T> result = owed->take();
+    const Result<T> result =
+        owed->take(m_engine.m_interrupted).value_or(Result<T>(qd::fail(interruptedError())));
     m_engine.m_turn.startedMs.store(SystemClock().monotonicMs());
     if (!result)
         raise(result.error());
@@ -374,10 +384,12 @@ QStringList ScriptBridge::readStream(const QString &method, const QString &param
             [reading = reading.get()](const Error &error) { reading->ended.give(error); });
     });
     m_engine.m_turn.startedMs.store(0);
-    const Error error = reading->ended.take();
+    const std::optional<Error> end = reading->ended.take(m_engine.m_interrupted);
     m_engine.m_turn.startedMs.store(SystemClock().monotonicMs());
-    QStringList lines = reading->lines;
-    if (reading->staleness.isTotal() && method.startsWith(QLatin1String("store."))) {
+    const Error error = end.value_or(interruptedError());
+    // After an interrupt, the client's thread may still be writing to `reading`.
+    QStringList lines = end ? reading->lines : QStringList();
+    if (end && reading->staleness.isTotal() && method.startsWith(QLatin1String("store."))) {
         for (QString &line : lines)
             line = textOf(session::markStale(parsed(line), reading->staleness).toJsonObject());
     }
@@ -394,8 +406,8 @@ QString ScriptBridge::publishRelease(const QString &path, const QString &params)
         raise(request.error());
         return {};
     }
-    const auto release =
-        halt<Release>([&] { return session::publishRelease(m_client, path, *request); });
+    const auto release = halt<Release>(
+        [this, path, request] { return session::publishRelease(m_client, path, *request); });
     return release ? toScriptJson(codec::toCbor(*release)) : QString();
 }
 
@@ -419,13 +431,13 @@ QString ScriptBridge::importStore(const QString &text, const QString &target, bo
     }
     const QString to = target.isEmpty() ? file->key : target;
     const auto plan = halt<QList<session::ImportStep>>(
-        [this, &file, to] { return session::plannedImport(m_client, *file, to); });
+        [this, file, to] { return session::plannedImport(m_client, *file, to); });
     if (!plan)
         return {};
     session::ImportOutcome outcome;
     if (write) {
         const auto done = halt<session::ImportOutcome>(
-            [this, &plan] { return session::runImport(m_client, *plan); });
+            [this, plan] { return session::runImport(m_client, *plan); });
         if (!done)
             return {};
         outcome = *done;
@@ -446,7 +458,7 @@ QString ScriptBridge::restartMembers(bool all, const QStringList &nodeIds, doubl
     }
     if (run) {
         const session::RestartOptions options{*plan, int(seconds * 1000)};
-        const auto done = halt<void>([this, &options] {
+        const auto done = halt<void>([this, options] {
             return session::runRestart(m_client, options, [](const QString &) {});
         });
         if (!done)
@@ -492,6 +504,13 @@ void ScriptBridge::endStream(int id)
     forget(id);
 }
 
+void ScriptBridge::cancelAll()
+{
+    m_callbacks.clear();
+    m_remotes.clear();
+    m_holds = 0;
+}
+
 void ScriptBridge::forget(int id)
 {
     m_callbacks.remove(id);
@@ -526,7 +545,9 @@ void ScriptBridge::streamEnded(int id, const Error &error)
 void ScriptBridge::sleep(double milliseconds)
 {
     m_engine.m_turn.startedMs.store(0);
-    QThread::msleep(quint64(qBound(0.0, milliseconds, kLongestSleepMs)));
+    const QDeadlineTimer end(qint64(qBound(0.0, milliseconds, kLongestSleepMs)), Qt::PreciseTimer);
+    while (!end.hasExpired() && !m_engine.m_interrupted.load())
+        QThread::msleep(quint64(qMin<qint64>(end.remainingTime(), kCancelCheckInterval.count())));
     m_engine.m_turn.startedMs.store(SystemClock().monotonicMs());
 }
 

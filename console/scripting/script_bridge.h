@@ -15,11 +15,13 @@ public:
     ScriptBridge(ScriptEngine &engine, session::Client &client);
     ~ScriptBridge() override;
 
-    bool isIdle() const { return m_callbacks.isEmpty() && m_holds == 0; }
+    bool isIdle() const { return m_callbacks.isEmpty() && m_holds <= 0; }
+    /// Drops all subscriptions, streams, timers and pending callbacks.
+    void cancelAll();
 
     Q_INVOKABLE void print(const QString &line);
-    /// The declarations as JSON: {methods: {NAME: {isBound, streams, fields}}, collections: {NAME:
-    /// fields}}.
+    /// The declarations as JSON: {methods: {NAME: {isBound, isChange, streams, fields}},
+    /// collections: {NAME: fields}}.
     Q_INVOKABLE QString methods() const;
     Q_INVOKABLE void alert(const QString &line);
     /// Blocks the script until the answer is there, with `isPatient` however long that takes;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/script_engine.h"
 
+#include "console/scripting/repl_input.h"
 #include "console/scripting/script_bridge.h"
 #include "shared/base/clock.h"
 
@@ -8,7 +9,6 @@
 #include <QFile>
 #include <QRegularExpression>
 #include <QUrl>
-#include <algorithm>
 
 namespace qd::scripting {
 
@@ -17,15 +17,45 @@ namespace {
 /// A promise's next step takes the engine no more than this many.
 constexpr int kQuietRounds = 4;
 
-const QStringList kBuiltInFiles{
-    QStringLiteral("argument_checks.js"), QStringLiteral("kube_calls.js"),
-    QStringLiteral("prelude.js")};
+constexpr qsizetype kMaxTraceFrames = 20;
 
-bool isBuiltIn(const QString &file)
+QStringList builtInFiles(const ScriptOptions &options)
 {
-    return std::any_of(kBuiltInFiles.begin(), kBuiltInFiles.end(), [&file](const QString &name) {
-        return file.endsWith(name);
-    });
+    QStringList files{
+        "standard_library.js", "argument_checks.js", "kube_calls.js", "fleet_calls.js"};
+    if (options.dryRun)
+        files.append("dry_run.js");
+    files.append("prelude.js");
+    if (options.mode == ScriptMode::Repl)
+        files.append("repl_support.js");
+    return files;
+}
+
+struct StackFrame {
+    QString function;
+    QString file;
+    int line = 0;
+};
+
+/// The frames in the script's own files, innermost first. `stack` is the engine's trace of a throw,
+/// which is all there is for a value that is not an Error.
+QList<StackFrame> scriptFrames(const QJSValue &error, const QStringList &stack)
+{
+    static const QRegularExpression ofError(
+        QStringLiteral("^(?<function>[^@]*)@(?<file>.*):(?<line>-?\\d+)$"));
+    static const QRegularExpression ofThrow(
+        QStringLiteral("^(?<function>[^:]*):(?<line>-?\\d+):-?\\d+:(?<file>.*)$"));
+    const QStringList lines =
+        error.isError() ? error.property(QStringLiteral("stack")).toString().split(u'\n') : stack;
+    QList<StackFrame> frames;
+    for (const QString &line : lines) {
+        const auto match = (error.isError() ? ofError : ofThrow).match(line);
+        if (match.hasMatch() && !match.captured(u"file").startsWith(u"qrc:"))
+            frames.append(
+                {match.captured(u"function"), match.captured(u"file"),
+                 match.captured(u"line").toInt()});
+    }
+    return frames;
 }
 
 /// The engine knows ES2016 plus ?. and ??: a sentence for the mistake that newcomers make first.
@@ -41,9 +71,11 @@ QString languageHint(const QString &text)
 
 } // namespace
 
-ScriptEngine::ScriptEngine(session::Client &client, Turn &turn, const QStringList &arguments)
+ScriptEngine::ScriptEngine(
+    session::Client &client, Turn &turn, const QStringList &arguments, const ScriptOptions &options)
     : m_turn(turn)
     , m_bridge(std::make_unique<ScriptBridge>(*this, client))
+    , m_options(options)
 {
     loadPrelude(arguments);
 }
@@ -56,11 +88,13 @@ bool ScriptEngine::loadPrelude(const QStringList &arguments)
     QJSEngine::setObjectOwnership(m_bridge.get(), QJSEngine::CppOwnership);
     m_engine.globalObject().setProperty(QStringLiteral("__host"), host);
     m_engine.globalObject().setProperty(QStringLiteral("args"), m_engine.toScriptValue(arguments));
-    for (const QString &name : kBuiltInFiles) {
+    const QStringList files = builtInFiles(m_options);
+    for (const QString &name : files) {
         QFile file(QStringLiteral(":/quarterdeck/") + name);
         if (!file.open(QIODevice::ReadOnly))
             return false;
-        const QJSValue loaded = m_engine.evaluate(QString::fromUtf8(file.readAll()), name);
+        const QJSValue loaded =
+            m_engine.evaluate(QString::fromUtf8(file.readAll()), file.fileName());
         if (loaded.isError()) {
             report(loaded, {});
             return false;
@@ -72,8 +106,15 @@ bool ScriptEngine::loadPrelude(const QStringList &arguments)
 void ScriptEngine::run(const QString &text, const QString &fileName)
 {
     m_fileName = fileName;
+    if (m_options.mode == ScriptMode::Repl) {
+        Q_EMIT ready();
+        return;
+    }
     m_started = true;
-    enter([&](QStringList *stack) { return m_engine.evaluate(text, fileName, 1, stack); });
+    enter([&](QStringList *stack) {
+        return m_options.mode == ScriptMode::Module ? importModule(stack)
+                                                    : m_engine.evaluate(text, fileName, 1, stack);
+    });
     if (m_status != 0 && !m_finished) {
         const QString hint = languageHint(text);
         if (!hint.isEmpty())
@@ -84,14 +125,96 @@ void ScriptEngine::run(const QString &text, const QString &fileName)
     endWhenIdle();
 }
 
+QJSValue ScriptEngine::importModule(QStringList *stack)
+{
+    QJSValue result = m_engine.importModule(m_fileName);
+    // An exception of the module's body is left pending instead of being returned.
+    if (!m_engine.hasError())
+        return result;
+    stack->append(QString()); // marks the value as thrown
+    return m_engine.catchError();
+}
+
+QJSValue ScriptEngine::callRepl(const QString &function, const QJSValueList &arguments)
+{
+    return m_engine.globalObject()
+        .property(QStringLiteral("__repl"))
+        .property(function)
+        .call(arguments);
+}
+
+void ScriptEngine::evaluate(const QString &input)
+{
+    enter([&](QStringList *stack) {
+        const bool isObject = input.trimmed().startsWith(u'{') &&
+                              callRepl(QStringLiteral("isExpression"), {input}).toBool();
+        const QString code = isObject ? u'(' + input + u')' : declarationPrefix(input) + input;
+        const QJSValue result = m_engine.evaluate(code, m_fileName, 1, stack);
+        const bool failed = result.isError() || !stack->isEmpty();
+        return failed ? result : callRepl(QStringLiteral("show"), {result});
+    });
+    enter([&](QStringList *) { return callRepl(QStringLiteral("settle")); });
+    if (!m_finished)
+        settlePromises();
+    if (!m_finished)
+        Q_EMIT ready();
+}
+
+void ScriptEngine::endInput()
+{
+    m_started = true;
+    endWhenIdle();
+}
+
 void ScriptEngine::interrupt(const QString &reason)
 {
+    const std::lock_guard lock(m_interruptMutex);
     if (m_interrupted.load())
         return; // the script's thread may be reading the reason
     // Two threads: the reason is written before the flag that publishes it.
     m_interruptReason = reason;
-    m_interrupted.store(true);
     m_engine.setInterrupted(true);
+    m_interrupted.store(true);
+    if (m_options.mode != ScriptMode::Repl)
+        return;
+    // For an idle REPL, in which no running code notices the interrupt.
+    QMetaObject::invokeMethod(
+        this,
+        [this] {
+            if (m_settling)
+                return;
+            resume();
+            endWhenIdle();
+        },
+        Qt::QueuedConnection);
+}
+
+bool ScriptEngine::isInterrupted()
+{
+    const std::lock_guard lock(m_interruptMutex);
+    return m_interrupted.load();
+}
+
+void ScriptEngine::reportInterrupt()
+{
+    say(m_interruptReason, OutputKind::Error);
+    m_status = 1;
+    if (m_options.mode == ScriptMode::Repl)
+        resume();
+    else
+        finish(1);
+}
+
+void ScriptEngine::resume()
+{
+    const std::lock_guard lock(m_interruptMutex);
+    if (!m_interrupted.load() || m_finished)
+        return;
+    m_engine.setInterrupted(false);
+    m_interrupted.store(false);
+    if (m_engine.hasError())
+        m_engine.catchError();
+    m_bridge->cancelAll();
 }
 
 void ScriptEngine::enter(const std::function<QJSValue(QStringList *)> &code)
@@ -105,9 +228,8 @@ void ScriptEngine::enter(const std::function<QJSValue(QStringList *)> &code)
     const QJSValue result = code(&stack);
     if (--m_depth == 0)
         m_turn.startedMs.store(0);
-    if (m_interrupted.load()) {
-        say(m_interruptReason, OutputKind::Error);
-        finish(1);
+    if (isInterrupted()) {
+        reportInterrupt();
         return;
     }
     if (result.isError() || !stack.isEmpty())
@@ -118,30 +240,35 @@ void ScriptEngine::report(const QJSValue &error, const QStringList &stack)
 {
     if (m_finished)
         return;
+    // An error of the host is thrown inside the prelude: name the script's own line instead.
+    const QList<StackFrame> frames = scriptFrames(error, stack);
+    const auto location = [this](const QString &file, int line) {
+        return QStringLiteral("%1:%2").arg(shownFile(file), QString::number(line));
+    };
     QString place;
-    if (error.isError() && error.hasProperty(QStringLiteral("lineNumber"))) {
-        QString file = error.property(QStringLiteral("fileName")).toString();
-        int line = error.property(QStringLiteral("lineNumber")).toInt();
-        // An error of the host is thrown inside the prelude: name the script's own line instead.
-        static const QRegularExpression frame(QStringLiteral("@(.*):(-?\\d+)$"));
-        const QStringList frames =
-            error.property(QStringLiteral("stack")).toString().split(QLatin1Char('\n'));
-        for (const QString &one : frames) {
-            const auto match = frame.match(one);
-            if (match.hasMatch() && !isBuiltIn(match.captured(1))) {
-                file = match.captured(1);
-                line = match.captured(2).toInt();
-                break;
-            }
-        }
-        place = QStringLiteral("%1:%2: ").arg(shownFile(file)).arg(line);
-    } else if (!stack.isEmpty()) {
-        // "function:line:column:file"
-        const QStringList fields = stack.first().split(QLatin1Char(':'));
-        place = QStringLiteral("%1:%2: ").arg(m_fileName, fields.value(1));
-    }
+    if (!frames.isEmpty())
+        place = location(frames.first().file, frames.first().line) + QStringLiteral(": ");
+    else if (error.isError() && error.hasProperty(QStringLiteral("lineNumber")))
+        place = location(
+                    error.property(QStringLiteral("fileName")).toString(),
+                    error.property(QStringLiteral("lineNumber")).toInt()) +
+                QStringLiteral(": ");
+    else if (!stack.isEmpty())
+        place = m_fileName + QStringLiteral(": ");
     m_status = 1;
     say(place + error.toString(), OutputKind::Error);
+    if (frames.size() < 2)
+        return;
+    for (const StackFrame &frame : frames.mid(0, kMaxTraceFrames)) {
+        const QString at = location(frame.file, qAbs(frame.line)); // negative in a tail call
+        const bool isNamed = !frame.function.isEmpty() && !frame.function.startsWith(u'%');
+        say(isNamed ? QStringLiteral("    at %1 (%2)").arg(frame.function, at)
+                    : QStringLiteral("    at ") + at,
+            OutputKind::Trace);
+    }
+    if (frames.size() > kMaxTraceFrames)
+        say(QStringLiteral("    ... %1 more").arg(frames.size() - kMaxTraceFrames),
+            OutputKind::Trace);
 }
 
 /// The engine makes an address of a file's name: the name as it was given.
@@ -191,10 +318,8 @@ void ScriptEngine::settlePromises()
     }
     m_turn.startedMs.store(0);
     m_settling = false;
-    if (m_interrupted.load() && !m_finished) {
-        say(m_interruptReason, OutputKind::Error);
-        finish(1);
-    }
+    if (isInterrupted() && !m_finished)
+        reportInterrupt();
 }
 
 void ScriptEngine::finish(int status)

@@ -35,19 +35,22 @@ ScriptHost::~ScriptHost()
     m_thread.wait();
 }
 
-void ScriptHost::run(const QString &text, const QString &fileName, const QStringList &arguments)
+void ScriptHost::run(
+    const QString &text, const QString &fileName, const QStringList &arguments,
+    const ScriptOptions &options)
 {
     m_thread.start();
     auto *context = new QObject; // carries the start into the thread; goes with it
     context->moveToThread(&m_thread);
     connect(&m_thread, &QThread::finished, context, &QObject::deleteLater);
-    QMetaObject::invokeMethod(context, [this, text, fileName, arguments] {
+    QMetaObject::invokeMethod(context, [this, text, fileName, arguments, options] {
         fall::watchStackOfThisThread();
-        auto *engine = new ScriptEngine(m_client, m_turn, arguments);
+        auto *engine = new ScriptEngine(m_client, m_turn, arguments, options);
         connect(engine, &ScriptEngine::output, this, [this](const QString &line, OutputKind kind) {
             m_turn.room.release();
             Q_EMIT output(line, kind);
         });
+        connect(engine, &ScriptEngine::ready, this, &ScriptHost::ready);
         connect(engine, &ScriptEngine::finished, this, [this](int status) {
             m_watchdog.stop();
             Q_EMIT finished(status);
@@ -59,9 +62,30 @@ void ScriptHost::run(const QString &text, const QString &fileName, const QString
     m_watchdog.start(kWatchEveryMs);
 }
 
+void ScriptHost::evaluate(const QString &input)
+{
+    if (m_engine != nullptr)
+        QMetaObject::invokeMethod(
+            m_engine, [engine = m_engine, input] { engine->evaluate(input); });
+}
+
+void ScriptHost::endInput()
+{
+    if (m_engine != nullptr)
+        QMetaObject::invokeMethod(m_engine, &ScriptEngine::endInput);
+}
+
+void ScriptHost::interrupt()
+{
+    if (m_engine != nullptr)
+        m_engine->interrupt(QStringLiteral("Interrupted"));
+}
+
 void ScriptHost::watch()
 {
     const qint64 since = m_turn.startedMs.load();
+    if (std::exchange(m_watchedTurn, since) != since)
+        m_overdueChecks = 0;
     if (since == 0 || m_engine == nullptr)
         return;
     const qint64 ranMs = SystemClock().monotonicMs() - since;

@@ -22,10 +22,18 @@ public:
     ScriptHost(session::Client &client, const ScriptLimits &limits, QObject *parent = nullptr);
     ~ScriptHost() override;
 
-    void run(const QString &text, const QString &fileName, const QStringList &arguments);
+    void
+    run(const QString &text, const QString &fileName, const QStringList &arguments,
+        const ScriptOptions &options = {});
+
+    /// For a REPL, after the first ready(). See ScriptEngine.
+    void evaluate(const QString &input);
+    void endInput();
+    void interrupt();
 
 Q_SIGNALS:
     void output(const QString &line, qd::scripting::OutputKind kind);
+    void ready();
     void finished(int status);
 
 private:
@@ -36,6 +44,7 @@ private:
     Turn m_turn;
     QThread m_thread;
     QTimer m_watchdog;
+    qint64 m_watchedTurn = 0; ///< start time of the turn that m_overdueChecks counts for
     int m_overdueChecks = 0;
     ScriptEngine *m_engine = nullptr; // owned by m_thread: deleted when it ends
 };

@@ -31,6 +31,16 @@ QByteArray encodeOutput(const QString &line, OutputKind kind)
     return QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n';
 }
 
+void dispatchReplCommand(ScriptHost &host, const QByteArray &line)
+{
+    if (line == "interrupt")
+        host.interrupt();
+    else if (line == "end")
+        host.endInput();
+    else
+        host.evaluate(QJsonDocument::fromJson(line).object().value(kText).toString());
+}
+
 ScriptSupervisor::ScriptSupervisor(
     const QString &program, const QStringList &session, const ScriptLimits &limits, QObject *parent)
     : QObject(parent)
@@ -68,7 +78,40 @@ void ScriptSupervisor::startText(
     launch(QStringList{QStringLiteral("--stdin"), shownName} + arguments, text.toUtf8());
 }
 
+void ScriptSupervisor::startModule(const QString &fileName, const QStringList &arguments)
+{
+    launch(QStringList{"--module", "--", fileName} + arguments, {});
+}
+
+void ScriptSupervisor::startRepl(const QStringList &arguments)
+{
+    spawn(QStringList{"--repl", "repl"} + arguments);
+}
+
+void ScriptSupervisor::evaluate(const QString &input)
+{
+    m_process.write(
+        QJsonDocument(QJsonObject{{kText, input}}).toJson(QJsonDocument::Compact) + '\n');
+}
+
+void ScriptSupervisor::endInput()
+{
+    m_process.write("end\n");
+}
+
+void ScriptSupervisor::interrupt()
+{
+    m_process.write("interrupt\n");
+}
+
 void ScriptSupervisor::launch(const QStringList &what, const QByteArray &input)
+{
+    spawn(what);
+    m_process.write(input);
+    m_process.closeWriteChannel();
+}
+
+void ScriptSupervisor::spawn(const QStringList &what)
 {
     m_stopped = false;
     m_sawError = false;
@@ -76,9 +119,9 @@ void ScriptSupervisor::launch(const QStringList &what, const QByteArray &input)
     words << QStringLiteral("script-host") << QStringLiteral("--turn-ms")
           << QString::number(m_limits.turnMs) << QStringLiteral("--memory-mib")
           << QString::number(m_limits.memoryMiB);
+    if (m_dryRun)
+        words << QStringLiteral("--dry-run");
     m_process.start(m_program, words + what);
-    m_process.write(input);
-    m_process.closeWriteChannel();
 }
 
 void ScriptSupervisor::stop()
@@ -94,6 +137,10 @@ void ScriptSupervisor::readLines()
 {
     while (m_process.canReadLine()) {
         const QByteArray bytes = m_process.readLine();
+        if (bytes == kReadyLine) {
+            Q_EMIT ready();
+            continue;
+        }
         const QJsonObject object = QJsonDocument::fromJson(bytes).object();
         const auto kind = OutputKind(object.value(kKind).toInt());
         m_sawError = m_sawError || kind == OutputKind::Error;

@@ -22,7 +22,20 @@ public:
     void start(const QString &fileName, const QStringList &arguments);
     /// A text that is in no file; `shownName` is what errors call it.
     void startText(const QString &text, const QString &shownName, const QStringList &arguments);
+    /// Runs a file as an ES module.
+    void startModule(const QString &fileName, const QStringList &arguments);
     void stop();
+    /// Call it before starting.
+    void setDryRun(bool dryRun) { m_dryRun = dryRun; }
+
+    /// Starts a REPL. After each ready(), call evaluate() or endInput() once. See also
+    /// isCompleteInput().
+    void startRepl(const QStringList &arguments);
+    void evaluate(const QString &input);
+    void endInput();
+    /// Stops the running input and all subscriptions; the REPL continues.
+    void interrupt();
+
     void setEnvironment(const QProcessEnvironment &values)
     {
         m_process.setProcessEnvironment(values);
@@ -32,11 +45,13 @@ public:
 
 Q_SIGNALS:
     void output(const QString &line, qd::scripting::OutputKind kind);
+    void ready();
     /// 0 done, 1 failed, 130 stopped by the user, 137 killed.
     void finished(int status);
 
 private:
     void launch(const QStringList &what, const QByteArray &input);
+    void spawn(const QStringList &what);
     void readLines();
     void ended(int exitCode, QProcess::ExitStatus how);
 
@@ -44,6 +59,7 @@ private:
     QStringList m_session;
     ScriptLimits m_limits;
     QProcess m_process;
+    bool m_dryRun = false;
     bool m_stopped = false;
     bool m_sawError = false;
 };
@@ -51,5 +67,9 @@ private:
 /// What the host process writes: a line of JSON for each line of output, so that a line keeps its
 /// kind. Host side.
 QByteArray encodeOutput(const QString &line, OutputKind kind);
+/// The line with which a REPL's host requests the next input.
+inline constexpr char kReadyLine[] = "{\"ready\":true}\n";
+/// Executes a line that the supervisor of a REPL has written. Host side.
+void dispatchReplCommand(ScriptHost &host, const QByteArray &line);
 
 } // namespace qd::scripting

@@ -74,6 +74,53 @@ interface CollectionChange<Row> {
 
 // --- Cluster ------------------------------------------------------------------------------------
 
+// Standard functions beyond ECMAScript 2016.
+interface ReadonlyArray<T> {
+    /** Returns the element at an index; a negative index counts from the end. */
+    at(index: number): T | undefined;
+    /** Returns a copy with nested arrays flattened, by default by one level. */
+    flat(depth?: number): any[];
+    /** Maps each element and flattens the result by one level. */
+    flatMap<U>(map: (item: T, index: number, all: T[]) => U | readonly U[], self?: unknown): U[];
+}
+
+interface Array<T> extends Pick<ReadonlyArray<T>, "at" | "flat" | "flatMap"> {}
+
+interface String {
+    /** Returns the character at an index; a negative index counts from the end. */
+    at(index: number): string | undefined;
+    /** Replaces every match of a string or a global regular expression. */
+    replaceAll(pattern: string | RegExp, by: string | ((...match: any[]) => string)): string;
+}
+
+interface ObjectConstructor {
+    /** Builds an object from key-value pairs. */
+    fromEntries(entries: Iterable<readonly any[]>): any;
+}
+
+interface FleetTaskOptions {
+    /** How many units of one template change in parallel; 1 by default. */
+    atOnce?: number;
+    /** Returns the planned `moves` and changes nothing. */
+    plan?: boolean;
+    /** If false, returns as soon as the task has started. */
+    wait?: boolean;
+}
+
+interface DrainOptions extends FleetTaskOptions {
+    /** Seconds after which the remaining units stay on the node; no limit by default. */
+    deadline?: number;
+}
+
+interface RolloutOptions extends FleetTaskOptions {
+    /** Seconds between batches. */
+    pause?: number;
+    /** If false, a failure stops the rollout without rolling back. */
+    rollback?: boolean;
+    /** The new unit file of a global unit. */
+    text?: string;
+}
+
 /** The root of the API. Calls are synchronous, return frozen objects and throw on failure. */
 interface Cluster {
     /** One function per control method: `cluster.api.unit.start({name: "a.service"})`. */
@@ -105,6 +152,19 @@ interface Cluster {
     restartMembers(names?: readonly string[], options?: RestartOptions): readonly RestartStep[];
     /** Removes a node permanently; its agent stops its units and exits. Role: admin. */
     removeNode(name: string): void;
+
+    /** Marks a node, given by name or ID, as unschedulable. */
+    cordon(node: string): FleetTask;
+    /** Marks a node as schedulable, and cancels its drain. */
+    uncordon(node: string): FleetTask;
+    /** Cordons a node and moves its units. Waits for the end; throws unless it succeeds. */
+    drain(node: string, options?: DrainOptions): FleetTask;
+    /** Rolls out a template or global unit. Waits for the end; throws unless it succeeds. */
+    rollout(name: string, options?: RolloutOptions): FleetTask;
+    /** Returns the cordons, drains, rollouts and rebalances. */
+    tasks(): readonly FleetTask[];
+    /** Cancels a task by its `id`. */
+    cancelTask(id: string): FleetTask;
 
     /** Returns all cluster units. */
     units(): ClusterUnit[];

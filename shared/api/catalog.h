@@ -14,6 +14,7 @@ struct MethodInfo {
     Schema request;
     Schema reply;
     Returns returns = Returns::Value;
+    bool isChange = true;
 
     /// Scripts have a person's role and cannot read a binary stream.
     bool isForScripts() const { return access <= Access::Admin && returns != Returns::RawBytes; }
@@ -37,6 +38,7 @@ struct Catalog {
     void add(const Method<Request, Reply> &method)
     {
         MethodInfo &info = describe(method.name, method.access, method.help);
+        info.isChange = method.isChange();
         info.request = Wire<Request>::schema();
         if constexpr (std::is_same_v<Reply, JsonLines>)
             info.returns = MethodInfo::Returns::JsonLines;

@@ -3,6 +3,7 @@
 #include "console/cli/invocation.h"
 #include "console/cli/stale_output.h"
 #include "console/scripting/fall.h"
+#include "console/scripting/line_reader.h"
 #include "console/scripting/script_supervisor.h"
 #include "shared/base/text_file.h"
 
@@ -22,6 +23,8 @@ void belongToSupervisor()
 
 Result<QString> textOf(const Values &values)
 {
+    if (values.has(QStringLiteral("repl")))
+        return QString();
     const auto text = values.has(QStringLiteral("stdin"))
                           ? readStdinText(kMaxScriptBytes)
                           : readTextFile(values.text(QStringLiteral("FILE")), kMaxScriptBytes);
@@ -29,6 +32,29 @@ Result<QString> textOf(const Values &values)
         return fail(text.error());
     return QString::fromUtf8(*text);
 }
+
+/// Passes the commands on standard input to a REPL.
+class ReplCommands {
+public:
+    ReplCommands(Invocation &run, scripting::ScriptHost &script)
+        : m_reader(kMaxScriptBytes, [this, &run, &script](const scripting::LineReader::Line &line) {
+            if (!line)
+                return run.fail(line.error());
+            if (!*line)
+                return script.endInput();
+            scripting::dispatchReplCommand(script, **line);
+            m_reader.request();
+        })
+    {
+        QObject::connect(&script, &scripting::ScriptHost::ready, &run, [&run] {
+            run.out().bytes(scripting::kReadyLine);
+        });
+        m_reader.request();
+    }
+
+private:
+    scripting::LineReader m_reader;
+};
 
 void host(Invocation &run)
 {
@@ -57,7 +83,16 @@ void host(Invocation &run)
         run.fail(limited.error());
         return;
     }
-    script->run(*text, values.text(QStringLiteral("FILE")), values.all(QStringLiteral("ARGS")));
+    scripting::ScriptOptions options;
+    options.dryRun = values.has(QStringLiteral("dry-run"));
+    if (values.has(QStringLiteral("module")))
+        options.mode = scripting::ScriptMode::Module;
+    if (values.has(QStringLiteral("repl"))) {
+        options.mode = scripting::ScriptMode::Repl;
+        run.keep(std::make_unique<ReplCommands>(run, *script));
+    }
+    script->run(
+        *text, values.text(QStringLiteral("FILE")), values.all(QStringLiteral("ARGS")), options);
 }
 
 } // namespace
@@ -78,6 +113,9 @@ Applet scriptHostApplet()
          {},
          true},
         {"memory-mib", "MIB", "memory limit of the script", {}, {}, true},
+        {"dry-run", {}, "print changes instead of sending them"},
+        {"module", {}, "load FILE as an ES module"},
+        {"repl", {}, "read REPL commands from standard input"},
         {"stdin", {}, "read the script from standard input"}};
     applet.examples = QStringList{"qdctl script-host tour.js"};
     applet.hidden = true;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/scripting/repl_input.h"
 #include "console/scripting/script_bridge.h"
 #include "console/scripting/script_host.h"
 #include "shared/codec/codec.h"
@@ -119,6 +120,7 @@ class TestScripting : public QObject {
         QStringList printed;
         QStringList errors;
         QStringList alerts;
+        QStringList trace;
         int status = -1;
     };
 
@@ -130,6 +132,7 @@ class TestScripting : public QObject {
         ScriptHost host(m_cluster, limits);
         connect(&host, &ScriptHost::output, this, [&](const QString &line, OutputKind kind) {
             (kind == OutputKind::Print   ? ran.printed
+             : kind == OutputKind::Trace ? ran.trace
              : kind == OutputKind::Alert ? ran.alerts
                                          : ran.errors)
                 .append(line);
@@ -164,6 +167,39 @@ private Q_SLOTS:
             ran.errors.first().startsWith(
                 QStringLiteral("test.js:3: Error: there is no method no.such")),
             qPrintable(ran.errors.first()));
+    }
+    void anUncaughtErrorHasAStackTrace()
+    {
+        const Ran ran = run("function inner() { cluster.call('no.such'); }\n"
+                            "function outer() { inner(); }\nouter();");
+        QCOMPARE(ran.errors, QStringList{"test.js:1: Error: there is no method no.such"});
+        const QStringList expected{
+            "    at inner (test.js:1)", "    at outer (test.js:2)", "    at test.js:3"};
+        QCOMPARE(ran.trace, expected);
+        QCOMPARE(run("\nthrow 5;").errors, QStringList{"test.js:2: 5"});
+    }
+    void standardFunctionsExist()
+    {
+        const Ran ran = run(
+            "print([1, [2, [3]]].flat(), [1, 2].flatMap(x => [x, x]), [1, 2].at(-1), 'ab'.at(-2));"
+            "print('a.b.'.replaceAll('.', '$&!'), Object.fromEntries(new Map([['k', 1]])));"
+            "const rows = Array.from({length: 200}, (_, i) => i).sort((a, b) => a % 2 - b % 2);"
+            "print(rows.every((x, i) => x === (i < 100 ? 2 * i : 2 * i - 199)));"
+            "print(cluster.nodes().sort((a, b) => b.name.localeCompare(a.name))[0].name);"
+            "for (const key in []) print(key);");
+        QCOMPARE(ran.errors, QStringList());
+        const QStringList expected{"[1,2,[3]] [1,1,2,2] 2 a", "a.!b.! {\"k\":1}", "true", "node-2"};
+        QCOMPARE(ran.printed, expected);
+    }
+    void replInputContinuesUntilItIsComplete()
+    {
+        for (const char *text :
+             {"f(", "[1,\n2", "`a${", "`a${1}", "/* a", "1 +", "a.", "if (a)", "'a\\", "x => // )"})
+            QVERIFY2(!isCompleteInput(text), text);
+        for (const char *text :
+             {"", "'('", "/[/(]/", "a / (b / c)", "`${{a: '`'}.a}`", "i++", "1.", "a // (", ")",
+              "f('a", "a.in", "do {} while (a)"})
+            QVERIFY2(isCompleteInput(text), text);
     }
     void anErrorOfTheClusterCanBeCaught()
     {

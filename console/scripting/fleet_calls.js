@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Builds the calls for cordons, drains and rollouts for prelude.js.
+this.__fleetCalls = function (cluster, checks, freeze) {
+    "use strict";
+
+    const is = checks.types;
+    const optional = is.optional;
+    const POLL_MS = 250;
+
+    function tasks() { return freeze(JSON.parse(__host.snapshot("fleetTasks", "{}"))).items; }
+
+    function waitForEnd(started) {
+        let task = started;
+        let wasListed = false; // the connected node's copy can lag behind the reply
+        while (task.stage === "Running") {
+            __host.sleep(POLL_MS);
+            const current = tasks().find(function (row) {
+                return row.id === started.id && row.since >= started.since;
+            });
+            if (current ? current.kind !== started.kind : wasListed)
+                return freeze(Object.assign({}, task, { stage: "Cancelled" }));
+            wasListed = Boolean(current);
+            task = current || task;
+        }
+        return task;
+    }
+
+    function runTask(method, request, options, description) {
+        const fields = Object.assign({}, options, request);
+        delete fields.plan;
+        delete fields.wait;
+        const id = request.nodeId || request.name;
+        if (options.plan)
+            return cluster.call("fleet.plan", { id, text: fields.text });
+        const started = cluster.call(method, fields);
+        if (started.dryRun || options.wait === false)
+            return started;
+        const task = waitForEnd(started);
+        const failed = task.moves.filter(function (move) { return move.state === "Failed"; });
+        if (task.stage === "Done" && !task.goesBack && !failed.length)
+            return task;
+        const reason = task.reason ||
+            failed.map(function (move) { return move.unit + " is not running"; }).join(", ");
+        const message = `${description} did not succeed (stage ${task.stage})`;
+        throw Object.assign(new Error(reason ? message + ": " + reason : message),
+            { code: "conflict", task });
+    }
+
+    function nodeRequest(name) { return { nodeId: cluster.node(name).id }; }
+
+    const number = optional(is.number);
+    const flag = optional(is.boolean);
+    function taskOptions(fields) {
+        return is.options(Object.assign({ atOnce: number, plan: flag, wait: flag }, fields));
+    }
+
+    return checks.guard({
+        tasks,
+        cordon(node) { return cluster.call("node.cordon", nodeRequest(node)); },
+        uncordon(node) { return cluster.call("node.uncordon", nodeRequest(node)); },
+        drain(node, options) {
+            return runTask("node.drain", nodeRequest(node), options || {}, "The drain of " + node);
+        },
+        rollout(name, options) {
+            return runTask("unit.rollout", { name }, options || {}, "The rollout of " + name);
+        },
+        cancelTask(id) { return cluster.call("fleet.cancel", { id }); }
+    }, "cluster.", {
+        tasks: {},
+        cordon: { node: is.string },
+        uncordon: { node: is.string },
+        drain: { node: is.string, options: taskOptions({ deadline: number }) },
+        rollout: {
+            name: is.string,
+            options: taskOptions({ pause: number, rollback: flag, text: optional(is.string) })
+        },
+        cancelTask: { id: is.string }
+    });
+};
