@@ -11,7 +11,7 @@ from qdtest import on_test_net, program, wait_for
 ADDRESS = on_test_net("127.0.0.91")
 SSH_PORT = 2222
 CONTROL_PORT = 7443
-BOOT_SECONDS = 180
+BOOT_SECONDS = 600  # also covers the writing and verification of a slot before the boot
 OEM_OFFSET = 4464640 * 512
 # With random addresses, QEMU translates the same libraries again for each process.
 KERNEL_PARAMETERS = "norandmaps mitigations=off"
