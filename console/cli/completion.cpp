@@ -118,7 +118,8 @@ void completeValue(Completion &out, const TypedLine &line, const QString &placeh
     if (slot == u"logs TARGET" && !value.contains(u'/'))
         out.words = QStringList{"container/", "pod/"};
     const auto *const source = std::ranges::find_if(kNameSources, [&](const NameSource &each) {
-        return slot.contains(QRegularExpression(each.slot)) && value.startsWith(each.prefix);
+        return slot.contains(QRegularExpression(each.slot)) &&
+               (*each.prefix == 0 || value.startsWith(each.prefix));
     });
     if (source == std::end(kNameSources))
         return;

@@ -64,6 +64,7 @@ class Qdctl(QdctlCase):
         self.expect(DONE, "store", "set", "/names/dir/a", "1")
         wait_for(lambda: self.bash_completion("qdctl store get /names/") == keys, 60, "both keys")
         self.assertEqual(self.bash_completion("qdctl top --node=no"), ["node-1", "node-2", "node-3"])
+        self.assertEqual(self.bash_completion("qdctl node drain "), ["node-1", "node-2", "node-3"])
         self.assertEqual(self.bash_completion("qdctl --profile "), ["local"])
         self.assertEqual(self.bash_completion("qdctl node drain ", config=self.through("127.0.0.1:1")), [])
 
