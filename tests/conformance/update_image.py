@@ -12,8 +12,8 @@ import time
 import unittest
 from pathlib import Path
 
-from image_machine import ADDRESS, BOOT_SECONDS, UEFI_FIRMWARE, ImageMachine
-from qdtest import SOURCE, Case, main, program, proves, wait_for
+from image_machine import ADDRESS, UEFI_FIRMWARE, ImageMachine, wait_for_guest
+from qdtest import SOURCE, Case, main, program, proves
 
 SCRATCH = Path(tempfile.mkdtemp(prefix="qd-image-"))
 SIGNING_KEY = SCRATCH / "signing.pem"
@@ -206,7 +206,7 @@ class Node(MachineCase):
         type(self).identity = self.machine.run(self.IDENTITY)
         self.configure("RATE_LIMIT=200K")  # the write would take a quarter of an hour
         self.qdctl("release", "publish", *build("1.1.0", "--release-only"), "--channel", "beta")
-        wait_for(is_writing, BOOT_SECONDS, "the first bytes in USR-B")
+        wait_for_guest(is_writing, "the first bytes in USR-B")
         self.machine.cut_power()
         self.assertEqual([self.machine.flags(3), self.machine.flags(4)], [(1, 0, 1), (0, 0, 0)])
         self.machine.start()
@@ -218,7 +218,7 @@ class Node(MachineCase):
         self.configure()
         self.machine.wait_for_boot(2)
         self.assert_runs("1.1.0", 4)
-        wait_for(lambda: self.machine.flags(4) == (2, 0, 1) or time.sleep(1), BOOT_SECONDS, "USR-B marked successful")
+        wait_for_guest(lambda: self.machine.flags(4) == (2, 0, 1), "USR-B marked successful")
         self.assertEqual(self.machine.flags(3), (1, 0, 1))
         self.assertEqual(self.machine.run(self.IDENTITY), self.identity)
         self.machine.wait_until("! systemctl is-active quarterdeck-boot-watchdog", "the end of the watchdog")
@@ -229,8 +229,7 @@ class Node(MachineCase):
         self.machine.wait_for_boot(4)
         self.assertRegex(self.machine.console_text(), r"(?s)booting partition 3, trial=1.*cannot mount partition 3")
         self.assert_runs("1.1.0", 4)
-        wait_for(lambda: "rolled back" in self.qdctl("update", "status").lower() or time.sleep(2), BOOT_SECONDS,
-                 "the report of the rollback")
+        wait_for_guest(lambda: "rolled back" in self.qdctl("update", "status").lower(), "the report of the rollback")
 
 
 class Standalone(MachineCase):
@@ -261,8 +260,7 @@ class TrialBoot(MachineCase):
         run(tool, "cgpt", "add", "-i", "4", "-P", "2", "-T", "1", "-S", "0", disk)
         self.machine.start()
         self.addCleanup(self.machine.cut_power)
-        wait_for(lambda: "booting partition 3, trial=0" in self.machine.console_text() or time.sleep(0.2), BOOT_SECONDS,
-                 "the fallback to USR-A")
+        wait_for_guest(lambda: "booting partition 3, trial=0" in self.machine.console_text(), "the fallback to USR-A")
         self.assertRegex(self.machine.console_text(), f"(?s)booting partition 4, trial=1.*{message}")
         self.assertEqual(self.machine.flags(4)[1:], (0, 0))
 

@@ -18,6 +18,11 @@ KERNEL_PARAMETERS = "norandmaps mitigations=off"
 UEFI_FIRMWARE = "/usr/share/ovmf/OVMF.fd"
 
 
+def wait_for_guest(condition, what):
+    """Polls slowly, because the emulator needs the CPU."""
+    wait_for(lambda: condition() or time.sleep(1), BOOT_SECONDS, what)
+
+
 class ImageMachine:
     def __init__(self, disk, key):
         self.disk = disk
@@ -69,15 +74,14 @@ class ImageMachine:
         return result.stdout.strip()
 
     def wait_until(self, script, what):
-        """Each attempt costs the guest about a second."""
-        wait_for(lambda: self.ssh(script).returncode == 0 or time.sleep(2), BOOT_SECONDS, what)
+        wait_for_guest(lambda: self.ssh(script).returncode == 0, what)
 
     def wait_for_boot(self, count=1):
         """Waits for the end of a boot. `count` is its number since start(), including failed boots."""
         def has_prompt():
             assert self.process.poll() is None, "QEMU has exited"
-            return " login: " in "".join(self.console_text().split("booting partition")[count:]) or time.sleep(0.2)
-        wait_for(has_prompt, BOOT_SECONDS, f"boot {count}")
+            return " login: " in "".join(self.console_text().split("booting partition")[count:])
+        wait_for_guest(has_prompt, f"boot {count}")
         self.wait_until("systemctl is-system-running --wait | grep -E 'running|degraded'", "SSH")
 
     def flags(self, partition):
