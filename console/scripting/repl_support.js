@@ -52,6 +52,18 @@
         }
     }
 
+    /** The engine's error for an assignment to a constant has no message. */
+    function setterOf(binding) {
+        return function (value) {
+            try {
+                binding.set(value);
+            } catch (error) {
+                throw error instanceof TypeError
+                    ? new TypeError("Assignment to constant " + binding.name) : error;
+            }
+        };
+    }
+
     let declared = [];
 
     Object.defineProperty(global, "__repl", { value: Object.freeze({
@@ -62,8 +74,9 @@
                 if (previous && !previous.configurable)
                     throw new SyntaxError(`Identifier ${binding.name} has already been declared`);
                 declared.push({ binding, previous });
-                Object.defineProperty(global, binding.name,
-                    { get: binding.get, set: binding.set, configurable: true, enumerable: true });
+                Object.defineProperty(global, binding.name, {
+                    get: binding.get, set: setterOf(binding), configurable: true, enumerable: true
+                });
             });
         },
         /** Runs after an input. Withdraws the declarations that it did not reach. */

@@ -248,12 +248,12 @@ void ScriptEngine::report(const QJSValue &error, const QStringList &stack)
     QString place;
     if (!frames.isEmpty())
         place = location(frames.first().file, frames.first().line) + QStringLiteral(": ");
-    else if (error.isError() && error.hasProperty(QStringLiteral("lineNumber")))
+    else if (error.isError() && error.property(QStringLiteral("fileName")).isString())
         place = location(
                     error.property(QStringLiteral("fileName")).toString(),
                     error.property(QStringLiteral("lineNumber")).toInt()) +
                 QStringLiteral(": ");
-    else if (!stack.isEmpty())
+    else if (error.isError() || !stack.isEmpty())
         place = m_fileName + QStringLiteral(": ");
     m_status = 1;
     say(place + error.toString(), OutputKind::Error);
@@ -296,7 +296,9 @@ bool ScriptEngine::isIdle() const
 
 void ScriptEngine::endWhenIdle()
 {
-    if (m_settling || !isIdle())
+    // A REPL is not idle before its input ends, but its promise reactions need the time limit too.
+    const bool isAtPrompt = m_options.mode == ScriptMode::Repl && m_depth == 0 && !m_finished;
+    if (m_settling || !(isIdle() || isAtPrompt))
         return;
     settlePromises();
     if (isIdle())
