@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/session/calls.h"
+#include "shared/codec/codec.h"
 
 #include <QMap>
 

@@ -125,11 +125,11 @@ Result<std::shared_ptr<const QString>> ReleaseFiles::stage(qint64 sizeBytes)
         .map([&] { return std::shared_ptr<const QString>(new QString(path), remove); });
 }
 
-Task<> ReleaseFiles::adopt(QString path, QString sha256)
+Task<> ReleaseFiles::adopt(QString path, const QString &sha256)
 {
     keep(sha256);
     m_verified.insert(sha256, QFileInfo(path).lastModified());
-    return images::onWorker<void>([from = std::move(path), to = pathOf(std::move(sha256)),
+    return images::onWorker<void>([from = std::move(path), to = pathOf(sha256),
                                    directory = m_directory](const images::CancelFlag &) {
         return images::renamePath(from, to)
             .and_then([&] { return images::syncPath(directory); })

@@ -28,7 +28,7 @@ public:
     /// A path for a new file of this size. The file is deleted with the last copy of the pointer.
     Result<std::shared_ptr<const QString>> stage(qint64 sizeBytes);
     /// Moves a staged, verified file into place, and keeps it while it is being published.
-    Task<> adopt(QString path, QString sha256);
+    Task<> adopt(QString path, const QString &sha256);
     /// Serves release.fetch.
     Task<> prefetch(api::ReleaseFetch request);
     /// Serves release.read.
