@@ -57,7 +57,8 @@ class Rollout(UpdateCase):
             listing = wait_for(lambda: self.read_writes(number), 30, "a quorum read")
             self.assertEqual(set(writer.acknowledged) - listing, set())
         self.assertEqual({name: node["id"] for name, node in self.cluster.nodes().items()}, members)
-        wait_for(lambda: [node["version"] for node in self.cluster.nodes().values()] == ["7.0.0"] * 3, 30, "the node list")
+        wait_for(lambda: [node["version"] for node in self.cluster.nodes().values()] == ["7.0.0"] * 3, 30,
+                 "the node list")
         wait_for(lambda: self.cluster.units()[unit.name]["activeState"] == "active", 30, "the unit")
         wait_for(lambda: len(self.events("reboot.finished")) == 3, 30, "the end of each reboot")
         with time_bound():  # a stalled node really loses contact
@@ -87,7 +88,8 @@ class Rollout(UpdateCase):
     def test_3_commands_reject_what_is_unclear(self):
         for words in (("update", "configure", "--group", "beta"), ("update", "configure", "--all"),
                       ("update", "check", ""), ("update", "policy", "stable"), ("channel", "set", "stable", ""),
-                      ("update", "policy", "stable", "--canary", "99999999999"), ("update", "status", "--timeout", "1")):
+                      ("update", "policy", "stable", "--canary", "99999999999"),
+                      ("update", "status", "--timeout", "1")):
             self.ctl(*words, status=2)
         run = self.ctl("update", "configure", "node-9", "node-2", "--strategy", "etcd-lock", status=1)
         self.assertIn("node-9", run.stderr)
@@ -96,7 +98,8 @@ class Rollout(UpdateCase):
         self.ctl("update", "configure", f"node-{number}", "--group", "stabel")
         self.wait_status(number, state="Failed", reason='Unknown update group "stabel"')
         self.ctl("update", "configure", f"node-{number}", "--group", "")
-        self.assertIn("Timed out", self.ctl("update", "status", "--wait", "9.9.9", "--timeout", "1", status=1).stderr)
+        run = self.ctl("update", "status", "--wait", "9.9.9", "--timeout", "1", status=1)
+        self.assertIn("Timed out", run.stderr)
 
     @proves()
     def test_4_a_script_publishes_a_release(self):
@@ -108,12 +111,14 @@ class Rollout(UpdateCase):
     @proves()
     def test_5_cloud_config_commands(self):
         path = Path(self.cluster.dir, "user-data")
-        path.write_bytes(b"\xef\xbb\xbf#cloud-config\r\nwrite_files:\r\n  - path: /etc/ip\r\n    content: $private_ipv4\r\n")
+        path.write_bytes(b"\xef\xbb\xbf#cloud-config\r\n"
+                         b"write_files:\r\n  - path: /etc/ip\r\n    content: $private_ipv4\r\n")
         self.assertEqual(self.ctl("cloud-config", "validate", str(path)).stdout, "No problems\n")
         preview = self.ctl("cloud-config", "preview", str(path), "--node", "node-2")
         self.assertIn(f"\n    {self.cluster.addresses[1]}\n", preview.stdout)
         path.write_text("#cloud-config\nhostnam: a\n")
-        self.assertIn("line 2: warning: unrecognized key", self.ctl("cloud-config", "validate", str(path), status=1).stdout)
+        findings = self.ctl("cloud-config", "validate", str(path), status=1)
+        self.assertIn("line 2: warning: unrecognized key", findings.stdout)
 
     if FULL:
         @proves("U174", "U83")

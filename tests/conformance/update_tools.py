@@ -19,8 +19,8 @@ class UpdateTools(Case):
         (self.dir / "cgpt").symlink_to(program("quarterdeck-update"))
         with open(self.dir / "disk", "wb") as disk:
             disk.truncate(16 << 20)
-        self.sh(f"sgdisk -n 1:4096:+1M -t 1:EF00 -c 1:EFI-SYSTEM -A 1:set:2 -n 3:8192:+2M -t 3:{USR} -c 3:USR-A -u 3:{UUID_A}"
-                f" -A 3:set:48 -A 3:set:56 -A 3:set:60 -n 4:12288:+2M -t 4:{USR} -c 4:USR-B disk")
+        self.sh(f"sgdisk -n 1:4096:+1M -t 1:EF00 -c 1:EFI-SYSTEM -A 1:set:2 -n 3:8192:+2M -t 3:{USR} -c 3:USR-A"
+                f" -u 3:{UUID_A} -A 3:set:48 -A 3:set:56 -A 3:set:60 -n 4:12288:+2M -t 4:{USR} -c 4:USR-B disk")
 
     def sh(self, command, status=0):
         path = f"{self.dir}:{os.path.dirname(program('quarterdeck-update'))}:/usr/sbin:/sbin:{os.environ['PATH']}"
@@ -80,7 +80,8 @@ class UpdateTools(Case):
                          ["PARTITION=4", f"OFFSET={12288 * 512}", "VERSION=1.2.3", "BOARD=test", "TRIAL=0"])
         self.assertIn("already exists", self.sh("quarterdeck-update release keygen key.pem new.pem", 1))
         self.sh("rm keys/*; quarterdeck-update release keygen other.pem keys/other.pem")
-        self.assertIn("no signature by a trusted key", self.sh("quarterdeck-update release boot --disk disk --keys keys", 1))
+        refusal = self.sh("quarterdeck-update release boot --disk disk --keys keys", 1)
+        self.assertIn("no signature by a trusted key", refusal)
 
 
 if __name__ == "__main__":
