@@ -110,6 +110,7 @@ def add_own_files(base: Base, usr: Path, version: str, public_key: bytes, scratc
     write(usr / "share/quarterdeck/update-keys/image.pem", public_key)
     write(usr / "boot/initrd.img", make_initrd(base, "init", [], scratch / "initrd"))
     (usr / "share/oem").mkdir()
+    (usr / "share/factory/var/log/journal").mkdir(parents=True)  # keeps the log of a failed boot
     etc = usr / "share/factory/etc"
     write(etc / "machine-id", b"")  # systemd fills it in at the first boot
     write(etc / "issue", b"\\S{PRETTY_NAME} on \\n (\\4)\n\n")

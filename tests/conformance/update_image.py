@@ -240,6 +240,7 @@ class Standalone(MachineCase):
         run("mformat", "-i", drive, "-T", "8192", "-h", "64", "-s", "32", "-v", "config-2", "::")
         run("mmd", "-i", drive, "::openstack", "::openstack/latest")
         run("mcopy", "-i", drive, user_data(), "::openstack/latest/user_data")
+        drive.write_bytes(drive.read_bytes().replace(b"CONFIG-2", b"config-2"))  # mformat writes labels in upper case
         self.machine.start("-bios", UEFI_FIRMWARE, drives=[drive])
         self.machine.wait_for_boot()
         self.assertEqual(self.machine.run("systemctl is-active quarterdeckd quarterdeck-boot-watchdog; "
