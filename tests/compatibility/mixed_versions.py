@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 from pathlib import Path
 
@@ -39,7 +40,12 @@ class MixedVersions(Case):
         os.kill(old, signal.SIGTERM)
         new = wait_for(lambda: {cluster.agent_pid(node)} - {0, old}, 30, "the new agent").pop()
         self.assertTrue(os.path.samefile(f"/proc/{new}/exe", program("quarterdeckd")))
+        wait_for(lambda: self.is_listening(node), 60, "the control port")  # the others may not have noticed the restart
         self.await_health()
+
+    def is_listening(self, node):
+        with socket.socket() as probe:
+            return probe.connect_ex((self.cluster.addresses[node - 1], 7443)) == 0
 
     def call_node_1(self, *words):
         """Old agents lack the new methods, and qdctl otherwise uses whichever node responds first."""

@@ -28,6 +28,7 @@ struct Target {
 std::vector<Target> targets();
 
 Target walTarget();
+Target replInputTarget();
 Target releaseHeaderTarget();
 Target omahaTarget();
 Target updateRecordTarget();
