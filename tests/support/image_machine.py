@@ -74,7 +74,10 @@ class ImageMachine:
         return result.stdout.strip()
 
     def wait_until(self, script, what):
-        wait_for_guest(lambda: self.ssh(script).returncode == 0, what)
+        def succeeds():
+            assert self.process.poll() is None, "QEMU has exited"
+            return self.ssh(script).returncode == 0
+        wait_for_guest(succeeds, what)
 
     def wait_for_boot(self, count=1):
         """Waits for the end of a boot. `count` is its number since start(), including failed boots."""
