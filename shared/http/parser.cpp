@@ -77,7 +77,8 @@ public:
                 break;
         }
         // Beast applies its limit to the request line and to the fields separately.
-        if (wasInHead && buffer.size() > headLimit && !buffer.first(headLimit).contains("\r\n\r\n"))
+        if (wasInHead && buffer.size() >= headLimit &&
+            !buffer.first(headLimit).contains("\r\n\r\n"))
             complain(431, "the head of the request is too long");
         // Beast counts what the chunks carry, not their extensions nor the fields behind them.
         if (m_status == 0 && (is_done() ? consumed : buffer.size()) > m_most)
