@@ -200,8 +200,9 @@ Task<QStringList> Publisher::replicate(const ReleaseRecord *release)
     QStringList peers = images::peersOf(nodes);
     if (const auto *known =
             findRelease(m_services.stored.catalog(), release->board, release->version))
-        std::ranges::stable_partition(
-            peers, [known](const QString &node) { return known->copies.contains(node); });
+        std::stable_partition(peers.begin(), peers.end(), [known](const QString &node) {
+            return known->copies.contains(node);
+        });
     QStringList holders(nodes.self());
     QStringList causes;
     for (const QString &node : std::as_const(peers)) {
