@@ -34,6 +34,7 @@ ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject
     , m_services(clock)
     , m_engine(m_nodes)
 {
+    connect(this, &ConsoleSession::clientChanged, &m_undoStack, &UndoStack::clear);
     connect(&m_staleness, &StalenessModel::changed, this, &ConsoleSession::markStaleRows);
     connect(&m_engine, &NodeEngine::nodeChanged, this, &ConsoleSession::markStaleRows);
     connect(&m_draft, &UnitDraft::failed, this, &ConsoleSession::failed);

@@ -10,6 +10,7 @@
 #include "console/models/journal/journal_model.h"
 #include "console/models/journal/log_window.h"
 #include "console/models/script/script_console.h"
+#include "console/models/shell/undo_stack.h"
 #include "console/models/store/service_board.h"
 #include "console/models/store/store_draft.h"
 #include "console/models/store/store_events.h"
@@ -60,6 +61,7 @@ class ConsoleSession : public QObject {
     Q_PROPERTY(qd::models::NodeEngine *engine READ engine CONSTANT)
     Q_PROPERTY(qd::models::UnitDraft *draft READ draft CONSTANT)
     Q_PROPERTY(qd::models::ScriptConsole *script READ script CONSTANT)
+    Q_PROPERTY(qd::models::UndoStack *undoStack READ undoStack CONSTANT)
 public:
     /// Offline: no cluster chosen. Connecting: never been up. Lost: was up, what is shown is old.
     enum Link { Offline, Connecting, Live, Lost };
@@ -109,6 +111,7 @@ public:
     NodeEngine *engine() { return &m_engine; }
     UnitDraft *draft() { return &m_draft; }
     ScriptConsole *script() { return &m_script; }
+    UndoStack *undoStack() { return &m_undoStack; }
 
     Q_INVOKABLE void connectTo(const QString &profile);
     Q_INVOKABLE void disconnectFrom();
@@ -143,6 +146,13 @@ Q_SIGNALS:
     /// An act was done, or was not: for the user, once.
     void done(const QString &what);
     void failed(const QString &what, const QString &why);
+    /// Emit this to open an object in its workspace. qml/README.md lists the kinds.
+    void showObject(const QString &kind, const QString &key, const QString &node);
+    /// Emit this for a problem that the user did not cause. The shell shows it and keeps it in the
+    /// notification history. `kind`, `key` and `node` are as in showObject(), and may be empty.
+    void notify(
+        int tone, const QString &title, const QString &text, const QString &kind,
+        const QString &key, const QString &node);
 
 private:
     void openProfile(const QString &profile, const Result<void> &prepared);
@@ -189,6 +199,7 @@ private:
     NodeEngine m_engine;
     UnitDraft m_draft;
     ScriptConsole m_script;
+    UndoStack m_undoStack;
 };
 
 } // namespace qd::models

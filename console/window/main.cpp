@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeck: the console's window.
+#include "console/models/shell/preferences.h"
 #include "console/window/automation/driver.h"
 #include "console/window/automation/scenes.h"
 #include "console/window/local_nodes.h"
@@ -67,6 +68,8 @@ Result<void> drive(window::Stage &stage, const QString &file)
 int show(models::Connector &connector, const window::Options &options, window::LocalNodes *nodes)
 {
     const SystemClock clock;
+    if (options.demoKind.isEmpty())
+        models::Preferences::instance().setDirectory(options.configFolder);
     window::Stage stage(connector, clock);
     window::Look look(options.configFolder);
     if (const auto opened = stage.open(options.dark.value_or(look.dark()), options.size); !opened)

@@ -36,6 +36,10 @@ FocusScope {
     property alias view: list
     // Width that the columns need beyond what their `from` values assume.
     property int extraWidth: 0
+    // For the context menu, the selection bar and their shortcuts. Copy is always offered.
+    property list<RowAction> rowActions
+    // The keys that a row action applies to: the selected rows, or else the current one.
+    readonly property var targetKeys: table.model.currentKey ? [table.model.currentKey] : []
 
     signal activated(string key)
 
