@@ -10,6 +10,8 @@ QtObject {
     property string shortcut
     property bool enabled: true
     property bool danger: false
+    // Shows a check mark in menus.
+    property bool checked: false
 
     signal triggered
 }

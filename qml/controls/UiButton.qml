@@ -20,6 +20,8 @@ Button {
         return button.danger ? Theme.bad : Theme.text;
     }
 
+    // A click leaves the focus where it was, so the view's keys keep working.
+    focusPolicy: Qt.TabFocus
     implicitHeight: Theme.controlHeight
     leftPadding: button.text ? Theme.md : 7
     rightPadding: button.text ? Theme.md : 7
@@ -70,19 +72,12 @@ Button {
         }
     }
 
-    ToolTip {
-        visible: button.hovered && button.hint !== ""
-        delay: 600
-        text: button.hint
-        contentItem: UiText {
+    Loader {
+        anchors.fill: parent
+        active: button.hovered && !button.down && button.hint !== ""
+        sourceComponent: UiToolTip {
+            visible: true
             text: button.hint
-            font.pixelSize: Theme.small
-            wrapMode: Text.Wrap
-        }
-        background: Rectangle {
-            color: Theme.raised
-            border.color: Theme.lineStrong
-            radius: Theme.radiusSmall
         }
     }
 }

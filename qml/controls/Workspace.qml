@@ -6,19 +6,12 @@ import Quarterdeck.Models
 FocusScope {
     required property ConsoleSession session
     required property string title
-    // The argument of Shell.go(), and the name of the default screenshot scene.
+    // Set by the registry; see WorkspaceEntry.
     required property string name
-    // The sidebar icon; see Icon.name.
-    required property string glyph
-    // The key sequence that opens the workspace, such as "Ctrl+4". Optional.
-    property string shortcut
-    readonly property string shortcutLabel: shortcut.split("+").join(" ")
-    // The number of problems, shown as a badge in the sidebar.
-    property int alerts: 0
     // {keys, what}: shown by `?`.
     property var keyHelp: []
-    // The workspace's actions, for the menu bar, the command palette and the keyboard help. The shell
-    // binds their shortcuts while the workspace is visible.
+    // The workspace's actions, for the menu bar, the command palette and the keyboard help. The
+    // shell binds their shortcuts while the workspace is visible.
     property list<Command> commands
     // The table whose row actions the menu bar, the palette and the keyboard help also offer.
     property DataTable mainTable

@@ -41,7 +41,7 @@ UiDialog {
     function all(): list<var> {
         const out = commands.workspaces.map(workspace => ({
                     "text": "Go to " + workspace.title,
-                    "note": workspace.shortcutLabel,
+                    "note": workspace.shortcut,
                     "glyph": workspace.glyph,
                     "run": () => commands.workspaceChosen(workspace.name)
                 }));

@@ -11,7 +11,7 @@ UiDialog {
     // Ctrl+1 to Ctrl+9 share one line; any other workspace shortcut gets its own.
     readonly property var navigation: help.workspaces.filter(entry => help.needsOwnLine(entry))
         .map(entry => ({
-                "keys": entry.shortcutLabel,
+                "keys": entry.shortcut,
                 "what": "Go to " + entry.title
             }))
     readonly property var everywhere: [
@@ -37,7 +37,7 @@ UiDialog {
         }
     ]
 
-    function needsOwnLine(entry: Workspace): bool {
+    function needsOwnLine(entry: WorkspaceEntry): bool {
         return entry.shortcut !== "" && !/^Ctrl\+[1-9]$/.test(entry.shortcut);
     }
     function show(): void {

@@ -3,20 +3,23 @@ import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
 
-// A place of the rail.
+// One workspace in the sidebar.
 AbstractButton {
     id: item
 
     required property string glyph
     required property string keys
     property bool chosen: false
+    property bool compact: false
     property int alerts: 0
 
     implicitHeight: 32
     hoverEnabled: true
     Accessible.role: Accessible.PageTab
-    Accessible.name: item.text + (item.alerts > 0 ? ", " + item.alerts + " need a look" : "")
+    Accessible.name: item.alerts > 0 ? qsTr("%1, problems: %2").arg(item.text).arg(item.alerts)
+                                     : item.text
     Accessible.selected: item.chosen
+    Keys.onReturnPressed: item.clicked()
 
     contentItem: Item {
         Icon {
@@ -28,6 +31,7 @@ AbstractButton {
         UiText {
             x: 34
             anchors.verticalCenter: parent.verticalCenter
+            visible: !item.compact
             text: item.text
             color: item.chosen || item.hovered ? Theme.text : Theme.textMuted
             font.weight: item.chosen ? Font.DemiBold : Font.Medium
@@ -37,7 +41,7 @@ AbstractButton {
             anchors.right: parent.right
             anchors.rightMargin: Theme.sm
             anchors.verticalCenter: parent.verticalCenter
-            visible: item.alerts === 0 && item.hovered
+            visible: item.alerts === 0 && item.hovered && !item.compact
             text: item.keys
             color: Theme.textMuted
             font.pixelSize: Theme.caption
@@ -45,7 +49,9 @@ AbstractButton {
         }
         Rectangle {
             anchors.right: parent.right
-            anchors.rightMargin: 6
+            anchors.rightMargin: item.compact ? -Theme.xs : 6
+            anchors.verticalCenterOffset: item.compact ? -6 : 0
+            scale: item.compact ? 0.85 : 1
             anchors.verticalCenter: parent.verticalCenter
             visible: item.alerts > 0
             width: Math.max(18, alertText.implicitWidth + 10)
@@ -72,6 +78,17 @@ AbstractButton {
         FocusRing {
             shown: item.visualFocus
             anchors.margins: 0
+        }
+    }
+
+    Loader {
+        active: item.compact && item.hovered
+        sourceComponent: UiToolTip {
+            x: item.width + Theme.md
+            y: 0
+            visible: true
+            delay: 200
+            text: item.text
         }
     }
 }

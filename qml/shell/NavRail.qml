@@ -3,82 +3,93 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The left edge: where one can go, and how many of what need a look.
+// The sidebar: the workspaces in their groups, with badges. It collapses to icons.
 Rectangle {
     id: rail
 
-    required property ConsoleSession session
-    required property var workspaces
-    required property string current
-
-    signal chosen(string name)
-
-    color: Theme.surface
-
-    Row {
-        x: Theme.lg
-        height: Theme.barHeight
-        spacing: Theme.sm
-
-        Logo {
-            anchors.verticalCenter: parent.verticalCenter
-        }
-        UiText {
-            anchors.verticalCenter: parent.verticalCenter
-            text: "Quarterdeck"
-            font.weight: Font.DemiBold
-        }
+    required property WorkspaceStack stack
+    property bool collapsed: Preferences.value("layout/sidebarCollapsed", false)
+    readonly property int headingHeight: rail.collapsed ? 9 : rail.height < 680 ? 20 : 30
+    // Rows shrink to fit a low window before the list scrolls.
+    readonly property int rowHeight: {
+        const headings = Object.keys(rail.stack.groups).length * rail.headingHeight;
+        const rows = Math.floor((list.height - headings - Theme.xs) / rail.stack.all.length);
+        return Math.max(24, Math.min(Theme.rowHeight, rows));
     }
+
+    function toggle(): void {
+        rail.collapsed = !rail.collapsed;
+        Preferences.setValue("layout/sidebarCollapsed", rail.collapsed);
+    }
+
+    objectName: "sidebar"
+    implicitWidth: rail.collapsed ? Theme.railCollapsedWidth : Theme.railWidth
+    color: Theme.surface
+    Accessible.role: Accessible.PageTabList
+    Accessible.name: qsTr("Workspaces")
+
     DetailBody {
         id: list
 
         anchors.fill: parent
-        anchors.topMargin: Theme.barHeight + Theme.sm
-        least: entries.height + Theme.sm
+        least: entries.height + Theme.xs
 
         Column {
             id: entries
 
             width: rail.width
-            spacing: 2
 
             Repeater {
-                model: rail.workspaces
+                model: rail.stack.all
 
-                NavItem {
-                    required property Workspace modelData
+                Column {
+                    id: row
+
+                    required property int index
+                    required property WorkspaceEntry modelData
 
                     x: Theme.sm
-                    width: rail.width - Theme.sm * 2
-                    text: modelData.title
-                    glyph: modelData.glyph
-                    keys: modelData.shortcutLabel
-                    alerts: modelData.alerts
-                    chosen: rail.current === modelData.name
-                    onClicked: rail.chosen(modelData.name)
+
+                    Item {
+                        width: button.width
+                        height: rail.headingHeight
+                        visible: rail.stack.all[row.index - 1]?.group !== row.modelData.group
+
+                        UiText {
+                            x: Theme.sm
+                            anchors.bottom: parent.bottom
+                            anchors.bottomMargin: 2
+                            visible: !rail.collapsed
+                            text: rail.stack.groups[row.modelData.group] ?? ""
+                            color: Theme.textMuted
+                            font.pixelSize: Theme.caption
+                            font.capitalization: Font.AllUppercase
+                            font.letterSpacing: 0.6
+                            Accessible.role: Accessible.Heading
+                        }
+                        Rectangle {
+                            anchors.centerIn: parent
+                            width: Theme.iconSize
+                            height: 1
+                            visible: rail.collapsed && row.index > 0
+                            color: Theme.lineStrong
+                        }
+                    }
+                    NavItem {
+                        id: button
+
+                        width: rail.width - Theme.sm * 2
+                        height: rail.rowHeight
+                        compact: rail.collapsed
+                        text: row.modelData.title
+                        glyph: row.modelData.glyph
+                        keys: row.modelData.letter ? "G " + row.modelData.letter.toUpperCase() : ""
+                        alerts: row.modelData.badge
+                        chosen: row.modelData.current
+                        onClicked: rail.stack.go(row.modelData.name)
+                    }
                 }
             }
-        }
-    }
-    Column {
-        x: Theme.lg
-        width: parent.width - Theme.lg * 2
-        anchors.bottom: parent.bottom
-        anchors.bottomMargin: Theme.lg
-        visible: y >= list.y + list.least // the workspaces come first in a low window
-        spacing: 6
-
-        RailHint {
-            keys: "Ctrl K"
-            text: "Commands"
-        }
-        RailHint {
-            keys: "/"
-            text: "Filter"
-        }
-        RailHint {
-            keys: "?"
-            text: "Keys of this view"
         }
     }
     Rectangle {

@@ -13,8 +13,8 @@ FocusScope {
     readonly property bool connected: shell.session.link !== ConsoleSession.Offline
     readonly property Workspace workspace: stack.workspace
     readonly property list<string> workspaceNames: stack.names
-    property alias palette: commandPalette
-    property alias help: keyHelp
+    // The GlobalCommands items inside the shell, which register themselves.
+    property var commandSets: []
 
     function go(name: string): void {
         stack.go(name);
@@ -60,11 +60,7 @@ FocusScope {
 
         NavRail {
             Layout.fillHeight: true
-            Layout.preferredWidth: Theme.railWidth
-            session: shell.session
-            workspaces: stack.all
-            current: stack.current
-            onChosen: name => shell.go(name)
+            stack: stack
         }
         ColumnLayout {
             spacing: 0
@@ -109,7 +105,7 @@ FocusScope {
         session: shell.session
         workspaces: stack.all
         onWorkspaceChosen: name => shell.go(name)
-        onUnitChosen: name => stack.showUnit(name)
+        onUnitChosen: name => shell.session.showObject("unit", name, "")
     }
     KeyHelp {
         id: keyHelp
@@ -148,31 +144,40 @@ FocusScope {
         Item {
             id: key
 
-            required property Workspace modelData
+            required property WorkspaceEntry modelData
 
             Shortcut {
                 sequence: key.modelData.shortcut
+                enabled: shell.visible
                 onActivated: shell.go(key.modelData.name)
             }
         }
     }
+    CommandShortcuts {
+        commands: shell.visible && shell.connected && shell.workspace
+                  ? Array.from(shell.workspace.commands) : []
+    }
+    CommandShortcuts {
+        commands: shell.visible ? shell.commandSets.reduce((all, set) => all.concat(set.all), []) : []
+    }
     Shortcut {
         sequence: "Ctrl+K"
-        enabled: shell.connected
+        enabled: shell.visible && shell.connected
         onActivated: commandPalette.show()
     }
     Shortcut {
         sequence: "/"
-        enabled: shell.connected
+        enabled: shell.visible && shell.connected
         onActivated: shell.workspace.focusFilter()
     }
     Shortcut {
         sequence: "?"
-        enabled: shell.connected
+        enabled: shell.visible && shell.connected
         onActivated: keyHelp.show()
     }
     Shortcut {
         sequence: "Ctrl+Shift+T"
+        enabled: shell.visible
         onActivated: Theme.dark = !Theme.dark
     }
 }

@@ -39,18 +39,20 @@ QtObject {
     readonly property color green: pick("#4fc58d", "#147246")
     readonly property color good: stale ? neutral : green
     readonly property color busy: pick("#6cabff", "#1f62d0")
-    readonly property color warn: pick("#e7b24a", "#855100")
+    readonly property color warn: pick("#e7b24a", "#a84a00")
+    // For marks, bars and lines, which need a contrast of only 3 and can be a clearer amber.
+    readonly property color warnFill: pick("#e7b24a", "#cc7400")
     readonly property color bad: pick("#ff7b74", "#b8251f")
     readonly property color neutral: textMuted
     readonly property color greenGround: pick("#13291f", "#e2f4ea")
     readonly property color goodGround: stale ? neutralGround : greenGround
     readonly property color busyGround: pick("#152439", "#e4eefd")
-    readonly property color warnGround: pick("#2c2413", "#fbf0d9")
+    readonly property color warnGround: pick("#2c2413", "#fff2d6")
     readonly property color badGround: pick("#331a1b", "#fce8e6")
     readonly property color neutralGround: pick("#1d222b", "#ebeef2")
 
     // Series of a chart, told apart also by their dash.
-    readonly property var series: [busy, good, warn, pick("#c99bff", "#7434c4"), bad]
+    readonly property var series: [busy, good, warnFill, pick("#c99bff", "#7434c4"), bad]
 
     // Who speaks in a merged log; the name always stands beside it.
     readonly property var sources: [pick("#7cc0ff", "#1b5fc4"), pick("#8fd08a", "#1f6b2e"),
@@ -67,6 +69,10 @@ QtObject {
     readonly property var tones: [neutral, good, busy, warn, bad] // by Tone
     function tone(value: int): color {
         return theme.tones[value];
+    }
+    // The tone for a mark or a fill; tone() is for text.
+    function toneFill(value: int): color {
+        return [theme.neutral, theme.good, theme.busy, theme.warnFill, theme.bad][value];
     }
     function toneGround(value: int): color {
         return [theme.neutralGround, theme.goodGround, theme.busyGround, theme.warnGround,
@@ -87,6 +93,8 @@ QtObject {
     readonly property int controlHeight: 30
     readonly property int barHeight: 48
     readonly property int railWidth: 188
+    readonly property int railCollapsedWidth: 48
+    readonly property int menuBarHeight: 28
     readonly property int iconSize: 16
 
     // Type.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/demo/demo_connector.h"
+#include "console/models/shell/preferences.h"
 #include "console/window/automation/accessible_text.h"
 #include "console/window/stage.h"
 #include "tests/support/proof.h"
@@ -21,6 +22,7 @@ public:
         : connector(kind)
         , stage(connector, connector.clock())
     {
+        models::Preferences::instance().setDirectory({}); // forgets the previous window's layout
         const auto opened = stage.open(true, size);
         if (!opened)
             qWarning("%s", qPrintable(opened.error().text()));
@@ -72,10 +74,11 @@ public:
             c == QLatin1Char('\n') ? press(Qt::Key_Return)
                                    : QTest::keyClick(window(), c.toLatin1());
     }
-    /// Opens the first profile and waits until the cluster is there.
-    bool connected()
+    /// Connects to the first profile, opens a workspace and waits until the cluster has loaded.
+    bool connected(const char *workspace = "nodes")
     {
         session().connectTo(QStringLiteral("harbour"));
+        stage.go(QString::fromLatin1(workspace));
         return qd::test::waitFor([this] {
             return session().units()->phase() == models::LiveTable::Ready &&
                    session().store()->phase() == models::StoreTree::Ready;

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// Adds commands to the menu bar, the palette and the keyboard help, and binds their shortcuts. It
+// works anywhere inside a Shell.
+Item {
+    id: set
+
+    // "file", "edit", "view", "go", "tools" or "help".
+    required property string menu
+    // If set, the commands form a submenu, and the palette prefixes them with this title.
+    property string title
+    default property list<Command> commands
+    // More commands, from a binding: Command objects, or plain objects with `text`, a function
+    // `triggered` and any other property of Command.
+    property var dynamic: []
+    readonly property var all: Array.from(set.commands).concat(set.dynamic)
+    property var host: null
+
+    visible: false
+    Component.onCompleted: {
+        let item = set.parent;
+        while (item && !("commandSets" in item))
+            item = item.parent;
+        set.host = item;
+        if (item)
+            item.commandSets = [set].concat(item.commandSets);
+    }
+    Component.onDestruction: {
+        if (set.host?.commandSets)
+            set.host.commandSets = set.host.commandSets.filter(other => other !== set);
+    }
+}

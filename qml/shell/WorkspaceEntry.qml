@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// One entry of the registry. It compiles and creates its workspace on the first visit, and keeps it.
+Loader {
+    id: entry
+
+    // The argument of Shell.go(), and the name of the default screenshot scene.
+    required property string name
+    required property string title
+    // The file of the Workspace.
+    required property string file
+    // The name of a sidebar group; see Workspaces.groups.
+    required property string group
+    // See Icon.name.
+    required property string glyph
+    // A key sequence, such as "Ctrl+4". Optional.
+    property string shortcut
+    // The lower-case letter that opens the workspace after G.
+    property string letter
+    // The kinds of object that the workspace reveals; see qml/README.md.
+    property var kinds: []
+    // The number of problems, for the sidebar. Bind it to a model that exists without the workspace.
+    property int badge: 0
+    property bool current: false
+    readonly property Workspace workspace: entry.item as Workspace
+
+    function load(session: ConsoleSession): void {
+        if (entry.status === Loader.Null)
+            entry.setSource(Qt.resolvedUrl(entry.file), {
+                "session": session,
+                "name": entry.name,
+                "focus": true
+            });
+    }
+
+    anchors.fill: parent
+    visible: entry.current
+    focus: entry.current
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// Shows one of its WorkspaceEntry children at a time.
+FocusScope {
+    id: stack
+
+    required property ConsoleSession session
+    // The title of each sidebar group, by name.
+    property var groups: ({})
+    readonly property var all: Array.from(stack.children)
+    readonly property var names: stack.all.map(entry => entry.name)
+    // The visible entry. Null until the first connection.
+    property WorkspaceEntry entry
+    readonly property string current: stack.entry?.name ?? ""
+    readonly property Workspace workspace: stack.entry?.workspace ?? null
+    readonly property bool online: stack.session.link !== ConsoleSession.Offline
+
+    function find(name: string): WorkspaceEntry {
+        return stack.all.find(entry => entry.name === name) ?? null;
+    }
+    function entryOf(kind: string): WorkspaceEntry {
+        return stack.all.find(entry => entry.kinds.includes(kind)) ?? null;
+    }
+    function go(name: string): void {
+        const next = stack.find(name);
+        if (!next) {
+            console.warn(`Unknown workspace "${name}". Available: ${stack.names.join(", ")}`);
+            return;
+        }
+        if (stack.session.link === ConsoleSession.Offline)
+            return;
+        // The workspace is created hidden, so that it sees itself become visible.
+        next.load(stack.session);
+        if (stack.entry !== next) {
+            if (stack.entry)
+                stack.entry.current = false;
+            next.current = true;
+            stack.entry = next;
+            Preferences.setValue("layout/workspace", name);
+        }
+        next.workspace?.forceActiveFocus();
+    }
+    function showObject(kind: string, key: string, node: string): void {
+        const target = stack.entryOf(kind);
+        if (!target) {
+            console.warn(`No workspace shows objects of kind "${kind}"`);
+            return;
+        }
+        stack.go(target.name);
+        target.workspace?.reveal(kind, key, node);
+    }
+    // Opens the current, the remembered or the first workspace.
+    function restore(): void {
+        const remembered = stack.find(Preferences.value("layout/workspace", ""));
+        if (stack.online)
+            stack.go((stack.entry ?? remembered ?? stack.all[0]).name);
+    }
+
+    // Deferred, so that a go() right after connecting creates only its own workspace.
+    onOnlineChanged: Qt.callLater(stack.restore)
+    Component.onCompleted: Qt.callLater(stack.restore)
+
+    Connections {
+        target: stack.session
+
+        function onShowObject(kind: string, key: string, node: string): void {
+            stack.showObject(kind, key, node);
+        }
+    }
+    Connections {
+        target: stack.workspace
+        ignoreUnknownSignals: true
+
+        function onUnitWanted(unit, node) {
+            stack.session.engine.nodeId = node ?? "";
+            const units = node ? stack.session.engine.units : stack.session.units;
+            units.filter = "";
+            units.currentKey = unit;
+            stack.go("units");
+        }
+        function onEditWanted(unit: string): void {
+            stack.session.engine.nodeId = "";
+            stack.session.units.currentKey = unit;
+            stack.go("units");
+            if (!stack.workspace.editing)
+                stack.workspace.openExisting(unit);
+        }
+        function onPlacementWanted(unit: string): void {
+            stack.session.fleet.explain(unit);
+            stack.go("fleet");
+        }
+    }
+}
