@@ -22,15 +22,30 @@ void paintText(QPainter &painter, const QRectF &box, const QStaticText &text, bo
 void paintGround(
     QPainter &painter, const QRectF &box, const RowStyle &style, const RowContent &content)
 {
-    if (!content.current && !content.hovered)
+    if (!content.current && !content.hovered && !content.selected && !content.outlined)
         return;
     painter.setPen(Qt::NoPen);
-    painter.setBrush(content.current ? style.current : style.hover);
+    const QColor idle = content.hovered ? style.hover : style.ground;
+    painter.setBrush(content.current || content.selected ? style.current : idle);
     painter.drawRoundedRect(
         box.adjusted(style.inset, 0, -style.inset, 0), style.radius, style.radius);
+    if (content.selected)
+        painter.fillRect(QRectF(style.inset, 4, 3, box.height() - 8), style.accent);
+    if (content.outlined) {
+        painter.setPen(style.accent);
+        painter.setBrush(Qt::NoBrush);
+        painter.drawRoundedRect(
+            box.adjusted(style.inset + 0.5, 0.5, -style.inset - 0.5, -0.5), style.radius,
+            style.radius);
+    }
 }
 
 } // namespace
+
+double textWidth(const PaintedColumn &column, const RowStyle &style)
+{
+    return column.width - style.gap - (column.state ? kMarkWidth : 0);
+}
 
 void paintRow(
     QPainter &painter, const QRectF &box, const RowStyle &style, const RowContent &content,

@@ -30,6 +30,7 @@ struct RowStyle {
     QColor ground;
     QColor hover;
     QColor current;
+    QColor accent; ///< marks selected rows
     QColor text;
     QColor quiet;
     QFont font;
@@ -46,9 +47,14 @@ struct RowContent {
     int tone = 0;
     bool current = false;
     bool hovered = false;
+    bool selected = false;
+    bool outlined = false; ///< the keyboard cursor, while there is a selection
 
     bool operator==(const RowContent &) const = default;
 };
+
+/// The width that a column has for its text.
+double textWidth(const PaintedColumn &column, const RowStyle &style);
 
 /// Paints a row into `box`: text elided to its column, a state with its shape.
 void paintRow(

@@ -55,7 +55,7 @@ public:
     {
         QAccessible::State state = stateOf(row());
         state.selectable = true;
-        state.selected = row().content().current;
+        state.selected = row().content().current || row().content().selected;
         return state;
     }
 };

@@ -4,6 +4,7 @@
 #include "table_accessible.h"
 #include "table_row.h"
 
+#include <QFontMetricsF>
 #include <cmath>
 
 namespace qd::charts {
@@ -29,6 +30,7 @@ void TableRows::setModel(QAbstractItemModel *model)
     if (model) {
         m_cellsRole = model->roleNames().key("cells", -1);
         m_toneRole = model->roleNames().key("tone", -1);
+        m_selectedRole = model->roleNames().key("selected", -1);
         // What changes is seen when the frame is made, however often it changed until then.
         connect(model, &QAbstractItemModel::dataChanged, this, &TableRows::polish);
         connect(model, &QAbstractItemModel::rowsInserted, this, &TableRows::polish);
@@ -56,6 +58,7 @@ void TableRows::setLook(const QVariantMap &look)
     m_style.ground = color("ground");
     m_style.hover = color("hover");
     m_style.current = color("current");
+    m_style.accent = color("accent");
     m_style.text = color("text");
     m_style.quiet = color("quiet");
     m_style.font = font("fontFamily", "fontSize");
@@ -94,6 +97,61 @@ int TableRows::rowAt(double y) const
 {
     const int row = int(std::floor((m_offset + y) / m_rowHeight));
     return m_model && row >= 0 && row < m_model->rowCount() ? row : -1;
+}
+
+int TableRows::columnAt(double x) const
+{
+    double right = m_style.margin;
+    for (int i = 0; i < m_style.columns.size(); ++i) {
+        right += m_style.columns[i].width;
+        if (x < right)
+            return i;
+    }
+    return -1;
+}
+
+QStringList TableRows::cellsAt(int row) const
+{
+    return m_model ? m_model->index(row, 0).data(m_cellsRole).toStringList() : QStringList();
+}
+
+double TableRows::widthOf(const QString &text, const PaintedColumn &column) const
+{
+    constexpr qsizetype kMaxMeasured = 400; // characters
+    return QFontMetricsF(column.mono ? m_style.mono : m_style.font)
+        .horizontalAdvance(text.left(kMaxMeasured));
+}
+
+QString TableRows::elidedText(int row, int column) const
+{
+    if (row < 0 || column < 0 || column >= m_style.columns.size())
+        return {};
+    const PaintedColumn &painted = m_style.columns[column];
+    const QString text = cellsAt(row).value(painted.cell);
+    return widthOf(text, painted) > textWidth(painted, m_style) ? text : QString();
+}
+
+QVariantList TableRows::contentWidths() const
+{
+    constexpr int kMaxSampledRows = 100;
+    const int count = m_model ? m_model->rowCount() : 0;
+    QStringList longest(m_style.columns.size());
+    for (int row = 0; row < count; row += 1 + count / kMaxSampledRows) {
+        const QStringList cells = cellsAt(row);
+        for (int i = 0; i < longest.size(); ++i) {
+            if (const QString text = cells.value(m_style.columns[i].cell);
+                text.size() > longest[i].size())
+                longest[i] = text;
+        }
+    }
+    QVariantList widths;
+    for (int i = 0; i < longest.size(); ++i) {
+        const PaintedColumn &column = m_style.columns[i];
+        const double padding = column.width - textWidth(column, m_style);
+        // A shorter text can be a little wider.
+        widths.append(std::ceil(widthOf(longest[i], column) * 1.05 + padding));
+    }
+    return widths;
 }
 
 int TableRows::firstInView() const
@@ -135,7 +193,8 @@ void TableRows::show(int row)
     const QModelIndex index = m_model->index(row, 0);
     item.show(
         {index.data(m_cellsRole).toStringList(), index.data(m_toneRole).toInt(),
-         row == m_currentRow, row == m_hoveredRow});
+         row == m_currentRow, row == m_hoveredRow, index.data(m_selectedRole).toBool(),
+         row == m_cursorRow});
 }
 
 void TableRows::updatePolish()

@@ -18,7 +18,7 @@ class TableRow;
 /// The rows of a table that are in view. As many painted rows as fit are made once and shown
 /// again and again: 100,000 rows scroll at the price of the pictures that change
 /// (anchors-console.md 4.2). A row stays with its picture while it is in view. Reads the roles
-/// "cells" and "tone".
+/// "cells", "tone" and "selected".
 class TableRows : public QQuickItem {
     Q_OBJECT
     QML_ELEMENT
@@ -26,6 +26,7 @@ class TableRows : public QQuickItem {
     Q_PROPERTY(double offset MEMBER m_offset NOTIFY shownChanged)
     Q_PROPERTY(double rowHeight MEMBER m_rowHeight NOTIFY shownChanged)
     Q_PROPERTY(int currentRow MEMBER m_currentRow NOTIFY shownChanged)
+    Q_PROPERTY(int cursorRow MEMBER m_cursorRow NOTIFY shownChanged)
     Q_PROPERTY(int hoveredRow MEMBER m_hoveredRow NOTIFY shownChanged)
     Q_PROPERTY(QString label MEMBER m_label NOTIFY shownChanged)
     Q_PROPERTY(QVariantMap look READ look WRITE setLook NOTIFY lookChanged)
@@ -48,6 +49,14 @@ public:
 
     /// The row at a height of this item; -1 for none.
     Q_INVOKABLE int rowAt(double y) const;
+    /// The index in `columns` at a position of this item; -1 for none.
+    Q_INVOKABLE int columnAt(double x) const;
+    /// The text of a cell if it does not fit its column; otherwise empty.
+    Q_INVOKABLE QString elidedText(int row, int column) const;
+    /// For each of `columns`, the width that fits the longest text in a sample of the rows.
+    Q_INVOKABLE QVariantList contentWidths() const;
+    /// Reads the rows again, after a change that the model's own signals do not report.
+    Q_INVOKABLE void refresh() { polish(); }
     /// The rows in view, from the top.
     std::vector<TableRow *> inView() const;
 
@@ -62,6 +71,8 @@ protected:
 
 private:
     int firstInView() const;
+    QStringList cellsAt(int row) const;
+    double widthOf(const QString &text, const PaintedColumn &column) const;
     void fit(int count);
     void show(int row);
     void repaintAll();
@@ -69,9 +80,11 @@ private:
     QPointer<QAbstractItemModel> m_model;
     int m_cellsRole = -1;
     int m_toneRole = -1;
+    int m_selectedRole = -1;
     double m_offset = 0; ///< px of the rows above this item's top
     double m_rowHeight = 30;
     int m_currentRow = -1;
+    int m_cursorRow = -1;
     int m_hoveredRow = -1;
     QString m_label;
     QVariantMap m_look;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "live_table.h"
 
-#include <cstring>
+#include <QDeadlineTimer>
 
 namespace qd::models {
 namespace {
@@ -11,6 +11,8 @@ constexpr int kFrameMs = 16;
 constexpr size_t kFewMoves = 64;
 /// So many letters are taken back for nothing.
 constexpr size_t kMostWider = 24;
+/// The time that a filter may take over all rows.
+constexpr int kMaxFilterMs = 5000;
 
 } // namespace
 
@@ -98,6 +100,10 @@ void LiveTable::takeReset(const QList<QCborMap> &rows)
     m_pendingRows.clear();
     m_pendingOrder.clear();
     m_pendingRemoved.clear();
+    QStringList selected;
+    for (const Slot slot : std::exchange(m_selection, {}))
+        selected.append(keyOf(slot));
+    m_shownSelection.clear();
     beginResetModel();
     clearSlots();
     reserveSlots(rows.size());
@@ -114,7 +120,14 @@ void LiveTable::takeReset(const QList<QCborMap> &rows)
     }
     settle();
     take(picked(m_sorted));
+    for (const QString &key : std::as_const(selected)) {
+        if (const Slot slot = slotOf(key); slot >= 0)
+            m_selection.insert(slot);
+    }
+    updateShownSelection();
     endResetModel();
+    if (!selected.isEmpty())
+        Q_EMIT selectionChanged();
     setPhase(Ready);
     Q_EMIT countChanged();
     Q_EMIT currentChanged();
@@ -148,6 +161,7 @@ LiveTable::Batch LiveTable::takePending()
         if (slot < 0)
             continue;
         batch.removed.push_back(slot);
+        m_selection.remove(slot);
         displace(slot);
         if (m_rowOfSlot[size_t(slot)] >= 0)
             batch.hidden.push_back(m_rowOfSlot[size_t(slot)]);
@@ -167,7 +181,8 @@ LiveTable::Batch LiveTable::takePending()
         if (done.added || done.sortFieldChanged)
             displace(done.slot);
         const int before = m_rowOfSlot[size_t(done.slot)];
-        const bool accepted = accepts(done.slot, m_words);
+        const bool accepted =
+            m_filterError.isEmpty() && admits(done.slot) && accepts(done.slot, m_rowFilter);
         const bool moves = before >= 0 && accepted && done.sortFieldChanged;
         if (before >= 0 && (!accepted || moves))
             batch.hidden.push_back(before);
@@ -192,7 +207,7 @@ void LiveTable::flush()
     m_wider.clear();
     Batch batch = takePending();
     const bool structural = !batch.hidden.empty() || !batch.shown.empty();
-    if (batch.hidden.size() + batch.shown.size() <= kFewMoves) {
+    if (batch.hidden.size() + batch.shown.size() <= kFewMoves && !m_rowFilter.isTooCostly()) {
         applyFew(batch);
     } else {
         for (const Slot slot : batch.removed)
@@ -201,7 +216,9 @@ void LiveTable::flush()
         retell(picked(m_sorted));
     }
     m_alive += batch.added - int(batch.removed.size());
-    if (structural || batch.added > 0 || !batch.removed.empty())
+    if (structural && updateShownSelection())
+        Q_EMIT selectionChanged();
+    if (structural || m_rowFilter.isTooCostly() || batch.added > 0 || !batch.removed.empty())
         Q_EMIT countChanged();
     if (batch.currentTouched || currentRow() != rowBefore)
         Q_EMIT currentChanged();
@@ -260,29 +277,21 @@ void LiveTable::insertShown(const std::vector<Slot> &slots_)
         m_rowOfSlot[size_t(m_order[row])] = int(row);
 }
 
-LiveTable::Words LiveTable::wordsOf(const QString &text)
+bool LiveTable::accepts(Slot slot, const RowFilter &filter) const
 {
-    Words out;
-    for (const QString &word : text.toCaseFolded().split(QLatin1Char(' '), Qt::SkipEmptyParts))
-        out.append(word.toUtf8());
-    return out;
-}
-
-bool LiveTable::accepts(Slot slot, const Words &words) const
-{
-    const QByteArrayView text = haystack(slot);
-    return std::all_of(words.begin(), words.end(), [text](const QByteArray &word) {
-        // Ten times quicker than Qt's matchers on texts of a hundred bytes.
-        return memmem(text.data(), size_t(text.size()), word.data(), size_t(word.size()));
-    });
+    return filter.matches(
+        haystack(slot), [this, slot](const QString &name) { return fieldValues(slot, name); });
 }
 
 QStringList LiveTable::matching(const QString &words, int limit) const
 {
-    const Words wanted = wordsOf(words);
+    const auto wanted = RowFilter::parse(words);
+    const QDeadlineTimer deadline(kMaxFilterMs);
     QStringList out;
-    for (Slot slot = 0; slot < slotCount() && out.size() < limit; ++slot) {
-        if (isAlive(slot) && accepts(slot, wanted))
+    for (Slot slot = 0; wanted && slot < slotCount() && out.size() < limit; ++slot) {
+        if (slot % 256 == 255 && deadline.hasExpired())
+            break;
+        if (isAlive(slot) && accepts(slot, *wanted))
             out.append(keyOf(slot));
     }
     return out;
@@ -314,14 +323,25 @@ void LiveTable::settle()
     m_displaced.clear();
 }
 
-LiveTable::Order LiveTable::picked(const Order &candidates) const
+LiveTable::Order LiveTable::picked(const Order &candidates)
 {
-    if (m_words.isEmpty())
-        return candidates;
+    if (!m_filterError.isEmpty())
+        return {};
+    const bool isBounded = !RowFilter::isPlain(m_filter);
+    const QDeadlineTimer deadline(kMaxFilterMs);
+    Slot slot = 0;
+    const RowFilter::Fields fields = [&](const QString &name) { return fieldValues(slot, name); };
     Order out;
-    std::copy_if(candidates.begin(), candidates.end(), std::back_inserter(out), [this](Slot slot) {
-        return accepts(slot, m_words);
-    });
+    for (const Slot candidate : candidates) {
+        slot = candidate;
+        if (admits(slot) && (m_rowFilter.isEmpty() || m_rowFilter.matches(haystack(slot), fields)))
+            out.push_back(slot);
+        if (isBounded && (m_rowFilter.isTooCostly() || deadline.hasExpired())) {
+            m_filterError = tr("The filter takes too long. Simplify its regular expression.");
+            m_rowFilter = {};
+            return {};
+        }
+    }
     return out;
 }
 
@@ -329,7 +349,9 @@ LiveTable::Order LiveTable::picked(const Order &candidates) const
 /// shown before them.
 LiveTable::Order LiveTable::pickedAnew(const QString &before)
 {
-    if (!before.isEmpty() && m_filter.startsWith(before)) {
+    if (!RowFilter::isPlain(m_filter)) {
+        m_wider.clear();
+    } else if (!before.isEmpty() && m_filter.startsWith(before)) {
         if (m_wider.size() == kMostWider)
             m_wider.erase(m_wider.begin());
         m_wider.push_back({before, m_order});
@@ -366,12 +388,15 @@ void LiveTable::retell(Order order)
     else if (after > before)
         beginInsertRows({}, before, after - 1);
     take(std::move(order));
+    const bool isSelectionChanged = updateShownSelection();
     if (after < before)
         endRemoveRows();
     else if (after > before)
         endInsertRows();
     if (const int same = qMin(before, after); same > 0)
         Q_EMIT dataChanged(index(0), index(same - 1));
+    if (isSelectionChanged)
+        Q_EMIT selectionChanged();
     Q_EMIT rebuilt();
 }
 
@@ -380,11 +405,25 @@ void LiveTable::setFilter(const QString &filter)
     if (m_filter == filter)
         return;
     flush();
-    settle();
-    const QString before = std::exchange(m_filter, filter);
-    m_words = wordsOf(filter);
-    retell(pickedAnew(before));
+    applyFilter(std::exchange(m_filter, filter));
     Q_EMIT filterChanged();
+}
+
+void LiveTable::refilter()
+{
+    flush();
+    m_wider.clear();
+    applyFilter({});
+}
+
+void LiveTable::applyFilter(const QString &before)
+{
+    settle();
+    auto parsed = RowFilter::parse(m_filter);
+    m_filterError = parsed ? QString() : parsed.error().message;
+    m_rowFilter = parsed ? std::move(*parsed) : RowFilter();
+    m_fieldSources.clear();
+    retell(pickedAnew(before));
     Q_EMIT countChanged();
     Q_EMIT currentChanged();
 }
@@ -463,6 +502,8 @@ QVariant LiveTable::data(const QModelIndex &index, int role) const
         return cells(slot);
     case ToneRole:
         return int(tone(slot));
+    case SelectedRole:
+        return m_selection.contains(slot);
     default:
         return {};
     }
@@ -470,7 +511,7 @@ QVariant LiveTable::data(const QModelIndex &index, int role) const
 
 QHash<int, QByteArray> LiveTable::roleNames() const
 {
-    return {{KeyRole, "key"}, {CellsRole, "cells"}, {ToneRole, "tone"}};
+    return {{KeyRole, "key"}, {CellsRole, "cells"}, {ToneRole, "tone"}, {SelectedRole, "selected"}};
 }
 
 } // namespace qd::models

@@ -3,9 +3,11 @@
 
 #include "console/api/staleness.h"
 #include "console/session/client.h"
+#include "row_filter.h"
 #include "words.h"
 
 #include <QAbstractListModel>
+#include <QSet>
 #include <QTimer>
 #include <memory>
 #include <qqmlregistration.h>
@@ -25,6 +27,8 @@ class LiveTable : public QAbstractListModel {
     Q_PROPERTY(int count READ count NOTIFY countChanged)
     Q_PROPERTY(int total READ total NOTIFY countChanged)
     Q_PROPERTY(QString filter READ filter WRITE setFilter NOTIFY filterChanged)
+    Q_PROPERTY(QString filterError READ filterError NOTIFY countChanged)
+    Q_PROPERTY(int selectedCount READ selectedCount NOTIFY selectionChanged)
     Q_PROPERTY(int sortColumn READ sortColumn NOTIFY sortChanged)
     Q_PROPERTY(bool sortDescending READ sortDescending NOTIFY sortChanged)
     Q_PROPERTY(Phase phase READ phase NOTIFY phaseChanged)
@@ -41,16 +45,25 @@ class LiveTable : public QAbstractListModel {
 public:
     enum Phase { Idle, Loading, Ready, Failed };
     Q_ENUM(Phase)
-    enum Role { KeyRole = Qt::UserRole, CellsRole, ToneRole };
+    enum Role { KeyRole = Qt::UserRole, CellsRole, ToneRole, SelectedRole };
 
     explicit LiveTable(QObject *parent = nullptr);
     ~LiveTable() override;
 
     int count() const { return int(m_order.size()); }
     int total() const { return m_alive; }
-    /// Words, all of which a row must contain; case does not matter.
+    /// In the language of RowFilter.
     QString filter() const { return m_filter; }
     void setFilter(const QString &filter);
+    /// Why the filter cannot be applied. No row is shown then.
+    QString filterError() const { return m_filterError; }
+    /// Makes column titles ({title: column}) usable as fields in filters. The QML files around
+    /// `view` give the translation contexts, so that the English titles work in every language.
+    Q_INVOKABLE void setColumnTitles(const QVariantMap &columns, QObject *view);
+    /// What a filter can use as a field: column titles, labels and the record's fields.
+    Q_INVOKABLE QStringList fieldNames() const;
+    /// The values of a field in a sample of the rows, most frequent first.
+    Q_INVOKABLE QStringList commonValues(const QString &field) const;
     int sortColumn() const { return m_sortColumn; }
     bool sortDescending() const { return m_sortDescending; }
     Phase phase() const { return m_phase; }
@@ -61,12 +74,24 @@ public:
     QString currentKey() const { return m_currentKey; }
     void setCurrentKey(const QString &key);
     int currentRow() const;
-    /// The current noun as plain values: enums by name, dates in ms. Empty when there is none.
-    virtual QVariantMap current() const = 0;
+    virtual QVariantMap current() const { return record(m_currentKey); }
     QStringList currentCells() const;
     int currentTone() const;
     /// "last known 12 s ago" if the current row is stale; otherwise empty.
     QString currentAge() const;
+
+    /// A row as plain values: enums by name, dates in ms. Empty if there is no such row.
+    Q_INVOKABLE QVariantMap record(const QString &key) const;
+    Q_INVOKABLE QStringList cellsOf(const QString &key) const;
+
+    /// The selection follows its rows as they move. A row that the filter hides stays selected, but
+    /// is neither counted nor listed.
+    int selectedCount() const { return int(m_shownSelection.size()); }
+    Q_INVOKABLE QStringList selectedKeys() const;
+    Q_INVOKABLE bool isSelected(int row) const;
+    /// Both rows are included, and may be in either order.
+    Q_INVOKABLE void select(int firstRow, int lastRow, bool selected);
+    Q_INVOKABLE void clearSelection();
 
     /// A stale row is never Tone::Good, and has one more cell, at ageColumn(), with its age.
     void setStaleness(const session::Staleness &staleness);
@@ -77,7 +102,7 @@ public:
     Q_INVOKABLE QString keyAt(int row) const;
     Q_INVOKABLE int rowOf(const QString &key) const;
     Q_INVOKABLE QString cellAt(int row, int column) const;
-    /// Keys of at most `limit` rows that contain all the words, shown or not, in no given order.
+    /// Keys of at most `limit` rows that match the filter `words`, shown or not, unordered.
     Q_INVOKABLE QStringList matching(const QString &words, int limit) const;
 
     /// Shows this collection from now on; null forgets everything.
@@ -95,6 +120,7 @@ Q_SIGNALS:
     void sortChanged();
     void phaseChanged();
     void currentChanged();
+    void selectionChanged();
     void hasStaleRowsChanged();
     /// Which rows are shown, or their order, is another.
     void rebuilt();
@@ -112,6 +138,9 @@ protected:
     };
 
     const session::Staleness &staleness() const { return m_staleness; }
+    /// A condition besides the filter for a row to be shown. Call refilter() when it changes.
+    virtual bool admits(Slot) const { return true; }
+    void refilter();
     /// Nothing if the row is current.
     virtual std::optional<qint64> age(Slot slot) const = 0;
     virtual void clearSlots() = 0;
@@ -125,6 +154,9 @@ protected:
     /// The key of a row that has not been decoded yet.
     virtual QString pendingKey(const QCborMap &row) const = 0;
     virtual QStringList cells(Slot slot) const = 0;
+    virtual QString cell(Slot slot, int column) const = 0;
+    virtual const QMetaObject &recordType() const = 0;
+    virtual const void *recordAt(Slot slot) const = 0;
     virtual Tone::Value tone(Slot slot) const = 0;
     virtual QByteArrayView haystack(Slot slot) const = 0;
     virtual void sortSlots(Order &order, int column, bool descending) const = 0;
@@ -136,15 +168,22 @@ protected:
 
 private:
     struct Batch;
+    struct FieldSource {
+        int column = -1;
+        int property = -1;
+    };
     void takeReset(const QList<QCborMap> &rows);
     void queue(const QList<QCborMap> &rows, const QStringList &removedKeys);
     void setPhase(Phase phase, const QString &errorText = {});
-    using Words = QByteArrayList;
-    static Words wordsOf(const QString &text);
-    bool accepts(Slot slot, const Words &words) const;
+    bool accepts(Slot slot, const RowFilter &filter) const;
+    void applyFilter(const QString &before);
+    FieldSource findField(const QString &name) const;
+    std::optional<QStringList> fieldValues(Slot slot, const QString &name) const;
+    /// True if it changed.
+    bool updateShownSelection();
     void displace(Slot slot);
     void settle();
-    Order picked(const Order &candidates) const;
+    Order picked(const Order &candidates);
     Order pickedAnew(const QString &before);
     void take(Order order);
     void retell(Order order);
@@ -170,7 +209,13 @@ private:
     };
     std::vector<Shown> m_wider;   ///< what filters showed of which this one is a longer form
     std::vector<int> m_rowOfSlot; ///< -1 = hidden
-    Words m_words;                ///< folded, as the rows' search texts are
+    RowFilter m_rowFilter;
+    QString m_filterError;
+    QVariantMap m_columnTitles;
+    QByteArrayList m_titleContexts;
+    mutable QHash<QString, FieldSource> m_fieldSources; ///< caches findField()
+    QSet<Slot> m_selection;
+    Order m_shownSelection;
     QString m_filter;
     int m_alive = 0;
     int m_sortColumn = 0;

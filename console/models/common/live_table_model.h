@@ -31,11 +31,6 @@ public:
     {
     }
 
-    QVariantMap current() const override
-    {
-        const G *noun = find(currentKey());
-        return noun ? codec::toJson(*noun).toVariantMap() : QVariantMap();
-    }
     const G *find(const QString &key) const
     {
         const Slot slot = slotOf(key);
@@ -128,14 +123,23 @@ protected:
             out.append(session::lastKnownText(*seconds));
         return out;
     }
+    QString cell(Slot slot, int column) const override
+    {
+        return m_columns[size_t(column)].text(m_rows[size_t(slot)]);
+    }
+    const QMetaObject &recordType() const override { return G::staticMetaObject; }
+    const void *recordAt(Slot slot) const override { return &m_rows[size_t(slot)]; }
     Tone::Value tone(Slot slot) const override { return shownTone(m_rows[size_t(slot)]); }
     QByteArrayView haystack(Slot slot) const override { return m_texts.at(size_t(slot)); }
 
     void sortSlots(Order &order, int column, bool descending) const override
     {
-        std::sort(order.begin(), order.end(), [this, column, descending](Slot a, Slot b) {
+        const auto less = [this, column, descending](Slot a, Slot b) {
             return before(a, b, column, descending);
-        });
+        };
+        // Snapshots often arrive in order.
+        if (!std::is_sorted(order.begin(), order.end(), less))
+            std::sort(order.begin(), order.end(), less);
     }
     void mergeSlots(Order &order, size_t middle, int column, bool descending) const override
     {
@@ -184,11 +188,13 @@ private:
     QByteArray searchText(const G &row) const
     {
         QString text;
+        text.reserve(256);
         for (const Column<G> &column : m_columns) {
             if (column.searched)
-                text += column.text(row) + QLatin1Char('\n');
+                text.append(column.text(row)).append(u'\n');
         }
-        return text.toCaseFolded().toUtf8();
+        text.chop(1);
+        return std::move(text).toCaseFolded().toUtf8();
     }
     int compare(const G &a, const G &b, int column) const
     {
