@@ -13,6 +13,7 @@
 #include "agent/node/update_features.h"
 #include "agent/node/workload_features.h"
 #include "agent/nodeunits/node_unit_methods.h"
+#include "agent/nodeunits/shell_method.h"
 #include "agent/update/lock_methods.h"
 
 namespace qd::node {
@@ -70,6 +71,8 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
         enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
     features.push_back(enginelink::startStoreReadyFile(context, core.fleet.backend()));
     features.push_back(startNodeUnits(context));
+    features.push_back(startHandlers<nodeunits::ShellMethod>(
+        context, systemd::Client::Setup{context.engineSocket}));
     features.push_back(cloudconfig::startMethods(context));
     features.push_back(startWorkloads(context, core));
     features.push_back(startUpdates(context, core));

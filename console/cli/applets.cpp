@@ -24,9 +24,9 @@ const QList<Applet> &applets()
             fleetApplet(), runApplet(), replApplet(), scriptHostApplet()} +
         QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
         systemctlWebApplets() + systemctlNodeApplets() +
-        QList<Applet>{systemctlSetApplet(), systemdRunApplet(), topApplet()} + locksmithApplets() +
-        containerApplets() + imageApplets() + networkApplets() + kubeconfigApplets() +
-        podApplets() + releaseApplets() + rolloutApplets() + updateApplets() +
+        QList<Applet>{systemctlSetApplet(), systemdRunApplet(), nodeShellApplet(), topApplet()} +
+        locksmithApplets() + containerApplets() + imageApplets() + networkApplets() +
+        kubeconfigApplets() + podApplets() + releaseApplets() + rolloutApplets() + updateApplets() +
         cloudConfigApplets() + QList<Applet>{logsApplet()} + helpApplets() + completionApplets());
     return all;
 }

@@ -37,6 +37,7 @@ Applet systemctlCatApplet();
 Applet systemctlEditApplet();
 Applet systemctlSetApplet();
 Applet systemdRunApplet();
+Applet nodeShellApplet();
 Applet topApplet();
 Applet storeGetApplet();
 Applet storeSetApplet();

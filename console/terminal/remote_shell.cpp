@@ -3,18 +3,16 @@
 
 namespace qd::terminal {
 
-RemoteShell::RemoteShell(ssh::Target target, QString name, QObject *parent)
-    : TerminalSession(parent)
+RemoteShell::RemoteShell(ssh::Target target, QString name)
+    : ShellTab(std::move(name))
     , m_target(std::move(target))
-    , m_name(std::move(name))
 {
-    connect(this, &RemoteShell::changed, this, [this] { setLive(m_phase == Open); });
     connect(this, &RemoteShell::input, this, [this](const QByteArray &bytes) {
         if (m_channel)
             m_channel->write(bytes);
     });
     connect(this, &RemoteShell::resized, this, [this] {
-        if (m_channel && m_phase == Open)
+        if (m_channel && phase() == Open)
             m_channel->resize({columns(), rows()});
     });
 }
@@ -26,17 +24,11 @@ QString RemoteShell::place() const
     return m_target.user + u'@' + ssh::hostText(m_target.host, m_target.port);
 }
 
-QString RemoteShell::title() const
-{
-    return screen().title().isEmpty() ? m_name : screen().title();
-}
-
 void RemoteShell::open()
 {
     m_channel.reset();
     m_connection = std::make_unique<ssh::Connection>(m_target);
-    m_trouble.clear();
-    m_phase = Connecting;
+    setPhase(Connecting);
     using ssh::Connection;
     connect(m_connection.get(), &Connection::ready, this, &RemoteShell::begin);
     connect(m_connection.get(), &Connection::ended, this, [this](const Error &error) {
@@ -44,30 +36,26 @@ void RemoteShell::open()
     });
     connect(m_connection.get(), &Connection::hostKeyShown, this, [this](const ssh::HostKey &key) {
         m_key = key;
-        if (key.standing == ssh::HostKey::Standing::New)
-            m_phase = Asking;
-        Q_EMIT changed();
+        setPhase(key.standing == ssh::HostKey::Standing::New ? Asking : phase(), trouble());
     });
     // A program that was cut off has given nothing back.
     resetModes();
     m_connection->open();
-    Q_EMIT changed();
 }
 
 void RemoteShell::trust()
 {
-    if (m_phase != Asking)
+    if (phase() != Asking)
         return;
-    m_phase = Connecting;
     // Where it cannot be written down, the question comes again next time.
+    setPhase(Connecting);
     (void)m_connection->trust();
-    Q_EMIT changed();
 }
 
 void RemoteShell::refuse()
 {
-    if (m_phase == Asking)
-        end(QStringLiteral("You have not trusted the key of %1.").arg(m_key.host));
+    if (phase() == Asking)
+        end(tr("The host key of %1 was not trusted.").arg(m_key.host));
 }
 
 void RemoteShell::begin()
@@ -75,44 +63,21 @@ void RemoteShell::begin()
     const Size size = screen().size();
     m_channel =
         m_connection->run({}, {QStringLiteral("xterm-256color"), {size.columns, size.rows}, false});
-    connect(m_channel.get(), &ssh::Channel::received, this, &RemoteShell::take);
+    connect(m_channel.get(), &ssh::Channel::received, this, &RemoteShell::showOutput);
     connect(m_channel.get(), &ssh::Channel::ended, this, [this](int status, const Error &trouble) {
-        if (!trouble.code.isEmpty())
-            end(sentenceOf(trouble));
-        else if (status != 0)
-            end(QStringLiteral("The shell has ended with status %1.").arg(status));
-        else
-            end(QStringLiteral("The shell has ended."));
+        end(trouble.code.isEmpty() ? exitMessage(status) : sentenceOf(trouble));
     });
-    m_phase = Open;
-    Q_EMIT changed();
-}
-
-void RemoteShell::take(const QByteArray &bytes)
-{
-    const QString before = screen().title();
-    write(bytes);
-    if (screen().title() != before)
-        Q_EMIT changed();
-}
-
-void RemoteShell::replay(const QByteArray &bytes)
-{
-    m_phase = Open;
-    Q_EMIT changed();
-    take(bytes);
+    setPhase(Open);
 }
 
 void RemoteShell::end(const QString &why)
 {
-    if (m_phase == Ended)
+    if (phase() == Ended)
         return; // the connection ends with its last shell
-    m_phase = Ended;
-    m_trouble = why;
-    Q_EMIT changed();
+    setPhase(Ended, why);
     // Later: this may be a call of theirs.
     const auto letGo = [this] {
-        if (m_phase != Ended)
+        if (phase() != Ended)
             return;
         m_channel.reset();
         m_connection.reset();
@@ -127,9 +92,8 @@ QString RemoteShell::sentenceOf(const Error &error) const
     const bool hasKeys = !m_target.keyFile.isEmpty() || qEnvironmentVariableIsSet("SSH_AUTH_SOCK");
     if (error.code != code::denied)
         return error.text();
-    return hasKeys ? QStringLiteral("%1 accepts none of your keys.").arg(place())
-                   : QStringLiteral("You have no key to show: there is no ssh-agent, and no key "
-                                    "file is named.");
+    return hasKeys ? tr("Authentication failed: %1 rejected all of your keys.").arg(place())
+                   : tr("No SSH key is available. Start ssh-agent or choose a key file.");
 }
 
 } // namespace qd::terminal

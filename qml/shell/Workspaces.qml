@@ -172,5 +172,6 @@ WorkspaceStack {
         glyph: "terminal"
         shortcut: "Ctrl+9"
         letter: "t"
+        kinds: ["shell"]
     }
 }

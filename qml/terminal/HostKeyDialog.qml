@@ -9,7 +9,7 @@ UiDialog {
 
     required property RemoteShell shell
 
-    title: "Is this the right machine?"
+    title: qsTr("Unknown SSH host key")
     width: 560
     onOpened: cancelButton.forceActiveFocus(Qt.TabFocusReason)
     onClosed: {
@@ -28,10 +28,9 @@ UiDialog {
         }
         UiText {
             width: parent.width
-            text: (dialog.shell ? dialog.shell.place : "") + " shows a key that this console has "
-                  + "not seen before. Somebody else could stand in its place: compare the "
-                  + "fingerprint with the one that the machine itself tells (ssh-keygen -l -f, "
-                  + "with its file in /etc/ssh)."
+            text: qsTr("The identity of %1 cannot be verified. Before you connect, compare "
+                       + "this fingerprint with the output of ssh-keygen -l -f for the host's "
+                       + "key in /etc/ssh.").arg(dialog.shell?.place ?? "")
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3
@@ -52,16 +51,16 @@ UiDialog {
                 labelWidth: 80
                 fields: [
                     {
-                        "label": "Key",
+                        "label": qsTr("Key type"),
                         "value": dialog.shell ? dialog.shell.keyKind : ""
                     },
                     {
-                        "label": "Fingerprint",
+                        "label": qsTr("Fingerprint"),
                         "value": dialog.shell ? dialog.shell.fingerprint : "",
                         "mono": true
                     },
                     {
-                        "label": "As MD5",
+                        "label": qsTr("MD5"),
                         "value": dialog.shell ? dialog.shell.oldFingerprint : "",
                         "mono": true
                     }
@@ -75,13 +74,13 @@ UiDialog {
             UiButton {
                 id: cancelButton
 
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: dialog.close()
             }
             UiButton {
                 objectName: "trustKey"
                 primary: true
-                text: "It is: connect"
+                text: qsTr("Trust and connect")
                 onClicked: dialog.shell.trust()
             }
         }

@@ -8,14 +8,14 @@ import Quarterdeck.Terminal
 Rectangle {
     id: foot
 
-    required property RemoteShell shell
-    readonly property int phase: foot.shell ? foot.shell.phase : RemoteShell.Open
-    readonly property bool ended: foot.phase === RemoteShell.Ended
+    required property ShellTab shell
+    readonly property int phase: foot.shell ? foot.shell.phase : ShellTab.Open
+    readonly property bool ended: foot.phase === ShellTab.Ended
 
     signal againWanted
     signal otherWanted
 
-    height: foot.phase === RemoteShell.Open ? 0 : words.height + Theme.sm * 2
+    height: foot.phase === ShellTab.Open ? 0 : words.height + Theme.sm * 2
     visible: height > 0
     color: Theme.surface
 
@@ -37,7 +37,7 @@ Rectangle {
         text: {
             if (!foot.shell)
                 return "";
-            return foot.ended ? foot.shell.trouble : "Connecting to " + foot.shell.place + " …";
+            return foot.ended ? foot.shell.trouble : qsTr("Connecting to %1…").arg(foot.shell.place);
         }
     }
     Row {
@@ -50,14 +50,13 @@ Rectangle {
         visible: foot.ended
 
         UiButton {
-            text: "In another way"
-            hint: "As another user, with another key, at another port"
+            text: qsTr("Connection options")
             onClicked: foot.otherWanted()
         }
         UiButton {
             objectName: "shellAgain"
             primary: true
-            text: "Connect again"
+            text: qsTr("Reconnect")
             onClicked: foot.againWanted()
         }
     }

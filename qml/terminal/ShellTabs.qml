@@ -9,23 +9,25 @@ import Quarterdeck.Terminal
 ListView {
     id: tabs
 
+    required property ShellList shells
+
     implicitHeight: 36
     height: visible ? implicitHeight : 0
     orientation: ListView.Horizontal
     clip: true
     boundsBehavior: Flickable.StopAtBounds
-    model: Shells.tabs.length
-    currentIndex: Shells.currentTab
+    model: tabs.shells.tabs.length
+    currentIndex: tabs.shells.currentTab
     highlightMoveDuration: 0
     Accessible.role: Accessible.PageTabList
-    Accessible.name: "Shells"
+    Accessible.name: qsTr("Shells")
 
     delegate: AbstractButton {
         id: tab
 
         required property int index
-        readonly property var shell: Shells.tabs[tab.index] ?? ({})
-        readonly property bool current: tab.index === Shells.currentTab
+        readonly property var shell: tabs.shells.tabs[tab.index] ?? ({})
+        readonly property bool current: tab.index === tabs.shells.currentTab
 
         width: Math.min(260, Math.max(120, words.implicitWidth + 66))
         height: tabs.height
@@ -35,7 +37,7 @@ ListView {
         Accessible.role: Accessible.PageTab
         Accessible.name: tab.text + ", " + tab.shell.place
         Accessible.selected: tab.current
-        onClicked: Shells.currentTab = tab.index
+        onClicked: tabs.shells.currentTab = tab.index
 
         contentItem: Item {
             StateMark {
@@ -62,8 +64,8 @@ ListView {
                 focusPolicy: Qt.NoFocus
                 ghost: true
                 glyph: "close"
-                hint: "Close this shell (Ctrl+Shift+W)"
-                onClicked: Shells.close(tab.index)
+                hint: qsTr("Close shell (Ctrl+Shift+W)")
+                onClicked: tabs.shells.close(tab.index)
             }
         }
         background: Rectangle {

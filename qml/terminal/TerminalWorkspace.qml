@@ -4,60 +4,82 @@ import Quarterdeck
 import Quarterdeck.Models
 import Quarterdeck.Terminal
 
-// Shells on machines, by SSH: a tab each.
+// Shells on nodes and inside units, one per tab.
 Workspace {
     id: workspace
 
-    readonly property RemoteShell shell: Shells.current
-    readonly property bool connected: workspace.session.link !== ConsoleSession.Offline
-    readonly property bool asks: workspace.shell !== null
-                                 && workspace.shell.phase === RemoteShell.Asking
+    readonly property ShellTab shell: shellList.current
+    readonly property bool asks: workspace.shell?.phase === ShellTab.Asking
+    readonly property bool locked: workspace.session.readOnly === true
 
     function step(by: int): void {
-        const count = Shells.tabs.length;
-        Shells.currentTab = (Shells.currentTab + by + count) % Math.max(1, count);
+        const count = shellList.tabs.length;
+        shellList.currentTab = (shellList.currentTab + by + count) % Math.max(1, count);
     }
-    function act(key: int): bool {
-        const acts = ({
-                [Qt.Key_N]: wayDialog.begin,
-                [Qt.Key_W]: () => Shells.close(Shells.currentTab),
-                [Qt.Key_Left]: () => workspace.step(-1),
-                [Qt.Key_Right]: () => workspace.step(1)
-            });
-        if (key in acts)
-            acts[key]();
-        return key in acts;
+    // Only admins may use the control connection, so other roles get SSH to the unit's node.
+    function reveal(kind: string, unit: string, node: string): void {
+        if (workspace.locked)
+            workspace.session.failed(qsTr("Cannot open a shell"), qsTr("Read-only mode is on."));
+        else if (workspace.session.mayAdminister)
+            shellList.openOnNode(node, unit);
+        else
+            shellList.openSsh(node);
     }
 
-    title: "Terminal"
+    title: qsTr("Terminal")
     keyHelp: [
         {
-            "keys": "Ctrl Shift N, W",
-            "what": "A shell on another machine, close this one"
-        },
-        {
-            "keys": "Ctrl Shift ← →",
-            "what": "To the next shell"
-        },
-        {
             "keys": "Ctrl Shift C, V",
-            "what": "Copy what is selected, paste"
+            "what": qsTr("Copy the selection, paste")
         },
         {
             "keys": "Shift PgUp, PgDn",
-            "what": "Through what has gone by"
+            "what": qsTr("Scroll the history")
         }
     ]
-    onConnectedChanged: {
-        if (!workspace.connected)
-            Shells.closeAll();
+    commands: [
+        Command {
+            id: newShell
+
+            text: qsTr("New shell")
+            glyph: "plus"
+            shortcut: "Ctrl+Shift+N"
+            enabled: !workspace.locked
+            onTriggered: newShellDialog.begin()
+        },
+        Command {
+            text: qsTr("Close shell")
+            glyph: "close"
+            shortcut: "Ctrl+Shift+W"
+            enabled: workspace.shell !== null
+            onTriggered: shellList.close(shellList.currentTab)
+        },
+        Command {
+            text: qsTr("Previous shell")
+            shortcut: "Ctrl+Shift+Left"
+            enabled: shellList.tabs.length > 1
+            onTriggered: workspace.step(-1)
+        },
+        Command {
+            text: qsTr("Next shell")
+            shortcut: "Ctrl+Shift+Right"
+            enabled: shellList.tabs.length > 1
+            onTriggered: workspace.step(1)
+        }
+    ]
+    onLockedChanged: {
+        if (workspace.locked)
+            shellList.closeAll();
     }
     onAsksChanged: workspace.asks ? keyDialog.open() : keyDialog.close()
-    Keys.onPressed: event => {
-        const ours = event.modifiers === (Qt.ControlModifier | Qt.ShiftModifier);
-        event.accepted = ours && workspace.act(event.key);
-    }
 
+    ShellList {
+        id: shellList
+
+        session: workspace.session
+        ssh: Shells
+        onOpened: view.forceActiveFocus()
+    }
     WorkspaceBar {
         id: bar
 
@@ -69,9 +91,10 @@ Workspace {
             objectName: "newShell"
             anchors.verticalCenter: parent.verticalCenter
             glyph: "plus"
-            text: "New shell"
-            hint: "On a machine of the cluster, or any other (Ctrl+Shift+N)"
-            onClicked: wayDialog.begin()
+            text: newShell.text
+            enabled: newShell.enabled
+            hint: qsTr("Open a shell on a node (Ctrl+Shift+N)")
+            onClicked: newShellDialog.begin()
         }
     }
     ShellTabs {
@@ -79,7 +102,8 @@ Workspace {
 
         anchors.top: bar.bottom
         width: parent.width
-        visible: Shells.tabs.length > 0
+        shells: shellList
+        visible: shellList.tabs.length > 0
     }
     Rectangle {
         anchors.top: tabs.bottom
@@ -133,7 +157,7 @@ Workspace {
                 workspace.shell.open();
                 view.forceActiveFocus();
             }
-            onOtherWanted: wayDialog.begin()
+            onOtherWanted: newShellDialog.begin()
         }
     }
     StateView {
@@ -141,28 +165,22 @@ Workspace {
         anchors.bottom: parent.bottom
         width: parent.width
         visible: workspace.shell === null
-        glyph: "command"
+        glyph: "terminal"
         showsClusterState: false
-        title: "No shell is open"
-        text: "Open one on a machine here, or beside the details of a node or a unit."
-        actionText: "New shell"
-        onAction: wayDialog.begin()
+        title: qsTr("No open shells")
+        text: qsTr("Open a shell here, or from the details of a node or unit.")
+        actionText: newShell.enabled ? newShell.text : ""
+        onAction: newShellDialog.begin()
     }
-    Connections {
-        target: Shells
-
-        function onOpened(): void {
-            view.forceActiveFocus();
-        }
-    }
-    WayDialog {
-        id: wayDialog
+    NewShellDialog {
+        id: newShellDialog
 
         session: workspace.session
+        shells: shellList
     }
     HostKeyDialog {
         id: keyDialog
 
-        shell: workspace.shell
+        shell: workspace.shell as RemoteShell
     }
 }

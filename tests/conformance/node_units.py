@@ -5,6 +5,7 @@ import hashlib
 import json
 import os
 import pty
+import re
 import struct
 import subprocess
 import termios
@@ -262,6 +263,54 @@ class NodeUnits(QdctlCase):
                     os.write(person, b"somebody\r")
         os.close(person)
         return run.returncode, screen.decode()
+
+    def shell(self, *options):
+        """Starts `qdctl node shell` on a terminal of 31 by 101; gives the process, `expect` and the terminal."""
+        terminal, line = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        fcntl.ioctl(line, termios.TIOCSWINSZ, struct.pack("HHHH", 31, 101, 0, 0))
+        process = subprocess.Popen(
+            [program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), "node", "shell",
+             self.other, *options], stdin=line, stdout=line, stderr=line, start_new_session=True)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        os.close(line)
+        screen = bytearray()
+
+        def expect(pattern):
+            while not re.search(pattern, screen):
+                try:
+                    screen.extend(os.read(terminal, 4096))
+                except OSError:
+                    self.fail(f"no {pattern} in {screen}")
+        return process, expect, terminal
+
+    @proves()
+    def test_5a_an_admin_gets_a_shell_on_a_node_and_inside_a_unit(self):
+        def shells():
+            return re.findall(r"shell-\w+\.service", self.systemctl(DONE, "list-units", "--all").stdout)
+
+        process, expect, terminal = self.shell()
+        expect(rb"[#$] $")
+        os.write(terminal, b"stty size; exit 7\r")
+        expect(rb"31 101\r")
+        self.assertEqual(process.wait(), 7)
+
+        self.expect(DONE, "systemd-run", "--node", self.other, "--unit", "private", "--uid", "nobody", "-p",
+                    "PrivateTmp=yes", "-p", "Type=exec", "sh", "-c", "echo its-own >/tmp/mark; exec sleep 1000")
+        process, expect, terminal = self.shell("--unit", "private.service")
+        expect(rb"[#$] $")
+        os.write(terminal, b"until test -s /tmp/mark; do sleep 0.1; done; echo $(id -un) $(cat /tmp/mark)\r")
+        expect(rb"nobody its-own\r")
+        self.assertTrue(shells())
+        process.kill()
+        wait_for(lambda: not shells(), 15, "the shell to end with its connection")
+        self.systemctl(DONE, "stop", "private")
+
+        process, expect, _ = self.shell("--unit", "private.service")
+        expect(rb"not running on this node")
+        self.assertEqual(process.wait(), FAILED)
+        wait_for(lambda: "node.shell" in self.expect(DONE, "audit").stdout, 15, "the audit record")
 
     @proves()
     def test_5b_a_command_runs_there_as_a_unit_of_its_own(self):

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/terminal/shell_list.h"
 #include "desk.h"
 #include "ssh_server.h"
 
 #include <QClipboard>
 
 using namespace qd;
-using qd::terminal::RemoteShell;
+using qd::terminal::ShellTab;
 using qd::test::Desk;
 using qd::test::SshServer;
 
@@ -17,18 +18,24 @@ const QString kNode = QStringLiteral("127.0.0.11"); // the first one of the inve
 /// A window whose first node has an SSH server.
 struct SshDesk : Desk {
     explicit SshDesk(const SshServer &server) { stage.shells().setProperty("port", server.port); }
-    RemoteShell *shell() { return stage.shells().current(); }
-    bool is(RemoteShell::Phase phase)
+    terminal::ShellList &tabs()
+    {
+        if (!isShown("terminal"))
+            stage.go(QStringLiteral("terminal"));
+        return *item("terminal")->findChild<terminal::ShellList *>();
+    }
+    ShellTab *shell() { return tabs().current(); }
+    bool is(ShellTab::Phase phase)
     {
         return QTest::qWaitFor(
             [&] { return shell() != nullptr && shell()->phase() == phase; }, kPatienceMs);
     }
-    /// By the button beside the first node's details.
     bool opensShell()
     {
-        session().nodes()->setCurrentKey(session().nodes()->keyAt(0));
-        press(Qt::Key_1, Qt::ControlModifier);
-        click("nodeShell");
+        stage.go(QStringLiteral("terminal"));
+        press(Qt::Key_N, Qt::ControlModifier | Qt::ShiftModifier);
+        QMetaObject::invokeMethod(item("shellTransport"), "chosen", Q_ARG(QString, "ssh"));
+        click("openShell");
         return shell() != nullptr;
     }
     bool shows(const QString &text)
@@ -63,27 +70,49 @@ private Q_SLOTS:
     void init() { qputenv("FLEETCTL_KNOWN_HOSTS_FILE", m_server->path("known").toUtf8()); }
     void cleanupTestCase() { m_server.reset(); }
 
+    void anAdminsShellUsesTheControlConnection()
+    {
+        SshDesk desk(*m_server);
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("shell", "hello.service", "node-2");
+        QVERIFY(desk.is(ShellTab::Open));
+        QVERIFY(desk.shows("root@harbour:/#"));
+        QCOMPARE(desk.shell()->place(), "hello.service on node-2");
+        QCOMPARE(desk.client().lastRequest("node.shell")[u"unit"_qs].toString(), "hello.service");
+        demo::CannedStream *stream = desk.client().stream("node.shell");
+        QTRY_VERIFY(desk.item("terminalView")->hasActiveFocus());
+        desk.type("g");
+        QTRY_VERIFY(stream->written.contains(QByteArray("\0\0\0\1g", 5)));
+        Q_EMIT stream->received("{\"result\":\"signal\",\"status\":9}\n");
+        Q_EMIT stream->ended({});
+        QTRY_COMPARE(desk.textOf("shellTrouble"), "The shell exited with status 137.");
+        desk.click("shellAgain");
+        QVERIFY(desk.is(ShellTab::Open));
+        desk.press(Qt::Key_W, Qt::ControlModifier | Qt::ShiftModifier);
+        QTRY_COMPARE(desk.client().stream("node.shell"), nullptr);
+    }
+
     void aNewKeyIsAskedAboutOnce()
     {
         qputenv("FLEETCTL_KNOWN_HOSTS_FILE", m_server->path("none-yet").toUtf8());
         SshDesk desk(*m_server);
         QVERIFY(desk.connected());
         QVERIFY(desk.opensShell());
-        QVERIFY(desk.is(RemoteShell::Asking));
+        QVERIFY(desk.is(ShellTab::Asking));
         const QString told = SshServer::run({"ssh-keygen", "-l", "-f", m_server->path("host.pub")})
                                  .section(u' ', 1, 1);
         QVERIFY(told.startsWith(QStringLiteral("SHA256:")));
         QVERIFY(desk.shows(told));
         desk.press(Qt::Key_Escape);
-        QVERIFY(desk.is(RemoteShell::Ended));
-        QVERIFY(desk.textOf("shellTrouble").startsWith(QStringLiteral("You have not trusted")));
+        QVERIFY(desk.is(ShellTab::Ended));
+        QVERIFY(desk.textOf("shellTrouble").endsWith(QStringLiteral("was not trusted.")));
         desk.click("shellAgain");
-        QVERIFY(desk.is(RemoteShell::Asking));
+        QVERIFY(desk.is(ShellTab::Asking));
         desk.click("trustKey");
-        QVERIFY(desk.is(RemoteShell::Open));
+        QVERIFY(desk.is(ShellTab::Open));
         QVERIFY(desk.opensShell()); // a second one, which knows the key
-        QVERIFY(desk.is(RemoteShell::Open));
-        QCOMPARE(desk.stage.shells().tabs().size(), 2);
+        QVERIFY(desk.is(ShellTab::Open));
+        QCOMPARE(desk.tabs().tabs().size(), 2);
     }
 
     void whatIsTypedRunsThere()
@@ -91,7 +120,7 @@ private Q_SLOTS:
         SshDesk desk(*m_server);
         QVERIFY(desk.connected());
         QVERIFY(desk.opensShell());
-        QVERIFY(desk.is(RemoteShell::Open));
+        QVERIFY(desk.is(ShellTab::Open));
         QTRY_VERIFY(desk.item("terminalView")->hasActiveFocus());
         desk.type(QStringLiteral(
             "echo \"/? $((6*7)) k\"; stty size\n")); // "/" and "?" are keys elsewhere
@@ -106,16 +135,15 @@ private Q_SLOTS:
         desk.type(QStringLiteral("stty size\n"));
         QVERIFY(desk.shows(QStringLiteral("%1 %2").arg(smaller.rows).arg(smaller.columns)));
         desk.type(QStringLiteral("exit 3\n"));
-        QVERIFY(desk.is(RemoteShell::Ended));
-        QCOMPARE(desk.textOf("shellTrouble"), QStringLiteral("The shell has ended with status 3."));
+        QVERIFY(desk.is(ShellTab::Ended));
+        QCOMPARE(desk.textOf("shellTrouble"), QStringLiteral("The shell exited with status 3."));
     }
 
     void textIsSelectedCopiedAndPasted()
     {
         SshDesk desk(*m_server);
         QVERIFY(desk.connected());
-        terminal::Shells &shells = desk.stage.shells();
-        RemoteShell *shell = shells.add(kNode, QStringLiteral("node-1"));
+        ShellTab *shell = desk.tabs().addSsh(kNode, QStringLiteral("node-1"));
         desk.press(Qt::Key_9, Qt::ControlModifier);
         QQuickItem *view = desk.item("terminalView");
         QVERIFY(view != nullptr);
@@ -142,8 +170,8 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         desk.stage.shells().setProperty("keyFile", m_server->path("stranger"));
         QVERIFY(desk.opensShell());
-        QVERIFY(desk.is(RemoteShell::Ended));
-        QVERIFY(desk.textOf("shellTrouble").endsWith(QStringLiteral("accepts none of your keys.")));
+        QVERIFY(desk.is(ShellTab::Ended));
+        QVERIFY(desk.textOf("shellTrouble").endsWith(QStringLiteral("rejected all of your keys.")));
     }
 
     void aChangedKeyIsNotConnectedTo()
@@ -155,7 +183,7 @@ private Q_SLOTS:
         SshDesk desk(*m_server);
         QVERIFY(desk.connected());
         QVERIFY(desk.opensShell());
-        QVERIFY(desk.is(RemoteShell::Ended));
+        QVERIFY(desk.is(ShellTab::Ended));
         QVERIFY(desk.textOf("shellTrouble").contains(QStringLiteral("DOING SOMETHING NASTY")));
     }
 };

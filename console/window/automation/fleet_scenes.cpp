@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The views of what runs across the machines: fleet's units, registered services, shells.
+#include "console/terminal/shell_list.h"
 #include "console/window/automation/scene_parts.h"
 
 namespace qd::window {
@@ -206,12 +207,11 @@ Scene shell(const char *name, const char *kind, const QByteArray &bytes, const Q
     return {
         QString::fromLatin1(name), QString::fromLatin1(kind),
         [bytes](Stage &stage, demo::DemoConnector &) {
-            terminal::Shells &shells = stage.shells();
-            shells.setProperty("user", QStringLiteral("core"));
-            shells.add(QStringLiteral("127.0.0.11"), QStringLiteral("node-1"))->replay("$ ");
-            terminal::RemoteShell *one =
-                shells.add(QStringLiteral("127.0.0.12"), QStringLiteral("node-2"));
+            stage.shells().setProperty("user", QStringLiteral("core"));
             stage.go(QStringLiteral("terminal"));
+            auto *const tabs = stage.item("terminal")->findChild<terminal::ShellList *>();
+            tabs->addSsh(QStringLiteral("127.0.0.11"), QStringLiteral("node-1"))->replay("$ ");
+            auto *const one = tabs->addSsh(QStringLiteral("127.0.0.12"), QStringLiteral("node-2"));
             // Once the view has said how large it is.
             QTimer::singleShot(200, one, [one, bytes] { one->replay(bytes); });
         },
@@ -231,7 +231,7 @@ QList<Scene> terminalScenes()
             {}),
         at("terminal-none", "normal", "terminal"),
         at("terminal-new", "normal", "terminal",
-           {QStringLiteral("click button New shell"), QStringLiteral("await User there")})};
+           {QStringLiteral("click button New shell"), QStringLiteral("await Cluster connection")})};
 }
 
 } // namespace qd::window
