@@ -96,7 +96,7 @@ int main(int argc, char **argv)
     if (verb.startsWith(QLatin1Char('-'))) // as etcd is called: flags alone
         return qd::node::runCommand(words);
     fprintf(
-        stderr, "quarterdeckd: unknown command \"%s\"; quarterdeckd --help lists them\n",
+        stderr, "quarterdeckd: unknown command \"%s\"; see quarterdeckd --help\n",
         qPrintable(verb));
     return 2;
 }

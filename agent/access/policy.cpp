@@ -77,7 +77,7 @@ Result<void> checkConsole(const State &state, const Peer &peer)
     if (record && record->revoked)
         return refusal(reason::revoked, peer, "was revoked. Pair again with a new token.");
     if (record && record->role != security::roleName(peer.identity.role))
-        return refusal(reason::wrongRole, peer, "names another role than the cluster recorded.");
+        return refusal(reason::wrongRole, peer, "has a different role than the cluster recorded.");
     const bool pinned = record && record->verified && record->certificates.contains(peer.digest);
     if (needsRecord(state, peer) && !pinned)
         return refusal(
@@ -160,7 +160,8 @@ Result<bool> checkFrames(const State &state, const Peer &node, quint64 sender, q
     if (!member)
         return leader == 0 || leader == sender;
     if (!member->machineId.isEmpty() && member->machineId != node.identity.nodeId)
-        return refusal(reason::notMember, node, "does not belong to the member that it sends as.");
+        return refusal(
+            reason::notMember, node, "does not belong to the member that it claims to be.");
     return true;
 }
 

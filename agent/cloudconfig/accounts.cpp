@@ -142,7 +142,7 @@ Result<void> authorizeKeys(const QString &user, const QString &setName, const QB
 {
     const passwd *const account = getpwnam(qUtf8Printable(user));
     if (account == nullptr)
-        return fail(code::notFound, QStringLiteral("there is no user \"%1\"").arg(user));
+        return fail(code::notFound, QStringLiteral("unknown user \"%1\"").arg(user));
     const Owner owner{account->pw_uid, account->pw_gid};
     const QString homePath = QFile::decodeName(account->pw_dir);
     const auto home = openDirectory({}, homePath, MissingDirectories::Fail);

@@ -87,8 +87,8 @@ Result<void> Run::keys(const Plan &plan, const QString &keySet)
         if (!m_root.isEmpty()) {
             m_say(QStringLiteral("Not authorizing SSH keys for '%1' because of -root").arg(name));
         } else if (!userExists(name)) {
-            m_say(QStringLiteral("warning: SSH keys are skipped: there is no user '%1'; add it to "
-                                 "\"users\"")
+            m_say(QStringLiteral(
+                      "warning: skipping SSH keys: user '%1' does not exist; add it to \"users\"")
                       .arg(name));
         } else if (const auto good = authorizeKeys(name, keySet, *it); !good) {
             outcome = fail(good.error().during(

@@ -47,7 +47,7 @@ Result<void> EngineBus::ensureConnected()
     if (const auto opened = client->open(); !opened)
         return fail(
             code::unreachable,
-            QStringLiteral("the unit engine does not answer: ") + opened.error().message);
+            QStringLiteral("the unit engine is not responding: ") + opened.error().message);
     if (!socket.isEmpty()) { // on the system bus, the client has already subscribed
         const QString method = QStringLiteral("Subscribe");
         if (const auto reply = client->manager(method, {}); !reply)
@@ -125,7 +125,7 @@ Result<QString> EngineBus::runJob(const QString &method, const QVariantList &arg
     if (result.error().code == code::unknownOutcome)
         return fail(
             code::unreachable,
-            QStringLiteral("the unit engine went away: ") + result.error().message);
+            QStringLiteral("lost the connection to the unit engine: ") + result.error().message);
     return callFailed(method, result.error());
 }
 

@@ -10,8 +10,7 @@ namespace {
 
 tl::unexpected<Error> missing(const char *what, const QString &name)
 {
-    return fail(
-        code::notFound, QStringLiteral("there is no %1 \"%2\"").arg(QLatin1String(what), name));
+    return fail(code::notFound, QStringLiteral("unknown %1 \"%2\"").arg(QLatin1String(what), name));
 }
 
 } // namespace

@@ -80,7 +80,7 @@ void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &o
             child(coreos, "fleet") != nullptr)
             warnAt(
                 out, *proxy,
-                QStringLiteral("a proxy runs no fleet units: only members are scheduled on"));
+                QStringLiteral("a proxy runs no fleet units: units are scheduled only to members"));
     }
 }
 

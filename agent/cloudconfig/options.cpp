@@ -18,7 +18,9 @@ struct Flag {
 Result<void> setSwitch(bool &target, const QString &value)
 {
     if (value != QLatin1String("true") && value != QLatin1String("false"))
-        return fail(code::badInput, QStringLiteral("\"%1\" is neither true nor false").arg(value));
+        return fail(
+            code::badInput,
+            QStringLiteral("invalid value \"%1\"; expected true or false").arg(value));
     target = value == QLatin1String("true");
     return {};
 }
@@ -86,7 +88,7 @@ const QMap<QString, Flag> &flags()
               bool good = false;
               o.patienceMs = qint64(v.toUInt(&good)) * 1000;
               return good ? Result<void>()
-                          : fail(code::badInput, QStringLiteral("\"%1\" is no number").arg(v));
+                          : fail(code::badInput, QStringLiteral("\"%1\" is not a number").arg(v));
           }}},
         {QStringLiteral("root"),
          {"DIR", "write files under this directory, for inspection",
@@ -107,7 +109,7 @@ Result<void> checkSource(const CloudinitOptions &options)
     if (options.help || options.version || modes == 1)
         return {};
     if (options.sources.contains(Source::Kind::File) && options.sources.contains(Source::Kind::Url))
-        return fail(code::badInput, QStringLiteral("-from-file and -from-url: say one of them"));
+        return fail(code::badInput, QStringLiteral("-from-file and -from-url cannot be combined"));
     if (modes > 1)
         return fail(code::badInput, QStringLiteral("Provide only one source or password flag"));
     return fail(
@@ -137,7 +139,8 @@ Result<CloudinitOptions> parseCloudinitOptions(const QStringList &words)
             return fail(
                 code::badInput, QStringLiteral("flag needs an argument: -%1").arg(token.name));
         if (token.kind != Kind::Option)
-            return fail(code::badInput, QStringLiteral("unexpected word \"%1\"").arg(token.text));
+            return fail(
+                code::badInput, QStringLiteral("unexpected argument \"%1\"").arg(token.text));
         if (const auto good = flags().value(token.name).apply(options, token.value); !good)
             return fail(good.error().during(QStringLiteral("-") + token.name));
     }

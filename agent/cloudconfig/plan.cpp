@@ -353,13 +353,13 @@ Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
     UnitChange unit;
     unit.name = QString::fromUtf8(text(source, "name"));
     if (unit.name.isEmpty()) {
-        m_plan.remarks.append(QStringLiteral("units[%1] has no name: it is skipped").arg(at));
+        m_plan.remarks.append(QStringLiteral("units[%1] has no name and is skipped").arg(at));
         return {};
     }
     if (unit.name.contains(u'/'))
         return fail(
             code::badInput,
-            QStringLiteral("units[%1]: \"%2\" is no name of a unit").arg(at).arg(unit.name));
+            QStringLiteral("units[%1]: invalid unit name \"%2\"").arg(at).arg(unit.name));
     const YamlNode *const content = source.find(QStringLiteral("content"));
     if (content != nullptr && content->kind == Kind::Scalar)
         unit.content = content->text;
@@ -374,7 +374,7 @@ Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
         const DropIn dropIn{QString::fromUtf8(text(*item, "name")), text(*item, "content")};
         if (dropIn.name.isEmpty() || dropIn.content.isEmpty() || dropIn.name.contains(u'/'))
             m_plan.remarks.append(
-                QStringLiteral("%1: drop_ins[%2] needs a name and a content: it is skipped")
+                QStringLiteral("%1: drop_ins[%2] lacks a name or content and is skipped")
                     .arg(unit.name)
                     .arg(i));
         else

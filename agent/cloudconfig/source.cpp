@@ -109,7 +109,7 @@ Result<Fetched> readConfigDrive(const QString &mountPoint)
 {
     const QString directory = mountPoint + QStringLiteral("/openstack/latest/");
     if (!QFileInfo(directory).isDir())
-        return fail(code::notFound, QStringLiteral("There is no directory %1").arg(directory));
+        return fail(code::notFound, QStringLiteral("Directory %1 does not exist").arg(directory));
     auto out =
         withoutMetadata(emptyIfMissing(readFileBytes(directory + "user_data", kMaxUserDataBytes)));
     const QString path = directory + QStringLiteral("meta_data.json");

@@ -132,7 +132,7 @@ Result<QByteArray> unpacked(const QByteArray &bytes, UnpackBudget *budget)
             return fail(sizeLimitError(limit.maxBytes).during(QStringLiteral("gzip")));
     }
     if (result != Z_STREAM_END)
-        return fail(code::corrupt, QStringLiteral("gzip: the data is damaged or not whole"));
+        return fail(code::corrupt, QStringLiteral("gzip: the data is corrupt or truncated"));
     return out;
 }
 

@@ -187,7 +187,7 @@ void noteAlias(const YamlNode &root, Walk &walk)
         if (!common && serviceSchema(QStringLiteral("etcd2")).find(key) != nullptr) {
             walk.add(
                 section->line, Finding::Kind::Info,
-                QStringLiteral("\"etcd\" has options of etcd2: it is taken for \"etcd2\""));
+                QStringLiteral("\"etcd\" contains etcd2 options; treating it as \"etcd2\""));
             return;
         }
     }

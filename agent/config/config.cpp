@@ -75,7 +75,7 @@ Result<void> machineId(QString &target, const QString &value)
     if (!form.match(value).hasMatch())
         return fail(
             code::badInput,
-            QStringLiteral("\"%1\" is not a machine id (32 hex digits)").arg(value));
+            QStringLiteral("\"%1\" is not a machine ID (32 hex digits)").arg(value));
     target = value;
     return {};
 }
@@ -86,7 +86,7 @@ Result<void> unitEngine(QString &target, const QString &value)
     if (!isOwn && value != QLatin1String("systemd") && !value.startsWith(QLatin1Char('/')))
         return fail(
             code::badInput,
-            QStringLiteral("\"%1\" is neither unitd nor systemd nor the path of a socket")
+            QStringLiteral("invalid value \"%1\"; expected unitd, systemd or a socket path")
                 .arg(value));
     target = isOwn ? QString() : value;
     return {};
@@ -203,7 +203,7 @@ Result<void> apply(Config &config, const QMap<QString, Given> &source)
             return fail(done.error().during(it->where));
         if (!setting.idle.isEmpty())
             config.etcd.warnings.append(
-                QStringLiteral("%1: %2 - it changes nothing here").arg(it->where, setting.idle));
+                QStringLiteral("%1 is ignored: %2").arg(it->where, setting.idle));
     }
     return {};
 }
@@ -229,7 +229,7 @@ Result<void> applyEtcdFile(
     leaveOut(flags, isEtcdsFlag);
     leaveOut(variables, isEtcdsVariable);
     if (!ignored.isEmpty())
-        config.etcd.warnings.append(QStringLiteral("%1 says all: %2 changes nothing")
+        config.etcd.warnings.append(QStringLiteral("%1 takes precedence; ignoring %2")
                                         .arg(path, ignored.join(QStringLiteral(", "))));
     return apply(config, *fromFile);
 }

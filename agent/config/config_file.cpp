@@ -33,7 +33,7 @@ Result<QString> asText(const toml::node &node, const QString &where)
         return pairs.join(QLatin1Char(','));
     }
     return fail(
-        code::badInput, where + QStringLiteral(": expected a text, a whole number or a table"));
+        code::badInput, where + QStringLiteral(": expected a string, an integer or a table"));
 }
 
 } // namespace

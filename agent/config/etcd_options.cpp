@@ -55,8 +55,8 @@ Result<void> oneOf(int &target, const QString &value, const QStringList &words)
 {
     const auto at = words.indexOf(value);
     if (at < 0)
-        return bad(
-            QStringLiteral("\"%1\" is none of %2").arg(value, words.join(QStringLiteral(", "))));
+        return bad(QStringLiteral("invalid value \"%1\"; expected one of %2")
+                       .arg(value, words.join(QStringLiteral(", "))));
     target = int(at);
     return {};
 }
@@ -75,7 +75,7 @@ Result<void> flag(bool &target, const QString &value)
         QStringLiteral("False"),
         QString()};
     if (!yes.contains(value) && !no.contains(value))
-        return bad(QStringLiteral("\"%1\" is neither true nor false").arg(value));
+        return bad(QStringLiteral("invalid value \"%1\"; expected true or false").arg(value));
     target = yes.contains(value);
     return {};
 }
@@ -99,7 +99,8 @@ Result<void> asGiven(QString &target, const QString &value)
 Result<void> logLevel(QString &target, const QString &value)
 {
     if (!logRules(value.toUtf8()))
-        return bad(QStringLiteral("\"%1\" is none of debug, info, warn, error").arg(value));
+        return bad(
+            QStringLiteral("invalid value \"%1\"; expected debug, info, warn or error").arg(value));
     target = value;
     return {};
 }
@@ -141,30 +142,31 @@ Result<void> origins(QStringList &target, const QString &value)
     return {};
 }
 
-constexpr const char *kNoV3 = "there is no v3 API";
+constexpr const char *kNoV3 = "the v3 API is not supported";
 
 /// etcd's flags that change nothing here, and why. Not among them, and so refused: what would make
 /// a member stricter, such as --client-crl-file.
 const QList<std::pair<const char *, const char *>> kIdle{
-    {"max-wals", "a segment of the log goes as soon as a snapshot holds it"},
-    {"max-snapshots", "the newest snapshot and the one before it are kept"},
-    {"log-package-levels", "--log-level is for all of them"},
+    {"max-wals", "log segments are deleted as soon as a snapshot covers them"},
+    {"max-snapshots", "the two newest snapshots are kept"},
+    {"log-package-levels", "--log-level applies to all packages"},
     {"enable-v2", "the v2 API is always on"},
     {"experimental-v3demo", kNoV3},
-    {"enable-pprof", "there is no profile to fetch: /debug/vars has figures"},
-    {"strict-reconfig-check", "a change that costs the majority is always refused"},
-    {"peer-cert-file", "members use the certificates of the cluster's own authority"},
-    {"peer-key-file", "members use the certificates of the cluster's own authority"},
-    {"peer-ca-file", "members use the certificates of the cluster's own authority"},
-    {"peer-trusted-ca-file", "members use the certificates of the cluster's own authority"},
-    {"peer-client-cert-auth", "members always show each other their certificates"},
-    {"peer-auto-tls", "members use the certificates of the cluster's own authority"},
-    {"logger", "there is one kind of log"},
+    {"enable-pprof", "profiling is not supported; see /debug/vars for statistics"},
+    {"strict-reconfig-check", "a change that would lose quorum is always rejected"},
+    {"peer-cert-file", "members use certificates issued by the cluster CA"},
+    {"peer-key-file", "members use certificates issued by the cluster CA"},
+    {"peer-ca-file", "members use certificates issued by the cluster CA"},
+    {"peer-trusted-ca-file", "members use certificates issued by the cluster CA"},
+    {"peer-client-cert-auth", "members always authenticate each other with certificates"},
+    {"peer-auto-tls", "members use certificates issued by the cluster CA"},
+    {"logger", "there is only one logger"},
     {"log-outputs", "the log goes to standard error"},
-    {"metrics", "/metrics has all figures"},
-    {"pre-vote", "who would campaign asks first, always"},
-    {"initial-election-tick-advance", "a member that starts waits for a leader as always"},
-    {"max-request-bytes", "a request has at most 2 MiB"},
+    {"metrics", "/metrics always reports all metrics"},
+    {"pre-vote", "pre-vote is always enabled"},
+    {"initial-election-tick-advance",
+     "a starting member always waits for the full election timeout"},
+    {"max-request-bytes", "the request size limit is always 2 MiB"},
     {"bcrypt-cost", "passwords are hashed with cost 10"},
     {"auth-token", kNoV3},
     {"auth-token-ttl", kNoV3},
@@ -185,7 +187,7 @@ const QList<std::pair<const char *, const char *>> kIdle{
     {"experimental-watch-progress-notify-interval", kNoV3},
     {"experimental-initial-corrupt-check", "members always compare their states"},
     {"experimental-corrupt-check-time", "members always compare their states"},
-    {"experimental-warning-apply-duration", "/metrics tells how long requests take"},
+    {"experimental-warning-apply-duration", "/metrics reports request durations"},
 };
 
 const QSet<QString> kIdleSwitches{
@@ -373,7 +375,7 @@ QList<Setting> oldRows()
 {
     const auto refuse = [](Config &, const QString &) {
         return Result<void>(bad(QStringLiteral(
-            "it went with etcd 0.4: say the members with --initial-cluster or --discovery")));
+            "removed after etcd 0.4; specify the members with --initial-cluster or --discovery")));
     };
     return {
         row("addr",
@@ -419,7 +421,7 @@ QList<Setting> otherRows()
         out.append(row(
             key, "etcd: removed after 0.4; ignored with a warning",
             [](Config &, const QString &) { return Result<void>(); }, true));
-        out.last().idle = QStringLiteral("it went with etcd 0.4");
+        out.last().idle = QStringLiteral("removed after etcd 0.4");
     }
     for (const auto &[key, why] : kIdle) {
         out.append(row(
@@ -457,8 +459,8 @@ Result<void> checkTls(EtcdOptions &etcd)
         return bad(QStringLiteral("KeyFile and CertFile must both be present[key: %1, cert: %2]")
                        .arg(tls.key, tls.certificate));
     if (tls.clientCertAuth && tls.trusted.isEmpty())
-        return bad(QStringLiteral("--client-cert-auth needs --trusted-ca-file: whose certificates "
-                                  "count"));
+        return bad(QStringLiteral(
+            "--client-cert-auth requires --trusted-ca-file to verify client certificates"));
     const bool has = !tls.certificate.isEmpty() || tls.isAutomatic;
     const auto secret =
         std::find_if(etcd.listenClient.begin(), etcd.listenClient.end(), [](const auto &each) {
@@ -471,12 +473,12 @@ Result<void> checkTls(EtcdOptions &etcd)
     const bool mayBeProxy = etcd.proxy != EtcdOptions::Proxy::Off || !etcd.discovery.isEmpty();
     const bool wanted = has || !tls.trusted.isEmpty();
     if (wanted && secret == etcd.listenClient.end() && !mayBeProxy)
-        return bad(QStringLiteral("there are flags for TLS, but no https:// URL in "
-                                  "--listen-client-urls: nothing would be encrypted"));
+        return bad(QStringLiteral("TLS flags are set, but --listen-client-urls has no https:// "
+                                  "URL, so nothing would be encrypted"));
     for (const Endpoint &endpoint : std::as_const(etcd.listenClient)) {
         if (wanted && !endpoint.isHttps())
             etcd.warnings.append(
-                QStringLiteral("%1 is plain HTTP: the flags for TLS do not concern it")
+                QStringLiteral("%1 is plain HTTP; the TLS flags do not apply to it")
                     .arg(endpoint.url()));
     }
     return {};
@@ -514,7 +516,7 @@ Result<void> findAddress(Config &config)
         }
     }
     return bad(QStringLiteral(
-        "--listen-peer-urls: no URL names an address of this machine: say it with --address"));
+        "--listen-peer-urls: no URL has an address of this node; specify one with --address"));
 }
 
 } // namespace
@@ -555,7 +557,7 @@ Result<QList<NamedPlace>> namedPlaces(const QString &text)
         out.append({word.left(equals).trimmed(), *place});
     }
     if (out.isEmpty())
-        return bad(QStringLiteral("the value names no member"));
+        return bad(QStringLiteral("the value lists no members"));
     return out;
 }
 

@@ -12,15 +12,15 @@ namespace {
 
 const QString kPrefix = QStringLiteral("FLEET_");
 
-constexpr const char *kOwnStore = "the agent is a member of the store itself";
-constexpr const char *kEngines = "--unit-engine says what runs units";
+constexpr const char *kOwnStore = "the agent is itself a member of the store";
+constexpr const char *kEngines = "--unit-engine selects the unit engine";
 constexpr const char *kUnsigned = "units are not signed";
 
 /// fleetd's keys that change nothing here, and why.
 const QMap<QString, const char *> &idleKeys()
 {
     static const QMap<QString, const char *> all{
-        {"verbosity", "QT_LOGGING_RULES says how much is logged"},
+        {"verbosity", "QT_LOGGING_RULES sets the log level"},
         {"etcd_servers", kOwnStore},
         {"etcd_request_timeout", kOwnStore},
         {"etcd_cafile", kOwnStore},
@@ -29,13 +29,13 @@ const QMap<QString, const char *> &idleKeys()
         {"etcd_username", kOwnStore},
         {"etcd_password", kOwnStore},
         {"etcd_key_prefix", "fleet's keys are below /_coreos.com/fleet"},
-        {"engine_reconcile_interval", "the engine sees each change as it comes"},
-        {"token_limit", "a page has 100 rows"},
+        {"engine_reconcile_interval", "the scheduler reacts to each change immediately"},
+        {"token_limit", "the page size is always 100 rows"},
         {"units_directory", kEngines},
         {"systemd_user", kEngines},
-        {"enable_grpc", "the agents have a protocol of their own"},
-        {"disable_engine", "any agent may lead the engine"},
-        {"disable_watches", "the agent goes by the store's events"},
+        {"enable_grpc", "the agents use their own protocol"},
+        {"disable_engine", "any agent may become the scheduler leader"},
+        {"disable_watches", "the agent watches the store for changes"},
         {"verify_units", kUnsigned},
         {"authorized_keys_file", kUnsigned}};
     return all;
@@ -89,9 +89,9 @@ QStringList fleetWarnings(const QMap<QString, Given> &given)
             continue;
         const char *const why = idleKeys().value(it.key().mid(kPrefix.size()).toLower());
         out.append(
-            why == nullptr ? it->where + QStringLiteral(": fleetd has no such setting")
-                           : QStringLiteral("%1: %2 - it changes nothing here")
-                                 .arg(it->where, QLatin1String(why)));
+            why == nullptr
+                ? it->where + QStringLiteral(": fleetd has no such setting")
+                : QStringLiteral("%1 is ignored: %2").arg(it->where, QLatin1String(why)));
     }
     return out;
 }

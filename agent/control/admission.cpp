@@ -30,7 +30,8 @@ Error unknownToken()
 {
     return {
         code::denied,
-        QStringLiteral("The token is unknown: it was used already, or it has expired."),
+        QStringLiteral(
+            "Unknown token: it has already been used or has expired. Create a new token."),
         {},
         nullptr};
 }
@@ -77,7 +78,7 @@ void Admission::addMethods(rpc::Methods &methods)
             if (!token)
                 return call.reply(fail(token.error()));
             qCInfo(lcControl).noquote()
-                << call.caller().text() << "made a join token for a" << call->kind << role;
+                << call.caller().text() << "created a join token for a" << call->kind << role;
             call.reply(
                 api::IssuedToken{*token, QDateTime::currentDateTimeUtc().addSecs(kTokenSeconds)});
         });
@@ -100,9 +101,8 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
     const bool console = kind == kConsole;
     if ((!console && kind != kNode) || (console && !security::roleFromName(role))) {
         done(fail(
-            code::badInput,
-            QStringLiteral("A token is for a node, or for a console with the role viewer, "
-                           "operator or admin.")));
+            code::badInput, QStringLiteral("Invalid token type; expected node, or console with the "
+                                           "role viewer, operator or admin.")));
         return;
     }
     if (const auto may = mayIssue(); !may)
@@ -123,7 +123,7 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
         if (event)
             done(token.text());
         else
-            done(fail(event.error().during(QStringLiteral("Cannot keep the token"))));
+            done(fail(event.error().during(QStringLiteral("Cannot store the token"))));
     });
 }
 

@@ -36,7 +36,7 @@ Result<FixtureSource> FixtureSource::parse(const QString &text)
     if (!text.startsWith(QLatin1String("units:")) || !ok || count < 0 || count > kMost)
         return fail(
             code::badInput,
-            QStringLiteral("A fixture reads units:<number>, at most %1; not \"%2\".")
+            QStringLiteral("Invalid fixture \"%2\"; expected units:<number>, at most %1.")
                 .arg(kMost)
                 .arg(text));
     return FixtureSource(count);
@@ -64,7 +64,7 @@ Unit FixtureSource::unit(int i) const
     const quint64 machine = random.below(1'000);
     out.machineName = QStringLiteral("node-%1").arg(machine);
     out.machineId = QStringLiteral("%1").arg(machine, 32, 16, QLatin1Char('0'));
-    out.reason = QStringLiteral("It is the machine with the fewest units.");
+    out.reason = QStringLiteral("This node has the fewest units.");
     out.mainPid = out.activeState == QLatin1String("active") ? int(random.below(4'000'000)) : 0;
     out.since = QDateTime::fromMSecsSinceEpoch(kThen + qint64(random.below(86'400'000)), Qt::UTC);
     return out;

@@ -68,7 +68,7 @@ void NodeLinks::withConnection(const QString &nodeId, Ready ready)
         return member.nodeId == nodeId;
     });
     if (it == members.end()) {
-        dialled(nodeId, fail(code::notFound, QStringLiteral("There is no node %1.").arg(nodeId)));
+        dialled(nodeId, fail(code::notFound, QStringLiteral("Unknown node %1.").arg(nodeId)));
         return;
     }
     rpc::Target target;
@@ -84,8 +84,8 @@ void NodeLinks::withConnection(const QString &nodeId, Ready ready)
             return fail(node.error());
         if (node->nodeId != nodeId)
             return fail(
-                code::denied,
-                QStringLiteral("The agent there is node %1, not %2.").arg(node->nodeId, nodeId));
+                code::denied, QStringLiteral("The agent at that address is node %1, not %2.")
+                                  .arg(node->nodeId, nodeId));
         return {};
     };
     rpc::dial(target, this, [this, nodeId](const Result<rpc::Dialled> &result) {
@@ -142,7 +142,7 @@ void NodeLinks::subscribe(
         if (!result && result.error().code == code::notFound) {
             answer(fail(
                 code::unsupported,
-                QStringLiteral("The agent of %1 is too old to tell.").arg(name)));
+                QStringLiteral("The agent on %1 is too old to support this request.").arg(name)));
         } else if (!result) {
             answer(fail(lostNode(result.error(), lostSentence(name))));
         } else {

@@ -35,7 +35,7 @@ std::optional<QString> keyOf(const Call &call)
     const QString key = canonicalKey(call->key);
     const bool own = key == QLatin1String("/_qd") || key.startsWith(QLatin1String("/_qd/"));
     if (own && call.caller().role < Role::Admin) {
-        const QString why = QStringLiteral("Keys under /_qd are for the role admin.");
+        const QString why = QStringLiteral("Keys under /_qd need the role admin.");
         qCWarning(lcControl).noquote() << "refused:" << call.caller().text() << why;
         call.reply(fail(code::denied, why));
         return std::nullopt;

@@ -77,12 +77,13 @@ Result<QList<Endpoint>> readPeerUrls(QByteArrayView json)
     const QJsonArray all = given.toArray();
     for (const QJsonValue &each : all) {
         if (!each.isString())
-            return fail(code::badInput, QStringLiteral("json: a peer URL is a string"));
+            return fail(code::badInput, QStringLiteral("json: a peer URL must be a string"));
         urls.append(each.toString());
         if (urls.size() > kMostUrls || urls.last().size() > kMostUrl)
             return fail(
                 code::badInput,
-                QStringLiteral("a member has at most %1 peer URLs, each of %2 characters")
+                QStringLiteral(
+                    "a member can have at most %1 peer URLs, each of at most %2 characters")
                     .arg(kMostUrls)
                     .arg(kMostUrl));
     }

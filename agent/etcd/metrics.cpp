@@ -262,7 +262,7 @@ QByteArray metricsText(
     writeProcess(text, process);
     text.counter(
         "quarterdeck_http_unread_closed_total",
-        "Connections closed because too much waited for clients that did not read.",
+        "Connections closed because too much output was buffered for slow clients.",
         double(api.unreadEnded));
     return text.out;
 }

@@ -131,7 +131,7 @@ Result<void> Service::start()
     auto listening =
         m_server.listen({m_setup.address, m_setup.port, m_setup.encrypted}, m_setup.tls);
     if (listening)
-        qCInfo(lcEtcd).noquote() << "etcd's API listens on"
+        qCInfo(lcEtcd).noquote() << "etcd API listening on"
                                  << m_setup.address.toString() + QLatin1Char(':') +
                                         QString::number(port());
     for (const http::Place &place : std::as_const(m_setup.further)) {
@@ -145,7 +145,8 @@ Result<void> Service::start()
     // Nobody needs the old port to live: one who has it already may keep it.
     if (listening && m_setup.oldPort != 0) {
         if (const auto old = m_server.listen(m_setup.address, m_setup.oldPort); !old)
-            qCWarning(lcEtcd).noquote() << "etcd's old port is left out:" << old.error().text();
+            qCWarning(lcEtcd).noquote()
+                << "not listening on the legacy etcd client port:" << old.error().text();
     }
     return listening;
 }

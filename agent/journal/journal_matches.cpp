@@ -136,8 +136,7 @@ Result<QByteArray> bootMeant(sd_journal *journal, const QString &wanted)
         at = at > 0 ? at - 1 : boots->size() - 1 + at;
     }
     if (at < 0 || at >= boots->size())
-        return fail(
-            code::notFound, QStringLiteral("The journal knows no such boot: %1.").arg(wanted));
+        return fail(code::notFound, QStringLiteral("No such boot in the journal: %1.").arg(wanted));
     return boots->at(at).id.toLatin1();
 }
 
@@ -214,27 +213,29 @@ Result<void> checkQuery(const JournalQuery &query)
     static const QRegularExpression boot(QStringLiteral("^([0-9a-f]{32})?([+-]?[0-9]{1,9})?$"));
     for (const QString &unit : query.units) {
         if (unit.isEmpty() || unit.contains(QChar::Null) || unit.size() > 256)
-            return fail(code::badInput, QStringLiteral("%1 is no name of a unit").arg(unit));
+            return fail(code::badInput, QStringLiteral("Invalid unit name %1").arg(unit));
     }
     for (const QString &one : query.matches) {
         if (!match.match(one).hasMatch())
             return fail(
                 code::badInput,
-                QStringLiteral("\"%1\" is no match: it goes FIELD=value.").arg(one));
+                QStringLiteral("Invalid match \"%1\"; expected FIELD=value.").arg(one));
     }
     if (!query.invocationId.isEmpty() && !isId(query.invocationId))
-        return fail(code::badInput, QStringLiteral("an invocation id has 32 hex digits"));
+        return fail(
+            code::badInput, QStringLiteral("Invalid invocation ID; expected 32 hex digits"));
     if (!boot.match(query.boot).hasMatch())
         return fail(
             code::badInput,
-            QStringLiteral("\"%1\" is no boot: it goes by id, or by number from the last one (0).")
+            QStringLiteral(
+                "Invalid boot \"%1\"; expected a boot ID or an offset from the last boot (0).")
                 .arg(query.boot));
     const QRegularExpression pattern(query.pattern);
     if (!pattern.isValid())
         return fail(
             Error{
                 code::badInput,
-                QStringLiteral("The pattern is not right: %1.").arg(pattern.errorString()),
+                QStringLiteral("Invalid pattern: %1.").arg(pattern.errorString()),
                 {},
                 nullptr}
                 .with(QStringLiteral("offset"), QString::number(pattern.patternErrorOffset())));

@@ -200,8 +200,8 @@ Result<void> requireAsSaid(const LocalCluster &cluster, const LocalOptions &opti
         return {};
     return fail(
         code::conflict,
-        QStringLiteral("%1 holds a cluster of %2 nodes from %3 already: leave out --nodes and "
-                       "--base, take another --dir, or begin anew with --fresh")
+        QStringLiteral("%1 already contains a cluster of %2 nodes starting at %3; omit --nodes and "
+                       "--base, choose another --dir, or recreate it with --fresh")
             .arg(cluster.dir)
             .arg(count)
             .arg(cluster.base));

@@ -131,7 +131,7 @@ Result<LocalCluster> LocalCluster::load(const QString &dir)
     if (!file.open(QIODevice::ReadOnly))
         return fail(
             code::notFound,
-            QStringLiteral("there is no local cluster in %1: ./qd run starts one").arg(dir));
+            QStringLiteral("no local cluster in %1; start one with ./qd run").arg(dir));
     const QJsonObject json = QJsonDocument::fromJson(file.readAll()).object();
     LocalCluster cluster;
     cluster.dir = dir;
@@ -217,10 +217,9 @@ Result<void> LocalCluster::ensureSwitch() const
         return supported;
     if (hasRunningNode())
         return fail(
-            code::conflict,
-            QStringLiteral("the switch of the cluster in %1 has ended; stop the cluster and start "
-                           "it again")
-                .arg(dir));
+            code::conflict, QStringLiteral("the network switch of the cluster in %1 has exited; "
+                                           "stop the cluster and start it again")
+                                .arg(dir));
     return startSwitch(dir);
 }
 
@@ -298,7 +297,7 @@ Result<NodeSpec> LocalCluster::node(int number) const
 {
     if (number < 1 || number > int(nodes.size()))
         return fail(
-            code::badInput, QStringLiteral("there is no node %1: the cluster has 1 to %2")
+            code::badInput, QStringLiteral("unknown node %1; the cluster has nodes 1 to %2")
                                 .arg(number)
                                 .arg(nodes.size()));
     return nodes.at(size_t(number - 1));
@@ -420,8 +419,8 @@ Result<void> LocalCluster::awaitHealthy(const NodeSpec &spec)
             return fail(
                 code::deadline, QStringLiteral("%1 %2%3").arg(
                                     spec.name,
-                                    dead ? QStringLiteral("ended while starting")
-                                         : QStringLiteral("is not healthy in time"),
+                                    dead ? QStringLiteral("exited during startup")
+                                         : QStringLiteral("did not become healthy in time"),
                                     tailOf(spec)));
         poll(nullptr, 0, 30);
     }
@@ -510,11 +509,11 @@ Result<void> LocalCluster::crash(int number)
         return fail(spec.error());
     const pid_t pid = firstProcess(spec->dir);
     if (pid == 0)
-        return fail(code::notFound, QStringLiteral("%1 is down already").arg(spec->name));
+        return fail(code::notFound, QStringLiteral("%1 is already down").arg(spec->name));
     const pid_t host = parentOf(pid);
     kill(pid, SIGKILL);
     if (!awaitGone(pid, kTeardownTimeoutMs))
-        return fail(code::deadline, QStringLiteral("%1 does not die").arg(spec->name));
+        return fail(code::deadline, QStringLiteral("%1 did not exit").arg(spec->name));
     awaitClearedUp(host);
     return {};
 }
@@ -525,7 +524,7 @@ Result<void> LocalCluster::startNode(int number)
     if (!spec)
         return fail(spec.error());
     if (isRunning(*spec))
-        return fail(code::conflict, QStringLiteral("%1 is up already").arg(spec->name));
+        return fail(code::conflict, QStringLiteral("%1 is already up").arg(spec->name));
     if (const auto free = requireFree(spec->address); !free)
         return free;
     if (const auto connected = ensureSwitch(); !connected)
@@ -550,10 +549,10 @@ Result<void> LocalCluster::restartAgent(int number)
     // Not the guard of leases: the same program, and older than an agent that was started again.
     const pid_t agent = childRunning(pid, {"quarterdeckd", "run"});
     if (agent == 0)
-        return fail(code::notFound, QStringLiteral("%1 has no agent just now").arg(spec->name));
+        return fail(code::notFound, QStringLiteral("%1 has no running agent").arg(spec->name));
     kill(agent, SIGKILL);
     if (!awaitGone(agent, 5000))
-        return fail(code::deadline, QStringLiteral("the agent of %1 does not die").arg(spec->name));
+        return fail(code::deadline, QStringLiteral("the agent of %1 did not exit").arg(spec->name));
     return {};
 }
 

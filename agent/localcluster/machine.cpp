@@ -127,7 +127,7 @@ Result<void> prepareFiles(const NodeSpec &spec)
           spec.dir + QStringLiteral("/etc/systemd/system"),
           spec.dir + QStringLiteral("/etc/coreos"), spec.dir + QStringLiteral("/oem")}) {
         if (!QDir().mkpath(folder))
-            return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder));
+            return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     }
     const auto named =
         writeTo(spec.dir + QStringLiteral("/etc/machine-id"), spec.machineId.toLatin1() + '\n');
@@ -439,7 +439,7 @@ Result<void> enterUserNamespace()
         return {};
     if (unshare(CLONE_NEWUSER) != 0)
         return fail(system(QStringLiteral(
-            "a local node needs root, or a kernel that lets users make user namespaces")));
+            "a local node needs root, or a kernel that allows unprivileged user namespaces")));
     auto done = writeTo(QStringLiteral("/proc/self/setgroups"), "deny");
     if (done)
         done =

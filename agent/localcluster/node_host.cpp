@@ -32,8 +32,7 @@ Result<NodeSpec> NodeSpec::load(const QString &dir)
     QFile file(dir + QStringLiteral("/node.json"));
     if (!file.open(QIODevice::ReadOnly))
         return fail(
-            code::notFound,
-            QStringLiteral("there is no node in %1: %2").arg(dir, file.errorString()));
+            code::notFound, QStringLiteral("no node found in %1: %2").arg(dir, file.errorString()));
     const QJsonObject json = QJsonDocument::fromJson(file.readAll()).object();
     NodeSpec spec;
     spec.dir = dir;
@@ -46,7 +45,7 @@ Result<NodeSpec> NodeSpec::load(const QString &dir)
     if (spec.name.isEmpty() || spec.address.isEmpty() || spec.machineId.size() != 32)
         return fail(
             code::badInput,
-            QStringLiteral("%1 lacks a name, an address or a machine id").arg(file.fileName()));
+            QStringLiteral("%1 lacks a name, an address or a machine ID").arg(file.fileName()));
     return spec;
 }
 
@@ -54,7 +53,7 @@ Result<void> NodeSpec::save() const
 {
     for (const QString &folder : {stateDir(), logDir(), dir + QStringLiteral("/etc")}) {
         if (!QDir().mkpath(folder))
-            return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder));
+            return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     }
     QSaveFile file(dir + QStringLiteral("/node.json"));
     QJsonObject json{
@@ -120,7 +119,7 @@ int complain(const QString &sentence)
 
 QString noNamespaces()
 {
-    return QStringLiteral("cannot make the node's namespaces: %1")
+    return QStringLiteral("cannot create the node's namespaces: %1")
         .arg(QString::fromLocal8Bit(strerror(errno)));
 }
 
@@ -332,7 +331,7 @@ int runWithOwnNetwork(const NodeSpec &spec, const NodeNetwork &network)
 int runNodeHost(const NodeSpec &spec)
 {
     if (firstProcess(spec.dir) != 0)
-        return complain(QStringLiteral("%1 is up already").arg(spec.name));
+        return complain(QStringLiteral("%1 is already up").arg(spec.name));
     if (spec.network)
         return runWithOwnNetwork(spec, *spec.network);
     if (const auto user = enterUserNamespace(); !user)

@@ -87,7 +87,7 @@ Result<void> requireFree(const QString &address)
         if (isFree(address, port))
             continue;
         return fail(
-            kTaken, QStringLiteral("%1:%2 is taken by %3")
+            kTaken, QStringLiteral("%1:%2 is in use by %3")
                         .arg(address)
                         .arg(port)
                         .arg(holderOf(listeningInode(address, port))));

@@ -99,7 +99,7 @@ Result<void> wake(const NodeSpec &spec)
     const QString state = powerState(spec);
     if (state != u"suspended" && state != u"hibernated")
         return fail(
-            code::conflict, QStringLiteral("%1 does not sleep: it is %2").arg(spec.name, state));
+            code::conflict, QStringLiteral("%1 is not suspended: it is %2").arg(spec.name, state));
     return write(spec.powerPipe(), "wake\n");
 }
 

@@ -113,7 +113,7 @@ Result<Finished> runToEnd(const QStringList &command, int timeoutMs)
     if (!complete)
         return fail(
             code::deadline,
-            QStringLiteral("%1 did not end within %2 ms").arg(command.value(0)).arg(timeoutMs));
+            QStringLiteral("%1 did not exit within %2 ms").arg(command.value(0)).arg(timeoutMs));
     finished.exitCode = exitCodeOf(status);
     return finished;
 }

@@ -29,9 +29,9 @@ Error noAuthority()
 {
     return {
         code::badInput,
-        QStringLiteral("members know each other by certificates of one authority: make it with "
-                       "`quarterdeckd authority DIR`, copy DIR to each machine and name it with "
-                       "--authority; or let this machine join with a token"),
+        QStringLiteral("members need a shared certificate authority (CA): create one with "
+                       "`quarterdeckd authority DIR`, copy DIR to each node and pass it with "
+                       "--authority; or join this node with a token"),
         {},
         nullptr};
 }
@@ -49,7 +49,7 @@ Result<void> makeAuthority(const QString &folder, const QString &clusterName)
 {
     const security::PkiFolder pki(folder);
     if (pki.authority())
-        return fail(code::conflict, QStringLiteral("%1 holds an authority already").arg(folder));
+        return fail(code::conflict, QStringLiteral("%1 already contains a CA").arg(folder));
     const auto made = security::Authority::create(clusterName);
     if (!made)
         return fail(made.error());
@@ -90,8 +90,8 @@ void Bootstrap::discover()
         if (etcd.advertisePeer.isEmpty())
             return m_done(fail(
                 code::badInput,
-                QStringLiteral("--discovery needs --initial-advertise-peer-urls: where the others "
-                               "find this member")));
+                QStringLiteral("--discovery requires --initial-advertise-peer-urls, so that the "
+                               "other members can reach this one")));
         id = QString::number(memberIdOf(etcd.advertisePeer, etcd.discovery), 16);
         for (const Endpoint &place : std::as_const(etcd.advertisePeer))
             value.append(m_config.name + QLatin1Char('=') + place.url());
@@ -130,9 +130,8 @@ void Bootstrap::lookUp()
     const QList<Endpoint> own = isProxy() ? QList<Endpoint>() : m_config.etcd.advertisePeer;
     if (own.isEmpty() && !isProxy())
         return m_done(fail(
-            code::badInput,
-            QStringLiteral("--discovery-srv needs --initial-advertise-peer-urls: one of the SRV "
-                           "targets")));
+            code::badInput, QStringLiteral("--discovery-srv requires --initial-advertise-peer-urls "
+                                           "to be one of the SRV targets")));
     m_lookup->start(m_config.name, own, [this](const Result<SrvLookup::Found> &answer) {
         if (!answer)
             return m_done(fail(answer.error()));
@@ -222,7 +221,7 @@ void Bootstrap::enter()
         m_asked.append({place.scheme, place.host, usual});
     }
     m_refusal = {
-        code::unreachable, QStringLiteral("--initial-cluster names no other member"), {}, nullptr};
+        code::unreachable, QStringLiteral("--initial-cluster lists no other member"), {}, nullptr};
     askNext();
 }
 

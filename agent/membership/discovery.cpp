@@ -58,7 +58,8 @@ QString refusalCause(const QNetworkReply &reply, int status)
     }
     // The keys API itself uses 400 (an expired watch index), 404 and 412.
     const bool isRefused = status > 400 && status < 500 && status != 404 && status != 412;
-    return isRefused ? QStringLiteral("the service answers ") + statusText(reply) : QString();
+    return isRefused ? QStringLiteral("the service responded with ") + statusText(reply)
+                     : QString();
 }
 
 } // namespace
@@ -247,7 +248,7 @@ void Discovery::registerSelf()
                 return finish(fail(
                     code::conflict, QStringLiteral("discovery: found duplicate id %1").arg(m_id)));
             if (status != 200 && status != 201)
-                return finish(bad(QStringLiteral("the service answers %1").arg(status)));
+                return finish(bad(QStringLiteral("the service responded with %1").arg(status)));
             m_registered = true;
             look();
         });

@@ -51,8 +51,8 @@ Result<NodeIdentity> loadIdentity(const NodePaths &paths)
     if (!file.exists())
         return fail(
             code::notFound,
-            QStringLiteral("%1 holds no node: `quarterdeckd init` makes a cluster, `quarterdeckd "
-                           "join` enters one")
+            QStringLiteral("%1 is not initialized; create a cluster with `quarterdeckd init`, or "
+                           "join one with `quarterdeckd join`")
                 .arg(paths.state));
     if (!file.open(QIODevice::ReadOnly))
         return fail(
@@ -69,7 +69,8 @@ Result<NodeIdentity> loadIdentity(const NodePaths &paths)
     auto self = memberFromJson(json.value(QLatin1String("self")));
     if (out.cluster == 0 || !self || self->machineId.isEmpty())
         return fail(
-            code::corrupt, QStringLiteral("%1 does not say who the node is").arg(file.fileName()));
+            code::corrupt,
+            QStringLiteral("%1 does not contain a valid node identity").arg(file.fileName()));
     out.self = std::move(*self);
     out.peers = membersFromJson(json.value(QLatin1String("peers")));
     out.founders = membersFromJson(json.value(QLatin1String("founders")));
@@ -107,14 +108,13 @@ Result<void> claimStateFolder(const NodePaths &paths)
             trace == paths.wal() ? !QDir(trace).isEmpty(QDir::Files) : QFile::exists(trace);
         if (isThere)
             return fail(
-                code::conflict,
-                QStringLiteral("%1 holds a node already (%2 is there): remove the folder first if "
-                               "that node is to be forgotten")
-                    .arg(paths.state, trace));
+                code::conflict, QStringLiteral("%1 already contains a node (%2 exists); to discard "
+                                               "that node, delete the directory first")
+                                    .arg(paths.state, trace));
     }
     if (!QDir().mkpath(paths.state) ||
         ::chmod(QFile::encodeName(paths.state).constData(), 0700) != 0)
-        return fail(code::io, QStringLiteral("cannot make the folder %1").arg(paths.state));
+        return fail(code::io, QStringLiteral("cannot create the directory %1").arg(paths.state));
     return {};
 }
 

@@ -126,8 +126,7 @@ Result<MemberInfo> memberFromMap(const QCborMap &map)
     out.peerUrls = endpointsFromArray(map.value(kPeerUrls).toArray());
     out.clientUrls = endpointsFromArray(map.value(kClientUrls).toArray());
     if (out.id == raft::kNobody || out.address.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("a member without raftId or address does not count"));
+        return fail(code::badInput, QStringLiteral("a member needs a raftId and an address"));
     return out;
 }
 

@@ -39,8 +39,8 @@ reserved(const QList<MemberInfo> &members, raft::NodeId id, const QList<Endpoint
     });
     if (waiting >= kMostReserved)
         return fail(
-            code::limit, QStringLiteral("%1 members have been added and have not joined: remove "
-                                        "some, or let them join")
+            code::limit, QStringLiteral("%1 members have been added but have not joined; remove "
+                                        "some, or wait for them to join")
                              .arg(waiting));
     return reservation(id, peerUrls);
 }
@@ -56,7 +56,7 @@ movedTo(const QList<MemberInfo> &members, raft::NodeId id, const QList<Endpoint>
         member.peerUrls = peerUrls;
         return member;
     }
-    return fail(code::notFound, QStringLiteral("there is no member %1").arg(idText(id)));
+    return fail(code::notFound, QStringLiteral("unknown member %1").arg(idText(id)));
 }
 
 Result<MemberInfo> admitted(const QList<MemberInfo> &members, MemberInfo who)
@@ -76,13 +76,12 @@ Result<MemberInfo> admitted(const QList<MemberInfo> &members, MemberInfo who)
             continue;
         if (member.machineId != who.machineId)
             return fail(
-                code::badInput,
-                QStringLiteral("There is another node with the name %1.").arg(who.name));
+                code::badInput, QStringLiteral("A node named %1 already exists.").arg(who.name));
         // A machine whose first answer was lost may come again; one that has a log may not.
         if (!member.learner)
             return fail(
                 code::badInput,
-                QStringLiteral("The machine %1 is a member already.").arg(who.machineId));
+                QStringLiteral("The machine %1 is already a member.").arg(who.machineId));
         before = member.id;
     }
     if (before != raft::kNobody)

@@ -64,22 +64,24 @@ Result<void> mayVote(const raft::Status &status, raft::NodeId id)
             return each.id == id;
         });
     if (id == status.id || (peer != status.peers.end() && !peer->learner))
-        return fail(code::badInput, QStringLiteral("It votes already."));
+        return fail(code::badInput, QStringLiteral("It is already a voter."));
     if (peer == status.peers.end())
-        return fail(code::notFound, QStringLiteral("It is no member."));
+        return fail(code::notFound, QStringLiteral("It is not a member."));
     const raft::Progress &progress = peer->progress;
     if (progress.state == raft::Progress::State::Snapshot)
         return fail(
-            kBehind, QStringLiteral("A snapshot is on its way to it: it votes by itself "
+            kBehind, QStringLiteral("It is receiving a snapshot and will be promoted automatically "
                                     "when it has caught up."));
     if (progress.state != raft::Progress::State::Replicate || progress.match == 0)
         return fail(
-            kBehind, QStringLiteral("It does not answer: with its vote, one less could be lost."));
+            kBehind,
+            QStringLiteral(
+                "It is not responding; promoting it would reduce the cluster's fault tolerance."));
     if (progress.match + kWithinReach < status.lastIndex)
         return fail(
-            kBehind,
-            QStringLiteral("It is %L1 entries behind: it votes by itself when it has caught up.")
-                .arg(status.lastIndex - progress.match));
+            kBehind, QStringLiteral("It is %L1 entries behind and will be promoted automatically "
+                                    "when it has caught up.")
+                         .arg(status.lastIndex - progress.match));
     return {};
 }
 
@@ -244,7 +246,7 @@ void ClusterMembership::askLeader(
     };
     const QString machine = machineOf(m_replica.leader());
     if (machine.isEmpty() || !m_callNode)
-        return retry(fail(code::noLeader, QStringLiteral("the cluster has no leader just now")));
+        return retry(fail(code::noLeader, QStringLiteral("the cluster currently has no leader")));
     m_callNode(machine, method, params, retry);
 }
 
@@ -268,7 +270,7 @@ void ClusterMembership::settleHere(
         entry = params.value(kAnnounced).toBool() ? admittedWhenAdded(known(), *entry)
                                                   : admitted(known(), *entry);
     if (entry && entry->machineId.isEmpty() && (method == kAdmit || method == kUpdate))
-        entry = fail(code::badInput, QStringLiteral("a member without machineId does not count"));
+        entry = fail(code::badInput, QStringLiteral("a member needs a machineId"));
     if (!entry)
         return done(fail(entry.error()));
     writeEntry(method, params, *entry, untilMs, done);
@@ -278,8 +280,7 @@ void ClusterMembership::remove(const QString &nodeId, std::function<void(Result<
 {
     const auto member = memberOfMachine(nodeId);
     if (!member)
-        return done(fail(
-            code::notFound, QStringLiteral("There is no node %1 in the cluster.").arg(nodeId)));
+        return done(fail(code::notFound, QStringLiteral("Unknown node %1.").arg(nodeId)));
     remove(member->id, [done = std::move(done), name = member->name](const Result<void> &removed) {
         if (removed)
             return done({});
@@ -329,8 +330,7 @@ void ClusterMembership::transferLeadership(
 {
     const auto member = memberOfMachine(nodeId);
     if (!nodeId.isEmpty() && !member)
-        return done(fail(
-            code::notFound, QStringLiteral("There is no node %1 in the cluster.").arg(nodeId)));
+        return done(fail(code::notFound, QStringLiteral("Unknown node %1.").arg(nodeId)));
     const QCborMap params{{kRaftId, idText(member ? member->id : raft::kNobody)}};
     askLeader(
         kTransfer, params, m_clock.monotonicMs() + kAdmitMs,
@@ -352,8 +352,7 @@ void ClusterMembership::promote(const QString &nodeId, std::function<void(Result
 {
     const auto member = memberOfMachine(nodeId);
     if (!member)
-        return done(fail(
-            code::notFound, QStringLiteral("There is no node %1 in the cluster.").arg(nodeId)));
+        return done(fail(code::notFound, QStringLiteral("Unknown node %1.").arg(nodeId)));
     const QCborMap params{{kRaftId, idText(member->id)}};
     askLeader(
         kPromote, params, m_clock.monotonicMs() + kAdmitMs,
@@ -377,7 +376,7 @@ void ClusterMembership::vote(raft::NodeId id, std::function<void(Result<void>)> 
         {{raft::MembershipChange::Kind::Promote, id, {}}},
         [id, done = std::move(done)](const Result<void> &changed) {
             if (changed)
-                qCInfo(lcNode).noquote() << "member" << idText(id) << "votes from now on";
+                qCInfo(lcNode).noquote() << "member" << idText(id) << "was promoted to voter";
             done(changed);
         });
 }
@@ -454,13 +453,13 @@ void ClusterMembership::announce()
         const Settled told = [this, mine](const Result<QCborMap> &answer) {
             m_announcing = false;
             if (answer)
-                qCInfo(lcNode).noquote() << "the members know of" << mine.address;
+                qCInfo(lcNode).noquote() << "advertised the address" << mine.address;
         };
         if (m_replica.leader() != raft::kNobody)
             return askLeader(kUpdate, toMap(mine), m_clock.monotonicMs(), told);
         const QString machine = anotherMachine();
         if (machine.isEmpty() || !m_callNode)
-            return told(fail(code::noLeader, QStringLiteral("nobody can be asked")));
+            return told(fail(code::noLeader, QStringLiteral("no member is reachable")));
         return m_callNode(machine, kUpdate, toMap(mine), told);
     }
 }

@@ -68,7 +68,7 @@ Result<OpenLog> openLog(const QString &folder, wal::SyncRunner &syncs)
 
 Result<void> append(wal::Wal &log, const wal::Wal::Batch &batch)
 {
-    Result<void> outcome = fail(code::internal, QStringLiteral("the log did not answer"));
+    Result<void> outcome = fail(code::internal, QStringLiteral("no response from the log"));
     log.append(batch, [&outcome](const Result<void> &done) { outcome = done; });
     return outcome;
 }
@@ -87,7 +87,7 @@ Result<void> copyFile(const QString &from, const QString &to)
 Result<void> copyFolder(const QString &from, const QString &to, const QString &filter)
 {
     if (!QDir().mkpath(to) || ::chmod(QFile::encodeName(to).constData(), 0700) != 0)
-        return fail(code::io, QStringLiteral("cannot make the folder %1").arg(to));
+        return fail(code::io, QStringLiteral("cannot create the directory %1").arg(to));
     const QStringList names = QDir(from).entryList({filter}, QDir::Files, QDir::Name);
     for (const QString &name : names) {
         const auto copied = copyFile(from + QLatin1Char('/') + name, to + QLatin1Char('/') + name);
@@ -237,7 +237,7 @@ Result<NodeIdentity> backUp(const NodePaths &paths, const QString &target)
     }
     if (!QDir(scratch).removeRecursively() ||
         ::chmod(QFile::encodeName(target).constData(), 0700) != 0)
-        return fail(code::io, QStringLiteral("cannot put %1 in order").arg(target));
+        return fail(code::io, QStringLiteral("cannot finalize %1").arg(target));
     if (const auto saved = saveIdentity(to, *identity); !saved)
         return fail(saved.error());
     return identity;

@@ -33,8 +33,7 @@ Result<MemberInfo> thisMachine(const Config &config)
 {
     if (config.machineId.isEmpty())
         return fail(
-            code::badInput,
-            QStringLiteral("this machine has no /etc/machine-id: say --machine-id"));
+            code::badInput, QStringLiteral("/etc/machine-id is missing; specify --machine-id"));
     MemberInfo self;
     self.machineId = config.machineId;
     self.name = config.name;
@@ -141,7 +140,7 @@ Result<NodeIdentity> Joining::accept(const QCborMap &answer) const
             identity.peers.append(*member);
     }
     if (identity.self.id == 0 || identity.cluster == 0 || identity.peers.isEmpty())
-        return fail(code::badInput, QStringLiteral("the cluster's answer makes no sense"));
+        return fail(code::badInput, QStringLiteral("invalid response from the cluster"));
     const security::PkiFolder pki(m_config.paths.pki());
     const auto authority = pki.saveAuthority(text("ca").toLatin1(), text("caKey").toLatin1());
     if (!authority)

@@ -28,10 +28,9 @@ Result<std::unique_ptr<StateLock>> StateLock::take(const NodePaths &paths)
             code::io, QStringLiteral("cannot lock %1: %2")
                           .arg(paths.lock(), QString::fromLocal8Bit(strerror(errno))));
     return fail(
-        code::conflict,
-        QStringLiteral("another agent runs on the state folder %1: stop that one first, or say "
-                       "--state for a node of its own")
-            .arg(paths.state));
+        code::conflict, QStringLiteral("another agent is using the state directory %1; stop it "
+                                       "first, or choose another directory with --state")
+                            .arg(paths.state));
 }
 
 StateLock::~StateLock()

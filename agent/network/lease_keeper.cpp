@@ -105,9 +105,9 @@ bool LeaseKeeper::allowsUpdate()
     m_recentWritesMs.removeIf([now](qint64 time) { return time <= now - kUpdateWindowMs; });
     if (m_recentWritesMs.size() < kMaxUpdates)
         return true;
-    m_problem = QStringLiteral("This node's lease is overwritten again and again. Check that no "
-                               "other machine has the same public IP address or machine ID, and "
-                               "that no flanneld runs on this one");
+    m_problem = QStringLiteral(
+        "This node's lease is repeatedly overwritten. Check that no other machine has the same "
+        "public IP address or machine ID, and that no flanneld runs on this one");
     m_pause.start(kUpdateWindowMs);
     return false;
 }

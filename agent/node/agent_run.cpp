@@ -17,11 +17,12 @@ void AgentRun::start()
 {
     const bool isMember = loadIdentity(m_config.paths).has_value();
     if (isMember && isBootstrapAsked(m_config))
-        qCInfo(lcNode) << "how the cluster began is ignored: this node belongs to one already";
+        qCInfo(lcNode) << "ignoring the bootstrap options: this node already belongs to a cluster";
     if (isMember && m_config.etcd.proxy != EtcdOptions::Proxy::Off)
         return Q_EMIT ended(Error{
             code::conflict,
-            QStringLiteral("--proxy: %1 is the folder of a member").arg(m_config.paths.state),
+            QStringLiteral("--proxy: %1 is the state directory of a member")
+                .arg(m_config.paths.state),
             {},
             nullptr});
     // Before anything is made: what it would be made for could not be served.
@@ -34,8 +35,7 @@ void AgentRun::start()
             return beMember();
         return Q_EMIT ended(Error{
             code::badInput,
-            QStringLiteral("--proxy: say where the members are, with --initial-cluster, "
-                           "--discovery or --discovery-srv"),
+            QStringLiteral("--proxy requires --initial-cluster, --discovery or --discovery-srv"),
             {},
             nullptr});
     }
@@ -63,7 +63,7 @@ void AgentRun::beMember()
 {
     m_node = std::make_unique<Node>(m_config);
     connect(m_node.get(), &Node::failed, this, [this](const Error &why) {
-        qCCritical(lcNode).noquote() << "the agent ends:" << why.text();
+        qCCritical(lcNode).noquote() << "agent exiting:" << why.text();
         Q_EMIT ended(why);
     });
     connect(m_node.get(), &Node::removed, this, &AgentRun::removed);

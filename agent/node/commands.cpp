@@ -80,7 +80,7 @@ plainConfig(const QStringList &words, int *status, const Config &defaults = defa
     if (config && rest.isEmpty())
         return *config;
     *status = usage(
-        config ? QStringLiteral("unexpected word \"%1\"").arg(rest.first())
+        config ? QStringLiteral("unexpected argument \"%1\"").arg(rest.first())
                : config.error().text());
     return std::nullopt;
 }
@@ -124,7 +124,7 @@ int runAgent(const Config &config, bool &again)
         again = false;
         isStopping = true;
         sd_notify(0, "STOPPING=1");
-        qCInfo(lcNode) << "stops";
+        qCInfo(lcNode) << "stopping";
         agent.stop();
     });
     QObject::connect(&agent, &AgentRun::restartAsked, &agent, [&agent, &again, &isStopping] {
@@ -229,7 +229,7 @@ int initCommand(const QStringList &words)
     if (!made)
         return complain(made.error());
     printf(
-        "cluster \"%s\" (%s) with %s as its first node: start it with `quarterdeckd run`\n",
+        "Created cluster \"%s\" (%s) with %s as its first node. Start it with `quarterdeckd run`\n",
         qPrintable(made->clusterName), qPrintable(idText(made->cluster)),
         qPrintable(made->self.name));
     return kDone;
@@ -285,7 +285,7 @@ int joinCommand(const QStringList &words)
             joining.start(rest.first(), *peer, [](const Result<NodeIdentity> &joined) {
                 if (joined)
                     printf(
-                        "%s is a member of the cluster \"%s\": start it with `quarterdeckd run`\n",
+                        "%s is a member of the cluster \"%s\". Start it with `quarterdeckd run`\n",
                         qPrintable(joined->self.name), qPrintable(joined->clusterName));
                 QCoreApplication::exit(joined ? kDone : complain(joined.error()));
             });
@@ -306,7 +306,7 @@ int authorityCommand(const QStringList &words)
     if (!made)
         return complain(made.error());
     printf(
-        "%s holds an authority: copy it to each machine that starts the cluster, and keep it "
+        "Created a certificate authority (CA) in %s. Copy it to each initial member, and keep it "
         "secret\n",
         qPrintable(rest.first()));
     return kDone;
@@ -326,7 +326,7 @@ int backupCommand(const QStringList &words)
     if (!made)
         return complain(made.error());
     printf(
-        "%s holds member %s of cluster %s: start it with `quarterdeckd run --state %s "
+        "%s contains member %s of cluster %s. Start it with `quarterdeckd run --state %s "
         "--force-new-cluster`\n",
         qPrintable(*target), qPrintable(idText(made->self.id)), qPrintable(idText(made->cluster)),
         qPrintable(*target));
@@ -336,7 +336,7 @@ int backupCommand(const QStringList &words)
 int guardCommand(const QStringList &words)
 {
     if (words.size() != 2)
-        return usage(QStringLiteral("the agent alone calls `quarterdeckd guard`"));
+        return usage(QStringLiteral("`quarterdeckd guard` is for internal use by the agent"));
     const QString &folder = words.first();
     if (!fleet::GuardProcess::takePlace(folder))
         return kDone;
@@ -370,7 +370,7 @@ int guardCommand(const QStringList &words)
 int leaseCommand(const QStringList &words)
 {
     if (words.size() != 2)
-        return usage(QStringLiteral("unit engines alone call `quarterdeckd lease`"));
+        return usage(QStringLiteral("`quarterdeckd lease` is for internal use by the unit engine"));
     const QString &unit = words.last();
     const QString pipe = fleet::LeaseTimers::pipeOf(words.first(), unit);
     const fleet::BootClock clock;
@@ -380,7 +380,7 @@ int leaseCommand(const QStringList &words)
             return kDone;
         usleep(kTimerPollUs);
     }
-    fprintf(stderr, "quarterdeckd: this machine has no lease for %s\n", qPrintable(unit));
+    fprintf(stderr, "quarterdeckd: this node has no lease for %s\n", qPrintable(unit));
     return kFailed;
 }
 

@@ -127,14 +127,14 @@ Result<void> Node::enterStateFolder()
     if (m_identity.removed)
         return fail(
             code::denied,
-            QStringLiteral("this node was removed from the cluster \"%1\" and never takes part in "
-                           "it again: remove the folder %2 and join with a new token")
+            QStringLiteral("this node was removed from the cluster \"%1\" and cannot rejoin as the "
+                           "same member; delete the directory %2 and join with a new token")
                 .arg(m_identity.clusterName, m_config.paths.state));
     if (!m_identity.diverged.isEmpty())
         return fail(
             code::denied,
-            QStringLiteral("this node was stopped: %1. Keep the folder %2 for whoever looks into "
-                           "it, remove the node from the cluster and join anew")
+            QStringLiteral("this node was stopped: %1. Keep the directory %2 for diagnosis, remove "
+                           "the node from the cluster and join again")
                 .arg(m_identity.diverged, m_config.paths.state));
     return {};
 }
@@ -166,8 +166,8 @@ Result<void> Node::start()
             qCWarning(lcNode).noquote() << saved.error().text();
     }
     qCInfo(lcNode).noquote() << "node" << self.name << self.machineId << "of cluster"
-                             << m_identity.clusterName << "runs at" << self.address << "as member"
-                             << idText(self.id);
+                             << m_identity.clusterName << "running at" << self.address
+                             << "as member" << idText(self.id);
     return {};
 }
 
@@ -181,8 +181,9 @@ Result<void> Node::becomeOnlyMember()
     if (!made)
         return fail(made.error().during(QStringLiteral("--force-new-cluster")));
     qCWarning(lcNode)
-        << (*made ? "this node is the only member now: leave --force-new-cluster out from now on"
-                  : "--force-new-cluster is passed over: it counts once, where there is a log");
+        << (*made ? "this node is now the only member; omit --force-new-cluster from now on"
+                  : "ignoring --force-new-cluster: it applies only once, and only to an existing "
+                    "log");
     return {};
 }
 
@@ -201,7 +202,8 @@ Result<void> Node::renewCertificate()
         return fail(finished.error().during(QStringLiteral("Cannot install the new CA")));
     const auto renewed = pki.renewIfDue(subject(), QDateTime::currentDateTimeUtc());
     if (!renewed) // the old one lasts for months yet, and a disk may be full
-        qCWarning(lcNode).noquote() << "the node's certificate:" << renewed.error().text();
+        qCWarning(lcNode).noquote()
+            << "cannot renew the node's certificate:" << renewed.error().text();
     else if (*renewed)
         qCInfo(lcNode) << "the node's certificate was renewed";
     auto credentials = pki.node();
@@ -236,10 +238,11 @@ void Node::lookAtCertificate()
         return;
     const auto renewed = security::PkiFolder(m_config.paths.pki()).renewIfDue(subject(), delayed);
     if (!renewed)
-        qCWarning(lcNode).noquote() << "the node's certificate:" << renewed.error().text();
+        qCWarning(lcNode).noquote()
+            << "cannot renew the node's certificate:" << renewed.error().text();
     if (!renewed || !*renewed)
         return;
-    qCInfo(lcNode) << "the node's certificate was renewed: the agent starts anew with it";
+    qCInfo(lcNode) << "the node's certificate was renewed; restarting the agent to use it";
     m_looksAtCertificate.stop();
     Q_EMIT restartAsked();
 }
@@ -413,7 +416,8 @@ void Node::listenToOldPort()
         return;
     const QHostAddress address(m_identity.self.address);
     if (const auto old = m_network->listen(address, m_config.peerOldPort); !old)
-        qCWarning(lcNode).noquote() << "members' old port is left out:" << old.error().text();
+        qCWarning(lcNode).noquote()
+            << "not listening on the legacy peer port:" << old.error().text();
 }
 
 void Node::membersChanged()
@@ -445,7 +449,7 @@ void Node::hasDiverged(const Error &why)
 void Node::wasRemoved()
 {
     qCWarning(lcNode).noquote() << "this node was removed from the cluster"
-                                << m_identity.clusterName << "- it stops its units and ends";
+                                << m_identity.clusterName << "- stopping its units and exiting";
     m_identity.removed = true;
     if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
         qCWarning(lcNode).noquote() << saved.error().text();
@@ -517,7 +521,7 @@ void Node::stop(std::function<void()> done)
     if (m_replica->isLeader())
         m_replica->transferLeadership(raft::kNobody, [this](const Result<raft::NodeId> &next) {
             if (next)
-                qCInfo(lcNode).noquote() << "member" << idText(*next) << "leads now";
+                qCInfo(lcNode).noquote() << "member" << idText(*next) << "is now the leader";
             else
                 m_isAlone = true;
         });

@@ -122,11 +122,12 @@ Result<void> ProxyNode::start()
     if (QFile::exists(m_config.paths.identity()))
         return fail(
             code::conflict,
-            QStringLiteral("%1 is the folder of a member: a proxy needs one of its own")
+            QStringLiteral("%1 is the state directory of a member; a proxy needs its own directory")
                 .arg(m_config.paths.state));
     if (!QDir().mkpath(folderOf(m_config.paths)))
         return fail(
-            code::io, QStringLiteral("cannot make the folder %1").arg(folderOf(m_config.paths)));
+            code::io,
+            QStringLiteral("cannot create the directory %1").arg(folderOf(m_config.paths)));
     auto lock = StateLock::take(m_config.paths);
     if (!lock)
         return fail(lock.error());
@@ -136,9 +137,8 @@ Result<void> ProxyNode::start()
     const ClientTls &said = m_config.etcd.clientTls;
     if (said.isAutomatic && said.certificate.isEmpty())
         return fail(
-            code::badInput,
-            QStringLiteral("--auto-tls: a proxy holds no authority that could make a certificate: "
-                           "give it --cert-file and --key-file"));
+            code::badInput, QStringLiteral("--auto-tls: a proxy has no CA to issue a certificate; "
+                                           "use --cert-file and --key-file"));
     const auto tls = clientTls(m_config.etcd);
     if (!tls)
         return fail(tls.error());
@@ -172,8 +172,7 @@ Result<void> ProxyNode::load()
     if (m_peers.isEmpty() && m_clients.isEmpty())
         return fail(
             code::badInput,
-            QStringLiteral("a proxy must know a member: --initial-cluster, --discovery or "
-                           "--discovery-srv"));
+            QStringLiteral("a proxy requires --initial-cluster, --discovery or --discovery-srv"));
     return save();
 }
 

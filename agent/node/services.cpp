@@ -277,7 +277,7 @@ void Services::startFleetServer()
     if (m_config.fleetPort == 0)
         return;
     if (const auto started = m_fleetServer.start(); !started)
-        qCWarning(lcNode).noquote() << "fleet's API is left out:" << started.error().text();
+        qCWarning(lcNode).noquote() << "cannot serve the fleet API:" << started.error().text();
 }
 
 void Services::addAgentMethods()
@@ -292,7 +292,7 @@ void Services::addAgentMethods()
     rpc::serve(m_control.methods(), api::kAgentRestart, [this](const auto &call) {
         if (const auto may = mayRestart(); !may)
             return call.reply(may);
-        qCInfo(lcNode).noquote() << "starts anew: asked by" << call.caller().text();
+        qCInfo(lcNode).noquote() << "restarting: requested by" << call.caller().text();
         call.reply({});
         QTimer::singleShot(kLetAnswerGoMs, this, &Services::restartAsked);
     });
@@ -303,7 +303,8 @@ Result<void> Services::mayRestart() const
 {
     if (m_rebooter.isWaiting())
         return fail(
-            code::conflict, QStringLiteral("this node holds the reboot lock and waits to reboot"));
+            code::conflict,
+            QStringLiteral("this node holds the reboot lock and is waiting to reboot"));
     return {};
 }
 

@@ -78,7 +78,7 @@ void CommandRun::begin()
         takeOutput();
     const bool reads = m_waits && m_pipes && m_reads;
     if (reads && m_hasTerminal && !giveTerminal())
-        return fail({code::io, QStringLiteral("There is no terminal left."), {}, nullptr});
+        return fail({code::io, QStringLiteral("Cannot allocate a pseudo-terminal."), {}, nullptr});
     if (reads && !m_hasTerminal)
         giveInput();
     m_job = startJob(
@@ -159,7 +159,7 @@ void CommandRun::started(const Result<QCborMap> &job)
     if (!m_waits && result != QLatin1String("done"))
         return fail(
             {code::conflict,
-             QStringLiteral("Job for %1 ended with \"%2\".").arg(news.unit, result),
+             QStringLiteral("Job for %1 finished with result \"%2\".").arg(news.unit, result),
              {},
              nullptr});
     tell(news);

@@ -82,7 +82,8 @@ Result<QString> programOf(const QString &command)
         QStringLiteral("/sbin"),           QStringLiteral("/bin")};
     const QString file = QStandardPaths::findExecutable(command, folders);
     if (file.isEmpty())
-        return fail(code::notFound, QStringLiteral("The node has no program \"%1\".").arg(command));
+        return fail(
+            code::notFound, QStringLiteral("Program \"%1\" not found on the node.").arg(command));
     return file;
 }
 
@@ -215,7 +216,7 @@ void NodeUnitMethods::links(const rpc::CallOf<api::kNodeUnitLinks> &call)
     const QStringList &names = call->names;
     if (names.size() > kMostLinks)
         return call.reply(fail(
-            code::limit, QStringLiteral("More than %1 units in one question.").arg(kMostLinks)));
+            code::limit, QStringLiteral("More than %1 units in one request.").arg(kMostLinks)));
     if (names.isEmpty())
         return call.reply(api::Items<UnitLinks>());
     const auto engine = bus();
@@ -280,7 +281,7 @@ void NodeUnitMethods::withFolder(
             if (folder.isEmpty())
                 return call->reply(fail(
                     code::unsupported,
-                    QStringLiteral("This node's engine has no folder for unit files.")));
+                    QStringLiteral("This node's unit engine has no directory for unit files.")));
             use(folder);
         });
 }
@@ -316,7 +317,7 @@ void NodeUnitMethods::save(const rpc::CallOf<api::kNodeUnitSave> &call)
     const QString unit = call->name;
     if (!unitfile::isValidName(unit))
         return call.reply(
-            fail(code::badInput, QStringLiteral("\"%1\" is no name of a unit.").arg(unit)));
+            fail(code::badInput, QStringLiteral("Invalid unit name \"%1\".").arg(unit)));
     withFolder(engine, call.raw(), [engine, unit, call](const QString &folder) {
         readProperties(
             engine, unit, [engine, unit, call, folder](const Result<QVariantMap> &properties) {

@@ -21,10 +21,9 @@ Result<RunPlan> planOf(const UnitRun &wish, const QString &program, const QStrin
     RunPlan out;
     out.service = name.endsWith(type) ? name : name + type;
     if (!unitfile::isValidName(out.service))
-        return fail(
-            code::badInput, QStringLiteral("\"%1\" is no name of a service.").arg(wish.unit));
+        return fail(code::badInput, QStringLiteral("Invalid service name \"%1\".").arg(wish.unit));
     if (wish.command.isEmpty())
-        return fail(code::badInput, QStringLiteral("There is no command to run."));
+        return fail(code::badInput, QStringLiteral("No command specified."));
     const auto own = settingsOf(out.service, wish.settings);
     if (!own)
         return fail(own.error());

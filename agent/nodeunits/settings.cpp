@@ -226,12 +226,13 @@ Result<QList<Setting>> settingsOf(const QString &unit, const QString &line)
     const QString text = line.mid(equals + 1).trimmed();
     if (name.isEmpty())
         return fail(
-            code::badInput, QStringLiteral("\"%1\" is no property: it goes NAME=VALUE.").arg(line));
+            code::badInput,
+            QStringLiteral("Invalid property assignment \"%1\"; expected NAME=VALUE.").arg(line));
     const auto kind = kindOf(unit, name);
     if (!kind)
         return fail(
-            code::badInput,
-            QStringLiteral("A %1 has no property \"%2\".").arg(unitfile::nameType(unit), name));
+            code::badInput, QStringLiteral("Unknown property \"%2\" for a %1 unit.")
+                                .arg(unitfile::nameType(unit), name));
     if (name == u"TimeoutSec" && unitfile::nameType(unit) == u"service") // two in one
         return settingsOf(
             unit, QStringList{
@@ -241,9 +242,9 @@ Result<QList<Setting>> settingsOf(const QString &unit, const QString &line)
     if (!settings)
         return fail(
             code::badInput,
-            QStringLiteral("%1 can be set in a unit file only (systemctl edit).").arg(name));
+            QStringLiteral("%1 can be set only in a unit file; use systemctl edit.").arg(name));
     if (!*settings)
-        return fail(code::badInput, QStringLiteral("\"%1\" is no value for %2.").arg(text, name));
+        return fail(code::badInput, QStringLiteral("Invalid value \"%1\" for %2.").arg(text, name));
     return **settings;
 }
 

@@ -109,7 +109,8 @@ public:
             });
         connect(m_bus.get(), &EngineBus::lost, this, [this] {
             finish(fail(
-                code::unknownOutcome, QStringLiteral("The unit engine has gone away meanwhile.")));
+                code::unknownOutcome,
+                QStringLiteral("The connection to the unit engine was lost.")));
         });
     }
     void ask(const QString &method, const QVariantList &arguments)
@@ -165,7 +166,7 @@ void changeFiles(
 {
     // The engine takes paths, too, and any file of the node would become a unit.
     if (!unitfile::isValidName(unit))
-        return done(fail(code::badInput, QStringLiteral("\"%1\" is no name of a unit.").arg(unit)));
+        return done(fail(code::badInput, QStringLiteral("Invalid unit name \"%1\".").arg(unit)));
     const QString method = QLatin1String(verb.method);
     const QVariantList arguments = argumentsOf(verb, unit);
     bus->manager(method, arguments, [bus, done](const Result<QVariantList> &answer) {
@@ -201,7 +202,7 @@ act(const std::shared_ptr<EngineBus> &bus, const QString &verb, const QString &u
 {
     const Verb *known = verbNamed(verb);
     if (!known) {
-        done(fail(code::badInput, QStringLiteral("There is no verb \"%1\".").arg(verb)));
+        done(fail(code::badInput, QStringLiteral("Unknown verb \"%1\".").arg(verb)));
         return {};
     }
     if (known->kind == Kind::Files) {

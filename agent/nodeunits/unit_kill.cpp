@@ -43,10 +43,10 @@ Result<void> sentTo(quint32 pid, int problem)
     if (problem == 0)
         return {};
     if (problem == ESRCH)
-        return fail(code::notFound, QStringLiteral("Process %1 has ended.").arg(pid));
+        return fail(code::notFound, QStringLiteral("Process %1 has exited.").arg(pid));
     return fail(
         problem == EPERM ? code::denied : code::io,
-        QStringLiteral("Process %1 cannot be sent a signal: %2.")
+        QStringLiteral("Cannot send a signal to process %1: %2.")
             .arg(pid)
             .arg(qt_error_string(problem)));
 }
@@ -84,7 +84,7 @@ void kill(
         unitfile::parseSignal(what.signal.isEmpty() ? QStringLiteral("TERM") : what.signal);
     if (!signal)
         return done(
-            fail(code::badInput, QStringLiteral("There is no signal \"%1\".").arg(what.signal)));
+            fail(code::badInput, QStringLiteral("Unknown signal \"%1\".").arg(what.signal)));
     if (what.pid != 0)
         return killOne(bus, what, *signal, done);
     const QString whom = what.whom.isEmpty() ? QStringLiteral("all") : what.whom;

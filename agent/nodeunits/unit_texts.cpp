@@ -54,7 +54,7 @@ Result<void> replaceText(const QString &path, const QByteArray &bytes, bool isPr
 {
     const QString folder = QFileInfo(path).path();
     if (!QDir().mkpath(folder))
-        return cannot("make the folder", folder, qt_error_string(errno));
+        return cannot("create the directory", folder, qt_error_string(errno));
     QTemporaryFile file(folder + QStringLiteral("/.#edit-XXXXXX"));
     if (!file.open() || file.write(bytes) != bytes.size() || !file.flush() ||
         fsync(file.handle()) != 0)
@@ -126,11 +126,11 @@ writeText(const QString &path, const QString &text, const QString &sum, bool isP
     if (!now)
         return now;
     if (now->sum != sum)
-        return fail(
-            code::conflict, QStringLiteral("%1 has been changed in the meantime.").arg(path));
+        return fail(code::conflict, QStringLiteral("%1 was modified concurrently.").arg(path));
     const QByteArray bytes = text.toUtf8();
     if (bytes.size() > kMostBytes)
-        return fail(code::limit, QStringLiteral("A unit file has at most 256 KiB."));
+        return fail(
+            code::limit, QStringLiteral("The unit file is too large; the limit is 256 KiB."));
     const auto done =
         text.trimmed().isEmpty() ? removeText(path) : replaceText(path, bytes, isPrivate);
     if (!done)

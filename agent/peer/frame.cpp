@@ -31,7 +31,7 @@ Result<std::optional<Frame>> takeFrame(QByteArray &buffer)
     ByteReader reader(buffer);
     const auto length = reader.number<quint32>();
     if (length < kHead || length > kMaxFrame)
-        return fail(code::corrupt, QStringLiteral("a frame of %1 bytes").arg(length));
+        return fail(code::corrupt, QStringLiteral("invalid frame size: %1 bytes").arg(length));
     if (reader.left() < qsizetype(length))
         return std::optional<Frame>();
     Frame frame;
@@ -41,7 +41,8 @@ Result<std::optional<Frame>> takeFrame(QByteArray &buffer)
     const quint8 version = reader.u8();
     frame.type = reader.u8();
     if (version != kVersion)
-        return fail(code::unsupported, QStringLiteral("protocol version %1").arg(version));
+        return fail(
+            code::unsupported, QStringLiteral("unsupported protocol version %1").arg(version));
     frame.payload = buffer.mid(4 + kHead, length - kHead);
     buffer.remove(0, 4 + length);
     return std::optional<Frame>(std::move(frame));

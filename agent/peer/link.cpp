@@ -141,7 +141,7 @@ void Link::lost()
     m_retry.start(m_backOffMs);
     m_backOffMs = std::min(m_backOffMs * 2, kMaxBackOffMs);
     if (!m_told)
-        qCInfo(lcPeer).noquote() << "no connection to" << address().host << address().port << ":"
+        qCInfo(lcPeer).noquote() << "cannot connect to" << address().host << address().port << ":"
                                  << m_socket.errorString();
     m_told = true;
     m_up = false;

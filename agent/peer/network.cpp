@@ -243,7 +243,8 @@ bool Network::take(const std::shared_ptr<Incoming> &caller, const Frame &frame)
     if (!wrong.isEmpty()) {
         turnAway(
             *from.socket, wrong,
-            QStringLiteral("cluster %1, from %2 to %3: this is %4 of %5")
+            QStringLiteral(
+                "frame for cluster %1, from %2 to %3, but this is member %4 of cluster %5")
                 .arg(frame.cluster, 0, 16)
                 .arg(frame.from, 0, 16)
                 .arg(frame.to, 0, 16)
@@ -268,8 +269,8 @@ bool Network::take(const std::shared_ptr<Incoming> &caller, const Frame &frame)
 /// Each offer and each piece is answered with how much is here now.
 Result<void> Network::takeSnapshot(Incoming &from, const Frame &frame)
 {
-    Result<SnapshotHave> have = fail(
-        code::corrupt, QStringLiteral("a frame of type %1 that makes no sense").arg(frame.type));
+    Result<SnapshotHave> have =
+        fail(code::corrupt, QStringLiteral("malformed frame of type %1").arg(frame.type));
     if (frame.type == kSnapshotOffer) {
         const auto offer = decodeOffer(frame.payload);
         if (offer && offer->message.from == frame.from)

@@ -10,7 +10,7 @@ namespace {
 
 tl::unexpected<Error> broken()
 {
-    return fail(code::corrupt, QStringLiteral("a frame of a snapshot makes no sense"));
+    return fail(code::corrupt, QStringLiteral("malformed snapshot frame"));
 }
 
 } // namespace

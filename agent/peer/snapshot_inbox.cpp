@@ -8,8 +8,7 @@ namespace qd::peer {
 Result<SnapshotHave> SnapshotInbox::offered(const SnapshotOffer &offer)
 {
     if (offer.size > kMost)
-        return fail(
-            code::limit, QStringLiteral("a snapshot of %1 bytes is offered").arg(offer.size));
+        return fail(code::limit, QStringLiteral("invalid snapshot size: %1 bytes").arg(offer.size));
     const raft::SnapshotMeta &known = m_offer.message.snapshot;
     const bool isSame = offer.size == m_offer.size && offer.crc == m_offer.crc &&
                         offer.message.snapshot.index == known.index &&
@@ -25,13 +24,13 @@ Result<SnapshotHave> SnapshotInbox::received(const SnapshotChunk &chunk)
     if (chunk.offset != quint64(m_state.size()))
         return have(); // of an earlier connection, or one that is complete
     if (chunk.crc != crc32c(chunk.bytes))
-        return fail(code::corrupt, QStringLiteral("a piece of a snapshot is damaged"));
+        return fail(code::corrupt, QStringLiteral("a snapshot chunk is corrupt"));
     if (chunk.offset + quint64(chunk.bytes.size()) > m_offer.size)
-        return fail(code::corrupt, QStringLiteral("a snapshot is longer than it was offered"));
+        return fail(code::corrupt, QStringLiteral("the snapshot exceeds its announced size"));
     m_state += chunk.bytes;
     if (quint64(m_state.size()) == m_offer.size && crc32c(m_state) != m_offer.crc) {
         m_state.clear();
-        return fail(code::corrupt, QStringLiteral("a snapshot is not what was offered"));
+        return fail(code::corrupt, QStringLiteral("the snapshot does not match its announcement"));
     }
     return have();
 }

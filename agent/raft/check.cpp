@@ -21,7 +21,7 @@ void invariantBroken(const char *name, const char *file, int line)
 {
     if (g_handler != nullptr)
         g_handler(name);
-    fprintf(stderr, "%s:%d: invariant broken: %s\n", file, line, name);
+    fprintf(stderr, "%s:%d: invariant violated: %s\n", file, line, name);
     abort();
 }
 

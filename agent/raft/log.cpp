@@ -34,7 +34,7 @@ std::vector<Entry> Log::slice(Index from, Index to, qint64 maxBytes) const
 void Log::append(Entry entry)
 {
     QD_INVARIANT(entry.index == lastIndex() + 1, "entries are appended without a gap (R-16)");
-    QD_INVARIANT(entry.term >= lastTerm(), "terms in the log never go down");
+    QD_INVARIANT(entry.term >= lastTerm(), "terms in the log never decrease");
     m_entries.push_back(std::move(entry));
 }
 
@@ -49,7 +49,7 @@ std::vector<Entry> Log::compactTo(Index index)
 {
     if (index <= m_boundary)
         return {};
-    QD_INVARIANT(index <= lastIndex(), "only what is in the log is compacted");
+    QD_INVARIANT(index <= lastIndex(), "only entries in the log are compacted");
     const Term term = termAt(index);
     const auto first = m_entries.begin() + std::ptrdiff_t(index - m_boundary);
     std::vector<Entry> staying(

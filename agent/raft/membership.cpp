@@ -56,11 +56,11 @@ Result<void> addLearner(Membership &after, const MembershipChange &change)
 {
     const QString name = QString::number(change.id, 16);
     if (change.id == kNobody || isMember(after, change.id))
-        return fail(code::conflict, QStringLiteral("%1 is a member already").arg(name));
+        return fail(code::conflict, QStringLiteral("%1 is already a member").arg(name));
     if (wasRemoved(after, change.id))
         return fail(
             code::conflict,
-            QStringLiteral("%1 was removed from the cluster: it never returns").arg(name));
+            QStringLiteral("%1 was removed from the cluster and cannot rejoin").arg(name));
     insertSorted(after.learners, change.id);
     setContext(after, change.id, change.context);
     return {};
@@ -150,7 +150,7 @@ std::vector<NodeId> allVoters(const Membership &membership)
 Result<Membership> changed(const Membership &before, const std::vector<MembershipChange> &changes)
 {
     if (isJoint(before))
-        return fail(code::conflict, QStringLiteral("another membership change is under way"));
+        return fail(code::conflict, QStringLiteral("another membership change is in progress"));
     Membership after = before;
     for (const MembershipChange &change : changes) {
         if (const auto applied = apply(after, change); !applied)
@@ -200,7 +200,7 @@ Result<Membership> decodeMembership(QByteArrayView bytes)
     if (!reader.atEnd())
         sound = readIds(reader, out.outgoing) && readIds(reader, out.removed) && sound;
     if (!reader.ok() || !reader.atEnd() || !sound)
-        return fail(code::corrupt, QStringLiteral("a membership does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode the membership"));
     return out;
 }
 

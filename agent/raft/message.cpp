@@ -34,8 +34,7 @@ bool readEntry(ByteReader &reader, Entry &entry)
 
 tl::unexpected<Error> broken(const char *what)
 {
-    return fail(
-        code::corrupt, QStringLiteral("a raft %1 does not decode").arg(QLatin1String(what)));
+    return fail(code::corrupt, QStringLiteral("cannot decode a raft %1").arg(QLatin1String(what)));
 }
 
 } // namespace

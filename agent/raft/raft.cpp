@@ -102,7 +102,7 @@ Result<Index> Raft::propose(QByteArray command)
     if (m_uncommittedBytes > 0 && m_uncommittedBytes + size > m_config.maxUncommittedBytes)
         return fail(
             code::limit,
-            QStringLiteral("%1 bytes of writes wait for a majority already: no more are taken")
+            QStringLiteral("write rejected: %1 bytes of writes are already waiting for a quorum")
                 .arg(m_uncommittedBytes));
     m_uncommittedBytes += size;
     appendOwn({m_term, m_log.lastIndex() + 1, EntryType::Command, std::move(command)});
@@ -113,8 +113,7 @@ Result<void> Raft::fitsTheLog(qint64 bytes) const
 {
     if (bytes <= m_config.maxEntryBytes)
         return {};
-    return fail(
-        code::limit, QStringLiteral("%1 bytes are too many for one entry of the log").arg(bytes));
+    return fail(code::limit, QStringLiteral("the log entry is too large: %1 bytes").arg(bytes));
 }
 
 void Raft::campaign()
@@ -132,7 +131,7 @@ void Raft::resetElectionTimer()
 
 void Raft::becomeFollower(Term term, NodeId leader)
 {
-    QD_INVARIANT(term >= m_term, "terms never go back");
+    QD_INVARIANT(term >= m_term, "terms never decrease");
     if (term != m_term) {
         m_term = term;
         m_vote = kNobody;
@@ -283,7 +282,7 @@ void Raft::persisted(quint64 number)
 
 std::vector<Entry> Raft::compact(const SnapshotMeta &meta, Index keepFrom)
 {
-    QD_INVARIANT(meta.index <= m_handedCommitted, "a snapshot holds only what is applied");
+    QD_INVARIANT(meta.index <= m_handedCommitted, "a snapshot contains only applied entries");
     if (meta.index > m_snapshot.index)
         m_snapshot = meta;
     if (keepFrom <= m_log.firstIndex())

@@ -16,7 +16,7 @@ std::pair<Index, Membership> Raft::membershipUpTo(Index last) const
         if (entry.type != EntryType::Config)
             continue;
         auto membership = decodeMembership(entry.data);
-        QD_INVARIANT(membership.has_value(), "a membership in the log decodes");
+        QD_INVARIANT(membership.has_value(), "a membership entry in the log is decodable");
         return {at, std::move(*membership)};
     }
     return {m_snapshot.index, m_snapshot.membership};
@@ -40,9 +40,11 @@ Result<Index> Raft::proposeMembership(const std::vector<MembershipChange> &chang
     if (!isLeader() || m_transferTo != kNobody)
         return fail(code::noLeader, QStringLiteral("this member is not the leader"));
     if (!ownTermCommitted())
-        return fail(code::conflict, QStringLiteral("the leader has not yet committed in its term"));
+        return fail(
+            code::conflict,
+            QStringLiteral("the leader has not yet committed an entry in its term"));
     if (m_membershipIndex > m_commit || isJoint(m_membership))
-        return fail(code::conflict, QStringLiteral("another membership change is under way"));
+        return fail(code::conflict, QStringLiteral("another membership change is in progress"));
     const auto after = changed(m_membership, changes);
     if (!after)
         return fail(after.error());
@@ -77,9 +79,7 @@ Raft::mayChange(const std::vector<MembershipChange> &changes, const Membership &
     const auto there = std::count_if(after.voters.begin(), after.voters.end(), isThere);
     return fail(
         kQuorumLost,
-        QStringLiteral(
-            "the cluster would be left without a majority: of the %1 that would vote, %2 can be "
-            "reached")
+        QStringLiteral("the cluster would lose quorum: of %1 voters, %2 would be reachable")
             .arg(after.voters.size())
             .arg(there));
 }

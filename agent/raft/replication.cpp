@@ -80,10 +80,11 @@ void Raft::checkProgress() const
 {
     for (const auto &[id, progress] : m_progress) {
         QD_INVARIANT(
-            progress.next > progress.match, "the next entry is above the matched one (R-23)");
+            progress.next > progress.match,
+            "the next index is greater than the match index (R-23)");
         QD_INVARIANT(
             id == m_config.id || progress.match <= m_log.lastIndex(),
-            "a follower holds nothing that its leader lacks");
+            "a follower has no entry that its leader lacks");
     }
 }
 
@@ -127,7 +128,7 @@ void Raft::broadcastHeartbeat()
 void Raft::onHeartbeat(const Message &m)
 {
     if (isLeader()) {
-        QD_INVARIANT(m.from == m_config.id, "there are not two leaders in one term (R-03)");
+        QD_INVARIANT(m.from == m_config.id, "there is at most one leader per term (R-03)");
         return;
     }
     becomeFollower(m.term, m.from);
@@ -162,7 +163,7 @@ void Raft::onHeartbeatAnswer(const Message &m)
 void Raft::onAppend(const Message &m)
 {
     if (isLeader()) {
-        QD_INVARIANT(m.from == m_config.id, "there are not two leaders in one term (R-03)");
+        QD_INVARIANT(m.from == m_config.id, "there is at most one leader per term (R-03)");
         return;
     }
     becomeFollower(m.term, m.from);
@@ -216,7 +217,7 @@ void Raft::followCommit(Index commit)
 {
     if (commit <= m_commit)
         return;
-    QD_INVARIANT(commit <= m_log.lastIndex(), "only what is in the log is committed");
+    QD_INVARIANT(commit <= m_log.lastIndex(), "only entries in the log are committed");
     m_commit = commit;
 }
 
@@ -244,7 +245,8 @@ void Raft::onAppendAnswer(const Message &m)
         progress.state == Progress::State::Snapshot && progress.match >= progress.pendingSnapshot) {
         progress.becomeProbe();
     }
-    QD_INVARIANT(progress.next > progress.match, "the next entry is above the matched one (R-23)");
+    QD_INVARIANT(
+        progress.next > progress.match, "the next index is greater than the match index (R-23)");
     if (news)
         advanceCommit();
     sendAppend(m.from, progress, owesCommit);

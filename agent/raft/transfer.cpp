@@ -14,7 +14,8 @@ Result<void> Raft::transferLeadership(NodeId to)
     const auto found = m_progress.find(to);
     const QString name = QString::number(to, 16);
     if (found == m_progress.end() || !isVoter(m_membership, to))
-        return fail(code::badInput, QStringLiteral("%1 has no vote and cannot lead").arg(name));
+        return fail(
+            code::badInput, QStringLiteral("%1 is not a voter and cannot become leader").arg(name));
     if (!found->second.isReachable())
         return fail(code::nodeUnreachable, QStringLiteral("%1 cannot be reached").arg(name));
     m_transferTo = to;

@@ -132,7 +132,7 @@ bool readNode(ByteReader &reader, Node &node, int depth)
 
 tl::unexpected<Error> broken()
 {
-    return fail(code::corrupt, QStringLiteral("a store command does not decode"));
+    return fail(code::corrupt, QStringLiteral("cannot decode a store command"));
 }
 
 } // namespace

@@ -352,7 +352,8 @@ Result<Event> Tree::insert(
     if (path == QLatin1String("/"))
         return fail(etcdError(107, path, m_index));
     if (path.count(QLatin1Char('/')) > kMaxDepth) {
-        const QString cause = QStringLiteral("more than %1 names in a key").arg(kMaxDepth);
+        const QString cause =
+            QStringLiteral("the key has more than %1 path components").arg(kMaxDepth);
         return fail(etcdError(209, cause, m_index));
     }
     const qsizetype slash = path.lastIndexOf(QLatin1Char('/'));
@@ -652,7 +653,7 @@ Result<void> Tree::restore(QByteArrayView bytes)
     if (isWhole && reader.ok())
         return {};
     clear();
-    return fail(code::corrupt, QStringLiteral("the snapshot of the store does not decode"));
+    return fail(code::corrupt, QStringLiteral("cannot decode the store's snapshot"));
 }
 
 } // namespace qd::store

@@ -354,11 +354,11 @@ Result<void> WatchHub::restore(QByteArrayView bytes)
     for (quint32 i = 0; i < count && i < kWindow && reader.ok(); ++i) {
         auto event = decodeOutcome(reader.view());
         if (!event || !*event)
-            return fail(code::corrupt, QStringLiteral("the store's history does not decode"));
+            return fail(code::corrupt, QStringLiteral("cannot decode the store's history"));
         keep(std::move(**event));
     }
     if (!reader.ok() || !reader.atEnd())
-        return fail(code::corrupt, QStringLiteral("the store's history does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode the store's history"));
     return {};
 }
 

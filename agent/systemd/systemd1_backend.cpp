@@ -145,7 +145,8 @@ void Systemd1Backend::resetState()
     m_starts.clear();
     if (std::exchange(m_connected, false)) {
         // A unit engine that is still exiting would accept the message for its journal and lose it.
-        QTimer::singleShot(kExitMs, this, [] { qCWarning(lcFleet) << "the unit engine is gone"; });
+        QTimer::singleShot(
+            kExitMs, this, [] { qCWarning(lcFleet) << "lost the connection to the unit engine"; });
         Q_EMIT connectionChanged(false);
     }
 }

@@ -50,7 +50,7 @@ void setMax(RebootLock &lock, const CallOf<api::kRebootLockSetMax> &call)
 {
     if (call->max.value_or(-1) < 0)
         return call.reply(
-            fail(code::badInput, QStringLiteral("max must be a whole number, and not negative.")));
+            fail(code::badInput, QStringLiteral("max must be a non-negative integer.")));
     lock.setMax(call->group, *call->max, [call](const Result<RebootLock::Change> &change) {
         if (!change)
             return call.reply(fail(change.error().during(QStringLiteral("Error setting value"))));

@@ -31,8 +31,9 @@ void Rebooter::reboot(const QString &group, int delayMs, Done done)
 {
     if (m_isOfBefore)
         return done(fail(
-            code::conflict, QStringLiteral("Error locking: the slot of this machine's last "
-                                           "reboot is not given back yet")));
+            code::conflict,
+            QStringLiteral(
+                "Error locking: the slot from this node's last reboot has not been released yet")));
     m_lock.take(
         group, m_machineId,
         [this, group, delayMs, done = std::move(done)](const Result<Claim> &claim) {
@@ -56,8 +57,8 @@ void Rebooter::reboot(const QString &group, int delayMs, Done done)
 
 void Rebooter::wait(const Claim &claim, int delayMs, const Done &done)
 {
-    qCInfo(lcUpdate).noquote() << "holds the reboot lock" << claim.key << "since index"
-                               << claim.fence << "and reboots in" << delayMs / 1000 << "s";
+    qCInfo(lcUpdate).noquote() << "acquired the reboot lock" << claim.key << "at index"
+                               << claim.fence << "and will reboot in" << delayMs / 1000 << "s";
     ++m_waiting;
     QTimer::singleShot(delayMs, this, [this, claim, done] {
         --m_waiting;
@@ -82,11 +83,11 @@ void Rebooter::act(const Claim &claim, const Done &done, int looksLeft)
         if (!isNew)
             return refuse(
                 {code::deadline,
-                 QStringLiteral("the store answers too slowly to tell who holds the reboot lock"),
+                 QStringLiteral("the store is too slow to confirm the holder of the reboot lock"),
                  {},
                  nullptr},
                 done);
-        qCInfo(lcUpdate) << "reboots";
+        qCInfo(lcUpdate) << "rebooting";
         m_world.power.reboot([done](const Result<void> &under) {
             done(under ? under : fail(under.error().during(QStringLiteral("Error rebooting"))));
         });
@@ -101,7 +102,7 @@ bool Rebooter::isFresh(const Moment &asked) const
 
 void Rebooter::refuse(const Error &why, const Done &done)
 {
-    qCWarning(lcUpdate).noquote() << "does not reboot:" << why.text();
+    qCWarning(lcUpdate).noquote() << "not rebooting:" << why.text();
     done(fail(why.during(QStringLiteral("Error rebooting"))));
 }
 
@@ -138,7 +139,7 @@ void Rebooter::release(const QString &group)
         if (!state)
             return tryAgain();
         qCInfo(lcUpdate).noquote()
-            << "the machine is up again: its slot in" << state->key << "is free";
+            << "the node has rebooted; its slot in" << state->key << "was released";
         giveBack(); // there may be another one
     });
 }

@@ -30,7 +30,7 @@ Error lost(const Claim &claim, const QString &how)
 {
     return Error{
         code::conflict,
-        QStringLiteral("the slot of %1 in the reboot lock, taken at index %2, %3")
+        QStringLiteral("the reboot lock slot of %1, acquired at index %2, %3")
             .arg(claim.holder)
             .arg(claim.fence)
             .arg(how),
@@ -72,7 +72,7 @@ Result<Semaphore> parseSemaphore(const QByteArray &json)
     if (!document.isObject() || !free.isDouble() || !max.isDouble() ||
         !(holders.isArray() || holders.isNull() || holders.isUndefined()))
         return fail(
-            code::corrupt, QStringLiteral("the reboot lock's key does not hold a semaphore: %1")
+            code::corrupt, QStringLiteral("the reboot lock's key does not contain a semaphore: %1")
                                .arg(QString::fromUtf8(json.left(100))));
     Semaphore out;
     out.free = free.toInteger();
@@ -133,21 +133,21 @@ Result<void>
 stillHeld(const Claim &claim, const Result<store::Event> &now, const store::History &since)
 {
     if (!now)
-        return fail(lost(claim, QStringLiteral("cannot be looked at: ") + now.error().text()));
+        return fail(lost(claim, QStringLiteral("cannot be read: ") + now.error().text()));
     const quint64 index = now->node.modifiedIndex;
     if (!holdsIn(*now, claim.holder) || index < claim.fence)
-        return fail(lost(claim, QStringLiteral("was given away")));
+        return fail(lost(claim, QStringLiteral("was released")));
     if (index == claim.fence)
         return {};
     // Others have come or gone in the meantime: the slot must have outlived each of it.
     if (since.from == 0 || since.from > claim.fence + 1)
         return fail(lost(
-            claim, QStringLiteral("may have been given away: too much has happened "
-                                  "since for anybody to tell")));
+            claim,
+            QStringLiteral("may have been released: the event history no longer covers it")));
     for (const store::Event &event : since.events) {
         if (event.node.modifiedIndex > claim.fence && !holdsIn(event, claim.holder))
             return fail(lost(
-                claim, QStringLiteral("was given away at index %1").arg(event.node.modifiedIndex)));
+                claim, QStringLiteral("was released at index %1").arg(event.node.modifiedIndex)));
     }
     return {};
 }

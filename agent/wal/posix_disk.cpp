@@ -111,7 +111,7 @@ private:
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open(const QString &folder)
 {
     if (!QDir().mkpath(folder))
-        return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder));
+        return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     const QByteArray path = QFile::encodeName(folder);
     if (::chmod(path.constData(), 0700) != 0)
         return fail(failed(QStringLiteral("protect"), path));
@@ -137,7 +137,7 @@ Result<QStringList> PosixDisk::list() const
 {
     const QDir folder(m_folder);
     if (!folder.isReadable())
-        return fail(code::io, QStringLiteral("cannot read the folder %1").arg(m_folder));
+        return fail(code::io, QStringLiteral("cannot read the directory %1").arg(m_folder));
     return folder.entryList(QDir::Files, QDir::Name);
 }
 
@@ -160,7 +160,7 @@ Result<void> PosixDisk::syncFolder()
     const QByteArray where = QFile::encodeName(m_folder);
     const int fd = ::open(where.constData(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const bool ok = fd >= 0 && ::fsync(fd) == 0;
-    const Error error = failed(QStringLiteral("sync the folder"), where).as(code::io);
+    const Error error = failed(QStringLiteral("sync the directory"), where).as(code::io);
     if (fd >= 0)
         ::close(fd);
     return ok ? Result<void>{} : fail(error);

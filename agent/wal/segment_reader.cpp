@@ -74,8 +74,8 @@ tl::unexpected<Error> damaged(const QString &name, qint64 offset)
     return fail(
         code::corrupt,
         QStringLiteral(
-            "the log is damaged: segment %1, offset %2. What was written there whole is not "
-            "what is read now; the node must not go on with less than it acknowledged")
+            "the log is damaged: segment %1, offset %2. A fully written record has changed on "
+            "disk; the node cannot continue without entries that it acknowledged")
             .arg(name)
             .arg(offset));
 }

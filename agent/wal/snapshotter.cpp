@@ -46,7 +46,8 @@ Result<Snapshot> read(Disk &disk, const QString &name)
         return fail(bytes.error());
     auto snapshot = Snapshotter::decode(std::move(*bytes));
     if (!snapshot)
-        return fail(snapshot.error().during(QStringLiteral("reading the snapshot %1").arg(name)));
+        return fail(
+            snapshot.error().during(QStringLiteral("cannot read the snapshot %1").arg(name)));
     return snapshot;
 }
 
@@ -170,9 +171,10 @@ Result<Snapshot> Snapshotter::load(raft::Index index) const
     auto snapshot = read(m_disk, nameOf(index));
     if (snapshot && snapshot->meta.index != index)
         return fail(
-            code::corrupt, QStringLiteral("the snapshot %1 is damaged: it holds that of entry %2")
-                               .arg(nameOf(index))
-                               .arg(snapshot->meta.index));
+            code::corrupt,
+            QStringLiteral("the snapshot %1 is damaged: it contains the snapshot of entry %2")
+                .arg(nameOf(index))
+                .arg(snapshot->meta.index));
     return snapshot;
 }
 

@@ -63,7 +63,7 @@ public:
 private:
     static tl::unexpected<Error> broken()
     {
-        return fail(code::corrupt, QStringLiteral("a record of the log does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode a log record"));
     }
     Result<void> head(QByteArrayView payload)
     {
@@ -71,7 +71,8 @@ private:
         if (!head)
             return broken();
         if (m_sawHead && head->identity != m_out.identity)
-            return fail(code::corrupt, QStringLiteral("segments of different members are mixed"));
+            return fail(
+                code::corrupt, QStringLiteral("the log contains segments of different members"));
         if (!m_sawHead) {
             m_next = head->nextIndex;
             m_base = head->nextIndex - 1;
@@ -163,13 +164,13 @@ Result<ReadAll> readAll(const QStringList &names, Disk &disk, Recovered *recover
             return fail(end.error());
         if (end->offset == 0 && !isLast)
             return fail(
-                code::corrupt, QStringLiteral("the log's file %1 is empty, and %2 follows it")
+                code::corrupt, QStringLiteral("the log file %1 is empty, but %2 follows it")
                                    .arg(name, names.last()));
         if (end->offset == 0)
             break; // its very head is unfinished: it was never used
         if (segmentName(replay.lastHead().sequence) != name)
             return fail(
-                code::corrupt, QStringLiteral("the log's file %1 is %2 by what is in it")
+                code::corrupt, QStringLiteral("the log file %1 contains the segment %2")
                                    .arg(name, segmentName(replay.lastHead().sequence)));
         out.segments.emplace_back(name, replay.lastHead());
         out.end = *end;
@@ -231,7 +232,7 @@ Wal::open(Disk &disk, SyncRunner &runner, Recovered *recovered, qint64 segmentSi
     if (!all)
         return fail(all.error());
     if (all->segments.empty())
-        return fail(code::notFound, QStringLiteral("the log's folder holds no log"));
+        return fail(code::notFound, QStringLiteral("the log directory contains no log"));
     std::unique_ptr<Wal> wal(new Wal(disk, runner, segmentSize));
     for (const auto &[name, head] : all->segments)
         wal->m_segments.push_back({name, head.sequence, head.nextIndex});

@@ -123,7 +123,7 @@ private:
         const QString help = (QStringList{QStringLiteral("qdctl")} + m_line.group +
                               QStringList{QStringLiteral("--help")})
                                  .join(QLatin1Char(' '));
-        wrong(QStringLiteral("There is no command \"%1\".%2 %3 lists the commands.")
+        wrong(QStringLiteral("Unknown command \"%1\".%2 Run %3 to list the commands.")
                   .arg(name, didYouMean(word, here), help));
     }
 
@@ -144,7 +144,7 @@ private:
         QStringList names;
         for (const Option &option : table)
             names.append(dashed(option));
-        wrong(QStringLiteral("There is no option %1.%2").arg(written, didYouMean(written, names)));
+        wrong(QStringLiteral("Unknown option %1.%2").arg(written, didYouMean(written, names)));
     }
 
     void takeValue(const Option &option, const QString &text)
@@ -161,9 +161,10 @@ private:
         else if (isConflict)
             wrong(QStringLiteral("%1 can be given only once.").arg(dashed(option)));
         else if (!ok)
-            wrong(QStringLiteral("%1 takes a whole number, not \"%2\".").arg(dashed(option), text));
+            wrong(QStringLiteral("Invalid %1 \"%2\"; expected an integer.")
+                      .arg(dashed(option), text));
         else if (!option.choices.isEmpty() && !option.choices.contains(text))
-            wrong(QStringLiteral("%1 is one of %2, not \"%3\".%4")
+            wrong(QStringLiteral("Invalid %1 \"%3\"; expected one of %2.%4")
                       .arg(
                           dashed(option), option.choices.join(QStringLiteral(", ")), text,
                           didYouMean(text, option.choices)));
@@ -185,9 +186,9 @@ private:
         else if (!m_line.complaint.isEmpty())
             m_line.kind = CommandLine::Kind::Wrong;
         else if (!m_line.applet && m_line.group.isEmpty())
-            wrong(QStringLiteral("Say what to do: qdctl --help lists the commands."));
+            wrong(QStringLiteral("Missing command. Run qdctl --help to list the commands."));
         else if (!m_line.applet)
-            wrong(QStringLiteral("Say what to do: qdctl %1 --help lists the commands.")
+            wrong(QStringLiteral("Missing command. Run qdctl %1 --help to list the commands.")
                       .arg(m_line.group.join(QLatin1Char(' '))));
         else
             assign();
@@ -208,7 +209,7 @@ private:
             const bool needed =
                 argument.count == Argument::Count::One || argument.count == Argument::Count::Many;
             if (needed && left.isEmpty()) {
-                wrong(QStringLiteral("%1 is missing: qdctl %2 --help tells more.")
+                wrong(QStringLiteral("%1 is missing. See qdctl %2 --help.")
                           .arg(argument.name, m_line.applet->name()));
                 return;
             }
@@ -221,7 +222,7 @@ private:
                 return wrong(QStringLiteral("%1 cannot be empty.").arg(argument.name));
         }
         if (!left.isEmpty())
-            wrong(QStringLiteral("\"%1\" is one word too many: qdctl %2 --help tells more.")
+            wrong(QStringLiteral("Unexpected argument \"%1\". See qdctl %2 --help.")
                       .arg(left.first(), m_line.applet->name()));
     }
 

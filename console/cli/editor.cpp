@@ -68,7 +68,7 @@ void Editor::finish(int status)
     if (status != 0)
         return m_run.fail(
             {code::cancelled,
-             QStringLiteral("The editor \"%1\" ended with status %2: nothing is changed.")
+             QStringLiteral("The editor \"%1\" exited with status %2; nothing was changed.")
                  .arg(editorCommand())
                  .arg(status),
              {},
@@ -85,7 +85,7 @@ void Editor::keepFile()
     if (m_path.isEmpty())
         return;
     m_directory.setAutoRemove(false);
-    m_run.out().note(QStringLiteral("What you wrote is in %1.").arg(m_path));
+    m_run.out().note(QStringLiteral("Your changes are saved in %1.").arg(m_path));
 }
 
 } // namespace qd::cli

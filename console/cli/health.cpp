@@ -21,11 +21,11 @@ QString ailmentOf(const Node &node, const QList<RaftStatus> &raft)
         return status.nodeId == node.id;
     });
     if (row == raft.cend() || !row->reachable)
-        return QStringLiteral("the consensus of %1 cannot be reached").arg(node.name);
+        return QStringLiteral("the Raft status of %1 is unavailable").arg(node.name);
     if (row->leader.isEmpty())
-        return QStringLiteral("%1 knows no leader").arg(node.name);
+        return QStringLiteral("%1 has no leader").arg(node.name);
     if (row->role == Node::Role::Learner || node.role == Node::Role::Learner)
-        return QStringLiteral("%1 has no vote yet").arg(node.name);
+        return QStringLiteral("%1 is not a voter yet").arg(node.name);
     return {};
 }
 
@@ -35,8 +35,9 @@ QStringList ailments(const QList<Node> &nodes, const QList<RaftStatus> &raft, in
 {
     QStringList out;
     if (nodes.isEmpty() || nodes.size() < wanted)
-        out.append(
-            QStringLiteral("there are %1 nodes of %2").arg(nodes.size()).arg(qMax(1, wanted)));
+        out.append(QStringLiteral("only %1 of %2 nodes are present")
+                       .arg(nodes.size())
+                       .arg(qMax(1, wanted)));
     QSet<QString> leaders;
     for (const Node &node : nodes) {
         if (const QString ailment = ailmentOf(node, raft); !ailment.isEmpty())
@@ -49,7 +50,7 @@ QStringList ailments(const QList<Node> &nodes, const QList<RaftStatus> &raft, in
     for (const Alarm &alarm : session::alarmsOf(raft))
         out.append(session::alarmText(alarm));
     if (leaders.size() > 1)
-        out.append(QStringLiteral("the nodes do not agree who leads"));
+        out.append(QStringLiteral("the nodes disagree on the leader"));
     return out;
 }
 

@@ -18,7 +18,7 @@ QString explain(const Error &error)
 {
     QString text = session::errorText(error);
     if (error.code == code::unknownOutcome)
-        text = ended(text) + QStringLiteral(" Whether it was carried out is not known.");
+        text = ended(text) + QStringLiteral(" The request may or may not have been applied.");
     return text;
 }
 

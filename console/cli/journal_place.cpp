@@ -38,7 +38,7 @@ Result<logs::LogPosition> placeToBegin(const Values &values)
     if (int(included) + int(after) + int(values.has(kFile)) > 1)
         return fail(
             code::badInput,
-            QStringLiteral("Only one of --cursor, --after-cursor and --cursor-file."));
+            QStringLiteral("--cursor, --after-cursor and --cursor-file cannot be combined."));
     if (values.has(kFile))
         return placeNoted(values.text(kFile));
     if (!included && !after)

@@ -23,7 +23,7 @@ Result<void> takeTimes(const Values &values, qint64 nowUs, JournalQuery *query)
         *us = *read;
     }
     if (query->untilUs > 0 && query->untilUs < query->sinceUs)
-        return fail(code::badInput, QStringLiteral("--since lies after --until."));
+        return fail(code::badInput, QStringLiteral("--since is later than --until."));
     return {};
 }
 
@@ -45,7 +45,7 @@ Result<qint64> linesWanted(const Values &values, bool follow)
     if (!ok || lines < 0)
         return fail(
             code::badInput,
-            QStringLiteral("--lines takes a whole number or all, not \"%1\".").arg(text));
+            QStringLiteral("Invalid --lines \"%1\"; expected an integer or all.").arg(text));
     return lines;
 }
 
@@ -180,7 +180,7 @@ Result<JournalQuery> journalQuery(const Values &values, qint64 nowUs)
     const bool fromTheEnd = !query.pattern.isEmpty() && query.lines >= 0 && !query.follow;
     query.newestFirst = values.has(QStringLiteral("reverse")) || fromTheEnd;
     if (query.newestFirst && query.follow)
-        return fail(code::badInput, QStringLiteral("Either --reverse or --follow, not both."));
+        return fail(code::badInput, QStringLiteral("--reverse and --follow cannot be combined."));
     return query;
 }
 
@@ -192,7 +192,7 @@ Result<std::optional<logs::Vacuum>> journalVacuum(const Values &values)
     const auto wrong = [&values](const QString &name) {
         return fail(
             code::badInput,
-            QStringLiteral("\"%1\" is no value for --%2.").arg(values.text(name), name));
+            QStringLiteral("Invalid value \"%1\" for --%2.").arg(values.text(name), name));
     };
     const QString size = QStringLiteral("vacuum-size");
     const QString time = QStringLiteral("vacuum-time");

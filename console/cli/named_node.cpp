@@ -17,8 +17,7 @@ void withNode(
         }
         if (fitting.size() == 1)
             return use(fitting.first(), nodes.items);
-        run.fail(
-            {code::notFound, QStringLiteral("There is no node \"%1\".").arg(name), {}, nullptr});
+        run.fail({code::notFound, QStringLiteral("Unknown node \"%1\".").arg(name), {}, nullptr});
     });
 }
 

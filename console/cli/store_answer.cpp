@@ -69,10 +69,8 @@ QJsonObject eventJson(const session::StoreEvent &event)
 QString historyNote(const session::StoreHistory &history)
 {
     if (history.from == 0)
-        return QStringLiteral("Nothing has happened in the store yet.");
-    return QStringLiteral("Known are the events from index %1 to %2.")
-        .arg(history.from)
-        .arg(history.to);
+        return QStringLiteral("The store has no events yet.");
+    return QStringLiteral("The history covers indexes %1 to %2.").arg(history.from).arg(history.to);
 }
 
 QString shownOnTerminal(const QByteArray &value)

@@ -71,7 +71,7 @@ Result<QCborMap> DemoClient::saveFile(const QCborMap &params)
     if (!params.value(QLatin1String("full")).toBool())
         path += QStringLiteral(".d/override.conf");
     if (m_engine.textAt(path).sum != text("sum"))
-        return fail(code::conflict, path + QStringLiteral(" has been changed in the meantime."));
+        return fail(code::conflict, path + QStringLiteral(" was modified concurrently."));
     m_engine.write(path, text("text"));
     return QCborMap{{QStringLiteral("file"), codec::toCbor(m_engine.textAt(path))}};
 }

@@ -22,7 +22,8 @@ Result<void> ControlFleetd::awaitConnection()
     if (m_client->state() == State::Connected)
         return {};
     Outcome<Result<void>> outcome;
-    Error trouble{code::unreachable, QStringLiteral("no answer in time"), {}, nullptr};
+    Error trouble{
+        code::unreachable, QStringLiteral("timed out waiting for a response"), {}, nullptr};
     QObject waiting; // what it hears ends with it
     QObject::connect(m_client.get(), &session::Client::stateChanged, &waiting, [&](State state) {
         if (state != State::Connected)

@@ -49,11 +49,11 @@ Result<void> checkEndpoint(const QUrl &url)
     };
     if (isLocal(url)) {
         if (!url.host().isEmpty() || url.path().isEmpty())
-            return refuse("a socket is named as unix:///path");
+            return refuse("expected unix:///path for a socket");
     } else if (url.scheme() != QLatin1String("http") && url.scheme() != QLatin1String("https")) {
         return refuse("URL scheme undefined");
     } else if (url.host().isEmpty()) {
-        return refuse("it names no host");
+        return refuse("the URL has no host");
     }
     return {};
 }

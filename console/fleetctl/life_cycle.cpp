@@ -44,9 +44,9 @@ QString whyInVain(
     isSeen = isSeen || isWished;
     if (isWished || !isSeen)
         return {};
-    return unit ? QStringLiteral("unit %1 is to be %2 by now: somebody else has said so")
+    return unit ? QStringLiteral("another client changed the desired state of unit %1 to %2")
                       .arg(name, unit->desired)
-                : QStringLiteral("unit %1 has been destroyed meanwhile").arg(name);
+                : QStringLiteral("unit %1 was destroyed by another client").arg(name);
 }
 
 /// Says of each unit when it is in the state; looks twice a second, as often as --block-attempts

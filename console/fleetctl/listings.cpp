@@ -188,7 +188,7 @@ QString cpuText(const MachineVerdict &verdict)
 int explain(Job &job)
 {
     if (job.words.size() != 1) {
-        job.streams.err(QStringLiteral("One unit must be named"));
+        job.streams.err(QStringLiteral("One unit must be provided"));
         return 1;
     }
     const QString name = unitNameOf(job.words.first());
@@ -203,12 +203,12 @@ int explain(Job &job)
         return complain(job, "active machines", machines.error());
     job.streams.out(placement->reason);
     if (placement->bestId != placement->machineId)
-        job.streams.out(QStringLiteral("If it were placed now: ") + placement->sentence);
+        job.streams.out(QStringLiteral("If it were scheduled now: ") + placement->sentence);
     const bool full = isFull(job);
     const auto verdict = [&placement](const MachineVerdict &machine) {
         if (!machine.refusal.isEmpty())
             return machine.refusal;
-        return machine.machineId == placement->bestId ? QStringLiteral("the best")
+        return machine.machineId == placement->bestId ? QStringLiteral("best candidate")
                                                       : QStringLiteral("able");
     };
     return print<MachineVerdict>(

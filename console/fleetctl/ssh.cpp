@@ -177,7 +177,7 @@ Result<int> Ssh::digTo(const ssh::Target &target)
     auto near = std::make_unique<QLocalSocket>();
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0 ||
         !near->setSocketDescriptor(ends[0]))
-        return fail(code::io, QStringLiteral("cannot make a pair of sockets"));
+        return fail(code::io, QStringLiteral("cannot create a socket pair"));
     ssh::bridge((*way)->reach(target.host, target.port), std::move(near), *way);
     return ends[1];
 }

@@ -49,7 +49,7 @@ Result<QString> addressOfEither(Registry &registry, const QString &word)
         return fail(
             code::badInput,
             QStringLiteral("ambiguous argument, both machine and unit found for `%1`.\n"
-                           "Please say which with --machine or --unit.")
+                           "Please specify one with --machine or --unit.")
                 .arg(word));
     if (machine || isUnit)
         return machine ? machine : unit;

@@ -15,8 +15,8 @@ TunnelFleetd::at(const QUrl &endpoint, int timeoutMs, Ssh &ssh)
         return fail(good.error());
     if (endpoint.scheme() == QLatin1String("https"))
         return fail(
-            code::badInput,
-            QStringLiteral("a tunnel leads to http:// and unix:// only: SSH keeps it secret"));
+            code::badInput, QStringLiteral("a tunnel supports only http:// and unix:// endpoints; "
+                                           "SSH already encrypts the traffic"));
     const auto server = ssh.tunnel();
     if (!server)
         return fail(server.error().during(QStringLiteral("failed initializing SSH client")));
@@ -47,12 +47,12 @@ TunnelFleetd::ask(const QByteArray &method, const QString &path, const QByteArra
     QObject::connect(channel.get(), &Channel::ended, [&](int, const Error &trouble) {
         QString why = complaint.isEmpty() ? trouble.text() : QString::fromUtf8(complaint).trimmed();
         if (why.isEmpty())
-            why = QStringLiteral("the far side has closed the connection");
+            why = QStringLiteral("the remote end closed the connection");
         outcome.settle(reader.ended() ? Result<void>() : fail(code::unreachable, why));
     });
     QTimer limit;
     QObject::connect(&limit, &QTimer::timeout, [&] {
-        outcome.settle(fail(code::deadline, QStringLiteral("no answer in time")));
+        outcome.settle(fail(code::deadline, QStringLiteral("timed out waiting for a response")));
     });
     limit.start(m_timeoutMs);
     channel->write(requestText(m_endpoint, method, path, body));

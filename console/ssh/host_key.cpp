@@ -55,9 +55,11 @@ QString changedWarning(const HostKey &key, const QString &file)
     return line +
            QStringLiteral("\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\n") +
            line +
-           QStringLiteral("\nIT IS POSSIBLE THAT SOMEONE IS DOING SOMETHING NASTY!\n"
-                          "The fingerprint of the %1 key that %2 shows is\n%3.\n"
-                          "If the machine was given a new key, remove its old one from %4.")
+           QStringLiteral("\n"
+                          "IT IS POSSIBLE THAT SOMEONE IS DOING SOMETHING NASTY!\n"
+                          "The fingerprint of the %1 key sent by %2 is\n"
+                          "%3.\n"
+                          "If the host key was changed deliberately, remove the old key from %4.")
                .arg(key.algorithm, key.host, key.fingerprint, file);
 }
 

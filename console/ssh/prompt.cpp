@@ -155,7 +155,7 @@ void promptOnTerminal(const Prompt &prompt, QObject *context, const PromptDone &
         runAskpass(askpass, prompt, context, done);
     else
         QMetaObject::invokeMethod(
-            context, [done] { done(fail(code::unsupported, "there is no terminal to ask on")); },
+            context, [done] { done(fail(code::unsupported, "there is no terminal to prompt on")); },
             Qt::QueuedConnection);
 }
 

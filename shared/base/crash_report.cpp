@@ -18,7 +18,7 @@ constexpr int kMostCalls = 64;
     signal(SIGALRM, SIG_DFL);
     alarm(5);
     char line[64];
-    const int size = snprintf(line, sizeof line, "crashed by signal %d, called by:\n", number);
+    const int size = snprintf(line, sizeof line, "crashed by signal %d, backtrace:\n", number);
     (void)!write(STDERR_FILENO, line, size_t(size));
     void *calls[kMostCalls];
     backtrace_symbols_fd(calls, backtrace(calls, kMostCalls), STDERR_FILENO);

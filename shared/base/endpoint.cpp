@@ -34,7 +34,7 @@ Result<Endpoint> endpointFromUrl(const QString &url)
     if (parsed.hasQuery() || parsed.hasFragment() || !parsed.userInfo().isEmpty())
         return fail(
             code::badInput,
-            QStringLiteral("URL must be scheme, host and port alone: %1").arg(text));
+            QStringLiteral("URL must contain only a scheme, host and port: %1").arg(text));
     return Endpoint{scheme, parsed.host(), quint16(parsed.port())};
 }
 

@@ -25,8 +25,7 @@ void growTable(rlim_t size)
 Error limitStays()
 {
     const QString why = qt_error_string(errno);
-    return {
-        code::io, QStringLiteral("the limit of open files stays as it is: ") + why, {}, nullptr};
+    return {code::io, QStringLiteral("cannot raise the open file limit: ") + why, {}, nullptr};
 }
 
 } // namespace

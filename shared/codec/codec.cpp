@@ -325,7 +325,7 @@ Result<void> decode(const Layout &layout, void *object, const typename Form::Obj
                 return fail(inner->during(where));
             return fail(Error{
                 code::badInput,
-                QStringLiteral("%1 must be of the type %2")
+                QStringLiteral("%1 must be of type %2")
                     .arg(where, QString::fromLatin1(field.type.meta.name())),
                 {{QStringLiteral("field"), where}},
                 nullptr});

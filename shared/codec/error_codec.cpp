@@ -14,7 +14,8 @@ Error decode(const QCborMap &map, int depth)
 {
     Error error{
         map.value(kCode).toString(code::internal),
-        map.value(kMessage).toString(QStringLiteral("The peer reported an error without a text.")),
+        map.value(kMessage).toString(
+            QStringLiteral("The peer reported an error without a message.")),
         {},
         nullptr};
     const QCborMap detail = map.value(kDetail).toMap();

@@ -86,7 +86,7 @@ std::unique_ptr<Layout> build(const QMetaObject &meta)
         field.index = i - meta.propertyOffset();
         if (!describe(property.metaType(), &field.type) && layout->unfit.isEmpty())
             layout->unfit =
-                QStringLiteral("%1.%2 has the type %3, which does not travel")
+                QStringLiteral("%1.%2 has the type %3, which cannot be serialized")
                     .arg(layout->name, field.name, QString::fromLatin1(property.metaType().name()));
         layout->fields.push_back(std::move(field));
     }

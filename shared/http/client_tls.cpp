@@ -14,11 +14,11 @@ Result<QList<QSslCertificate>> certificatesOf(const QString &path)
     const auto pem = readTextFile(path, kMaxPemFileBytes);
     if (!pem)
         return fail(uncapitalized(pem.error())
-                        .during(QStringLiteral("%1 holds no certificate").arg(path))
+                        .during(QStringLiteral("%1 contains no certificate").arg(path))
                         .as(code::badInput));
     const QList<QSslCertificate> out = QSslCertificate::fromData(*pem);
     if (out.isEmpty())
-        return fail(code::badInput, QStringLiteral("%1 holds no certificate").arg(path));
+        return fail(code::badInput, QStringLiteral("%1 contains no certificate").arg(path));
     return out;
 }
 
@@ -32,7 +32,7 @@ Result<QSslKey> keyOf(const QString &path)
         if (!key.isNull())
             return key;
     }
-    return fail(code::badInput, QStringLiteral("%1 holds no private key").arg(path));
+    return fail(code::badInput, QStringLiteral("%1 contains no private key").arg(path));
 }
 
 } // namespace

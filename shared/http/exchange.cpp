@@ -19,7 +19,7 @@ constexpr int kSilentSeconds = 60;
 
 tl::unexpected<Error> noHttp(const char *what)
 {
-    return fail(code::badInput, QStringLiteral("the answer is no HTTP: ") + QLatin1String(what));
+    return fail(code::badInput, QStringLiteral("invalid HTTP response: ") + QLatin1String(what));
 }
 
 /// What is between two neighbours, and no matter of those behind them.
@@ -47,13 +47,13 @@ Result<void> AnswerReader::readHead()
 {
     const qsizetype end = m_buffer.indexOf("\r\n\r\n");
     if (end < 0)
-        return m_buffer.size() > kMaxHead ? noHttp("its head does not end") : Result<void>();
+        return m_buffer.size() > kMaxHead ? noHttp("the header is too large") : Result<void>();
     QByteArray head = m_buffer.left(end + 2);
     m_buffer.remove(0, end + 4);
     const qsizetype first = head.indexOf("\r\n");
     const QByteArray status = head.left(first);
     if (!status.startsWith("HTTP/1.") || status.size() < 12)
-        return noHttp("its first line");
+        return noHttp("malformed status line");
     m_head = {};
     m_head.status = status.mid(9, 3).toInt();
     for (qsizetype at = first + 2; at < head.size();) {
@@ -62,7 +62,7 @@ Result<void> AnswerReader::readHead()
         at = eol + 2;
         const qsizetype colon = line.indexOf(':');
         if (colon <= 0)
-            return noHttp("a field without a name");
+            return noHttp("a header field has no name");
         const QByteArray name = line.left(colon).toLower();
         const QByteArray value = line.mid(colon + 1).trimmed();
         if (name == "content-length")
@@ -115,14 +115,14 @@ Result<QByteArray> AnswerReader::readChunks()
         } else {
             const qsizetype eol = m_buffer.indexOf("\r\n");
             if (eol < 0 && m_buffer.size() > kMaxChunkLine)
-                return noHttp("a chunk without a length");
+                return noHttp("a chunk has no length");
             if (eol < 0)
                 break;
             bool ok = false;
             const QByteArray size = m_buffer.left(eol).split(';').first().trimmed();
             const qint64 length = size.toLongLong(&ok, 16);
             if (!ok || length < 0)
-                return noHttp("a chunk without a length");
+                return noHttp("a chunk has no length");
             m_buffer.remove(0, eol + 2);
             m_complete = length == 0;
             m_left = length + 2;
@@ -139,7 +139,7 @@ Exchange::Exchange(const Place &place, const QByteArray &request, const Times &t
 {
     m_limit.setSingleShot(true);
     connect(&m_limit, &QTimer::timeout, this, [this] {
-        finish(fail(code::deadline, QStringLiteral("no answer in time")));
+        finish(fail(code::deadline, QStringLiteral("timed out waiting for a response")));
     });
     connect(&m_socket, &QSslSocket::readyRead, this, &Exchange::read);
     connect(&m_socket, &QTcpSocket::errorOccurred, this, [this] {

@@ -22,7 +22,7 @@ constexpr mode_t kForAll = 0666;
 tl::unexpected<Error> refused(const QByteArray &path, int reason)
 {
     return fail(
-        code::io, QStringLiteral("cannot listen at %1: %2")
+        code::io, QStringLiteral("cannot listen on %1: %2")
                       .arg(QFile::decodeName(path), QString::fromLocal8Bit(std::strerror(reason))));
 }
 

@@ -79,10 +79,10 @@ public:
         // Beast applies its limit to the request line and to the fields separately.
         if (wasInHead && buffer.size() >= headLimit &&
             !buffer.first(headLimit).contains("\r\n\r\n"))
-            complain(431, "the head of the request is too long");
+            complain(431, "the request header is too large");
         // Beast counts what the chunks carry, not their extensions nor the fields behind them.
         if (m_status == 0 && (is_done() ? consumed : buffer.size()) > m_most)
-            complain(413, "the body of the request is too long");
+            complain(413, "the request body is too large");
         if (m_status != 0)
             return State::Failed;
         return is_done() ? State::Complete : State::NeedMore;
@@ -113,11 +113,11 @@ private:
     void failed(const beast::error_code &error)
     {
         if (error == beast::http::error::header_limit)
-            complain(431, "the head of the request is too long");
+            complain(431, "the request header is too large");
         else if (error == beast::http::error::body_limit)
-            complain(413, "the body of the request is too long");
+            complain(413, "the request body is too large");
         else if (error == beast::http::error::bad_version && namesVersion())
-            complain(505, "this server speaks HTTP/1.0 and HTTP/1.1");
+            complain(505, "only HTTP/1.0 and HTTP/1.1 are supported");
         else
             complain(400, "malformed request");
     }
@@ -190,12 +190,12 @@ private:
         // What is not understood has an end that cannot be known.
         if (field == beast::http::field::transfer_encoding &&
             (++m_encodings > 1 || !beast::iequals(value, "chunked"))) {
-            complain(501, "the only transfer encoding known is chunked");
+            complain(501, "unsupported transfer encoding; only chunked is supported");
             return stop(error);
         }
         if (field == beast::http::field::expect) {
             if (!beast::iequals(value, "100-continue")) {
-                complain(417, "the only expectation known is 100-continue");
+                complain(417, "unsupported expectation; only 100-continue is supported");
                 return stop(error);
             }
             expectsContinue = true;

@@ -255,7 +255,7 @@ private:
         }
         if (m_unreadEnded != before)
             qCWarning(lcHttp) << "closed" << m_unreadEnded - before
-                              << "connections: too many clients do not read their answers";
+                              << "connections: too many clients are not reading their responses";
     }
     void flushAll()
     {
@@ -294,21 +294,21 @@ Server::~Server() = default;
 Result<void> Server::listen(const QHostAddress &address, quint16 port)
 {
     if (!d->isValid())
-        return fail(code::io, QStringLiteral("the kernel gave no epoll set"));
+        return fail(code::io, QStringLiteral("cannot create an epoll instance"));
     return d->listen(address, port);
 }
 
 Result<void> Server::listenTls(const QHostAddress &address, quint16 port, const TlsContext &tls)
 {
     if (!d->isValid())
-        return fail(code::io, QStringLiteral("the kernel gave no epoll set"));
+        return fail(code::io, QStringLiteral("cannot create an epoll instance"));
     return d->listenTls(address, port, tls);
 }
 
 Result<void> Server::listenLocal(const QString &path)
 {
     if (!d->isValid())
-        return fail(code::io, QStringLiteral("the kernel gave no epoll set"));
+        return fail(code::io, QStringLiteral("cannot create an epoll instance"));
     return d->listenLocal(path);
 }
 
@@ -318,7 +318,7 @@ Result<void> Server::listen(const Place &place, const std::optional<TlsContext> 
         return listen(place.address, place.port);
     if (tls)
         return listenTls(place.address, place.port, *tls);
-    return fail(code::internal, QStringLiteral("there is no certificate to listen with"));
+    return fail(code::internal, QStringLiteral("no TLS certificate is configured"));
 }
 
 quint16 Server::tlsPort() const

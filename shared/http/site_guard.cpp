@@ -97,8 +97,8 @@ bool SiteGuard::admits(const Request &request, const Answer &answer) const
         const QByteArray host = withoutPort(request.field("Host")).toByteArray();
         answer.send(refusal(
             421, "Misdirected Request: " + host +
-                     " is not known as a name of this machine: ask by its address or by https, or "
-                     "name it with --host-whitelist"));
+                     " is not a known name of this node; use its IP address or https, or add the "
+                     "name to --host-whitelist"));
         return false;
     }
     if (const QByteArray lines = corsFields(request); !lines.isEmpty())

@@ -64,7 +64,7 @@ QString rejectionOf(X509 *certificate)
     ERR_clear_error();
     const bool isSha1 = X509_get_signature_nid(certificate) == NID_sha1WithRSAEncryption ||
                         X509_get_signature_nid(certificate) == NID_ecdsa_with_SHA1;
-    return QStringLiteral("holds a certificate that OpenSSL rejects: %1 (signed with %2, %3-bit "
+    return QStringLiteral("contains a certificate that OpenSSL rejects: %1 (signed with %2, %3-bit "
                           "key); reissue it with SHA-256 and an EC or 2048-bit RSA key")
         .arg(
             QLatin1String(reason != nullptr ? reason : "unknown reason"),
@@ -89,7 +89,7 @@ Result<void> present(SSL_CTX *context, const TlsIdentity &identity)
 {
     const std::vector<Certificate> chain = certificatesIn(identity.certificate);
     if (chain.empty())
-        return bad(identity.certificatePath, "holds no certificate in PEM");
+        return bad(identity.certificatePath, "contains no PEM certificate");
     if (SSL_CTX_use_certificate(context, chain.front().get()) != 1)
         return fail(
             code::badInput, identity.certificatePath + u' ' + rejectionOf(chain.front().get()));
@@ -102,13 +102,13 @@ Result<void> present(SSL_CTX *context, const TlsIdentity &identity)
     const Bio from = reading(identity.key);
     const Key key(PEM_read_bio_PrivateKey(from.get(), nullptr, noPassphrase, nullptr));
     if (!key)
-        return bad(identity.keyPath, "holds no private key in PEM, or one that needs a passphrase");
+        return bad(identity.keyPath, "contains no PEM private key, or the key needs a passphrase");
     if (X509_check_private_key(chain.front().get(), key.get()) != 1)
         return fail(
-            code::badInput, QStringLiteral("the key in %1 is not that of the certificate in %2")
+            code::badInput, QStringLiteral("the key in %1 does not match the certificate in %2")
                                 .arg(identity.keyPath, identity.certificatePath));
     if (SSL_CTX_use_PrivateKey(context, key.get()) != 1)
-        return bad(identity.keyPath, "holds a key that OpenSSL does not take");
+        return bad(identity.keyPath, "contains a key that OpenSSL rejects");
     return {};
 }
 
@@ -124,7 +124,7 @@ Result<void> demand(SSL_CTX *context, const TlsIdentity &identity)
         return {};
     const std::vector<Certificate> authorities = certificatesIn(identity.trusted);
     if (authorities.empty())
-        return bad(identity.trustedPath, "holds no certificate in PEM");
+        return bad(identity.trustedPath, "contains no PEM certificate");
     for (const Certificate &authority : authorities) {
         X509_STORE_add_cert(SSL_CTX_get_cert_store(context), authority.get());
         SSL_CTX_add_client_CA(context, authority.get());
@@ -181,17 +181,19 @@ void TlsContext::refresh()
     m_stamp = now;
     auto identity = TlsIdentity::read(m_paths[0], m_paths[1], m_paths[2]);
     if (!identity) {
-        qCWarning(lcHttp).noquote() << "TLS stays as it is:" << identity.error().text();
+        qCWarning(lcHttp).noquote()
+            << "keeping the current TLS certificate:" << identity.error().text();
         return;
     }
     identity->namesClients = m_namesClients;
     auto made = make(*identity);
     if (!made) {
-        qCWarning(lcHttp).noquote() << "TLS stays as it is:" << made.error().text();
+        qCWarning(lcHttp).noquote()
+            << "keeping the current TLS certificate:" << made.error().text();
         return;
     }
     m_context = std::move(made->m_context);
-    qCInfo(lcHttp).noquote() << "TLS goes on with the new certificate in" << m_paths[0];
+    qCInfo(lcHttp).noquote() << "reloaded the TLS certificate from" << m_paths[0];
 }
 
 Result<TlsContext> TlsContext::make(const TlsIdentity &identity)
@@ -205,7 +207,7 @@ Result<TlsContext> TlsContext::make(const TlsIdentity &identity)
     SSL_CTX *const context = out.m_context.get();
     if (context == nullptr || SSL_CTX_set_cipher_list(context, kCiphers) != 1 ||
         SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1)
-        return fail(code::internal, QStringLiteral("OpenSSL gave no TLS context"));
+        return fail(code::internal, QStringLiteral("cannot create an OpenSSL TLS context"));
     SSL_CTX_set_options(
         context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
                      SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_IGNORE_UNEXPECTED_EOF);

@@ -119,7 +119,7 @@ Result<std::optional<Told>> ExportReader::next()
     for (;;) {
         const Piece piece = readPiece(at, told);
         if (piece == Piece::Wrong || (piece == Piece::Missing && at - m_from > kLargestEntry))
-            return fail(code::badInput, QStringLiteral("What came is no journal entry."));
+            return fail(code::badInput, QStringLiteral("Received an invalid journal entry."));
         if (piece == Piece::Missing)
             return std::optional<Told>();
         if (piece == Piece::End)

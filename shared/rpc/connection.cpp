@@ -16,7 +16,7 @@ Error lost(const QString &method)
 {
     return Error{
         code::unknownOutcome,
-        QStringLiteral("The connection was lost before %1 was answered.").arg(method),
+        QStringLiteral("The connection was lost before the response to %1 arrived.").arg(method),
         {},
         nullptr};
 }
@@ -49,7 +49,7 @@ Connection::Connection(std::unique_ptr<QSslSocket> socket, const Limits &limits,
 
 Connection::~Connection()
 {
-    close({code::cancelled, QStringLiteral("The connection was closed here."), {}, nullptr});
+    close({code::cancelled, QStringLiteral("The connection was closed locally."), {}, nullptr});
 }
 
 qint64 Connection::call(
@@ -80,9 +80,8 @@ qint64 Connection::call(
             send({{QStringLiteral("cancel"), id}});
             settle(
                 id, fail(
-                        code::deadline, QStringLiteral("%1 was not answered within %2 ms.")
-                                            .arg(method)
-                                            .arg(deadlineMs)));
+                        code::deadline,
+                        QStringLiteral("%1 timed out after %2 ms.").arg(method).arg(deadlineMs)));
         });
         pending.deadline->start(deadlineMs);
     }
@@ -95,7 +94,8 @@ qint64 Connection::call(
                 settle(
                     id, fail(
                             code::limit,
-                            QStringLiteral("The request %1 is larger than a frame.").arg(method)));
+                            QStringLiteral("The request %1 exceeds the maximum frame size.")
+                                .arg(method)));
             },
             Qt::QueuedConnection);
     else
@@ -200,7 +200,7 @@ void Connection::readFrames()
             return;
         const bool good = handle(**frame);
         if (self && !good)
-            close({code::corrupt, QStringLiteral("The peer broke the protocol."), {}, nullptr});
+            close({code::corrupt, QStringLiteral("The peer violated the protocol."), {}, nullptr});
     }
 }
 
@@ -250,7 +250,7 @@ void Connection::beat()
     if (m_heard.elapsed() >= m_limits.deadMs) {
         close(
             {code::unreachable,
-             QStringLiteral("Nothing was heard from the peer for %1 ms.").arg(m_heard.elapsed()),
+             QStringLiteral("No data received from the peer for %1 ms.").arg(m_heard.elapsed()),
              {},
              nullptr});
         return;

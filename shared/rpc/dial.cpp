@@ -27,7 +27,7 @@ public:
         connect(&m_timer, &QTimer::timeout, this, [this] {
             finish(fail(
                 code::deadline,
-                where() + QStringLiteral("no answer within %1 ms").arg(m_target.timeoutMs)));
+                where() + QStringLiteral("no response within %1 ms").arg(m_target.timeoutMs)));
         });
         m_timer.start(target.timeoutMs);
         m_socket->setProxy(QNetworkProxy::NoProxy);

@@ -56,9 +56,8 @@ Result<std::optional<QCborMap>> FrameReader::next()
     const quint32 size = qFromBigEndian<quint32>(m_buffer.constData() + m_start);
     if (size > quint32(m_limit))
         return fail(
-            code::limit, QStringLiteral("A frame of %1 bytes is longer than the limit of %2.")
-                             .arg(size)
-                             .arg(m_limit));
+            code::limit,
+            QStringLiteral("A frame of %1 bytes exceeds the limit of %2.").arg(size).arg(m_limit));
     if (left - 4 < qsizetype(size)) {
         m_buffer.remove(0, m_start);
         m_start = 0;
@@ -70,7 +69,7 @@ Result<std::optional<QCborMap>> FrameReader::next()
     m_start += 4 + qsizetype(size);
     // Qt ignores trailing bytes unless the offset is looked at.
     if (error.error != QCborError::NoError || error.offset != body.size() || !value.isMap())
-        return fail(code::corrupt, QStringLiteral("A frame does not hold one CBOR map."));
+        return fail(code::corrupt, QStringLiteral("A frame must contain exactly one CBOR map."));
     return value.toMap();
 }
 

@@ -22,7 +22,7 @@ Call::Call(Connection &connection, qint64 id, const QCborMap &frame, Caller call
 
 Call::~Call()
 {
-    reply(fail(code::internal, QStringLiteral("%1 was dropped without an answer.").arg(m_method)));
+    reply(fail(code::internal, QStringLiteral("%1 was dropped without a response.").arg(m_method)));
 }
 
 void Call::reply(const Result<QCborMap> &result)
@@ -42,7 +42,7 @@ void Call::reply(const Result<QCborMap> &result)
         if (frame.size() - 4 > m_connection->limits().frameBytes) {
             const Error tooLarge{
                 code::limit,
-                QStringLiteral("The answer of %1 is larger than a frame.").arg(m_method),
+                QStringLiteral("The response to %1 exceeds the maximum frame size.").arg(m_method),
                 {},
                 nullptr};
             frame = encodeFrame(
@@ -158,7 +158,7 @@ Result<void> Methods::allowed(const Method &method, const Caller &caller, const 
         return {};
     if (!newcomer && !method.nodes && !method.newcomers && caller.role >= method.needed)
         return {};
-    const QString needed = method.newcomers ? QStringLiteral("a newcomer with a token")
+    const QString needed = method.newcomers ? QStringLiteral("a client with a join token")
                            : method.nodes   ? QStringLiteral("a node")
                                             : security::roleName(method.needed);
     return fail(Error{
@@ -186,7 +186,9 @@ void Methods::run(const CallPtr &call) const
         if (m_router)
             m_router(call);
         else
-            call->reply(fail(code::notFound, QStringLiteral("This agent routes no calls.")));
+            call->reply(fail(
+                code::notFound,
+                QStringLiteral("This agent does not forward calls to other nodes.")));
         return;
     }
     it->handler(call);

@@ -80,7 +80,7 @@ Result<security::Peer> Server::peerOf(const QSslSocket &socket) const
         return security::Peer{};
     if (protocol != security::alpnControl)
         return fail(
-            code::denied, QStringLiteral("The peer speaks neither qd-ctl/1 nor qd-join/1."));
+            code::denied, QStringLiteral("The peer supports neither qd-ctl/1 nor qd-join/1."));
     const QList<QSslCertificate> chain = socket.peerCertificateChain();
     auto peer =
         m_gate ? m_gate->identify(chain) : security::identify(chain, m_credentials.authority);
@@ -90,8 +90,7 @@ Result<security::Peer> Server::peerOf(const QSslSocket &socket) const
     if (who.kind == security::Identity::Kind::Person && who.role == security::Role::None)
         return fail(Error{
             code::denied,
-            QStringLiteral("The certificate of \"%1\" has a role that this cluster does not know.")
-                .arg(who.name),
+            QStringLiteral("The certificate of \"%1\" has an unknown role.").arg(who.name),
             {{QStringLiteral("reason"), security::reason::wrongRole}},
             nullptr});
     return peer;

@@ -44,7 +44,7 @@ ServerSession::ServerSession(
     QTimer::singleShot(kHelloMs, this, [this] {
         if (!m_greeted)
             m_connection->close(
-                {code::deadline, QStringLiteral("The peer did not say hello."), {}, nullptr});
+                {code::deadline, QStringLiteral("The peer did not send hello."), {}, nullptr});
     });
 }
 
@@ -107,9 +107,10 @@ Result<QCborMap> ServerSession::hello(const Call &call)
     const qint64 version = call.params().value(QLatin1String("version")).toInteger();
     if (version != kProtocol)
         return fail(
-            code::unsupported, QStringLiteral("This agent speaks version %1, the client %2.")
-                                   .arg(kProtocol)
-                                   .arg(version));
+            code::unsupported,
+            QStringLiteral("Protocol version mismatch: the agent uses version %1, the client %2.")
+                .arg(kProtocol)
+                .arg(version));
     m_greeted = true;
     return QCborMap{
         {QStringLiteral("version"), kProtocol},
@@ -160,8 +161,7 @@ void ServerSession::begin(const CallPtr &call)
                 return;
             const auto cancelled = std::exchange(late->m_cancelled, {});
             late->reply(fail(
-                code::deadline,
-                QStringLiteral("%1 took longer than its deadline.").arg(late->method())));
+                code::deadline, QStringLiteral("%1 exceeded its deadline.").arg(late->method())));
             if (cancelled)
                 cancelled();
         });

@@ -102,9 +102,9 @@ Result<void> check(const Subject &subject)
     if (who.kind == Identity::Kind::Nobody)
         return fail(bad(QStringLiteral("A certificate must be for a node or a role.")));
     if (who.kind == Identity::Kind::Person && who.role == Role::None)
-        return fail(bad(QStringLiteral("A person's certificate needs a role.")));
+        return fail(bad(QStringLiteral("A user certificate needs a role.")));
     if (who.kind == Identity::Kind::Node && who.nodeId.isEmpty())
-        return fail(bad(QStringLiteral("A node's certificate needs the machine id.")));
+        return fail(bad(QStringLiteral("A node certificate needs a machine ID.")));
     return {};
 }
 
@@ -150,7 +150,7 @@ Result<QByteArray> makeKey()
 {
     const ssl::Key key(EVP_EC_gen("P-256"));
     if (!key)
-        return fail(ssl::lastError(QStringLiteral("Making a key")));
+        return fail(ssl::lastError(QStringLiteral("Generating a key")));
     return ssl::toPem(key.get());
 }
 
@@ -165,7 +165,7 @@ Result<QByteArray> makeRequest(const QByteArray &keyPem, const QString &commonNa
                     X509_REQ_set_pubkey(request.get(), key->get()) &&
                     X509_REQ_sign(request.get(), key->get(), EVP_sha256()) > 0;
     if (!ok)
-        return fail(ssl::lastError(QStringLiteral("Making a certificate request")));
+        return fail(ssl::lastError(QStringLiteral("Creating a certificate request")));
     return ssl::toPem(request.get());
 }
 
@@ -189,7 +189,7 @@ Result<Authority> Authority::create(const QString &clusterName, const Validity &
                     addExtension(made, made, NID_subject_key_identifier, "hash") &&
                     X509_sign(made, key->get(), EVP_sha256()) > 0;
     if (!ok)
-        return fail(ssl::lastError(QStringLiteral("Making the cluster's authority")));
+        return fail(ssl::lastError(QStringLiteral("Creating the cluster's CA")));
     const auto pem = ssl::toPem(made);
     if (!pem)
         return fail(pem.error());
@@ -205,7 +205,7 @@ Result<Authority> Authority::load(const QByteArray &certificatePem, const QByteA
     if (!key)
         return fail(key.error());
     if (X509_check_private_key(certificate->get(), key->get()) != 1)
-        return fail(bad(QStringLiteral("The key is not the one of the authority's certificate.")));
+        return fail(bad(QStringLiteral("The key does not match the CA certificate.")));
     return Authority(certificatePem, keyPem);
 }
 

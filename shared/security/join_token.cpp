@@ -18,8 +18,7 @@ Result<QByteArray> hexOf(const QString &text, int bytes, const QString &what)
     for (const QChar c : text) {
         if (!digits.contains(c))
             return fail(
-                code::badInput,
-                QStringLiteral("The token's %1 is not made of hex digits.").arg(what));
+                code::badInput, QStringLiteral("The token's %1 is not hexadecimal.").arg(what));
     }
     if (text.size() != 2 * bytes)
         return fail(
@@ -43,7 +42,7 @@ Result<JoinToken> JoinToken::parse(const QString &text)
     if (parts.size() != 3 || parts[0] != QLatin1String("qd1"))
         return fail(
             code::badInput,
-            QStringLiteral("This is not a join token: it must read qd1.<secret>.<fingerprint>."));
+            QStringLiteral("Invalid join token; expected qd1.<secret>.<fingerprint>."));
     const auto secret = hexOf(parts[1], kSecretBytes, QStringLiteral("secret"));
     if (!secret)
         return fail(secret.error());

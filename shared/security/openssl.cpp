@@ -31,7 +31,7 @@ Result<T> parsed(T object, const QString &what)
     if (object)
         return object;
     ERR_clear_error();
-    return fail(code::badInput, QStringLiteral("This is not a %1 in PEM.").arg(what));
+    return fail(code::badInput, QStringLiteral("Not a PEM-encoded %1.").arg(what));
 }
 
 template <class Write>

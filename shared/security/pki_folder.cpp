@@ -53,7 +53,7 @@ Result<void> PkiFolder::write(const char *name, const QByteArray &bytes) const
 {
     const QString path = file(name);
     if (!QDir().mkpath(m_path) || ::chmod(QFile::encodeName(m_path).constData(), 0700) != 0)
-        return fail(code::io, QStringLiteral("Cannot make the folder %1.").arg(m_path));
+        return fail(code::io, QStringLiteral("Cannot create the directory %1.").arg(m_path));
     QSaveFile out(path);
     // The mode is set while the file is still empty: the key is never readable by others.
     if (!out.open(QIODevice::WriteOnly) ||
@@ -67,7 +67,7 @@ Result<QByteArray> PkiFolder::read(const char *name) const
 {
     QFile in(file(name));
     if (!in.exists())
-        return fail(code::notFound, QStringLiteral("There is no %1.").arg(in.fileName()));
+        return fail(code::notFound, QStringLiteral("%1 does not exist.").arg(in.fileName()));
     if (!in.open(QIODevice::ReadOnly))
         return fail(
             code::io, QStringLiteral("Cannot read %1: %2").arg(in.fileName(), in.errorString()));

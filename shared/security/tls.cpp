@@ -37,7 +37,7 @@ Result<Credentials> Credentials::fromPem(
     if (!authority)
         return fail(authority.error());
     if (X509_check_private_key(certificate->get(), key->get()) != 1)
-        return fail(code::badInput, QStringLiteral("The key does not belong to the certificate."));
+        return fail(code::badInput, QStringLiteral("The key does not match the certificate."));
     const Credentials out{
         QSslCertificate(certificatePem), QSslKey(keyPem, QSsl::Ec), QSslCertificate(authorityPem)};
     if (out.certificate.isNull() || out.key.isNull() || out.authority.isNull())

@@ -77,7 +77,7 @@ void TlsServer::watch(QSslSocket *socket)
         });
     connect(socket, &QSslSocket::disconnected, handshake, [socket, end] {
         if (socket->bytesAvailable() > 0)
-            end(QStringLiteral("it speaks no TLS"));
+            end(QStringLiteral("the peer does not use TLS"));
     });
 }
 

@@ -94,7 +94,8 @@ Result<void> requireNode(const Peer &peer)
         return {};
     return fail(Error{
         code::denied,
-        QStringLiteral("The certificate of \"%1\" is for the role %2; a node's is needed.")
+        QStringLiteral(
+            "The certificate of \"%1\" is for the role %2; a node certificate is required.")
             .arg(peer.identity.name, roleName(peer.identity.role)),
         {{QStringLiteral("reason"), reason::wrongKind}},
         nullptr});

@@ -104,14 +104,14 @@ Result<Identity> verifyPeer(
     const QSslCertificate &certificate, const QSslCertificate &authority, const QDateTime &now)
 {
     if (certificate.isNull())
-        return refuse(reason::noCertificate, QStringLiteral("The peer showed no certificate."));
+        return refuse(reason::noCertificate, QStringLiteral("The peer presented no certificate."));
     const QString name = commonName(certificate);
     const ssl::Certificate parsed = ssl::certificateFromDer(certificate.toDer());
     const ssl::Certificate issuer = ssl::certificateFromDer(authority.toDer());
     if (!parsed || !issuer || !signedBy(parsed.get(), issuer.get()))
         return refuse(
             reason::otherAuthority,
-            QStringLiteral("The certificate of \"%1\" was issued by another authority (%2).")
+            QStringLiteral("The certificate of \"%1\" was issued by another CA (%2).")
                 .arg(name, certificate.issuerInfo(QSslCertificate::CommonName).value(0)));
     if (now < certificate.effectiveDate())
         return refuse(
@@ -137,7 +137,8 @@ Result<Identity> verifyNode(
     if (identity && identity->kind != Identity::Kind::Node)
         return refuse(
             reason::wrongKind,
-            QStringLiteral("The certificate of \"%1\" is for the role %2; a node's is needed.")
+            QStringLiteral(
+                "The certificate of \"%1\" is for the role %2; a node certificate is required.")
                 .arg(identity->name, roleName(identity->role)));
     return identity;
 }
@@ -152,12 +153,13 @@ Result<Identity> verifyRole(
     if (identity->kind == Identity::Kind::Node)
         return refuse(
             reason::wrongKind,
-            QStringLiteral("The certificate of \"%1\" is a node's; one with the role %2 is needed.")
+            QStringLiteral(
+                "The certificate of \"%1\" is a node certificate; the role %2 is required.")
                 .arg(identity->name, roleName(needed)));
     if (identity->role < needed)
         return refuse(
             reason::wrongRole,
-            QStringLiteral("The certificate of \"%1\" has the role %2; %3 is needed.")
+            QStringLiteral("The certificate of \"%1\" has the role %2; %3 is required.")
                 .arg(identity->name, roleName(identity->role), roleName(needed)));
     return identity;
 }
@@ -166,7 +168,8 @@ Result<QSslCertificate> verifyByFingerprint(
     const QList<QSslCertificate> &chain, const QByteArray &fingerprint, const QDateTime &now)
 {
     if (chain.isEmpty())
-        return refuse(reason::noCertificate, QStringLiteral("The server showed no certificate."));
+        return refuse(
+            reason::noCertificate, QStringLiteral("The server presented no certificate."));
     for (const QSslCertificate &authority : chain) {
         if (!sameBytes(keyFingerprint(authority), fingerprint))
             continue;
@@ -183,8 +186,8 @@ Result<QSslCertificate> verifyByFingerprint(
     }
     return refuse(
         reason::wrongFingerprint,
-        QStringLiteral("The server's authority has the fingerprint %1; the token names %2. "
-                       "Nothing was sent.")
+        QStringLiteral(
+            "The server's CA has the fingerprint %1, but the token expects %2. Nothing was sent.")
             .arg(
                 fingerprintText(keyFingerprint(chain.value(1, chain.first()))),
                 fingerprintText(fingerprint)));

@@ -62,7 +62,7 @@ QList<Problem> checkFleetSection(const QString &unitName, const UnitFile &file)
             continue;
         const QString key = modernFleetKey(option.name);
         if (key != option.name)
-            warn(option, QStringLiteral("deprecated option %1, write %2").arg(option.name, key));
+            warn(option, QStringLiteral("deprecated option %1, use %2").arg(option.name, key));
         if (global && contradictsGlobal(key, option.value) && !voided.contains(key)) {
             voided.insert(key);
             warn(option, QStringLiteral("%1 has no effect together with Global=true").arg(key));

@@ -78,7 +78,7 @@ class Bootstrap(Case):
         before = members(agents[0])
         agents[1].stop(keep=True)
         agents[1].start_as_etcd(*flags_of(agents[1], agents, self.folder)).await_health()
-        self.assertIn("how the cluster began is ignored", agents[1].log())
+        self.assertIn("ignoring the bootstrap options", agents[1].log())
         wait_for(lambda: members(agents[1]) == before, 10, "the same members")
 
     @proves("E27", "E88")
@@ -212,7 +212,7 @@ class Bootstrap(Case):
                        f"listen-peer-urls: http://{one.address}:2380\n")
         one.launch(["--machine-id", one.machine(), "--config-file", path], {}, await_ready=True).await_health()
         self.assertEqual(get(one.endpoint(), "/kept"), "1")
-        self.assertNotIn("how the cluster began is ignored", one.log())
+        self.assertNotIn("ignoring the bootstrap options", one.log())
 
 
 if __name__ == "__main__":

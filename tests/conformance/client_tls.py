@@ -170,12 +170,12 @@ class ClientTls(Case):
                 ([], "TLS key/cert (--cert-file, --key-file) must be provided for client url"),
                 (["--cert-file", certificate], f"KeyFile and CertFile must both be present[key: , cert: {certificate}]"),
                 (["--cert-file", certificate, "--key-file", other],
-                 f"the key in {other} is not that of the certificate in {certificate}"),
+                 f"the key in {other} does not match the certificate in {certificate}"),
                 (["--cert-file", "/none.crt", "--key-file", key], "cannot read /none.crt"),
                 (["--cert-file", certificate, "--key-file", key, "--trusted-ca-file", key],
-                 f"{key} holds no certificate"),
+                 f"{key} contains no PEM certificate"),
                 (["--cert-file", certificate, "--key-file", key, "--client-cert-auth"],
-                 "--client-cert-auth needs --trusted-ca-file")):
+                 "--client-cert-auth requires --trusted-ca-file")):
             done = agent.command(*agent.places(), "--machine-id", agent.machine(), *self.begin(agent), *flags)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(sentence, done.stderr)

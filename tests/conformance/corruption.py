@@ -177,7 +177,7 @@ class Alarms(Case):
         self.write(leader, "until they compare")
         wait_for(lambda: ("Diverged", f"node-{odd}") in self.alarms(), 20, "the alarm")
         self.assertRegex(self.cluster.ctl("raft", "alarms", check=False).stdout,
-                         rf"Diverged +node-{odd} +.*state at entry \d+ is not that of the others")
+                         rf"Diverged +node-{odd} +.*state at entry \d+ differs from that of the other members")
         for number in (leader, other):
             wait_for(lambda n=number: self.health(n)[0] == 503, 10, f"node {number} says that all is not well")
             self.assertEqual(get(self.cluster.endpoint(number), "/truth", query="?quorum=true"), "the one and only")

@@ -238,7 +238,7 @@ class CutOff(Case):
         new, = wait_for(lambda: leaders(others), 20, "another leader")
         # Left to itself the kernel keeps the old connections, and soon tries them once in a minute or two.
         for one in others:
-            wait_for(lambda o=one: f"no connection to {o.address} " in old.log()[told:], 30, "the end of a connection")
+            wait_for(lambda o=one: f"cannot connect to {o.address} " in old.log()[told:], 30, "the end of a connection")
         self.assertTrue(put(new.endpoint(), "/long", "after"))
         mend(self.members)
         wait_for(lambda: get(old.endpoint(), "/long") == "after", 20, "what was written meanwhile")

@@ -119,7 +119,7 @@ class Durability(Case):
         finally:
             trace.stop()
         log = self.cluster.agent_log(victim)
-        self.assertRegex(log, r"critical qd\.node: the agent ends: the log cannot be written: cannot sync")
+        self.assertRegex(log, r"critical qd\.node: agent exiting: the log cannot be written: cannot sync")
         wait_for(lambda: self.cluster.agent_pid(victim) not in (0, pid), 20, "a new agent there")
         wait_for(lambda: get(self.cluster.endpoint(victim), "/disk/failed") == value, 20, "the value on the new agent")
 

@@ -120,7 +120,7 @@ class FullDisk(Case):
             wait_for(lambda a=agent: try_put(a.endpoint(), "/other", "y")[0] == 507, 10, f"a refusal by {agent.name}")
             status, cause = try_put(agent.endpoint(), "/three", "y")
             self.assertEqual(status, 507)
-            self.assertRegex(cause, "no space: .* (nearly )?full")
+            self.assertRegex(cause, r"disk full: \w+")
             self.assertEqual(get(agent.endpoint(), "/three", query="?quorum=true"), "x")
         # What makes room is taken, and moves no time on: nobody can renew a key now.
         wait_for(lambda: time.monotonic() > end, 20, "the end of a life by the clock on the wall")

@@ -100,7 +100,7 @@ class JournalFiles(MachineCase):
         self.sh("mount -t tmpfs -o size=20m none /var/log/journal; head -c 30M /dev/zero >/var/log/journal/filler || true")
         self.restart_engine()
         self.say("crowded")
-        wait_for(lambda: "the journal waits: cannot make the file larger" in self.machine.log(), 10, "a word of it")
+        wait_for(lambda: "journal writes are delayed: cannot extend the file" in self.machine.log(), 10, "a word of it")
         self.sh("rm /var/log/journal/filler")
         self.hear("crowded")
         self.assert_sound()

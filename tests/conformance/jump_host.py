@@ -175,7 +175,7 @@ class JumpHost(ClientCase):
         assert_fails(2, "expected [USER@]HOST[:PORT]", "a b")
         assert_fails(3, "Connection refused", f"{HOST}:1")
         for key, text in (("stranger", "accepts none of the keys (tried"), ("missing", "cannot read the private key"),
-                          ("locked-stranger", "accepts none of the keys"), ("locked", "no terminal to ask on")):
+                          ("locked-stranger", "accepts none of the keys"), ("locked", "no terminal to prompt on")):
             self.configure(key)
             assert_fails(1, text)
         self.configure("user", 'User "')

@@ -54,7 +54,7 @@ class Local(Case):
             with socket.create_connection((address, 2380), timeout=10) as peers:
                 peers.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
                 self.assertNotIn(b"HTTP/", peers.recv(1000))
-            wait_for(lambda n=number: "it speaks no TLS" in self.cluster.agent_log(n), 10,
+            wait_for(lambda n=number: "the peer does not use TLS" in self.cluster.agent_log(n), 10,
                      "the refusal in the agent's log")
             with self.assertRaises(ssl.SSLError), socket.create_connection((address, 2379), timeout=10) as clients:
                 ssl.create_default_context().wrap_socket(clients, server_hostname="x")
@@ -90,7 +90,7 @@ class Local(Case):
         finally:
             shutil.rmtree(folder)
         self.assertEqual(other.returncode, 3)
-        self.assertIn(f"{self.cluster.addresses[1]}:2379 is taken by quarterdeckd (pid {self.cluster.agent_pid(2)})",
+        self.assertIn(f"{self.cluster.addresses[1]}:2379 is in use by quarterdeckd (pid {self.cluster.agent_pid(2)})",
                       other.stderr)
 
     @proves()
@@ -115,7 +115,7 @@ class Local(Case):
         for words in (["--nodes", "5"], ["--base", "127.0.0.99"], ["--nodes", "5", "--base", "nonsense"]):
             other = local("up", "--dir", self.cluster.dir, *words)
             self.assertEqual(other.returncode, 1)
-            self.assertIn(f"holds a cluster of 3 nodes from {self.cluster.base} already", other.stderr)
+            self.assertIn(f"already contains a cluster of 3 nodes starting at {self.cluster.base} already", other.stderr)
         self.assertEqual(local("up", "--dir", self.cluster.dir).returncode, 0)
         self.assertEqual(self.agents(), before)
 
@@ -285,7 +285,7 @@ class AsService(Case):
         for place in ([], ["--address", self.address.replace(".89", ".90")]):
             second = self.ours("quarterdeckd", "run", "--state", self.state, "--run", f"{self.folder}/run", *place,
                                status=1)
-            self.assertIn(f"another agent runs on the state folder {self.state}", second.stderr)
+            self.assertIn(f"another agent is using the state directory {self.state}", second.stderr)
         self.assertEqual(os.listdir(os.path.join(self.state, "wal")), log)
         for number in range(5, 8):
             self.assertTrue(put(self.endpoint, f"/k{number}", str(number)))

@@ -312,7 +312,7 @@ class NodesWithOwnNetwork(Case):
         for port in (2379, 7443, 8080):
             self.assertFalse(accepts(self.cluster.addresses[0], port), port)
         with socket.create_server((self.cluster.addresses[0], 7443)):
-            with self.assertRaisesRegex(AssertionError, "exited 3: .*:7443 is taken by"):
+            with self.assertRaisesRegex(AssertionError, "exited 3: .*:7443 is in use by"):
                 self.cluster.start_node(1)
         self.cluster.start_node(1)
         self.assertEqual(self.sh(1, "cat /etc/written-in-a-node"), "1")

@@ -88,15 +88,15 @@ class Members(Case):
 
             def move(to=target):
                 answer = cluster.ctl("raft", "transfer", f"node-{to}")
-                self.assertEqual(answer.stdout, f"node-{to} leads\n")
+                self.assertEqual(answer.stdout, f"node-{to} is now the leader\n")
 
             gaps.append(self.gap_of(leader, move))
             self.assertEqual(cluster.leader(), target)
         self.check_gaps("leadership moved", gaps)
         unknown = cluster.ctl("raft", "transfer", "node-9", check=False)
-        self.assertEqual((unknown.returncode, unknown.stderr), (1, 'qdctl: There is no node "node-9".\n'))
+        self.assertEqual((unknown.returncode, unknown.stderr), (1, 'qdctl: Unknown node "node-9".\n'))
         votes = cluster.ctl("raft", "promote", "node-1", check=False)
-        self.assertEqual((votes.returncode, votes.stderr), (1, "qdctl: It votes already.\n"))
+        self.assertEqual((votes.returncode, votes.stderr), (1, "qdctl: It is already a voter.\n"))
 
     @proves("R-33")
     def test_2_a_leader_that_stops_hands_over(self):

@@ -108,7 +108,7 @@ class Nemesis(Case):
             log = one.log()
             newest = max(name for name in os.listdir(f"{one.dir}/state/wal") if name.endswith(".snap"))
             self.assertGreater(int(newest.split(".")[0], 16), 0)
-            self.assertNotIn("not that of the", log)
+            self.assertNotIn("differs from that of the", log)
             self.assertNotIn("differ at entry", log)
         told = {call(one.endpoint(), "GET", "/v2/keys/nemesis?recursive=true&quorum=true")[1] for one in self.members}
         self.assertEqual(len(told), 1)

@@ -326,13 +326,13 @@ class NodeUnits(QdctlCase):
         self.systemctl(DONE, "reset-failed", "afar")
         numbers = "".join(f"{n}\n" for n in range(1, 200001))  # more than any buffer on its way
         self.assertEqual(run(DONE, "-q", "--pipe", "seq", "200000").stdout, numbers)
-        self.assertIn("has no program", run(FAILED, "nosuch").stderr)
+        self.assertIn('Program "nosuch" not found', run(FAILED, "nosuch").stderr)
         # What comes on stdin goes there, to its end; who does not read it is not waited for.
         for text, command, said in ((numbers, "md5sum", hashlib.md5(numbers.encode()).hexdigest() + "  -\n"),
                                     ("", "wc -c", "0\n"), (numbers, "head -n 1", "1\n"), ("b\na\n", "sort", "a\nb\n")):
             heard = self.ctl("systemd-run", "--node", self.other, "-q", "--pipe", *command.split(), input=text)
             self.assertEqual((heard.returncode, heard.stdout), (DONE, said), heard.stderr)
-        self.assertIn("wants a terminal", self.ctl("systemd-run", "--node", self.other, "-t", "true", input="").stderr)
+        self.assertIn("requires a local terminal", self.ctl("systemd-run", "--node", self.other, "-t", "true", input="").stderr)
         status, text = self.at_a_terminal("systemd-run", "--node", self.other, "-t", "sh", "-c",
                                           "stty size; echo name; read name; tty >/dev/null && echo $name is here; exit 3")
         self.assertEqual(status, 3, text)
@@ -344,7 +344,8 @@ class NodeUnits(QdctlCase):
         self.systemctl(DONE, "set-property", "long", "MemoryMax=200M", "CPUWeight=50")
         shown = self.cluster.in_node(self.number, "systemctl", "show", "-P", "MemoryMax", "-P", "CPUWeight", "long").stdout
         self.assertEqual(sorted(shown.split()), ["209715200", "50"])
-        self.assertIn("no value for MemoryMax", self.systemctl(FAILED, "set-property", "long", "MemoryMax=much").stderr)
+        self.assertIn('Invalid value "much" for MemoryMax',
+                      self.systemctl(FAILED, "set-property", "long", "MemoryMax=much").stderr)
         self.systemctl(DONE, "stop", "long")
         run(DONE, "--unit", "tomorrow", "--on-active", "1day", "true")
         self.await_timer("tomorrow.timer", "tomorrow.service")
@@ -363,7 +364,7 @@ class NodeUnits(QdctlCase):
             self.expect(DONE, "journal", "--rotate", "--node", self.other)
         self.assertGreaterEqual(len(closed()), 2)
         self.assertRegex(self.expect(DONE, "journal", "--vacuum-files", "1", "--node", self.other).stdout,
-                         rf"^{self.other}: freed [\d.]+[KM] of closed journals\.\n$")
+                         rf"^{self.other}: freed [\d.]+[KM] of archived journals\.\n$")
         self.assertEqual(len(closed()), 1)
 
     @proves()

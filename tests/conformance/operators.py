@@ -300,10 +300,10 @@ class Operators(MachineCase):
         for verb in ("poweroff", "reboot", "halt", "suspend", "hibernate"):
             refused = self.machine.systemctl(verb)
             self.assertNotEqual(refused.returncode, 0)
-            self.assertIn(f"There is no machine to {verb}.", refused.stderr)
+            self.assertIn(f"Cannot {verb}: power management is not available", refused.stderr)
         forced = self.machine.systemctl("--force", "poweroff")
         self.assertNotEqual(forced.returncode, 0)
-        self.assertIn("There is no machine to poweroff.", forced.stderr)
+        self.assertIn("Cannot poweroff: power management is not available", forced.stderr)
         self.assertEqual(self.machine.show("kind.service", "ActiveState"), "active")
         self.do("stop", "kind.service")
 

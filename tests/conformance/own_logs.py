@@ -187,7 +187,7 @@ class Logging(MachineCase):
         self.sh(f": >/run/other.out; python3 {folder}/other.py >/run/other.out 2>&1 &")
         wait_for(lambda: self.sh("cat /run/other.out") == "ready\n", 10, "the other journal")
         self.restart_engine()
-        wait_for(lambda: "another journal listens at /run/systemd/journal/socket" in self.machine.log(), 10, "a warning")
+        wait_for(lambda: "another journal is listening on /run/systemd/journal/socket" in self.machine.log(), 10, "a warning")
         self.sh("logger --journald <<'END'\nMESSAGE=to the other\nEND\n")
         wait_for(lambda: "to the other" in self.sh("cat /run/other.out"), 10, "what was logged to come to the other journal")
         self.restart_engine()

@@ -197,7 +197,7 @@ class InTheList(Case):
                          ("Proxy", "Ready", proxy.address, proxy.machine()))
         self.assertRegex(cluster.ctl("node", "list").stdout, rf"edge-1 +Ready +{re.escape(proxy.address)} +Proxy ")
         # It is no member: nothing waits for it, and there is nothing to remove.
-        self.assertEqual(cluster.ctl("cluster", "health").stdout, "healthy: 1 nodes ready, node-1 leads\n")
+        self.assertEqual(cluster.ctl("cluster", "health").stdout, "healthy: 1 nodes ready, leader node-1\n")
         refused = cluster.ctl("node", "remove", "edge-1", check=False)
         self.assertEqual(refused.returncode, 1)
         proxy.stop()

@@ -66,7 +66,7 @@ class Script(Case):
     def test_without_a_display_it_goes_on_without_a_console(self):
         process = self.start("run")
         wait_for(lambda: self.started() == ["quarterdeckd local up"], 20, "the cluster is up")
-        while "Ctrl+C stops it" not in (line := process.stderr.readline()):
+        while "press Ctrl+C to stop it" not in (line := process.stderr.readline()):
             self.assertNotEqual(line, "")
             if "no display" in line:
                 said = line

@@ -89,7 +89,7 @@ class RebootLock(QdctlCase):
         self.assertEqual(self.locksmith("status").stdout, "Available: 2\nMax: 2\n")
         put(self.cluster.endpoint(1), KEY, "no semaphore")
         refused = self.locksmith("status", status=FAILED)
-        self.assertIn("the reboot lock's key does not hold a semaphore: no semaphore", refused.stderr)
+        self.assertIn("the reboot lock's key does not contain a semaphore: no semaphore", refused.stderr)
         put(self.cluster.endpoint(1), KEY, FREE)
 
     @proves("U105")
@@ -156,8 +156,8 @@ class RebootLock(QdctlCase):
         finally:
             os.kill(paused, signal.SIGCONT)
         self.assertEqual(waiting.wait(30), FAILED)
-        self.assertRegex(waiting.stderr.read(), "Error rebooting: the slot of .* was given away")
-        self.assertIn("does not reboot", self.cluster.agent_log(3))
+        self.assertRegex(waiting.stderr.read(), "Error rebooting: the reboot lock slot of .* was released")
+        self.assertIn("not rebooting", self.cluster.agent_log(3))
         self.assertEqual(self.boot_id(3), before)
         self.assertEqual(self.cluster.agent_pid(3), paused)
         self.assertEqual(self.value(), semaphore(0, 1, self.ids["node-1"]))

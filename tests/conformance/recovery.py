@@ -80,7 +80,7 @@ class Recovery(Case):
         self.assertEqual([each["name"] for each in members(survivor)], ["core-03"])
         self.assertEqual(cluster_id(survivor), before)  # on a folder that is no backup the ids stay
         self.assertTrue(put(survivor.endpoint(), "/alone", "1"))
-        self.assertIn("only member now", survivor.log())
+        self.assertIn("now the only member", survivor.log())
         newcomers = self.agents(4, 5)
         self.grow(survivor, newcomers)
         await_votes([survivor, *newcomers])
@@ -88,7 +88,7 @@ class Recovery(Case):
         survivor.kill()
         wait_for(lambda: put(newcomers[0].endpoint(), "/without", "it"), 20, "a write without the survivor")
         survivor.start("--force-new-cluster").await_health()
-        self.assertIn("passed over", survivor.log())
+        self.assertIn("ignoring --force-new-cluster", survivor.log())
         wait_for(lambda: get(survivor.endpoint(), "/without") == "it", 20, "what was written meanwhile")
         self.assertEqual(len(members(survivor)), 3)
         for agent in newcomers:

@@ -299,7 +299,7 @@ class Resources(MachineCase):
         self.start("closed.service")
         if UNIFIED:  # see docs/systemd-differences.md
             self.machine.await_message("closed.service",
-                                       "closed.service: DevicePolicy= has no effect with version 2 of control groups.")
+                                       "closed.service: DevicePolicy= has no effect with cgroup v2.")
         else:
             self.assertEqual(self.sh("cat /run/closed"), "zero\n")
         self.start("given.service")

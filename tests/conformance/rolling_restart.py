@@ -100,7 +100,7 @@ class RollingRestart(QdctlCase):
                  "three that vote")
 
     def lives(self, number):
-        return len(re.findall(r" node node-\d .* runs at ", self.cluster.agent_log(number)))
+        return len(re.findall(r" node node-\d .* running at ", self.cluster.agent_log(number)))
 
     def names(self, *words):
         return [step["name"] for step in json.loads(self.expect(DONE, "raft", "restart", *words, "--json").stdout)["steps"]]
@@ -167,7 +167,7 @@ class RollingRestart(QdctlCase):
             self.assertEqual(stopped.stdout, f"{first} restarts\n")
             # Another one would cost the majority.
             refused = self.expect(FAILED, "raft", "restart", second, "--plan")
-            self.assertIn(f"{second} could not be restarted now: without it the store has no majority: of 3 that vote, "
+            self.assertIn(f"{second} cannot be restarted now: without it the store has no majority: of 3 that vote, "
                           f"1 would be left ({first} cannot be counted on)", refused.stderr)
             refused = self.expect(FAILED, "raft", "restart", second)
             self.assertIn(f"{second} was not restarted: without it the store has no majority", refused.stderr)

@@ -438,7 +438,7 @@ class ByDescent(Machine):
 
     @proves("S7")
     def test_nothing_of_a_service_is_left(self):
-        self.assertIn("tracked by descent", self.machine.log())
+        self.assertIn("tracked by process ancestry", self.machine.log())
         Systemctl.test_nothing_of_a_service_is_left(self)
 
 

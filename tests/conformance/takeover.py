@@ -242,7 +242,7 @@ class Takeover(MachineCase):
         pid, invocation = self.machine.show("plain", "MainPID"), self.machine.show("plain", "InvocationID")
         self.sh(f"kill -STOP {self.machine.engine_pid()}; sed -i '1s/state 1/state 99/' /run/quarterdeck/unitd.state")
         self.kill()
-        self.assertIn("has format 99, and this engine reads up to 1", self.machine.log())
+        self.assertIn("has format 99, but this unit engine supports formats up to 1", self.machine.log())
         self.assertEqual([self.machine.show("plain", "MainPID"), self.machine.show("plain", "InvocationID")], [pid, invocation])
         self.assertEqual(self.machine.show("plain", "SubState"), "running")
 
@@ -291,7 +291,7 @@ class TakeoverByDescent(MachineCase):
 
     @proves("S7")
     def test_services_go_on(self):
-        self.assertIn("tracked by descent", self.machine.log())
+        self.assertIn("tracked by process ancestry", self.machine.log())
         self.machine.systemctl("start", "plain", "children", "again")
         await_children(self.machine)
         pids = [self.machine.show(unit, "MainPID") for unit in ("plain", "children", "again")]

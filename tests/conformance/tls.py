@@ -122,10 +122,10 @@ class Tls(Case):
         good = self.certificates["viewer"]
         self.assertIn(b"result", hello(self.address, good))
         for identity, reason, sentence in (
-                (None, b"no_certificate", "The peer showed no certificate"),
-                (self.certificates["stranger"], b"other_authority", '"stranger" was issued by another authority'),
+                (None, b"no_certificate", "The peer presented no certificate"),
+                (self.certificates["stranger"], b"other_authority", '"stranger" was issued by another CA'),
                 (self.certificates["old"], b"expired", '"old" expired on 2021-01-01'),
-                (self.certificates["king"], b"wrong_role", '"king" has a role that this cluster does not know')):
+                (self.certificates["king"], b"wrong_role", '"king" has an unknown role')):
             answer = hello(self.address, identity)
             self.assertIn(b"error", answer)
             self.assertIn(reason, answer)
@@ -137,10 +137,10 @@ class Tls(Case):
     def test_2_the_peers_port_refuses_each_for_its_reason(self):
         with connect(self.address, PEERS, "qd-raft/1", self.certificates["node"]) as good:
             for identity, reason, sentence in (
-                    (None, "no_certificate", "The peer showed no certificate"),
-                    (self.certificates["strange-node"], "other_authority", "issued by another authority"),
+                    (None, "no_certificate", "The peer presented no certificate"),
+                    (self.certificates["strange-node"], "other_authority", "issued by another CA"),
                     (self.certificates["old-node"], "expired", '"old-node" expired on 2021-01-01'),
-                    (self.certificates["viewer"], "wrong_kind", "is for the role viewer; a node's is needed")):
+                    (self.certificates["viewer"], "wrong_kind", "is for the role viewer; a node certificate is required")):
                 with connect(self.address, PEERS, "qd-raft/1", identity) as stream:
                     try:
                         self.assertEqual(stream.recv(1), b"")
@@ -157,7 +157,7 @@ class Tls(Case):
             with socket.create_connection((self.address, port), timeout=10) as stream:
                 stream.sendall(b"GET / HTTP/1.1\r\n\r\n")
                 self.assertEqual(stream.recv(100), b"")
-            self.await_log(f"{room}: refused 127.", "it speaks no TLS")
+            self.await_log(f"{room}: refused 127.", "the peer does not use TLS")
         forged = "x\n2026-01-01T00:00:00.000 info qd.control: node forged joined"
         run, has_key = self.join("qd1." + "0" * 32 + self.token()[-65:], forged)
         self.assertEqual((run.returncode, has_key), (1, False))
@@ -183,8 +183,8 @@ class Tls(Case):
         self.assertEqual((run.returncode, has_key), (0, True), run.stderr)
         run, has_key = self.join(used, "second")
         self.assertEqual((run.returncode, has_key), (1, False))
-        self.assertIn("it was used already, or it has expired", run.stderr)
-        self.await_log("refused cluster.join of second", "used already")
+        self.assertIn("it has already been used or has expired", run.stderr)
+        self.await_log("refused cluster.join of second", "already been used")
 
         late = self.token()
         secret = bytes.fromhex(late.split(".")[1])
@@ -193,7 +193,7 @@ class Tls(Case):
         wait_for(lambda: self.cluster.ctl("store", "get", key, check=False).returncode != 0, 10, "the end of its time")
         run, has_key = self.join(late, "third")
         self.assertEqual((run.returncode, has_key), (1, False))
-        self.assertIn("it was used already, or it has expired", run.stderr)
+        self.assertIn("it has already been used or has expired", run.stderr)
         self.await_log("refused cluster.join of third", "expired")
 
     @proves()

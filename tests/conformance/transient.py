@@ -284,7 +284,7 @@ class Transient(MachineCase):
             "setpriv", "--reuid", "daemon", "--regid", "daemon", "--clear-groups", "dbus-send", "--system", "--print-reply",
             f"--dest={MANAGER[0]}", MANAGER[1], f"{MANAGER[2]}.StartUnit", "string:mine.service", "string:replace")
         self.assertNotEqual(stranger.returncode, 0)
-        self.assertIn("Only root may speak to the unit engine.", stranger.stderr)
+        self.assertIn("Only root may access the unit engine.", stranger.stderr)
         self.assertEqual(self.machine.show("mine.service", "ActiveState"), "inactive")
         self.machine.systemctl("restart", "dbus.service")  # the engine joins the new one
         wait_for(lambda: self.machine.run("busctl", "status", "org.freedesktop.systemd1").returncode == 0, 10,

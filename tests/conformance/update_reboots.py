@@ -260,7 +260,7 @@ class SlowReboots(RebootCase):
         self.require_reboot(2)
         self.await_reason(2, "Users are logged in")
         self.locksmithctl(1, "unlock", self.ids[2])
-        self.await_reason(2, "slot was taken away")
+        self.await_reason(2, "slot was released by another client")
         self.await_reason(2, "Users are logged in")
         self.configure(2, REBOOT_STRATEGY="best-effort", REBOOT_NOTICE=5)
         self.cluster.ctl("node", "cordon", "node-2")  # it is the operator's from here on

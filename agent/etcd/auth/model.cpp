@@ -156,7 +156,7 @@ Result<User> readUser(QByteArrayView json)
     Reader reader(json);
     const User out{reader.text("user"), reader.text("password").toUtf8(), reader.names("roles")};
     if (!reader.ok())
-        return fail(code::corrupt, QStringLiteral("a stored user does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode a stored user"));
     return out;
 }
 
@@ -165,7 +165,7 @@ Result<Role> readRole(QByteArrayView json)
     Reader reader(json);
     const Role out{reader.text("role"), reader.permissions("permissions")};
     if (!reader.ok())
-        return fail(code::corrupt, QStringLiteral("a stored role does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode a stored role"));
     return out;
 }
 

@@ -257,7 +257,8 @@ void Pages::putUser(const Call &call)
             authError(400, QStringLiteral("User JSON name does not match the name in the URL")));
     if (change->password.contains('\0'))
         return refuse(
-            call.answer, authError(400, QStringLiteral("auth: A password has no zero bytes")));
+            call.answer,
+            authError(400, QStringLiteral("auth: A password cannot contain NUL bytes")));
     if (grants && !roles.isEmpty())
         return refuse(
             call.answer,

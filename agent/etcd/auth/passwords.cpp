@@ -78,7 +78,7 @@ void Passwords::check(const QByteArray &hash, const QByteArray &password, Checke
         return asked->append(std::move(done));
     if (m_waiting.size() >= m_mostWaiting)
         return done(
-            fail(code::limit, QStringLiteral("too many passwords wait to be checked: try again")));
+            fail(code::limit, QStringLiteral("too many pending password checks; try again")));
     m_waiting.insert(mark, {std::move(done)});
     m_worker.start([this, hash, password, mark] {
         const bool right = !hash.isEmpty() && equal(crypted(password, hash), hash);
@@ -94,7 +94,7 @@ void Passwords::decided(const QByteArray &mark, bool right)
     if (right)
         m_right.insert(mark);
     const Result<void> answer =
-        right ? Result<void>() : fail(code::denied, QStringLiteral("The password is wrong."));
+        right ? Result<void>() : fail(code::denied, QStringLiteral("Incorrect password."));
     const auto waiting = m_waiting.take(mark);
     for (const Checked &done : waiting)
         done(answer);

@@ -53,7 +53,8 @@ Error noRole(const QString &name, const char *words)
 
 Error changedMeanwhile(const QString &name)
 {
-    return authError(409, QStringLiteral("auth: %1 was changed meanwhile. Try again.").arg(name));
+    return authError(
+        409, QStringLiteral("auth: %1 was modified concurrently. Try again.").arg(name));
 }
 
 } // namespace

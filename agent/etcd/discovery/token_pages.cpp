@@ -61,7 +61,7 @@ Result<void> TokenPages::start()
 {
     const auto listening = m_server.listen(m_setup.address, m_setup.port);
     if (listening)
-        qCInfo(lcEtcd).noquote() << "the discovery service listens at" << base();
+        qCInfo(lcEtcd).noquote() << "discovery service listening on" << base();
     return listening;
 }
 

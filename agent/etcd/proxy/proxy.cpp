@@ -121,7 +121,7 @@ Result<QList<Endpoint>> clientEndpoints(QByteArrayView membersJson)
     const QJsonDocument document = QJsonDocument::fromJson(membersJson.toByteArray());
     const QJsonValue members = document.object().value(QLatin1String("members"));
     if (!members.isArray())
-        return fail(code::badInput, QStringLiteral("the answer lists no members"));
+        return fail(code::badInput, QStringLiteral("the response lists no members"));
     QList<Endpoint> out;
     const QJsonArray all = members.toArray();
     for (const QJsonValue &member : all) {
@@ -207,7 +207,7 @@ void Proxy::announce(const Endpoint &member, bool isFirst)
         if (*status == 404 && !isFirst)
             return announce(member, true);
         if (!m_announced)
-            qCDebug(lcEtcd) << "proxy: nobody has taken down that it is here:" << *status;
+            qCDebug(lcEtcd) << "proxy: cannot register with the cluster:" << *status;
     };
     const QByteArray host = hostField(member);
     m_announcing = std::make_unique<http::Exchange>(
@@ -231,7 +231,7 @@ void Proxy::learnt(const QList<Endpoint> &members)
     now.sort();
     if (before != now) {
         m_director.set(members, m_random);
-        qCInfo(lcEtcd).noquote() << "proxy: the members are" << now.join(QLatin1Char(' '));
+        qCInfo(lcEtcd).noquote() << "proxy: cluster members:" << now.join(QLatin1Char(' '));
         Q_EMIT membersChanged();
     }
     m_refresh.start(m_setup.refreshMs);

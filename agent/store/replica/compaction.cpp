@@ -79,8 +79,7 @@ Result<void> Replica::findLogSpace(const WriteRequest &request)
     if (isLogOverQuota() && m_compaction.blocked)
         return fail(
             code::noSpace,
-            QStringLiteral("no space: the disk is too full to compact the log; delete keys or "
-                           "free disk space"));
+            QStringLiteral("disk full: cannot compact the log; delete keys or free disk space"));
     return fail(code::noLeader, QStringLiteral("the log is being compacted"));
 }
 

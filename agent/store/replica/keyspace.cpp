@@ -72,7 +72,7 @@ Result<Event> Keyspace::write(Operation operation, const Command &command, QStri
     case Operation::Get:
         break;
     }
-    return fail(code::unsupported, QStringLiteral("a write of an unknown kind"));
+    return fail(code::unsupported, QStringLiteral("unknown write type"));
 }
 
 Result<Event> Keyspace::get(const GetRequest &request) const
@@ -121,7 +121,7 @@ Result<void> Keyspace::restore(QByteArrayView bytes)
     const QByteArrayView history = reader.view();
     const qint64 aheadUs = reader.atEnd() ? 0 : reader.number<qint64>();
     if (!reader.ok() || !reader.atEnd() || !isTime(aheadUs))
-        return fail(code::corrupt, QStringLiteral("the store's state does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode the store's state"));
     m_hub.clear(m_tree.index());
     if (const auto restored = m_tree.restore(tree); !restored)
         return restored;

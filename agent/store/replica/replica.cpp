@@ -70,7 +70,7 @@ Result<void> Replica::setState(QByteArrayView bytes)
         m_window.clear();
     const QByteArrayView machine = reader.view();
     if (!reader.ok() || !reader.atEnd())
-        return fail(code::corrupt, QStringLiteral("the state of the snapshot does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode the snapshot's state"));
     return m_world.machine.restore(machine);
 }
 
@@ -87,7 +87,7 @@ void Replica::fatal(const Error &error)
     if (m_failed)
         return;
     m_failed = true;
-    qCCritical(lcStore).noquote() << "the replica stops:" << error.text();
+    qCCritical(lcStore).noquote() << "stopping the replica:" << error.text();
     m_world.fatal(error);
 }
 
@@ -169,7 +169,8 @@ void Replica::receive(NodeId from, PeerKind kind, QByteArrayView payload)
     } else {
         const auto message = decodeMessage(payload);
         if (!message || message->from != from || message->type == MessageType::Snapshot) {
-            qCWarning(lcStore) << "a message of member" << from << "makes no sense: dropped";
+            qCWarning(lcStore) << "dropped a message from member" << from
+                               << "because it is malformed";
             return;
         }
         m_traffic.received(from, message->type, payload.size(), m_world.clock.wallUs());
@@ -186,7 +187,8 @@ void Replica::receiveSnapshot(const Message &message, const QByteArray &state)
     m_traffic.received(message.from, message.type, state.size(), m_world.clock.wallUs());
     const wal::Space space = m_world.disk.space();
     if (m_space.isCritical() || (space.total > 0 && space.free < state.size())) {
-        qCWarning(lcStore) << "no room for the leader's snapshot of" << state.size() << "bytes";
+        qCWarning(lcStore) << "not enough disk space for the leader's snapshot of" << state.size()
+                           << "bytes";
         return;
     }
     if (message.snapshot.index > m_raft->commitIndex()) {
@@ -194,7 +196,8 @@ void Replica::receiveSnapshot(const Message &message, const QByteArray &state)
         const auto saved =
             m_snapshots.save({message.snapshot, state}, wal::Snapshotter::Syncs::Once);
         if (!saved && saved.error().code == code::noSpace) {
-            qCWarning(lcStore).noquote() << "the leader's snapshot:" << saved.error().text();
+            qCWarning(lcStore).noquote()
+                << "cannot save the leader's snapshot:" << saved.error().text();
             return;
         }
         if (!saved)
@@ -229,7 +232,11 @@ void Replica::install(const SnapshotMeta &meta)
 {
     const auto file = m_received.find(meta.index);
     if (file == m_received.end())
-        return fatal({code::internal, QStringLiteral("a snapshot came without its file"), {}, {}});
+        return fatal(
+            {code::internal,
+             QStringLiteral("received a snapshot message without its file"),
+             {},
+             {}});
     if (!m_options.faults.keepStateAtInstall) {
         if (const auto set = setState(file->second); !set)
             return fatal(set.error());
@@ -241,7 +248,7 @@ void Replica::install(const SnapshotMeta &meta)
     m_compaction.snapshotBytes = file->second.size();
     m_appliedMembership = meta.membership;
     m_received.clear();
-    qCInfo(lcStore) << "installed the snapshot at" << meta.index;
+    qCInfo(lcStore) << "installed the snapshot at index" << meta.index;
 }
 
 void Replica::persist(const Ready &ready, std::vector<Message> afterSync)
@@ -285,9 +292,10 @@ void Replica::sendSnapshot(const Message &message)
     const NodeId to = message.to;
     const bool hasRoom = !m_space.isLow(to, m_world.clock.monotonicMs());
     const auto snapshot = hasRoom ? m_snapshots.load(message.snapshot.index)
-                                  : fail(code::noSpace, QStringLiteral("it has no room"));
+                                  : fail(code::noSpace, QStringLiteral("its disk is nearly full"));
     if (!snapshot) {
-        qCWarning(lcStore).noquote() << "no snapshot for" << to << snapshot.error().text();
+        qCWarning(lcStore).noquote()
+            << "cannot send a snapshot to" << to << snapshot.error().text();
         if (snapshot.error().code == code::corrupt)
             replaceSnapshot(snapshot.error());
         defer([this, to] { m_raft->snapshotSent(to, false); });
@@ -363,7 +371,7 @@ void Replica::applyChange(const Entry &entry)
         waiting->second.committed = true;
     } else if (waiting != m_changing.end()) {
         defer([done = std::move(waiting->second.done)] {
-            done(fail(code::conflict, QStringLiteral("another leader's entry took its place")));
+            done(fail(code::conflict, QStringLiteral("the entry was overwritten by a new leader")));
         });
         m_changing.erase(waiting);
     }
@@ -441,7 +449,7 @@ void Replica::watchSpace()
     if (m_space.isLow()) {
         beLow();
     } else if (m_alarms.lift(Alarm::Kind::NoSpace, m_options.raft.id)) {
-        qCInfo(lcStore) << "the disk has room again:" << space.free << "bytes";
+        qCInfo(lcStore) << "disk space is available again:" << space.free << "bytes";
     }
 }
 
@@ -451,7 +459,7 @@ void Replica::beLow()
     const bool isNews = !m_alarms.isRaised(Alarm::Kind::NoSpace, m_options.raft.id);
     alarm(
         Alarm::Kind::NoSpace, m_options.raft.id,
-        QStringLiteral("its disk is nearly full: it takes no writes until there is room again"));
+        QStringLiteral("its disk is nearly full; it rejects writes until space is freed"));
     for (const NodeId member : allVoters(m_knownMembership)) {
         if (member != m_options.raft.id)
             m_world.peers.send(
@@ -516,11 +524,11 @@ void Replica::judgeStates()
         m_failed = true;
         const Error why{
             code::corrupt,
-            QStringLiteral("this member's state at entry %1 is not that of the other members")
+            QStringLiteral("this member's state at entry %1 differs from that of the other members")
                 .arg(verdict.index),
             {},
             nullptr};
-        qCCritical(lcStore).noquote() << "the replica stops:" << why.text();
+        qCCritical(lcStore).noquote() << "stopping the replica:" << why.text();
         if (m_world.diverged)
             m_world.diverged(why);
         else
@@ -531,14 +539,14 @@ void Replica::judgeStates()
         if (isMember(m_knownMembership, member))
             alarm(
                 Alarm::Kind::Diverged, member,
-                QStringLiteral("its state at entry %1 is not that of the others: it has stopped")
+                QStringLiteral(
+                    "its state at entry %1 differs from that of the other members; it has stopped")
                     .arg(verdict.index));
     }
     if (verdict.split)
         alarm(
             Alarm::Kind::Split, kNobody,
-            QStringLiteral("the members' states differ at entry %1, and no majority says which "
-                           "one is right")
+            QStringLiteral("the members' states differ at entry %1, and no quorum agrees on one")
                 .arg(verdict.index));
     else if (verdict.index != 0)
         m_alarms.lift(Alarm::Kind::Split, kNobody);
@@ -585,7 +593,7 @@ void Replica::saveSnapshot(QByteArray state, Saving saving)
                 return;
             m_snapshotting = false;
             if (!saved && saved.error().code == code::noSpace) {
-                qCWarning(lcStore).noquote() << "no snapshot:" << saved.error().text();
+                qCWarning(lcStore).noquote() << "cannot save a snapshot:" << saved.error().text();
                 m_compaction.blocked = true;
                 return; // the next one, when there is room
             }

@@ -14,9 +14,8 @@ constexpr qint64 kSameDateUs = 500'000;
 Result<void> tooLate()
 {
     return fail(
-        code::unknownOutcome,
-        QStringLiteral("too much was written since the write was sent first: whether it was "
-                       "applied is not known any more"));
+        code::unknownOutcome, QStringLiteral("the outcome of the write is unknown: too many writes "
+                                             "were applied since it was first sent"));
 }
 
 /// How far the cluster's own keys may exceed the store's maximum size.
@@ -42,7 +41,7 @@ void Replica::write(const WriteRequest &request, qint64 timeoutMs, EventHandler 
         // It would not hear what comes of it.
         finish(
             std::move(done),
-            fail(code::noSpace, QStringLiteral("no space: this member's disk is full")));
+            fail(code::noSpace, QStringLiteral("disk full: this member has no space left")));
         return;
     }
     Pending pending;
@@ -103,11 +102,11 @@ void Replica::change(const std::vector<MembershipChange> &changes, Done done)
 
 void Replica::transferLeadership(NodeId to, Transferred done)
 {
-    endTransfer(fail(code::conflict, QStringLiteral("another transfer of leadership began")));
+    endTransfer(fail(code::conflict, QStringLiteral("another leadership transfer has started")));
     const NodeId next = to == kNobody ? m_raft->successor() : to;
     Result<void> begun =
         next == kNobody && isLeader()
-            ? fail(code::nodeUnreachable, QStringLiteral("no other voter is there"))
+            ? fail(code::nodeUnreachable, QStringLiteral("there is no other voter"))
             : m_raft->transferLeadership(next);
     m_transferred = std::move(done);
     if (!begun)
@@ -124,8 +123,9 @@ void Replica::noteTransfer()
     if (!isLeader() && m_raft->leader() != kNobody)
         endTransfer(m_raft->leader());
     else if (isLeader() && m_raft->transferTarget() == kNobody)
-        endTransfer(
-            fail(code::deadline, QStringLiteral("nobody took over in time: this member leads on")));
+        endTransfer(fail(
+            code::deadline,
+            QStringLiteral("the leadership transfer timed out; this member remains the leader")));
 }
 
 void Replica::endTransfer(const Result<NodeId> &result)
@@ -164,7 +164,8 @@ void Replica::noteLeader()
             defer([done = std::move(changing.done)] {
                 done(fail(
                     code::unknownOutcome,
-                    QStringLiteral("the leader changed before the members' change was committed")));
+                    QStringLiteral(
+                        "the leader changed before the membership change was committed")));
             });
         }
         m_changing.clear();
@@ -236,9 +237,10 @@ Result<void> Replica::findRoom() const
     if (!m_space.isLow() && !others)
         return {};
     return fail(
-        code::noSpace, m_space.isLow()
-                           ? QStringLiteral("no space: the leader's disk is nearly full")
-                           : QStringLiteral("no space: the disks of a majority are nearly full"));
+        code::noSpace,
+        m_space.isLow()
+            ? QStringLiteral("disk full: the leader's disk is nearly full")
+            : QStringLiteral("disk full: too few members have free space to form a quorum"));
 }
 
 /// A deletion makes room, in the next snapshot, and takes little in the log: nearly full is no
@@ -249,8 +251,7 @@ Result<void> Replica::findRoomToDelete() const
         m_knownMembership, m_options.raft.id, m_world.clock.monotonicMs());
     if (!m_space.isCritical() && !others)
         return {};
-    return fail(
-        code::noSpace, QStringLiteral("no space: the disk is full; deletes are rejected too"));
+    return fail(code::noSpace, QStringLiteral("disk full: deletes are rejected too"));
 }
 
 bool Replica::isFull() const
@@ -282,7 +283,7 @@ Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
                m_world.machine.byteCount() < m_options.mostStateBytes + kClusterReserveBytes;
     };
     if (isFull() && !usesReserve() && grows(request))
-        return fail(code::noSpace, QStringLiteral("no space: ") + quotaMessage());
+        return fail(code::noSpace, QStringLiteral("store full: ") + quotaMessage());
     if (const auto space = findLogSpace(request); !space)
         return space;
     trimHistory();

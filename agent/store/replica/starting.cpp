@@ -57,17 +57,17 @@ void Replica::judgeFirstStart()
     switch (m_firstStart->verdict(waited)) {
     case FirstStart::Verdict::Waits:
         if (waited >= kLongWaitMs && !std::exchange(m_waitTold, true))
-            qCWarning(lcStore) << "this member takes no part yet: it starts with a new log, and of "
-                                  "the other founders"
-                               << m_firstStart->silent().size()
-                               << "have not said whether they know it";
+            qCWarning(lcStore)
+                << "this member has a new log and is not participating yet: waiting for"
+                << m_firstStart->silent().size()
+                << "other initial members to confirm that it has not run before";
         return;
     case FirstStart::Verdict::Refused:
         return fatal(
             {code::conflict,
-             QStringLiteral("member %1 has already been bootstrapped: what it had voted for and "
-                            "acknowledged is gone with its folder. Remove it from the cluster and "
-                            "add it again")
+             QStringLiteral(
+                 "member %1 has already been bootstrapped, but its votes and log entries were lost "
+                 "with its state directory. Remove it from the cluster and add it again")
                  .arg(m_options.raft.id, 0, 16),
              {},
              nullptr});
@@ -112,8 +112,8 @@ Result<Restored> Replica::recover()
     if (!*exists && m_options.hasRun && !m_options.faults.startWithoutLog)
         return fail(
             code::corrupt,
-            QStringLiteral("the log is gone: what this member has voted for and acknowledged would "
-                           "be forgotten. Remove it from the cluster and join again"));
+            QStringLiteral("the log is missing, so this member's votes and acknowledged entries "
+                           "are lost. Remove it from the cluster and join again"));
     if (!*exists) {
         if (const auto created = createLog(); !created)
             return fail(created.error());
@@ -130,9 +130,10 @@ Result<Restored> Replica::recover()
     // The commit index is written behind what it speaks of.
     if (recovered.hard.commit > recovered.snapshotIndex + recovered.entries.size())
         return fail(
-            code::corrupt, QStringLiteral("the log is damaged: it ends at %1, and %2 was committed")
-                               .arg(recovered.snapshotIndex + recovered.entries.size())
-                               .arg(recovered.hard.commit));
+            code::corrupt,
+            QStringLiteral("the log is damaged: it ends at index %1, but index %2 was committed")
+                .arg(recovered.snapshotIndex + recovered.entries.size())
+                .arg(recovered.hard.commit));
     auto snapshot = m_snapshots.load(recovered.snapshotIndex);
     if (!snapshot)
         return fail(snapshot.error());

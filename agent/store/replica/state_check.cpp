@@ -32,7 +32,7 @@ Result<StateHash> decodeStateHash(QByteArrayView bytes)
     out.hash = reader.number<quint64>();
     const bool isKnown = out.of == StateHash::Of::Sum || out.of == StateHash::Of::Bytes;
     if (!reader.ok() || !reader.atEnd() || !isKnown)
-        return fail(code::corrupt, QStringLiteral("a state's hash does not decode"));
+        return fail(code::corrupt, QStringLiteral("cannot decode a state hash"));
     return out;
 }
 

@@ -58,7 +58,7 @@ void replyFile(const Call &call, const QByteArray &text)
     const int fd = memfd_create("dump", MFD_CLOEXEC);
     if (fd < 0 || write(fd, text.constData(), size_t(text.size())) != text.size() ||
         lseek(fd, 0, SEEK_SET) != 0) {
-        call.fail(error::failed, QStringLiteral("Cannot make a file in memory."));
+        call.fail(error::failed, QStringLiteral("Cannot create an in-memory file."));
     } else {
         call.reply({QVariant::fromValue(QDBusUnixFileDescriptor(fd))}); // a copy of fd
     }
@@ -100,7 +100,8 @@ Methods lifeMethods(Context &context)
         if (context.reexecute)
             context.reexecute(peerSocket(call.connection()));
         else
-            call.fail(error::notSupported, QStringLiteral("The engine cannot execute itself."));
+            call.fail(
+                error::notSupported, QStringLiteral("The unit engine cannot re-execute itself."));
     });
     add("SetEnvironment", "as", "",
         [&](const Call &call) { changeEnvironment(context, call, {}, call.texts(0)); });
@@ -116,7 +117,9 @@ Methods lifeMethods(Context &context)
                 finish(call, context.power(verb));
             else
                 call.fail(
-                    error::notSupported, QStringLiteral("There is no machine to %1.").arg(verb));
+                    error::notSupported,
+                    QStringLiteral("Cannot %1: power management is not available on this node.")
+                        .arg(verb));
         });
     }
     add("Dump", "", "s", [&](const Call &call) { call.reply({dump(context)}); });

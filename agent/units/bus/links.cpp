@@ -52,7 +52,7 @@ makeLink(const QString &path, const QString &target, bool force, QList<FileChang
         removePath(path, changes);
     }
     if (!QDir().mkpath(QFileInfo(path).path()) || !QFile::link(target, path))
-        return fail(error::accessDenied, QStringLiteral("Cannot make the link %1.").arg(path));
+        return fail(error::accessDenied, QStringLiteral("Cannot create the symlink %1.").arg(path));
     changes.append(FileChange{QStringLiteral("symlink"), path, target});
     return {};
 }

@@ -102,7 +102,8 @@ setProperties(Context &context, const QString &name, bool runtime, const QList<S
     }
     const QString folder = folderOf(context, unit, runtime);
     if (folder.isEmpty())
-        return fail(error::notSupported, QStringLiteral("There is no folder for drop-ins."));
+        return fail(
+            error::notSupported, QStringLiteral("No directory for drop-ins is configured."));
     QList<unitfile::Option> options;
     QStringList files;
     for (const Change &change : std::as_const(changes)) {

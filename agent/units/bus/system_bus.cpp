@@ -151,7 +151,7 @@ void SystemBus::connected()
         follow(bus); // first: with the name come the requests that wait for it
     if (m_open && bus.registerService(kService))
         return;
-    qCWarning(lcUnits).noquote() << "not on the bus at" << m_socket << ':'
+    qCWarning(lcUnits).noquote() << "cannot connect to the bus at" << m_socket << ':'
                                  << bus.lastError().message();
     leave();
 }
@@ -270,7 +270,7 @@ void SystemBus::answer(const QDBusMessage &message, const QDBusConnection &conne
         m_object->handleMessage(message, connection);
     } else if (message.isReplyRequired()) {
         connection.send(message.createErrorReply(
-            error::accessDenied, QStringLiteral("Only root may speak to the unit engine.")));
+            error::accessDenied, QStringLiteral("Only root may access the unit engine.")));
     }
 }
 

@@ -65,7 +65,7 @@ Result<void> DescriptorStore::connectTo(const QByteArray &path)
     const auto address = unixAddress(path);
     if (!address)
         return fail(
-            code::io, QStringLiteral("%1 is too long for a socket").arg(QFile::decodeName(path)));
+            code::io, QStringLiteral("socket path %1 is too long").arg(QFile::decodeName(path)));
     if (m_connection >= 0)
         ::close(m_connection);
     m_connection = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
@@ -74,7 +74,7 @@ Result<void> DescriptorStore::connectTo(const QByteArray &path)
     setsockopt(m_connection, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
     if (connect(m_connection, reinterpret_cast<const sockaddr *>(&*address), sizeof *address) == 0)
         return {};
-    const auto error = systemFail(QStringLiteral("cannot reach the keeper of descriptors"));
+    const auto error = systemFail(QStringLiteral("cannot connect to the file descriptor store"));
     ::close(std::exchange(m_connection, -1));
     return error;
 }
@@ -92,7 +92,8 @@ Result<void> DescriptorStore::startKeeper()
         ::listen(listening, 4) == 0;
     umask(before);
     if (!listens) {
-        const auto error = systemFail(QStringLiteral("cannot listen for the keeper"));
+        const auto error =
+            systemFail(QStringLiteral("cannot listen for the file descriptor store"));
         if (listening >= 0)
             ::close(listening);
         return error;
@@ -132,7 +133,7 @@ Result<std::vector<DescriptorStore::Kept>> DescriptorStore::listen()
 {
     std::vector<Kept> out;
     if (!send(QByteArray(1, keeper::kTell) + '\0'))
-        return systemFail(QStringLiteral("the keeper of descriptors takes nothing"));
+        return systemFail(QStringLiteral("cannot send to the file descriptor store"));
     std::vector<char> bytes(keeper::kMostBytes);
     for (;;) {
         alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
@@ -146,7 +147,7 @@ Result<std::vector<DescriptorStore::Kept>> DescriptorStore::listen()
         if (size < 0 && errno == EINTR)
             continue;
         if (size <= 0)
-            return systemFail(QStringLiteral("the keeper of descriptors does not answer"));
+            return systemFail(QStringLiteral("the file descriptor store is not responding"));
         const QByteArray packet(bytes.data() + 1, size - 1);
         const qsizetype end = packet.indexOf('\0');
         if (end <= 0)
@@ -214,7 +215,7 @@ void DescriptorStore::drop(const QString &name)
 /// The keeper is gone: another one takes all that there is.
 void DescriptorStore::revive()
 {
-    qCWarning(lcUnits) << "the keeper of descriptors is gone; starting another one";
+    qCWarning(lcUnits) << "the file descriptor store exited; restarting it";
     ::close(std::exchange(m_connection, -1));
     if (const auto started = startKeeper(); !started) {
         qCWarning(lcUnits).noquote() << started.error().text();

@@ -679,9 +679,7 @@ Result<void> LinuxDriver::addSockets(const SpawnRequest &request, OpenFiles &fil
     }
     for (const QString &name : namedStreams(request.exec)) {
         if (!files.socketNames.contains(name))
-            return fail(
-                code::notFound,
-                QStringLiteral("There is no descriptor with the name %1.").arg(name));
+            return fail(code::notFound, QStringLiteral("No file descriptor named %1.").arg(name));
     }
     if (isStream && files.sockets.size() != 1)
         return fail(
@@ -731,8 +729,7 @@ Result<void> LinuxDriver::adoptProcesses(
         return fail(files.error());
     if (files->empty())
         return fail(
-            code::unsupported,
-            QStringLiteral("processes of others can be told apart by control groups alone"));
+            code::unsupported, QStringLiteral("tracking external processes requires cgroups"));
     if (m_resources) {
         for (const int file : m_resources->entries(controlGroup, Entrant::Others, false))
             files->push_back(file);
@@ -759,7 +756,7 @@ Result<void> LinuxDriver::adoptProcesses(
 void LinuxDriver::makeFolder(const QString &path, uint mode)
 {
     if (!makeFolders(path, mode))
-        qCWarning(lcUnits).noquote() << "cannot make the folder" << path;
+        qCWarning(lcUnits).noquote() << "cannot create the directory" << path;
 }
 
 void LinuxDriver::removeFolder(const QString &path)
@@ -776,7 +773,8 @@ std::optional<quint64> LinuxDriver::timerStamp(const QString &unit) const
 void LinuxDriver::setTimerStamp(const QString &unit, quint64 us)
 {
     if (!writeTimerStamp(m_stamps, unit, us))
-        qCWarning(lcUnits).noquote() << "cannot keep the last time of" << unit << "in" << m_stamps;
+        qCWarning(lcUnits).noquote()
+            << "cannot save the last trigger time of" << unit << "in" << m_stamps;
 }
 
 } // namespace qd::units

@@ -55,7 +55,7 @@ Result<void> NotifySocket::open(const QString &path)
     const QByteArray name = QFile::encodeName(path);
     const auto address = unixAddress(name);
     if (!address)
-        return fail(code::io, QStringLiteral("%1 is too long for a socket").arg(path));
+        return fail(code::io, QStringLiteral("socket path %1 is too long").arg(path));
     ::unlink(name.constData());
     m_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const int on = 1;
@@ -63,7 +63,7 @@ Result<void> NotifySocket::open(const QString &path)
         bind(m_fd, reinterpret_cast<const sockaddr *>(&*address), sizeof *address) != 0 ||
         chmod(name.constData(), 0777) != 0)
         return fail(
-            code::io, QStringLiteral("cannot make the socket %1: %2")
+            code::io, QStringLiteral("cannot create the socket %1: %2")
                           .arg(path, QString::fromLocal8Bit(strerror(errno))));
     m_path = path;
     watch();

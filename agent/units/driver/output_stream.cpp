@@ -133,7 +133,7 @@ Result<int> OutputStream::open()
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return fail(
-            code::io, QStringLiteral("cannot make a stream for output: %1")
+            code::io, QStringLiteral("cannot create an output stream: %1")
                           .arg(QString::fromLocal8Bit(strerror(errno))));
     m_fd = ends[0];
     const int on = 1;

@@ -49,7 +49,7 @@ Result<QByteArray> readFile(const QString &path)
     QByteArray text = isFile && !isTooLarge ? readOn(file, kMaxFileBytes + 1) : QByteArray();
     ::close(file);
     if (!isFile)
-        return fail(code::io, QStringLiteral("%1 is no file").arg(path));
+        return fail(code::io, QStringLiteral("%1 is not a regular file").arg(path));
     if (isTooLarge || text.size() > kMaxFileBytes)
         return fail(code::io, QStringLiteral("%1 is too large; the limit is 4 MiB").arg(path));
     text.squeeze();

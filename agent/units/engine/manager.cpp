@@ -212,7 +212,8 @@ Result<void> Manager::refuse(const JobRequest &request, JobType type, const Unit
     if (starts && !powerVerb(unit.id).isEmpty() && !m_options.hasPower)
         return fail(
             code::unsupported,
-            QStringLiteral("There is no machine to %1.").arg(powerVerb(unit.id)));
+            QStringLiteral("Cannot %1: power management is not available on this node.")
+                .arg(powerVerb(unit.id)));
     if (request.mode == JobMode::Isolate && type != JobType::Start)
         return fail(code::badInput, QStringLiteral("Isolate is only valid for start."));
     if (request.mode == JobMode::Isolate && !unit.settings.allowIsolate)

@@ -266,7 +266,10 @@ void Manager::switchMachine(
     if (!m_options.hasPower)
         return say(
             &unit, messages::about(
-                       unit, 4, QStringLiteral("There is no machine to %1, ignoring.").arg(verb)));
+                       unit, 4,
+                       QStringLiteral(
+                           "Cannot %1: power management is not available on this node, ignoring.")
+                           .arg(verb)));
     const QString way = action.section(u'-', 1);
     say(&unit, messages::machineSwitched(verb, way, why));
     if (!argument.isEmpty())

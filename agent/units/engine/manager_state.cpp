@@ -207,7 +207,7 @@ void Manager::endStrangers(bool takeIn)
         }
         say(unit,
             LogLine{
-                kWarning, QStringLiteral("Ending what was left running in %1.").arg(group), {}});
+                kWarning, QStringLiteral("Terminating leftover processes in %1.").arg(group), {}});
         m_parts.driver->endOldGroup(group);
     }
     m_parts.driver->forgetOld();

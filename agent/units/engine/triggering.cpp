@@ -27,7 +27,7 @@ bool startTriggeredUnit(Core &core, const Unit &unit)
 {
     Unit *triggered = triggeredOf(unit);
     const auto job = triggered ? core.addJob(JobType::Start, *triggered, JobMode::Replace)
-                               : fail(code::notFound, QStringLiteral("there is none"));
+                               : fail(code::notFound, QStringLiteral("no unit to trigger"));
     if (job)
         return true;
     core.say(

@@ -43,7 +43,7 @@ Result<void> JournalCalls::listen(const QString &path)
     QLocalServer::removeServer(path);
     if (!m_server.listen(path))
         return fail(
-            code::io, QStringLiteral("cannot listen at %1: %2").arg(path, m_server.errorString()));
+            code::io, QStringLiteral("cannot listen on %1: %2").arg(path, m_server.errorString()));
     return {};
 }
 
@@ -93,7 +93,7 @@ void askJournal(
     };
     const Error silent{
         code::nodeUnreachable,
-        QStringLiteral("Who writes the journal of this node does not answer."),
+        QStringLiteral("This node's journal writer is not responding."),
         {},
         nullptr};
     QObject::connect(socket, &QLocalSocket::connected, socket, [socket, method] {

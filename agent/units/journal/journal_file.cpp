@@ -153,15 +153,15 @@ Result<void> JournalFile::goOn(const FileOrigin &origin)
     };
     const quint64 bytes = m_file.size();
     if (bytes < sizeof(Header) || header().signature != kSignature)
-        return refuse("is none");
+        return refuse("is not a journal file");
     const Header &head = header();
     // What memory had of it when its writer was killed, the kernel still has.
     const bool wasKilled = head.state == Online && head.bootId == origin.bootId;
     if (head.state != Offline && !wasKilled)
-        return refuse("was not closed");
+        return refuse("was not closed cleanly");
     if (head.machineId != origin.machineId || head.incompatibleFlags != (KeyedHash | Compact) ||
         head.compatibleFlags != 0 || head.headerSize != sizeof(Header))
-        return refuse("is another's");
+        return refuse("belongs to another machine or has another format");
     if (wasKilled && !m_undo.takeBack())
         return refuse("is damaged");
     const auto isTable = [&](quint64 offset, quint64 size) {
@@ -389,7 +389,7 @@ void JournalFile::addCommon(const QList<JournalField> &fields)
 Result<void> JournalFile::append(const JournalEntry &entry)
 {
     if (m_file.isBroken())
-        return fail(code::corrupt, QStringLiteral("the journal file cannot be written any more"));
+        return fail(code::corrupt, QStringLiteral("the journal file is no longer writable"));
     if (auto online = goOnline(); !online)
         return online;
     const auto roomIfNew = [this](const QList<JournalField> &common) {
@@ -403,7 +403,7 @@ Result<void> JournalFile::append(const JournalEntry &entry)
     addFields(entry);
     m_undo.commit();
     if (m_data.empty())
-        return fail(code::badInput, QStringLiteral("a journal entry without a valid field"));
+        return fail(code::badInput, QStringLiteral("the journal entry has no valid field"));
     if (auto reserved = reserve(roomForEntry()); !reserved)
         return reserved;
     beginChange();

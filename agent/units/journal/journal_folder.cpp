@@ -49,7 +49,7 @@ Result<void> JournalFolder::open()
     if (found.error().code == code::conflict)
         return fail(found.error());
     if (found.error().code != code::notFound) {
-        qCInfo(lcJournal).noquote() << found.error().text() << "- another one begins";
+        qCInfo(lcJournal).noquote() << found.error().text() << "- starting a new file";
         setAside();
     }
     return begin();
@@ -75,7 +75,9 @@ Result<void> JournalFolder::begin()
         return fail(made.error());
     }
     if (!QFile::rename(pathOf(kUnborn), pathOf(kActiveFile)))
-        return fail(code::io, QStringLiteral("cannot name %1").arg(pathOf(kActiveFile)));
+        return fail(
+            code::io,
+            QStringLiteral("cannot rename the new journal file to %1").arg(pathOf(kActiveFile)));
     m_file = std::move(*made);
     return {};
 }
@@ -127,7 +129,7 @@ Result<void> JournalFolder::write(const JournalEntry &entry)
         archive();
         return beginAndWrite(entry);
     }
-    qCWarning(lcJournal).noquote() << written.error().text() << "- another one begins";
+    qCWarning(lcJournal).noquote() << written.error().text() << "- starting a new file";
     m_origin = m_file->origin();
     m_file.reset();
     setAside();

@@ -171,9 +171,9 @@ Result<void> JournalWriter::start()
     const auto open = [this]() -> Result<void> {
         if (m_machineId.size() != 32)
             return fail(
-                code::io, QStringLiteral("the machine has no id: /etc/machine-id is needed"));
+                code::io, QStringLiteral("the machine ID is missing; create /etc/machine-id"));
         if (!QDir().mkpath(folder()))
-            return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder()));
+            return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder()));
         m_folder = std::make_unique<JournalFolder>(folder(), origin());
         m_folder->obey(m_settings);
         return m_folder->open();
@@ -391,7 +391,8 @@ bool JournalWriter::writeOne(const JournalEntry &entry)
         if (written || written.error().code == code::badInput)
             return written.has_value();
         if (!std::exchange(isSaid, true))
-            qCWarning(lcJournal).noquote() << "the journal waits:" << written.error().text();
+            qCWarning(lcJournal).noquote()
+                << "journal writes are delayed:" << written.error().text();
         std::unique_lock lock(m_mutex);
         if (m_hurry.wait_for(lock, kRetry, [this] { return !m_isOpen; }))
             return false;

@@ -163,7 +163,7 @@ Result<int> LogSockets::listen(const QString &path, int type)
 {
     const auto address = unixAddress(QFile::encodeName(path));
     if (!address)
-        return fail(code::io, QStringLiteral("%1 is too long for a socket").arg(path));
+        return fail(code::io, QStringLiteral("socket path %1 is too long").arg(path));
     ::unlink(QFile::encodeName(path).constData());
     const int file = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const int on = 1;
@@ -173,7 +173,7 @@ Result<int> LogSockets::listen(const QString &path, int type)
         chmod(address->sun_path, 0666) == 0 &&
         (type != SOCK_STREAM || ::listen(file, SOMAXCONN) == 0);
     if (!made) {
-        const Error error = systemError(QStringLiteral("cannot make the socket ") + path);
+        const Error error = systemError(QStringLiteral("cannot create the socket ") + path);
         if (file >= 0)
             ::close(file);
         return fail(error);
@@ -194,10 +194,11 @@ Result<void> LogSockets::open(const QString &folder, const QString &devLog)
     const QString stream = folder + QStringLiteral("/stdout");
     for (const QString &path : {native, syslog, stream}) {
         if (isTaken(path))
-            return fail(code::conflict, QStringLiteral("another journal listens at %1").arg(path));
+            return fail(
+                code::conflict, QStringLiteral("another journal is listening on %1").arg(path));
     }
     if (!QDir().mkpath(folder))
-        return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder));
+        return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     struct Wanted {
         int LogSockets::*file;
         QString path;
@@ -230,7 +231,7 @@ void LogSockets::linkFrom(const QString &devLog, const QString &syslog)
         return; // a syslog daemon of its own keeps what it has
     QFile::remove(devLog);
     if (!QFile::link(syslog, devLog))
-        qCWarning(lcUnits).noquote() << devLog << "cannot be made to lead to" << syslog;
+        qCWarning(lcUnits).noquote() << devLog << "cannot be linked to" << syslog;
 }
 
 QSocketNotifier *LogSockets::watch(int file, std::function<void()> read)

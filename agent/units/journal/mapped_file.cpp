@@ -100,10 +100,10 @@ Result<void> MappedFile::open(const QString &path, Mode mode, quint64 most)
     if (m_file < 0)
         return fail(systemError(QStringLiteral("cannot open %1").arg(path), errno));
     if (flock(m_file, LOCK_EX | LOCK_NB) != 0)
-        return fail(code::conflict, QStringLiteral("another process writes %1").arg(path));
+        return fail(code::conflict, QStringLiteral("another process is writing to %1").arg(path));
     struct stat info {};
     if (fstat(m_file, &info) != 0 || !S_ISREG(info.st_mode))
-        return fail(code::io, QStringLiteral("%1 is no file").arg(path));
+        return fail(code::io, QStringLiteral("%1 is not a regular file").arg(path));
     m_size = quint64(info.st_size);
     m_most = std::max(most, m_size);
     void *memory = mmap(nullptr, m_most, PROT_READ | PROT_WRITE, MAP_SHARED, m_file, 0);
@@ -120,9 +120,9 @@ Result<void> MappedFile::grow(quint64 bytes)
     if (bytes <= m_size)
         return {};
     if (bytes > m_most)
-        return fail(code::limit, QStringLiteral("the file has no room for more"));
+        return fail(code::limit, QStringLiteral("the file is full"));
     if (const int error = posix_fallocate(m_file, off_t(m_size), off_t(bytes - m_size)))
-        return fail(systemError(QStringLiteral("cannot make the file larger"), error));
+        return fail(systemError(QStringLiteral("cannot extend the file"), error));
     m_size = bytes;
     return {};
 }

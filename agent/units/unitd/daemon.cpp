@@ -126,14 +126,15 @@ Result<void> Daemon::prepareFolders()
         folders.append(QFileInfo(socket).path());
     for (const QString &folder : std::as_const(folders)) {
         if (!QDir().mkpath(folder))
-            return fail(code::io, QStringLiteral("cannot make the folder %1").arg(folder));
+            return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     }
     // Two engines on one socket would displace each other without a word.
     m_lock = std::make_unique<QLockFile>(m_options.run + QStringLiteral("/unitd.lock"));
     m_lock->setStaleLockTime(0);
     if (!m_lock->tryLock())
         return fail(
-            code::conflict, QStringLiteral("another unit engine runs in %1").arg(m_options.run));
+            code::conflict,
+            QStringLiteral("another unit engine is running in %1").arg(m_options.run));
     return {};
 }
 
@@ -160,7 +161,8 @@ Result<void> Daemon::openDriver()
         QCoreApplication::applicationDirPath() + QStringLiteral("/quarterdeck-keeper"));
     if (!kept)
         qCWarning(lcUnits).noquote()
-            << "sockets and output will end with this engine:" << kept.error().text();
+            << "sockets and output streams will not survive a restart of the unit engine:"
+            << kept.error().text();
     m_driver->keepEnds([this](qint32 pid, const ProcessEnd &end) {
         const QCborMap change = saved::ofEnd(pid, end);
         if (m_state.keep(change))
@@ -189,7 +191,8 @@ void Daemon::goOn(const Result<std::optional<SavedState>> &state)
             forgetTransients();
         else
             qCWarning(lcUnits).noquote()
-                << "what runs is found by its control groups alone:" << state.error().text();
+                << "cannot load the saved state; recovering running units from their cgroups:"
+                << state.error().text();
         m_manager->takeInWhatRuns();
     }
     m_manager->mountsChanged();
@@ -224,7 +227,7 @@ void Daemon::openLogs()
     };
     m_logs = std::make_unique<LogSockets>(sender, sink);
     if (const auto open = m_logs->open(m_options.logSockets, m_options.devLog); !open) {
-        qCWarning(lcUnits).noquote() << "programs do not log here:" << open.error().text();
+        qCWarning(lcUnits).noquote() << "cannot open the logging sockets:" << open.error().text();
         m_logs.reset();
         return;
     }
@@ -311,13 +314,14 @@ Result<void> Daemon::start()
     if (auto prepared = prepareFolders(); !prepared)
         return prepared;
     if (const auto written = writeBuiltinUnits(m_options.run, m_options.docker); !written)
-        qCWarning(lcUnits).noquote() << "built-in units have no files:" << written.error().text();
+        qCWarning(lcUnits).noquote()
+            << "cannot write the built-in unit files:" << written.error().text();
     // Units run without a journal rather than not at all; what they say is lost then.
     if (const auto writing = m_writer.start(); !writing)
-        qCCritical(lcUnits).noquote() << "no journal:" << writing.error().text();
+        qCCritical(lcUnits).noquote() << "cannot open the journal:" << writing.error().text();
     if (!m_options.kernelLog.isEmpty()) {
         if (const auto reading = m_kernel.open(m_options.kernelLog); !reading)
-            qCWarning(lcUnits).noquote() << "no kernel log:" << reading.error().text();
+            qCWarning(lcUnits).noquote() << "cannot read the kernel log:" << reading.error().text();
     }
     const auto before = m_state.read();
     if (const auto open = openDriver(); !open)
@@ -459,8 +463,7 @@ void Daemon::execute()
         qputenv(kCaller, QByteArray::number(m_caller));
     execvp(arguments.front(), arguments.data());
     // Whoever has started this one starts the next, which finds all that there is.
-    qCCritical(lcUnits).noquote() << "cannot execute" << words.front()
-                                  << "anew:" << strerror(errno);
+    qCCritical(lcUnits).noquote() << "cannot re-execute" << words.front() << ':' << strerror(errno);
     QCoreApplication::exit(1);
 }
 
@@ -506,7 +509,7 @@ Result<void> Daemon::tellMachine(const QString &verb) const
     if (!pipe.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly) ||
         pipe.write(verb.toLatin1() + '\n') < 0)
         return fail(
-            code::io, QStringLiteral("cannot tell the machine to %1: %2 of %3")
+            code::io, QStringLiteral("cannot request %1: %2 (%3)")
                           .arg(verb, pipe.errorString(), m_options.power));
     return {};
 }

@@ -72,13 +72,15 @@ Result<std::optional<SavedState>> StateLog::read() const
     const QByteArrayList words = text.left(std::max<qsizetype>(end - 1, 0)).split(' ');
     const int format = words.value(2).toInt();
     if (!text.startsWith(kMagic + ' ') || format < 1)
-        return fail(code::corrupt, QStringLiteral("%1 is no state of a unit engine").arg(m_path));
+        return fail(
+            code::corrupt, QStringLiteral("%1 is not a unit engine state file").arg(m_path));
     if (format > kFormat)
         return fail(
-            code::unsupported, QStringLiteral("%1 has format %2, and this engine reads up to %3")
-                                   .arg(m_path)
-                                   .arg(format)
-                                   .arg(kFormat));
+            code::unsupported,
+            QStringLiteral("%1 has format %2, but this unit engine supports formats up to %3")
+                .arg(m_path)
+                .arg(format)
+                .arg(kFormat));
     if (text.left(end) != m_head)
         return std::nullopt; // of an earlier start of the machine: nothing of it lives
     SavedState out;
@@ -127,7 +129,7 @@ void StateLog::keepAll(const QCborMap &everything)
     }
     if (!std::exchange(m_hasComplained, true))
         qCWarning(lcUnits).noquote()
-            << "cannot keep the engine's state in" << m_path << ':' << strerror(errno);
+            << "cannot save the unit engine's state to" << m_path << ':' << strerror(errno);
     // A state that is not of now is worse than none.
     ::unlink(path.constData());
     if (m_file >= 0)

@@ -21,7 +21,8 @@ class NoHands final : public Driver {
 public:
     Result<qint32> spawn(const SpawnRequest &) override
     {
-        return fail(code::unsupported, QStringLiteral("nothing is started"));
+        return fail(
+            code::unsupported, QStringLiteral("processes are not started during verification"));
     }
     bool signalProcess(qint32, int) override { return false; }
     bool signalGroup(const QString &, int, const QList<qint32> &) override { return false; }
@@ -125,8 +126,8 @@ private:
     {
         for (const unitfile::Option &option : unit.options) {
             if (option.section == u"Service" && option.name == u"ExecStopPre")
-                m_out.lines.append(QStringLiteral("%1:%2: ExecStopPre= in section 'Service' is no "
-                                                  "option of systemd; it runs before ExecStop=.")
+                m_out.lines.append(QStringLiteral("%1:%2: ExecStopPre= in section 'Service' is not "
+                                                  "a systemd option; it runs before ExecStop=.")
                                        .arg(unit.fragmentPath)
                                        .arg(option.line));
         }

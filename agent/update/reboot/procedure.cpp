@@ -293,9 +293,11 @@ Task<> RebootProcedure::takeSlot()
 Result<void> RebootProcedure::mayContinue() const
 {
     if (m_isClaimLost)
-        return fail(code::conflict, QStringLiteral("This node's reboot slot was taken away"));
+        return fail(
+            code::conflict,
+            QStringLiteral("This node's reboot slot was released by another client"));
     if (!isWanted())
-        return fail(code::cancelled, QStringLiteral("The reboot is no longer wanted"));
+        return fail(code::cancelled, QStringLiteral("The reboot is no longer needed"));
     return {};
 }
 

@@ -86,7 +86,7 @@ private:
                 healthy();
                 return;
             }
-            m_ailments = {QStringLiteral("no majority answers: ") + answer.error().text()};
+            m_ailments = {QStringLiteral("no quorum: ") + answer.error().text()};
             if (m_waits)
                 m_again.start();
             else
@@ -108,7 +108,7 @@ private:
                  {QStringLiteral("nodes"), members().size()},
                  {QStringLiteral("leader"), leader}});
         else
-            m_run.out().line(QStringLiteral("healthy: %1 nodes ready, %2 leads")
+            m_run.out().line(QStringLiteral("healthy: %1 nodes ready, leader %2")
                                  .arg(members().size())
                                  .arg(leader));
         m_run.finish();
@@ -117,7 +117,7 @@ private:
     void timeOver()
     {
         if (!m_nodes.arrived() || !m_raft.arrived()) {
-            Error why{code::unreachable, QStringLiteral("No node answers"), {}, nullptr};
+            Error why{code::unreachable, QStringLiteral("No node is responding"), {}, nullptr};
             if (m_trouble)
                 why.cause = std::make_shared<const Error>(*m_trouble);
             m_run.fail(why);

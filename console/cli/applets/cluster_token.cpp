@@ -10,11 +10,11 @@ void issue(Invocation &run)
     const QString kind = run.values().text(QStringLiteral("kind"));
     QString role = run.values().text(QStringLiteral("role"));
     if (kind.isEmpty()) {
-        run.wrongUsage(QStringLiteral("--kind is missing: node or console."));
+        run.wrongUsage(QStringLiteral("--kind is required: node or console."));
         return;
     }
     if (kind == QLatin1String("node") && !role.isEmpty()) {
-        run.wrongUsage(QStringLiteral("--role belongs to --kind console: a node has none."));
+        run.wrongUsage(QStringLiteral("--role applies only to --kind console."));
         return;
     }
     const bool isDefaultRole = kind == QLatin1String("console") && role.isEmpty();

@@ -77,7 +77,7 @@ private:
                 continue;
             const QString name = source.node.name;
             m_run.out().note(
-                !isAway    ? QStringLiteral("-- %1 is back --").arg(name)
+                !isAway    ? QStringLiteral("-- Reconnected to %1 --").arg(name)
                 : m_follow ? QStringLiteral("-- %1 Waiting for %2 --")
                                  .arg(ended(explain(source.trouble)), name)
                            : QStringLiteral("-- %1 Its entries are missing. --")
@@ -183,7 +183,7 @@ void vacuum(Invocation &run, const QStringList &nodes, const logs::Vacuum &what)
                 run.out().jsonLine(
                     {{QStringLiteral("node"), node.name}, {QStringLiteral("bytes"), bytes}});
             else if (removes)
-                run.out().line(QStringLiteral("%1: freed %2 of closed journals.")
+                run.out().line(QStringLiteral("%1: freed %2 of archived journals.")
                                    .arg(node.name, bytesText(double(bytes))));
         });
 }
@@ -202,8 +202,8 @@ void listValues(Invocation &run, const QStringList &nodes, const QString &field)
             }
             run.out().bytes(out);
             if (values.more)
-                run.out().note(
-                    QStringLiteral("-- %1 has more values than it can tell --").arg(node.name));
+                run.out().note(QStringLiteral("-- %1 has too many values; the list is truncated --")
+                                   .arg(node.name));
         });
 }
 

@@ -42,8 +42,8 @@ Result<void> requireFree(Attempt &attempt, const QString &name)
     if (security::keyFingerprint(authority) == attempt.fingerprint)
         return {};
     return fail(
-        code::conflict, QStringLiteral("The profile \"%1\" is of another cluster: choose another "
-                                       "--name, or qdctl profile remove %1.")
+        code::conflict, QStringLiteral("The profile \"%1\" belongs to another cluster. Choose "
+                                       "another --name, or run qdctl profile remove %1.")
                             .arg(name));
 }
 
@@ -101,7 +101,8 @@ void pair(Invocation &run)
         return;
     }
     if (!values.has(QStringLiteral("address"))) {
-        run.wrongUsage(QStringLiteral("--address ADDRESS is missing: a node of the cluster."));
+        run.wrongUsage(
+            QStringLiteral("--address ADDRESS is required: the address of a cluster node."));
         return;
     }
     const auto route =
@@ -128,8 +129,8 @@ void pair(Invocation &run)
             return;
         }
         if (!run.json())
-            run.out().line(
-                QStringLiteral("The cluster's fingerprint is the token's: %1").arg(*fingerprint));
+            run.out().line(QStringLiteral("The cluster's fingerprint matches the token: %1")
+                               .arg(*fingerprint));
         confirm(run, attempt);
     });
 }

@@ -60,7 +60,7 @@ void listPods(Invocation &run)
 {
     const bool isAll = run.values().has("all-namespaces");
     if (isAll && run.values().has("namespace"))
-        return run.wrongUsage("--namespace and --all-namespaces exclude each other");
+        return run.wrongUsage("--namespace and --all-namespaces cannot be combined");
     const QString ns = isAll ? QString() : namespaceOption(run, "default");
     if (run.isOver())
         return;
@@ -203,7 +203,7 @@ QString updateUsageProblem(const Values &values)
     if (!hasImage && (values.has("NEW") || values.has("deployment-label-key")))
         return "NEW and --deployment-label-key need --image";
     return values.has("rollback") && values.has("dry-run")
-               ? "--rollback and --dry-run exclude each other"
+               ? "--rollback and --dry-run cannot be combined"
                : "";
 }
 

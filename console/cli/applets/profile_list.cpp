@@ -55,7 +55,7 @@ void list(Invocation &run)
     if (run.json())
         run.out().json({{QStringLiteral("revision"), 0}, {QStringLiteral("items"), items}});
     else if (table.isEmpty())
-        run.out().note(QStringLiteral("There is no profile yet: qdctl pair makes one."));
+        run.out().note(QStringLiteral("No profiles. Create one with qdctl pair."));
     else
         table.print(run.out());
     run.finish();

@@ -11,8 +11,8 @@ void finishRemoval(Invocation &run, const QString &name, const Result<void> &ent
     if (!entryRemoved)
         run.out().note(QStringLiteral("The key remains in the keychain: %1.")
                            .arg(entryRemoved.error().text()));
-    const QString text = entryRemoved ? QStringLiteral("The profile \"%1\" and its key are gone.")
-                                      : QStringLiteral("The profile \"%1\" is gone.");
+    const QString text = entryRemoved ? QStringLiteral("Removed the profile \"%1\" and its key.")
+                                      : QStringLiteral("Removed the profile \"%1\".");
     if (run.json())
         run.out().json({{QStringLiteral("removed"), name}});
     else

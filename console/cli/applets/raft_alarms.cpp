@@ -12,7 +12,7 @@ namespace {
 void print(Invocation &run, const QList<Alarm> &alarms)
 {
     if (alarms.isEmpty()) {
-        run.out().line(QStringLiteral("no alarm"));
+        run.out().line(QStringLiteral("No alarms"));
         return;
     }
     Table table({"SINCE", "KIND", "NODE", "WHAT"});

@@ -13,7 +13,7 @@ void promote(Invocation &run)
             if (run.json())
                 run.out().json(QJsonObject{{QStringLiteral("promoted"), node.id}});
             else
-                run.out().line(QStringLiteral("%1 votes").arg(visible(node.name)));
+                run.out().line(QStringLiteral("%1 is now a voter").arg(visible(node.name)));
             run.finish();
         });
     });

@@ -14,13 +14,14 @@ void tellPlan(Invocation &run, const Plan &plan, const Result<void> &may)
         run.out().json(QJsonObject{{QStringLiteral("steps"), session::restartJson(plan)}});
     } else {
         for (const session::RestartStep &step : plan) {
-            const QString hand = step.leads ? QStringLiteral(" (hands over first)") : QString();
+            const QString hand =
+                step.leads ? QStringLiteral(" (transfers leadership first)") : QString();
             run.out().line(visible(step.name) + hand);
         }
     }
     if (!may)
         return run.fail(may.error().during(
-            QStringLiteral("%1 could not be restarted now").arg(plan.first().name)));
+            QStringLiteral("%1 cannot be restarted now").arg(plan.first().name)));
     run.finish();
 }
 
@@ -55,7 +56,7 @@ void restart(Invocation &run)
 {
     const QString name = run.values().text(QStringLiteral("NODE"));
     if (name.isEmpty() != run.values().has(QStringLiteral("all")))
-        return run.wrongUsage(QStringLiteral("Say which node, or --all."));
+        return run.wrongUsage(QStringLiteral("Specify a node or --all."));
     if (name.isEmpty())
         return begin(run, {true, {}});
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {

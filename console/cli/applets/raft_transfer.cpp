@@ -10,7 +10,7 @@ void tell(Invocation &run, const Node &leader)
     if (run.json())
         run.out().json(QJsonObject{{QStringLiteral("leader"), leader.id}});
     else
-        run.out().line(QStringLiteral("%1 leads").arg(visible(leader.name)));
+        run.out().line(QStringLiteral("%1 is now the leader").arg(visible(leader.name)));
     run.finish();
 }
 

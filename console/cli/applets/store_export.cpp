@@ -25,7 +25,7 @@ void write(Invocation &run, const session::StoreFile &exported)
         run.fail({code::io, why, {}, nullptr});
         return;
     }
-    run.out().line(QStringLiteral("%1 entries of %2 are in %3")
+    run.out().line(QStringLiteral("Exported %1 entries from %2 to %3")
                        .arg(exported.entries.size())
                        .arg(visible(exported.key), path));
     run.finish();

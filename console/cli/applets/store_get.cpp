@@ -13,8 +13,8 @@ void print(Invocation &run, const session::StoreAnswer &answer)
             {{QStringLiteral("entry"), codec::toJson(answer.entry)},
              {QStringLiteral("index"), answer.index}});
     } else if (answer.entry.dir) {
-        run.out().error(
-            QStringLiteral("%1 is a directory: qdctl store ls %1 lists it.").arg(answer.entry.key));
+        run.out().error(QStringLiteral("%1 is a directory; list it with qdctl store ls %1.")
+                            .arg(answer.entry.key));
         run.finish(exit_status::failed);
         return;
     } else if (run.out().isTerminal()) {

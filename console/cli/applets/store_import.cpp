@@ -41,7 +41,7 @@ Tone toneOf(ImportStep::State state)
 QString countText(const Plan &plan)
 {
     const auto count = session::countOf(plan);
-    QString out = QStringLiteral("%1 new, %2 changed, %3 the same")
+    QString out = QStringLiteral("%1 new, %2 changed, %3 unchanged")
                       .arg(count.fresh)
                       .arg(count.changed)
                       .arg(count.same);
@@ -76,8 +76,9 @@ void tellOutcome(Invocation &run, const Plan &plan, const session::ImportOutcome
     const int blocked = session::countOf(plan).blocked;
     if (blocked > 0)
         run.out().error(
-            blocked == 1 ? QStringLiteral("One key is blocked and not written.")
-                         : QStringLiteral("%1 keys are blocked and not written.").arg(blocked));
+            blocked == 1
+                ? QStringLiteral("One key is blocked and was not written.")
+                : QStringLiteral("%1 keys are blocked and were not written.").arg(blocked));
     const bool whole = outcome.failures.isEmpty() && blocked == 0;
     run.finish(whole ? exit_status::done : exit_status::failed);
 }
@@ -96,7 +97,7 @@ void act(Invocation &run, const Plan &plan)
     if (run.json())
         run.out().json(session::importJson(plan, {}));
     else if (session::countOf(plan).writes() > 0)
-        run.out().note(QStringLiteral("Nothing is written yet: --yes does it."));
+        run.out().note(QStringLiteral("Nothing was written. Add --yes to apply the changes."));
     run.finish();
 }
 

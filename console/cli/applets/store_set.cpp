@@ -17,7 +17,7 @@ std::optional<QByteArray> valueOf(Invocation &run)
     const bool given = values.has(QStringLiteral("VALUE"));
     const bool dir = values.has(QStringLiteral("dir"));
     if (int(piped) + int(given) + int(dir) != 1) {
-        run.wrongUsage(QStringLiteral("Give one of VALUE, --stdin and --dir."));
+        run.wrongUsage(QStringLiteral("Specify exactly one of VALUE, --stdin and --dir."));
         return std::nullopt;
     }
     if (!piped)
@@ -40,7 +40,7 @@ void set(Invocation &run)
         return;
     const bool create = values.has(QStringLiteral("create"));
     if (create && values.has(QStringLiteral("update"))) {
-        run.wrongUsage(QStringLiteral("--create and --update exclude each other."));
+        run.wrongUsage(QStringLiteral("--create and --update cannot be combined."));
         return;
     }
     session::StoreWrite request = conditionsOf(values);

@@ -283,7 +283,8 @@ private:
         if (isFine)
             return;
         m_status = exit_status::failed;
-        m_run.out().error(QStringLiteral("Job for %1 ended with \"%2\"").arg(unit, acted.result));
+        m_run.out().error(
+            QStringLiteral("Job for %1 finished with result \"%2\"").arg(unit, acted.result));
     }
     void complain(const Error &error)
     {

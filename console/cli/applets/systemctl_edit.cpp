@@ -88,7 +88,8 @@ private:
         if (m_full && text.trimmed().isEmpty())
             return m_run.fail(
                 {code::badInput,
-                 QStringLiteral("An empty unit file says nothing; to take yours back: revert."),
+                 QStringLiteral(
+                     "The unit file is empty. To discard your changes to a unit, use revert."),
                  {},
                  nullptr});
         tellProblems(text);

@@ -101,20 +101,19 @@ void tell(Invocation &run, const UnitRunNews &news)
     if (news.result.isEmpty())
         return;
     if (!isQuiet)
-        run.out().note(
-            QStringLiteral("Finished with result: %1 after %2%3")
-                .arg(
-                    news.result, unitfile::formatTimeSpan(quint64(news.ranUs), 1000),
-                    news.cpuUs > 0
-                        ? QStringLiteral(", %1 of the processor").arg(cpuText(news.cpuUs / 1000))
-                        : QString()));
+        run.out().note(QStringLiteral("Finished with result: %1 after %2%3")
+                           .arg(
+                               news.result, unitfile::formatTimeSpan(quint64(news.ranUs), 1000),
+                               news.cpuUs > 0
+                                   ? QStringLiteral(", CPU time %1").arg(cpuText(news.cpuUs / 1000))
+                                   : QString()));
     run.finish(statusOf(news));
 }
 
 void start(Invocation &run)
 {
     if (run.values().has(kPty) && isatty(STDIN_FILENO) == 0)
-        return run.wrongUsage(QStringLiteral("--pty wants a terminal here, too."));
+        return run.wrongUsage(QStringLiteral("--pty requires a local terminal."));
     if (run.values().has(QStringLiteral("timer-property")) && wishOf(run.values()).timer.isEmpty())
         return run.wrongUsage(
             QStringLiteral("--timer-property needs --on-calendar, --on-active or --on-boot."));

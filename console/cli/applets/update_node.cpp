@@ -111,8 +111,8 @@ Applet updateConfigureApplet()
         {"window-start", "TIME", "reboot only from HH:MM, or from \"Ddd HH:MM\" each week"},
         {"window-length", "DURATION", "the window's length, such as 1h30m"},
         {"lock-group", "NAME", "use this group's reboot lock"},
-        {"server", "URL", "another Omaha server than the cluster's own"},
-        {"rate-limit", "RATE", "of downloads, in bytes per second, such as 10M"}};
+        {"server", "URL", "an Omaha server to use instead of the cluster's own"},
+        {"rate-limit", "RATE", "download rate limit in bytes per second, such as 10M"}};
     applet.examples.append("qdctl update configure --all --window-start 04:00 --window-length 2h");
     return applet;
 }

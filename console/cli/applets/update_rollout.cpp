@@ -88,7 +88,7 @@ Applet updatePolicyApplet()
          "start updates only Monday to Friday, 09:00 to 17:00",
          {},
          {"on", "off"}},
-        {"time-zone", "ZONE", "of the office hours, such as Europe/Berlin; empty: UTC"},
+        {"time-zone", "ZONE", "time zone of the office hours, such as Europe/Berlin; empty: UTC"},
         numberOption("max-failures", "N", "halt at this many failures; 0: only for a canary"),
         numberOption("timeout", "SECONDS", "a node without progress for this long has failed")};
     return applet;

@@ -250,7 +250,7 @@ private:
     LiveRows<UpdateGroup> m_groups;
     LiveRows<RebootQueue> m_locks;
     QHash<QString, QString> m_reported;
-    QString m_obstacle = QStringLiteral("the cluster has not answered");
+    QString m_obstacle = QStringLiteral("the cluster has not responded");
 };
 
 void runUpdateStatus(Invocation &run)

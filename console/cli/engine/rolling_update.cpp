@@ -118,7 +118,7 @@ Result<QJsonObject> checkedManifest(const QJsonObject &next, const QJsonObject &
     }
     const QJsonValue replicas = kube::valueAt(next, "spec.replicas");
     if (!replicas.isUndefined() && !replicas.isNull() && replicas.toInt(-1) < 0)
-        return fail(code::badInput, "spec.replicas must be a whole number that is not negative");
+        return fail(code::badInput, "spec.replicas must be a non-negative integer");
     QJsonObject selector = objectAt(next, "spec.selector");
     if (selector.isEmpty())
         selector = objectAt(next, "spec.template.metadata.labels");

@@ -86,7 +86,7 @@ private Q_SLOTS:
         QFile end;
         QVERIFY(end.open(told[0], QIODevice::ReadOnly, QFileDevice::AutoCloseHandle));
         const QByteArrayList lines = end.readAll().split('\n');
-        QCOMPARE(lines.first(), QByteArray("crashed by signal 11, called by:"));
+        QCOMPARE(lines.first(), QByteArray("crashed by signal 11, backtrace:"));
         QVERIFY(lines.size() > 4);
         int status = 0;
         QCOMPARE(waitpid(child, &status, 0), child);

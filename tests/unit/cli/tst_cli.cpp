@@ -125,19 +125,20 @@ private Q_SLOTS:
         const auto row = [](const char *line, const char *complaint) {
             QTest::newRow(line) << s(line) << s(complaint);
         };
-        row("", "Say what to do");
-        row("store", "qdctl store --help lists the commands");
+        row("", "Missing command");
+        row("store", "qdctl store --help to list the commands");
         row("nod list", "Did you mean \"node\"?");
-        row("store gte /a", "There is no command \"store gte\". Did you mean \"get\"?");
-        row("frobnicate", "There is no command \"frobnicate\". qdctl --help");
-        row("store ls --recursve", "There is no option --recursve. Did you mean \"--recursive\"?");
+        row("store gte /a", "Unknown command \"store gte\". Did you mean \"get\"?");
+        row("frobnicate", "Unknown command \"frobnicate\". Run qdctl --help");
+        row("store ls --recursve", "Unknown option --recursve. Did you mean \"--recursive\"?");
         row("store get", "KEY is missing");
-        row("store get a b", "\"b\" is one word too many");
-        row("cluster health --wait x", "--wait takes a whole number, not \"x\"");
-        row("cluster health --wait -3", "--wait takes a whole number, not \"-3\"");
+        row("store get a b", "Unexpected argument \"b\"");
+        row("cluster health --wait x", "Invalid --wait \"x\"; expected an integer");
+        row("cluster health --wait -3", "Invalid --wait \"-3\"; expected an integer");
         row("cluster health --wait", "--wait needs a value: --wait SECONDS");
         row("store ls --json=yes", "--json takes no value");
-        row("cluster token --kind nodes", "--kind is one of node, console, not \"nodes\"");
+        row("cluster token --kind nodes",
+            "Invalid --kind \"nodes\"; expected one of node, console");
         row("run a.js.x --jsn", ""); // the script's own
         row("unit start", "UNIT is missing");
     }
@@ -360,14 +361,14 @@ private Q_SLOTS:
         QCOMPARE(ailments(nodes, raft, 0), QStringList({s("n2: its disk is full")}));
         raft[0].alarms.clear();
         raft[1].leader = s("r2");
-        QCOMPARE(ailments(nodes, raft, 0), QStringList({s("the nodes do not agree who leads")}));
+        QCOMPARE(ailments(nodes, raft, 0), QStringList({s("the nodes disagree on the leader")}));
         raft[1].leader.clear();
-        QCOMPARE(ailments(nodes, raft, 0), QStringList({s("n2 knows no leader")}));
+        QCOMPARE(ailments(nodes, raft, 0), QStringList({s("n2 has no leader")}));
         raft[1] = member("n2", Role::Learner);
-        QCOMPARE(ailments(nodes, raft, 0), QStringList({s("n2 has no vote yet")}));
+        QCOMPARE(ailments(nodes, raft, 0), QStringList({s("n2 is not a voter yet")}));
         raft[1].reachable = false;
         QCOMPARE(
-            ailments(nodes, raft, 0), QStringList({s("the consensus of n2 cannot be reached")}));
+            ailments(nodes, raft, 0), QStringList({s("the Raft status of n2 is unavailable")}));
     }
 
     void aVerbIsDoneWhenTheNodeSaysSo()

@@ -187,7 +187,7 @@ private Q_SLOTS:
         m_client->answers.insert(s("raft.status"), listAnswer(4, codec::listToCbor(rows)));
         Shell quiet(m_client);
         QCOMPARE(quiet.run(words("raft alarms")), 0);
-        QCOMPARE(quiet.out, QByteArray("no alarm\n"));
+        QCOMPARE(quiet.out, QByteArray("No alarms\n"));
     }
 
     void whatTheClusterRefusesIsASentenceAndStatus1()
@@ -209,12 +209,13 @@ private Q_SLOTS:
                 code::unknownOutcome, s("The connection was lost before store.set was answered.")));
         Shell shell(m_client);
         QCOMPARE(shell.run(words("store set /a b")), 3);
-        QVERIFY(shell.err.contains("answered. Whether it was carried out is not known."));
+        QVERIFY(shell.err.contains("answered. The request may or may not have been applied."));
         m_client->answers.insert(s("store.set"), fail(code::unknownOutcome, s("not in time")));
         Shell late(m_client);
         QCOMPARE(late.run(words("store set /a b")), 3);
         QCOMPARE(
-            late.err, QByteArray("qdctl: not in time. Whether it was carried out is not known.\n"));
+            late.err,
+            QByteArray("qdctl: not in time. The request may or may not have been applied.\n"));
         Shell watching(m_client);
         watching.start(words("store watch /a"));
         Q_EMIT m_client->stream->ended(
@@ -311,7 +312,7 @@ private Q_SLOTS:
         QCOMPARE(shell.lines().at(0), s("INDEX  ACTION  KEY  OLD         NEW"));
         QCOMPARE(shell.lines().at(1), s("   12  set     /a   -           one"));
         QCOMPARE(shell.lines().at(2), s("   20  delete  /a   one\\x1b[2J  -"));
-        QCOMPARE(shell.err, QByteArray("Known are the events from index 10 to 25.\n"));
+        QCOMPARE(shell.err, QByteArray("The history covers indexes 10 to 25.\n"));
         Shell json(m_client);
         QCOMPARE(json.run(words("store history -r /a --json")), 0);
         QCOMPARE(json.json().value(s("from")).toInt(), 10);
@@ -343,8 +344,8 @@ private Q_SLOTS:
         QCOMPARE(plan.run(command), 0);
         QCOMPARE(plan.lines().at(1), s("changed  /to/a  -"));
         QCOMPARE(plan.lines().at(2), s("new      /to/b  -"));
-        QCOMPARE(plan.lines().at(3), s("1 new, 1 changed, 1 the same"));
-        QVERIFY(plan.err.contains("Nothing is written yet"));
+        QCOMPARE(plan.lines().at(3), s("1 new, 1 changed, 1 unchanged"));
+        QVERIFY(plan.err.contains("Nothing was written"));
         QCOMPARE(m_client->asked.last().method, s("store.read"));
         Shell yes(m_client);
         QCOMPARE(yes.run(command + words("--yes")), 0);
@@ -624,7 +625,7 @@ private Q_SLOTS:
         Q_EMIT m_client->live.value(s("nodes"))->reset({codec::toCbor(n1)});
         Q_EMIT m_client->live.value(s("raft"))->reset({codec::toCbor(member(n1, 5))});
         QCOMPARE(shell.await(), 0);
-        QCOMPARE(shell.out, QByteArray("healthy: 1 nodes ready, n1 leads\n"));
+        QCOMPARE(shell.out, QByteArray("healthy: 1 nodes ready, leader n1\n"));
         QVERIFY(m_client->asked.last().params.value(s("quorum")).toBool());
         Shell sick(m_client);
         sick.start(words("cluster health --nodes 2 --json"));
@@ -657,7 +658,7 @@ private Q_SLOTS:
         alone.start(words("cluster health --wait 0"));
         Q_EMIT m_client->trouble({code::unreachable, s("refused"), {}, nullptr});
         QCOMPARE(alone.await(), 3);
-        QCOMPARE(alone.err, QByteArray("qdctl: No node answers: refused.\n"));
+        QCOMPARE(alone.err, QByteArray("qdctl: No node is responding: refused.\n"));
     }
 };
 

@@ -280,7 +280,8 @@ private Q_SLOTS:
             m_cluster->asked.last().params.value(s("text")).toString(),
             s("[Unit]\nDescription=mine\n"));
         const QString err = QString::fromUtf8(shell.err);
-        const QString kept = err.section(s("What you wrote is in "), 1).section(s(".\n"), 0, 0);
+        const QString kept =
+            err.section(s("Your changes are saved in "), 1).section(s(".\n"), 0, 0);
         QFile file(kept);
         QVERIFY2(file.open(QIODevice::ReadOnly), qPrintable(err));
         QVERIFY(file.readAll().contains("Description=mine"));

@@ -142,7 +142,7 @@ private Q_SLOTS:
             dir.path(),
             {s("pair"), foreign, s("--address"), stranger.address(), s("--name"), s("deck")});
         QCOMPARE(taken.status, 1);
-        QVERIFY(taken.err.contains("of another cluster"));
+        QVERIFY(taken.err.contains("belongs to another cluster"));
         QCOMPARE(stranger.pairings, 0);
         // A token of one cluster, an agent of the other: no secret is sent.
         const Ran wrong = qdctl(
@@ -202,7 +202,7 @@ private Q_SLOTS:
         const Ran lost = qdctl(dir.path(), {s("store"), s("set"), s("/a"), s("b")});
         QCOMPARE(lost.status, 3);
         QVERIFY(lost.err.contains("The connection was lost before store.set was answered."));
-        QVERIFY(lost.err.contains("Whether it was carried out is not known."));
+        QVERIFY(lost.err.contains("The request may or may not have been applied."));
         const Ran gone = qdctl(dir.path(), {s("node"), s("list")});
         QCOMPARE(gone.status, 3);
         QVERIFY(gone.err.startsWith("qdctl: Cannot reach the cluster \"deck\": 127.0.0.1:"));

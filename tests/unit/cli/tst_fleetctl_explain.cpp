@@ -88,13 +88,13 @@ private Q_SLOTS:
         QCOMPARE(
             told.out,
             QStringLiteral("On node-1: the only machine.\n"
-                           "If it were placed now: On node-2: the only one of 2 machines.\n"
+                           "If it were scheduled now: On node-2: the only one of 2 machines.\n"
                            "NAME\tLOAD\tMEMORY\t\tCPU\tVERDICT\n"
-                           "node-2\t1\t1.5 GiB/8.0 GiB\t0.5/4\tthe best\n"
+                           "node-2\t1\t1.5 GiB/8.0 GiB\t0.5/4\tbest candidate\n"
                            "node-1\t12\t-\t\t-\tlocal Machine metadata insufficient\n"));
         const Printed short_ = runWith(
             answers, QStringLiteral("explain --no-legend --fields=machine,verdict hello.service"));
-        QVERIFY(short_.out.contains(QStringLiteral("\nbbbbbbbb.../10.0.0.2\tthe best\n")));
+        QVERIFY(short_.out.contains(QStringLiteral("\nbbbbbbbb.../10.0.0.2\tbest candidate\n")));
     }
 
     void aUnitIsGlobalAlsoWhenItSaysSoInQuotes()

@@ -171,7 +171,7 @@ private Q_SLOTS:
         row("write_files:\n  - path: /../usr/./y\n",
             "line 3: error: file cannot be written to a read-only filesystem");
         row("coreos:\n  etcd:\n    advertise-client-urls: http://a:1\n",
-            "line 3: info: \"etcd\" has options of etcd2: it is taken for \"etcd2\"");
+            "line 3: info: \"etcd\" contains etcd2 options; treating it as \"etcd2\"");
         row("coreos:\n  etcd2:\n    max-wals: 99999999999999999999\n",
             "line 4: warning: incorrect type for \"max_wals\" (want int)");
         row("write_files:\n  -\n",

@@ -283,7 +283,7 @@ private Q_SLOTS:
         QCOMPARE(
             contentOf(QStringLiteral("/etc/systemd/network/static.network")),
             QByteArray("[Match]"));
-        QVERIFY(plan->remarks.contains(QStringLiteral("units[3] has no name: it is skipped")));
+        QVERIFY(plan->remarks.contains(QStringLiteral("units[3] has no name and is skipped")));
     }
     void filesAreReplacedAsAWhole()
     {
@@ -343,7 +343,7 @@ private Q_SLOTS:
         Engine engine;
         const auto done = applyTo(engine, *plan);
         QVERIFY(!done.has_value());
-        QVERIFY(done.error().text().contains(QLatin1String("there is no user \"nobody-such\"")));
+        QVERIFY(done.error().text().contains(QLatin1String("unknown user \"nobody-such\"")));
         QCOMPARE(contentOf(QStringLiteral("/two")), QByteArray("(none)"));
 
         Engine second;

@@ -177,7 +177,7 @@ private Q_SLOTS:
         row("ssh --unit all", "Unable to proceed: global units unsupported");
         row("ssh m1",
             "Unable to proceed: ambiguous argument, both machine and unit found for `m1`.\n"
-            "Please say which with --machine or --unit.");
+            "Please specify one with --machine or --unit.");
     }
     void sshSaysWhyItGoesNowhere()
     {
@@ -356,12 +356,12 @@ private Q_SLOTS:
         };
         QCOMPARE(startAgainst("loaded"), 1);
         QCOMPARE(
-            m_err, QStringList{"Error waiting for units: unit x.service is to be loaded by now: "
-                               "somebody else has said so"});
+            m_err, QStringList{"Error waiting for units: another client changed the desired state "
+                               "of unit x.service to loaded"});
         QCOMPARE(startAgainst(""), 1);
         QCOMPARE(
             m_err,
-            QStringList{"Error waiting for units: unit x.service has been destroyed meanwhile"});
+            QStringList{"Error waiting for units: unit x.service was destroyed by another client"});
     }
 
     void whoeverIsNoFleetdGivesNoEmptyList()

@@ -282,9 +282,10 @@ private Q_SLOTS:
                     .message.startsWith("cannot read " + missing));
         QCOMPARE(
             clientTls({certificate, trusted, {}}).error().message,
-            trusted + " holds no private key");
-        QCOMPARE(clientTls({key, key, {}}).error().message, key + " holds no certificate");
-        QCOMPARE(clientTls({{}, {}, missing}).error().message, missing + " holds no certificate");
+            trusted + " contains no private key");
+        QCOMPARE(clientTls({key, key, {}}).error().message, key + " contains no certificate");
+        QCOMPARE(
+            clientTls({{}, {}, missing}).error().message, missing + " contains no certificate");
     }
 
     void whatDoesNotLoadIsNamed()
@@ -306,13 +307,13 @@ private Q_SLOTS:
         QCOMPARE(complaint(certificate, key, certificate), QString());
         QCOMPARE(
             complaint(certificate, other, {}),
-            QStringLiteral("the key in %1 is not that of the certificate in %2")
+            QStringLiteral("the key in %1 does not match the certificate in %2")
                 .arg(other, certificate));
-        QVERIFY(complaint(nonsense, key, {}).startsWith(nonsense + " holds no certificate"));
-        QVERIFY(
-            complaint(certificate, nonsense, {}).startsWith(nonsense + " holds no private key"));
-        QVERIFY(
-            complaint(certificate, key, nonsense).startsWith(nonsense + " holds no certificate"));
+        QVERIFY(complaint(nonsense, key, {}).startsWith(nonsense + " contains no PEM certificate"));
+        QVERIFY(complaint(certificate, nonsense, {})
+                    .startsWith(nonsense + " contains no PEM private key"));
+        QVERIFY(complaint(certificate, key, nonsense)
+                    .startsWith(nonsense + " contains no PEM certificate"));
         const QString missing = m_folder.filePath(QStringLiteral("missing"));
         QVERIFY(complaint(certificate, missing, {}).startsWith("cannot read " + missing));
     }

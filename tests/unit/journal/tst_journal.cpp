@@ -407,13 +407,13 @@ void TestJournal::whatCannotBeAskedIsSaid()
     };
     QCOMPARE(
         complaint([](auto *query) { query->pattern = QStringLiteral("a("); }),
-        QStringLiteral("The pattern is not right: missing closing parenthesis."));
+        QStringLiteral("Invalid pattern: missing closing parenthesis."));
     QVERIFY(complaint([](auto *query) {
                 query->matches = QStringList{QStringLiteral("pid=1")};
-            }).startsWith(QStringLiteral("\"pid=1\" is no match")));
+            }).startsWith(QStringLiteral("Invalid match \"pid=1\"")));
     QVERIFY(complaint([](auto *query) {
                 query->boot = QStringLiteral("x");
-            }).startsWith(QStringLiteral("\"x\" is no boot")));
+            }).startsWith(QStringLiteral("Invalid boot \"x\"")));
 }
 
 void TestJournal::whatDoesNotFitIsCountedAndSaid()

@@ -181,7 +181,7 @@ private Q_SLOTS:
             QStringLiteral("-- Cannot reach %1. Its entries are missing. --\n").arg(lost.name));
         QCOMPARE(shell.run(QStringLiteral("journal -n 20 --node ") + lost.name), 3);
         QCOMPARE(shell.run(QStringLiteral("journal --node nobody")), 1);
-        QCOMPARE(shell.err, QByteArray("qdctl: There is no node \"nobody\".\n"));
+        QCOMPARE(shell.err, QByteArray("qdctl: Unknown node \"nobody\".\n"));
     }
 
     void itTakesJournalctlsOptions()
@@ -247,12 +247,13 @@ private Q_SLOTS:
         row("journal --since tomorrowish", "\"tomorrowish\" is no time");
         row("journal -p loud", "\"loud\" is no priority");
         row("journal --facility daemon,nobody", "\"nobody\" is no facility: kern, user");
-        row("journal --lines=x", "--lines takes a whole number or all, not \"x\"");
-        row("journal -r -f", "Either --reverse or --follow, not both.");
-        row("journal --since now --until yesterday", "--since lies after --until.");
+        row("journal --lines=x", "Invalid --lines \"x\"; expected an integer or all");
+        row("journal -r -f", "--reverse and --follow cannot be combined.");
+        row("journal --since now --until yesterday", "--since is later than --until.");
         row("journal --after-cursor x", "\"x\" is no cursor of a journal.");
-        row("journal -o long", "--output is one of short");
-        row("journal --cursor x --cursor-file y", "Only one of --cursor, --after-cursor");
+        row("journal -o long", "Invalid --output \"long\"; expected one of short");
+        row("journal --cursor x --cursor-file y",
+            "--cursor, --after-cursor and --cursor-file cannot");
     }
     void aWrongOptionIsSaid()
     {

@@ -68,8 +68,8 @@ private Q_SLOTS:
             config->etcd.warnings,
             QStringList(
                 {file + QStringLiteral(":6: fleetd has no such setting"),
-                 file + QStringLiteral(":5: the agent is a member of the store itself - it changes "
-                                       "nothing here")}));
+                 file + QStringLiteral(":5 is ignored: the agent is itself a member "
+                                       "of the store")}));
 
         QProcessEnvironment environment;
         environment.insert(QStringLiteral("FLEET_AGENT_TTL"), QStringLiteral("20s"));
@@ -208,9 +208,9 @@ private Q_SLOTS:
             config->etcd.warnings,
             QStringList(
                 {file +
-                     QStringLiteral(" says all: --name, ETCD_HEARTBEAT_INTERVAL changes nothing"),
-                 file + QStringLiteral(":18: the log goes to standard error - it changes nothing "
-                                       "here")}));
+                     QStringLiteral(" takes precedence; ignoring --name, ETCD_HEARTBEAT_INTERVAL"),
+                 file + QStringLiteral(":18 is ignored: the log goes to standard "
+                                       "error")}));
     }
     void aMistakeInEtcdsFileIsNamedWithItsLine_data()
     {
@@ -225,7 +225,8 @@ private Q_SLOTS:
         row("inside", "peer-transport-security:\n  name: b\n", ":2: unknown key \"name\"");
         row("section", "name:\n  first: b\n", ":1: expected a value, not a section");
         row("text", "name\n", ":1: expected lines of the form \"key: value\"");
-        row("value", "name: a\nproxy: maybe\n", ":2: \"maybe\" is none of off, on, readonly");
+        row("value", "name: a\nproxy: maybe\n",
+            ":2: invalid value \"maybe\"; expected one of off, on, readonly");
         row("yaml", "name: a\n  b: c\n", ":2: mapping values are not allowed in this context");
     }
     void aMistakeInEtcdsFileIsNamedWithItsLine()
@@ -340,13 +341,13 @@ private Q_SLOTS:
         row("initial-cluster", "a=http://10.0.0.1", "does not have the form");
         row("initial-cluster", "x", "is not of the form name=URL");
         row("initial-cluster", "a=http://h:1,b=http://h:1", "has duplicate url");
-        row("initial-cluster-state", "old", "\"old\" is none of new, existing");
+        row("initial-cluster-state", "old", "invalid value \"old\"; expected one of new, existing");
         row("discovery", "nonsense", "is not an HTTP URL");
         row("discovery-fallback", "maybe", "none of proxy, exit");
         row("proxy", "yes", "none of off, on, readonly");
-        row("force-new-cluster", "perhaps", "neither true nor false");
+        row("force-new-cluster", "perhaps", "expected true or false");
         row("cors", "example.org", "is not an HTTP URL");
-        row("client-cert-auth", "perhaps", "neither true nor false");
+        row("client-cert-auth", "perhaps", "expected true or false");
         row("proxy-dial-timeout", "soon", "not a number of milliseconds");
         row("heartbeat-interval", "fast", "is not a whole number");
     }

@@ -348,7 +348,7 @@ void TestNode::tokensAreRefusedForTheirReasons()
     const QString token = one.token();
     QCOMPARE(two.join(token, one), QString());
     QCOMPARE(three.join(token, one), code::denied); // used already
-    QVERIFY(three.refusal.message.contains(QStringLiteral("used already")));
+    QVERIFY(three.refusal.message.contains(QStringLiteral("already been used")));
     QVERIFY(!security::PkiFolder(three.config.paths.pki()).hasNode());
     QCOMPARE(three.join(one.token(QStringLiteral("console")), one), code::badInput);
 }
@@ -544,19 +544,19 @@ void TestNode::whoAsksForALearnersVoteIsToldHowFarItIs()
 
     const auto why = [&](raft::NodeId id) { return mayVote(status, id).error().message; };
     QCOMPARE(mayVote(status, 5).error().code, code::badInput);
-    QCOMPARE(why(5), QStringLiteral("It votes already."));
-    QCOMPARE(why(1), QStringLiteral("It votes already."));
+    QCOMPARE(why(5), QStringLiteral("It is already a voter."));
+    QCOMPARE(why(1), QStringLiteral("It is already a voter."));
     QCOMPARE(mayVote(status, 9).error().code, code::notFound);
     raft::Progress &progress = status.peers.back().progress;
     progress.match = 17'655;
     QCOMPARE(mayVote(status, 7).error().code, kBehind);
     QCOMPARE(
-        why(7),
-        QStringLiteral("It is 12,345 entries behind: it votes by itself when it has caught up."));
+        why(7), QStringLiteral("It is 12,345 entries behind and will be promoted automatically "
+                               "when it has caught up."));
     progress.state = raft::Progress::State::Snapshot;
-    QVERIFY(why(7).startsWith(QLatin1String("A snapshot is on its way")));
+    QVERIFY(why(7).startsWith(QLatin1String("It is receiving a snapshot")));
     progress.state = raft::Progress::State::Probe;
-    QVERIFY(why(7).startsWith(QLatin1String("It does not answer")));
+    QVERIFY(why(7).startsWith(QLatin1String("It is not responding")));
 }
 
 QD_TEST_MAIN(TestNode)

@@ -217,7 +217,7 @@ private Q_SLOTS:
         QTcpSocket web;
         web.connectToHost(QStringLiteral("127.0.0.1"), host.network.port());
         web.write("GET / HTTP/1.1\r\n\r\n");
-        QTRY_VERIFY(log.has(QStringLiteral("it speaks no TLS")));
+        QTRY_VERIFY(log.has(QStringLiteral("the peer does not use TLS")));
         QTRY_COMPARE(web.state(), QAbstractSocket::UnconnectedState);
         QCOMPARE(log.lines.size(), 1);
         QVERIFY(log.lines.first().startsWith(QStringLiteral("refused 127.0.0.1:")));

@@ -209,7 +209,7 @@ void TestReconfiguration::aRemovalThatCostsTheMajorityIsRefused()
     const auto refused =
         member.raft.proposeMembership({{Kind::Remove, 2, {}}, {Kind::Remove, 3, {}}});
     QCOMPARE(refused.error().code, kQuorumLost);
-    QVERIFY(refused.error().message.contains(QStringLiteral("of the 2 that would vote, 1 can")));
+    QVERIFY(refused.error().message.contains(QStringLiteral("of 2 voters, 1 would be reachable")));
     QVERIFY(member.raft.proposeMembership({{Kind::Remove, 4, {}}}).has_value());
     Member alone({1}, {1, 0, 1}, {0, 0, {{1}, {}, {}}});
     alone.raft.campaign();

@@ -253,7 +253,7 @@ private Q_SLOTS:
             cluster.turn();
         }
         QVERIFY2(
-            odd.diverged.contains(QStringLiteral("is not that of the other members")),
+            odd.diverged.contains(QStringLiteral("differs from that of the other members")),
             qPrintable(odd.diverged));
         for (auto &[id, member] : cluster.members) {
             if (id == odd.id)

@@ -104,7 +104,7 @@ void TestTakeover::anEndThatNobodyCanTellIsSaid()
         w.driver.loseEngine();
     });
     w.settle();
-    QVERIFY(w.wasSaid(QStringLiteral("Process %1 has ended; with which status").arg(pid)));
+    QVERIFY(w.wasSaid(QStringLiteral("Process %1 exited with an unknown status").arg(pid)));
     w.advance(1);
     QCOMPARE(w.state("a.service"), "active/running");
     QVERIFY(w.mainPid("a.service") != pid);
@@ -511,7 +511,7 @@ void TestTakeover::whatIsNobodysIsEnded()
     w.replaceEngine([&] { w.source.files.remove("a.service"); }, false);
     w.settle();
     QCOMPARE(w.processCount("a.service"), 0);
-    QVERIFY(w.wasSaid("Ending what was left running in /system.slice/a.service."));
+    QVERIFY(w.wasSaid("Terminating leftover processes in /system.slice/a.service."));
 }
 
 QD_TEST_MAIN(TestTakeover)

@@ -335,7 +335,7 @@ private Q_SLOTS:
         QVERIFY(*again);
         QVERIFY(!paused.isThere());
         QVERIFY(!*paused);
-        QVERIFY((*paused).error().text().contains(QStringLiteral("was given away")));
+        QVERIFY((*paused).error().text().contains(QStringLiteral("was released")));
         QCOMPARE(a.reboots, 0);
         QCOMPARE(b.reboots, 1);
     }
@@ -356,7 +356,7 @@ private Q_SLOTS:
             cluster.store.put(kKey, heldBy(kB));
         };
         QVERIFY(!*stopped);
-        QVERIFY((*stopped).error().text().contains(QStringLiteral("was given away")));
+        QVERIFY((*stopped).error().text().contains(QStringLiteral("was released")));
         QCOMPARE(power.reboots, 0);
     }
 
@@ -370,7 +370,7 @@ private Q_SLOTS:
         Answer<void> late;
         rebooter.reboot({}, 0, late.taker());
         QVERIFY(!*late);
-        QVERIFY((*late).error().text().contains(QStringLiteral("too slowly")));
+        QVERIFY((*late).error().text().contains(QStringLiteral("too slow to confirm")));
         QCOMPARE(power.reboots, 0);
     }
 
@@ -423,7 +423,7 @@ private Q_SLOTS:
         a.rebooter.beginBoot();
         Answer<void> early;
         a.rebooter.reboot({}, 0, early.taker());
-        QVERIFY((*early).error().text().contains(QStringLiteral("not given back yet")));
+        QVERIFY((*early).error().text().contains(QStringLiteral("not been released yet")));
         int times = 0;
         connect(&a.rebooter, &Rebooter::released, this, [&times] { ++times; });
         a.rebooter.releaseAfterBoot();

@@ -291,7 +291,7 @@ private Q_SLOTS:
         QVERIFY(rows[0].warning.contains("at most 1 of the 3 voters"));
         QCOMPARE(rows[1].waiting.value(0).nodeName, "node-2");
         QCOMPARE(rows[1].waiting.value(1).phase, "waiting");
-        QVERIFY(verdict(facts, "n2").endsWith("does not hold a semaphore: junk"));
+        QVERIFY(verdict(facts, "n2").endsWith("does not contain a semaphore: junk"));
         facts.remove("/coreos.com");
         QCOMPARE(verdict(facts, "n2"), "");
         facts.remove(kTicketDirectory + "/n");

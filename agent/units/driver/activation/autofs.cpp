@@ -191,7 +191,7 @@ Result<void> Autofs::takeOver(int pipe)
         return fail(systemError("/dev/autofs"));
     const auto device = automounterAt(m_automount.where);
     if (!device)
-        return fail(code::io, QStringLiteral("there is none any more"));
+        return fail(code::io, QStringLiteral("the automount no longer exists"));
     if (const auto control = openControl(*device); !control)
         return control;
     m_pipe = pipe;

@@ -91,7 +91,7 @@ public:
         const int file = openEntrance(folder, m_place.unified, who);
         if (file < 0)
             return fail(
-                code::io, QStringLiteral("cannot make the control group %1: %2")
+                code::io, QStringLiteral("cannot create the cgroup %1: %2")
                               .arg(folder, QString::fromLocal8Bit(strerror(errno))));
         return std::vector<int>{file};
     }
@@ -147,7 +147,7 @@ public:
 
     QString description() const override
     {
-        return QStringLiteral("by control groups in %1").arg(m_place.folderOf(m_base));
+        return QStringLiteral("by cgroups in %1").arg(m_place.folderOf(m_base));
     }
 
 private:

@@ -121,7 +121,7 @@ public:
         }
     }
 
-    QString description() const override { return QStringLiteral("by descent"); }
+    QString description() const override { return QStringLiteral("by process ancestry"); }
 
 private:
     static void collect(pid_t pid, QList<qint32> &out)

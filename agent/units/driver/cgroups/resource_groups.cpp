@@ -349,9 +349,8 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
     }
     const bool unified = !m_places.isEmpty() && m_places.first().unified;
     for (const QString &option : unsupportedOptions(resources, unified))
-        complaints.append(QStringLiteral("%1= has no effect with version %2 of control groups.")
-                              .arg(option)
-                              .arg(unified ? 2 : 1));
+        complaints.append(
+            QStringLiteral("%1= has no effect with cgroup v%2.").arg(option).arg(unified ? 2 : 1));
     return notYetSaid(group, std::move(complaints));
 }
 

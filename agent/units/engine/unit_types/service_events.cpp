@@ -33,8 +33,7 @@ void ServiceMachine::processEnded(qint32 pid, const ProcessEnd &end)
     if (!unit)
         return;
     if (end.code == 0)
-        say(*unit, kWarning,
-            QStringLiteral("Process %1 has ended; with which status is not known.").arg(pid));
+        say(*unit, kWarning, QStringLiteral("Process %1 exited with an unknown status.").arg(pid));
     if (unit->run.mainPid == pid)
         mainEnded(*unit, end);
     else if (unit->run.controlPid == pid)

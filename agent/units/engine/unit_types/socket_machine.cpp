@@ -347,7 +347,8 @@ void SocketMachine::ready(Unit &unit)
         return isActiveOrActivating(other->active) || m_core->hasStartJob(*other);
     });
     if (!comes && triggered.isEmpty())
-        return queueFailed(unit, Error{code::notFound, QStringLiteral("there is none"), {}, {}});
+        return queueFailed(
+            unit, Error{code::notFound, QStringLiteral("no service to trigger"), {}, {}});
     if (!comes) {
         const auto job = m_core->addJob(JobType::Start, *triggered.first(), JobMode::Replace);
         if (!job)
@@ -411,7 +412,7 @@ Result<void> SocketMachine::serve(Unit &unit, const Connection &connection)
     Unit &instance = **service;
     ++unit.listening.accepted;
     if (instance.run.state != ServiceState::Dead || instance.connection.id != 0)
-        return fail(code::conflict, QStringLiteral("%1 is there already").arg(name));
+        return fail(code::conflict, QStringLiteral("%1 already exists").arg(name));
     m_core->link(unit, Dependency::Before, instance);
     m_core->link(unit, Dependency::Triggers, instance);
     instance.connection = connection;
