@@ -2,3 +2,9 @@
 qd_library(qd_window
     LINKS qd_base qd_model qd_codec qd_security qd_session qd_models qd_scripting qd_terminal qd_demo qd_qml Qt6::Quick Qt6::QuickControls2)
 qd_program(quarterdeck COMPONENT console SOURCES main.cpp LINKS qd_window qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_itemsplugin qd_terminalplugin)
+
+find_program(QD_LRELEASE lrelease HINTS ${QT6_INSTALL_PREFIX}/${QT6_INSTALL_BINS} REQUIRED)
+set(catalogue ${CMAKE_SOURCE_DIR}/resources/translations/zh_CN.po)
+set(compiled ${CMAKE_CURRENT_BINARY_DIR}/zh_CN.qm)
+add_custom_command(OUTPUT ${compiled} COMMAND ${QD_LRELEASE} -silent ${catalogue} -qm ${compiled} DEPENDS ${catalogue})
+qt_add_resources(qd_window translations PREFIX /quarterdeck/translations BASE ${CMAKE_CURRENT_BINARY_DIR} FILES ${compiled})
