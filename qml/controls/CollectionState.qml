@@ -3,43 +3,51 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// What a table shows in its place while it has no rows: loading, refused, none, or none that match.
+// Shown in place of a table without rows: loading, failed, empty, or nothing matches the filter.
 StateView {
     id: state
 
     required property LiveTable model
-    required property string noun // "nodes"
-    property string emptyTitle: "No " + state.noun
+    property string noun // deprecated: set the three titles
+    property string loadingTitle: state.noun ? "Loading " + state.noun : qsTr("Loading…")
+    property string failedTitle: state.noun ? "The " + state.noun + " cannot be read"
+                                            : qsTr("Cannot load the list")
+    property string emptyTitle: state.noun ? "No " + state.noun : qsTr("No items")
     property string emptyText
     property string emptyAction
     readonly property bool failed: state.model.phase === LiveTable.Failed
     readonly property bool loading: state.model.phase === LiveTable.Loading
                                     || state.model.phase === LiveTable.Idle
     readonly property bool filtered: state.model.total > 0
+    readonly property bool invalid: state.filtered && state.model.filterError !== ""
 
     signal createWanted
 
     visible: state.model.count === 0 || state.failed
-    kind: state.failed ? "error" : state.loading ? "loading" : "empty"
+    kind: state.failed ? "error" : state.loading ? "loading" : state.invalid ? "error" : "empty"
     title: {
         if (state.failed)
-            return "The " + state.noun + " cannot be read";
+            return state.failedTitle;
         if (state.loading)
-            return "Loading " + state.noun;
-        return state.filtered ? "No match among " + state.model.total + " " + state.noun
-                              : state.emptyTitle;
+            return state.loadingTitle;
+        if (state.invalid)
+            return qsTr("Invalid filter");
+        return state.filtered ? qsTr("No matches") : state.emptyTitle;
     }
     text: {
         if (state.failed)
             return state.model.errorText;
         if (state.loading)
             return "";
-        return state.filtered ? "Every word of the filter must occur in a row." : state.emptyText;
+        if (state.invalid)
+            return state.model.filterError;
+        return state.filtered ? qsTr("Rows hidden by the filter: %1").arg(state.model.total)
+                              : state.emptyText;
     }
     actionText: {
         if (state.failed || state.loading)
             return "";
-        return state.filtered ? "Clear the filter" : state.emptyAction;
+        return state.filtered ? qsTr("Clear filter") : state.emptyAction;
     }
     onAction: {
         if (state.filtered)

@@ -2,20 +2,39 @@
 import QtQuick
 import Quarterdeck
 
-// Asks before something is destroyed: its name must be typed.
+// Confirms a destructive action. The user types the name of the object, or the number of objects.
 UiDialog {
     id: confirm
 
     property string subject
     property string text
-    property string actText: "Destroy"
+    property string actText: qsTr("Destroy")
     property bool allowed: true
+    // Shown in place of `title` and `text` for several objects. Optional.
+    property string manyTitle
+    property string manyText
+    // Maps a key of askMany() to the name that is shown.
+    property var nameOf: key => key
+    // The argument of askMany(); empty after ask().
+    property var keys: []
+    readonly property bool isMany: confirm.keys.length > 1
+    readonly property int maxListed: 8
     readonly property bool matches: confirm.allowed && typed.text === confirm.subject
 
     signal confirmed(string subject)
+    signal confirmedMany(var keys)
 
     function ask(name: string): void {
-        confirm.subject = name;
+        confirm.prompt(name, []);
+    }
+    // Emits confirmedMany(), also for a single key.
+    function askMany(keys: var): void {
+        if (keys.length > 0)
+            confirm.prompt(keys.length === 1 ? confirm.nameOf(keys[0]) : String(keys.length), keys);
+    }
+    function prompt(subject: string, keys: var): void {
+        confirm.keys = Array.from(keys);
+        confirm.subject = subject;
         typed.clear();
         confirm.open();
         typed.forceActiveFocus();
@@ -24,7 +43,10 @@ UiDialog {
         if (!confirm.matches)
             return;
         confirm.close();
-        confirm.confirmed(confirm.subject);
+        if (confirm.keys.length > 0)
+            confirm.confirmedMany(confirm.keys);
+        else
+            confirm.confirmed(confirm.subject);
     }
 
     contentItem: Column {
@@ -32,13 +54,13 @@ UiDialog {
 
         UiText {
             width: parent.width
-            text: confirm.title
+            text: confirm.isMany && confirm.manyTitle || confirm.title
             font.pixelSize: Theme.heading
             font.weight: Font.DemiBold
         }
         UiText {
             width: parent.width
-            text: confirm.text
+            text: confirm.isMany && confirm.manyText || confirm.text
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3
@@ -55,11 +77,24 @@ UiDialog {
 
                 anchors.fill: parent
                 anchors.margins: Theme.sm
-                text: confirm.subject
+                text: {
+                    if (!confirm.isMany)
+                        return confirm.subject;
+                    const names = confirm.keys.slice(0, confirm.maxListed).map(
+                        key => confirm.nameOf(key));
+                    if (confirm.keys.length > names.length)
+                        names.push(qsTr("and %1 more").arg(confirm.keys.length - names.length));
+                    return names.join("\n");
+                }
                 mono: true
                 wrapMode: Text.WrapAnywhere
-                maximumLineCount: 5
+                maximumLineCount: confirm.isMany ? confirm.maxListed * 2 : 5
             }
+        }
+        FormLabel {
+            width: parent.width
+            text: typed.label
+            Accessible.ignored: true
         }
         UiField {
             id: typed
@@ -67,8 +102,8 @@ UiDialog {
             enabled: confirm.allowed
             objectName: "confirmField"
             width: parent.width
-            label: "Type the name to confirm"
-            placeholderText: "Type the name to confirm"
+            label: confirm.isMany ? qsTr("Type the number of objects, %1, to confirm").arg(
+                                        confirm.subject) : qsTr("Type the name to confirm")
             mono: true
             onAccepted: confirm.act()
         }
@@ -77,7 +112,7 @@ UiDialog {
             spacing: Theme.sm
 
             UiButton {
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: confirm.close()
             }
             UiButton {

@@ -5,13 +5,13 @@ import Quarterdeck
 import Quarterdeck.Items
 import Quarterdeck.Models
 
-// A table over a LiveTable: a header that sorts, rows that are chosen by mouse or keyboard. The
-// model keeps what is current, so that rows may come and go under the cursor.
+// A table over a LiveTable, with sorting, resizable columns, multiple selection and a context menu.
+// The model keeps the current row and the selection by key, so rows may come and go.
 FocusScope {
     id: table
 
     required property LiveTable model
-    // {title, column, width (0 = takes what is left), kind: "text" | "state" | "mono" | "number"}
+    // {title, column, width (0 = flexible), kind: "text" | "state" | "mono" | "number"}
     required property var columns
     required property string label
     // While any row is stale, a column with its age follows the first one.
@@ -20,7 +20,7 @@ FocusScope {
         if (table.ageWidth === 0)
             return table.columns;
         const age = {
-            "title": "Age",
+            "title": qsTr("Age"),
             "column": table.model.ageColumn,
             "width": table.ageWidth,
             "kind": "text",
@@ -28,10 +28,8 @@ FocusScope {
         };
         return table.columns.slice(0, 1).concat([age], table.columns.slice(1));
     }
-    readonly property int fixedWidth: table.shownColumns.reduce((sum, one) => sum + one.width, 0)
-    readonly property int flexCount: table.columns.filter(one => one.width === 0).length
-    readonly property real flexWidth: Math.max(
-        120, (list.width - Theme.md * 2 - table.fixedWidth) / Math.max(1, table.flexCount))
+    // Where the column widths and the sort order are remembered.
+    property string settingsKey: "tables/" + (table.objectName || table.label)
     readonly property real lowest: Math.max(0, list.contentHeight - list.height)
     property alias view: list
     // Width that the columns need beyond what their `from` values assume.
@@ -39,14 +37,24 @@ FocusScope {
     // For the context menu, the selection bar and their shortcuts. Copy is always offered.
     property list<RowAction> rowActions
     // The keys that a row action applies to: the selected rows, or else the current one.
-    readonly property var targetKeys: table.model.currentKey ? [table.model.currentKey] : []
+    // Rows that the filter hides are never among them.
+    readonly property var targetKeys: table.selectedKeys.length > 0 ? table.selectedKeys
+                                      : table.shownKey !== "" ? [table.shownKey] : []
+    property var selectedKeys: []
+    readonly property string shownKey: table.model.currentRow >= 0 ? table.model.currentKey : ""
+    // Where a range selection starts.
+    property string anchorKey
+    readonly property bool isTyping: {
+        const item = table.Window.activeFocusItem;
+        return (item instanceof TextInput || item instanceof TextEdit) && !item.readOnly;
+    }
 
     signal activated(string key)
 
     // The columns as a row paints them.
-    readonly property var painted: table.shownColumns.map(one => ({
+    readonly property var painted: table.shownColumns.map((one, index) => ({
                 "column": one.column,
-                "width": table.widthOf(one),
+                "width": layout.widths[index] ?? 0,
                 "kind": one.kind,
                 "quiet": one.quiet === true
             }))
@@ -54,9 +62,6 @@ FocusScope {
     // Whether the table is wide enough for a column that has a minimum table width, `from`.
     function fits(column: var): bool {
         return !column.from || table.width - table.ageWidth - table.extraWidth >= column.from;
-    }
-    function widthOf(column: var): real {
-        return column.width === 0 ? table.flexWidth : column.width;
     }
     function choose(row: int): void {
         if (row < 0 || row >= table.model.count)
@@ -77,8 +82,193 @@ FocusScope {
             return;
         const again = table.model.sortColumn === column;
         table.model.sortBy(column, again && !table.model.sortDescending);
+        Preferences.setValue(table.settingsKey + "/sort",
+                             column + (table.model.sortDescending ? " descending" : " ascending"));
+    }
+    function restoreSort(): void {
+        const saved = /^(\d+) (a|de)scending$/.exec(
+            Preferences.value(table.settingsKey + "/sort", ""));
+        if (saved && Number(saved[1]) < table.model.ageColumn)
+            table.model.sortBy(Number(saved[1]), saved[2] === "de");
+    }
+    function adoptModel(): void {
+        const titles = {};
+        for (const column of table.columns)
+            titles[column.title] = column.column;
+        table.model.setColumnTitles(titles, table);
+        table.selectedKeys = Array.from(table.model.selectedKeys());
+        table.measure();
+    }
+    function measure(): void {
+        layout.addMeasurement(rows.contentWidths());
+    }
+    function resetColumns(): void {
+        layout.reset();
+    }
+    // Selects from the anchor to `row`, in place of the previous range.
+    function extendTo(row: int): void {
+        const current = table.model.currentRow < 0 ? row : table.model.currentRow;
+        if (table.model.selectedCount === 0 || table.model.rowOf(table.anchorKey) < 0)
+            table.anchorKey = table.model.keyAt(current);
+        const anchor = table.model.rowOf(table.anchorKey);
+        table.model.select(anchor, current, false);
+        table.model.select(anchor, row, true);
+        table.choose(row);
+    }
+    function toggle(row: int): void {
+        table.model.select(row, row, !table.model.isSelected(row));
+        table.anchorKey = table.model.keyAt(row);
+        table.choose(row);
+    }
+    function selectAll(): void {
+        table.model.select(0, table.model.count - 1, true);
+    }
+    function click(row: int, modifiers: int): void {
+        if (row >= 0 && (modifiers & Qt.ShiftModifier)) {
+            table.extendTo(row);
+        } else if (row >= 0 && (modifiers & Qt.ControlModifier)) {
+            if (table.model.selectedCount === 0 && row !== table.model.currentRow)
+                table.toggle(table.model.currentRow);
+            table.toggle(row);
+        } else {
+            table.model.clearSelection();
+            table.choose(row);
+        }
+    }
+    function allows(action: RowAction): bool {
+        return action !== null && action.enabled && table.targetKeys.length > 0
+                && (action.bulk || table.targetKeys.length === 1);
+    }
+    function trigger(action: RowAction): void {
+        if (table.allows(action))
+            action.triggered(table.targetKeys.slice());
+    }
+    // A negative `column` stands for the first flexible one, which holds the name.
+    function openMenu(x: real, y: real, column: int): void {
+        menu.active = true;
+        menu.item.column = column >= 0 ? column : Math.max(0, table.shownColumns.findIndex(
+                                                               one => one.width === 0));
+        menu.item.popup(table, x, y);
+    }
+    function copyCell(column: int): void {
+        PlainText.copy(table.model.currentCells[table.shownColumns[column].column] ?? "");
+    }
+    // Tab-separated; several rows get a header line.
+    function copyRows(): void {
+        const lines = table.targetKeys.map(key => {
+            const cells = table.model.cellsOf(key);
+            return table.shownColumns.map(one => (cells[one.column] ?? "").replace(/[\t\r\n]/g, " "));
+        });
+        if (lines.length > 1)
+            lines.unshift(table.shownColumns.map(one => one.title));
+        if (lines.length > 0)
+            PlainText.copy(lines.map(cells => cells.join("\t")).join("\n"));
+    }
+    function copyJson(): void {
+        const records = table.targetKeys.map(key => table.model.record(key));
+        if (records.length > 0)
+            PlainText.copy(JSON.stringify(records.length === 1 ? records[0] : records, null, 2));
+    }
+    // Returns whether the key was handled.
+    function handleKey(key: int, modifiers: int): bool {
+        const row = table.model.currentRow;
+        const steps = {
+            [Qt.Key_Down]: 1,
+            [Qt.Key_J]: 1,
+            [Qt.Key_Up]: -1,
+            [Qt.Key_K]: -1,
+            [Qt.Key_PageDown]: list.pageRows,
+            [Qt.Key_PageUp]: -list.pageRows,
+            [Qt.Key_Home]: -table.model.count,
+            [Qt.Key_End]: table.model.count
+        };
+        const shift = modifiers === Qt.ShiftModifier;
+        if (modifiers === Qt.NoModifier && key in steps) {
+            table.move(steps[key]);
+            table.anchorKey = table.model.currentKey;
+        } else if (shift && key in steps) {
+            table.extendTo(Math.max(0, Math.min(table.model.count - 1, row + steps[key])));
+        } else if (modifiers === Qt.NoModifier && key === Qt.Key_Space) {
+            table.toggle(Math.max(0, row));
+        } else if (modifiers === Qt.ControlModifier && key === Qt.Key_A) {
+            table.selectAll();
+        } else if (modifiers === Qt.ControlModifier && key === Qt.Key_C) {
+            table.copyRows();
+        } else if (modifiers === (Qt.ControlModifier | Qt.ShiftModifier) && key === Qt.Key_C) {
+            table.copyJson();
+        } else if (key === Qt.Key_Menu || (shift && key === Qt.Key_F10)) {
+            table.reveal(Math.max(0, row));
+            table.openMenu(Theme.xxl, (row + 2) * Theme.rowHeight - list.contentY, -1);
+        } else if (key === Qt.Key_Escape && table.model.selectedCount > 0) {
+            table.model.clearSelection();
+        } else {
+            return false;
+        }
+        return true;
     }
 
+    onColumnsChanged: Qt.callLater(table.adoptModel)
+    onModelChanged: {
+        table.selectedKeys = [];
+        Qt.callLater(table.adoptModel);
+    }
+    onVisibleChanged: Qt.callLater(table.measure)
+    onSettingsKeyChanged: Qt.callLater(table.restoreSort)
+    Component.onCompleted: {
+        table.restoreSort();
+        table.adoptModel();
+    }
+
+    TableColumns {
+        id: layout
+
+        columns: table.shownColumns
+        available: table.width - Theme.md * 2
+        settingsKey: table.settingsKey + "/widths"
+    }
+    Timer {
+        id: measureSoon
+
+        interval: 1000
+        onTriggered: table.measure()
+    }
+    Repeater {
+        model: table.rowActions.length
+
+        Item {
+            id: slot
+
+            required property int index
+            readonly property RowAction action: table.rowActions[slot.index] ?? null
+
+            Shortcut {
+                sequence: slot.action?.shortcut ?? ""
+                enabled: table.visible && !table.isTyping && table.allows(slot.action)
+                autoRepeat: false
+                onActivated: table.trigger(slot.action)
+            }
+        }
+    }
+    Loader {
+        id: menu
+
+        active: false
+        sourceComponent: TableMenu {
+            table: list.owner
+        }
+    }
+    Loader {
+        id: selectionBar
+
+        anchors.bottom: parent.bottom
+        width: parent.width
+        height: active ? implicitHeight : 0
+        z: 1
+        active: table.model.selectedCount > 0
+        sourceComponent: SelectionBar {
+            table: list.owner
+        }
+    }
     Rectangle {
         anchors.fill: parent
         color: Theme.table
@@ -99,14 +289,21 @@ FocusScope {
 
                 TableHeaderCell {
                     required property var modelData
+                    required property int index
 
-                    width: table.widthOf(modelData)
+                    width: layout.widths[index] ?? 0
                     height: header.height
                     title: modelData.title
                     alignRight: modelData.kind === "number"
                     sorted: table.model.sortColumn === modelData.column
                     descending: table.model.sortDescending
                     onClicked: table.sortBy(modelData.column)
+                    onResized: width => layout.resize(index, width)
+                    onResizeFinished: layout.save()
+                    onFitRequested: {
+                        layout.resize(index, rows.contentWidths()[index]);
+                        layout.save();
+                    }
                 }
             }
         }
@@ -123,11 +320,12 @@ FocusScope {
         id: list
 
         readonly property int pageRows: Math.max(1, Math.floor(list.height / Theme.rowHeight) - 1)
+        readonly property Item owner: table
         property string shownKey
         property real heightBefore
 
         anchors.top: header.bottom
-        anchors.bottom: parent.bottom
+        anchors.bottom: selectionBar.top
         width: parent.width
         contentHeight: table.model.count * Theme.rowHeight
         focus: true
@@ -146,21 +344,10 @@ FocusScope {
 
         ScrollBar.vertical: UiScrollBar {}
 
-        Keys.onPressed: event => {
-            const steps = ({
-                    [Qt.Key_Down]: 1,
-                    [Qt.Key_J]: 1,
-                    [Qt.Key_Up]: -1,
-                    [Qt.Key_K]: -1,
-                    [Qt.Key_PageDown]: list.pageRows,
-                    [Qt.Key_PageUp]: -list.pageRows,
-                    [Qt.Key_Home]: -table.model.count,
-                    [Qt.Key_End]: table.model.count
-                });
-            event.accepted = event.modifiers === Qt.NoModifier && event.key in steps;
-            if (event.accepted)
-                table.move(steps[event.key]);
+        Keys.onShortcutOverride: event => {
+            event.accepted = event.key === Qt.Key_Escape && table.model.selectedCount > 0;
         }
+        Keys.onPressed: event => event.accepted = table.handleKey(event.key, event.modifiers)
         Keys.onReturnPressed: table.activated(table.model.currentKey)
 
         TableRows {
@@ -173,13 +360,15 @@ FocusScope {
             label: table.label
             offset: list.contentY
             rowHeight: Theme.rowHeight
-            currentRow: table.model.currentRow
-            hoveredRow: pointer.hovered ? rows.rowAt(pointer.point.position.y) : -1
+            currentRow: table.model.selectedCount > 0 ? -1 : table.model.currentRow
+            cursorRow: table.model.selectedCount > 0 ? table.model.currentRow : -1
+            hoveredRow: pointer.containsMouse ? rows.rowAt(pointer.mouseY) : -1
             columns: table.painted
             look: ({
                     "ground": Theme.table,
                     "hover": Theme.hover,
                     "current": table.activeFocus ? Theme.selected : Theme.selectedIdle,
+                    "accent": Theme.accent,
                     "text": Theme.text,
                     "quiet": Theme.textMuted,
                     "tones": Theme.tones,
@@ -194,18 +383,41 @@ FocusScope {
                 })
             Accessible.role: Accessible.Table
 
-            HoverHandler {
+            MouseArea {
                 id: pointer
-            }
-            TapHandler {
-                onTapped: eventPoint => {
-                    table.choose(rows.rowAt(eventPoint.position.y));
+
+                readonly property int column: pointer.containsMouse ? rows.columnAt(pointer.mouseX)
+                                                                    : -1
+
+                anchors.fill: parent
+                hoverEnabled: true
+                acceptedButtons: Qt.LeftButton | Qt.RightButton
+                onClicked: mouse => {
+                    const row = rows.rowAt(mouse.y);
                     list.forceActiveFocus();
+                    if (mouse.button === Qt.LeftButton) {
+                        table.click(row, mouse.modifiers);
+                        return;
+                    }
+                    if (row >= 0 && !table.model.isSelected(row))
+                        table.model.clearSelection();
+                    table.choose(row);
+                    table.openMenu(mouse.x, mouse.y + header.height, rows.columnAt(mouse.x));
                 }
-                onDoubleTapped: eventPoint => {
-                    if (rows.rowAt(eventPoint.position.y) >= 0)
+                onDoubleClicked: mouse => {
+                    const isPlain = mouse.button === Qt.LeftButton && mouse.modifiers === Qt.NoModifier;
+                    mouse.accepted = isPlain && rows.rowAt(mouse.y) >= 0
+                            && rows.rowAt(mouse.y) === table.model.currentRow;
+                    if (mouse.accepted)
                         table.activated(table.model.currentKey);
                 }
+            }
+            UiToolTip {
+                objectName: "cellTip"
+                x: layout.widths.slice(0, Math.max(0, pointer.column)).reduce((a, b) => a + b, 0)
+                y: (rows.hoveredRow + 1) * Theme.rowHeight - list.contentY
+                text: rows.elidedText(rows.hoveredRow, pointer.column).slice(0, 2000)
+                visible: text !== ""
             }
         }
         Connections {
@@ -217,6 +429,16 @@ FocusScope {
                     return;
                 list.shownKey = table.model.currentKey;
                 table.reveal(table.model.currentRow);
+            }
+            function onSelectionChanged(): void {
+                table.selectedKeys = Array.from(table.model.selectedKeys());
+                rows.refresh();
+            }
+            function onApplied(): void {
+                if (!Object.values(layout.measured).some(width => width > Theme.xxl))
+                    table.measure();
+                else if (table.visible)
+                    measureSoon.start();
             }
             function onFilterChanged(): void {
                 list.contentY = 0;

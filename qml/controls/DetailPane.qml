@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 
 // The pane beside a table: the name of the thing, its state, and what its view puts below.
 FocusScope {
@@ -12,13 +13,13 @@ FocusScope {
     property int tone: 0
     // "last known 12 s ago" if the state is stale.
     property string ageText
-    property string closeHint: "Close the details (Esc)"
+    property string closeHint: qsTr("Close details (Esc)")
     readonly property real headHeight: head.height
 
     signal closed
 
     Accessible.role: Accessible.Pane
-    Accessible.name: "Details of " + pane.title
+    Accessible.name: qsTr("Details of %1").arg(pane.title)
 
     Rectangle {
         anchors.fill: parent
@@ -59,7 +60,7 @@ FocusScope {
             UiText {
                 width: parent.width
                 visible: pane.ageText !== ""
-                text: "State " + pane.ageText
+                text: qsTr("State %1").arg(pane.ageText)
                 color: Theme.warn
                 font.pixelSize: Theme.small
             }
@@ -70,13 +71,20 @@ FocusScope {
             anchors.right: parent.right
             anchors.rightMargin: Theme.sm
             y: 9
-            spacing: Theme.sm
+            spacing: 2
 
             StatePill {
                 anchors.verticalCenter: parent.verticalCenter
                 visible: pane.stateText !== ""
                 tone: pane.tone
                 text: pane.stateText
+            }
+            UiButton {
+                objectName: "copyTitle"
+                ghost: true
+                glyph: "copy"
+                hint: qsTr("Copy name")
+                onClicked: PlainText.copy(pane.title)
             }
             UiButton {
                 objectName: "closeDetails"

@@ -3,12 +3,17 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Items
 
-// Facts of a thing: label and value, a line each. {label, value, mono}
+// Labelled values, one per line: {label, value, mono}. Values can be selected and copied.
 Column {
     id: grid
 
     required property var fields
     property int labelWidth: 104
+
+    function copyAll(): void {
+        PlainText.copy(Array.from(grid.fields).filter(field => field.value !== "").map(
+                           field => field.label + ": " + field.value).join("\n"));
+    }
 
     spacing: 6
 
@@ -24,8 +29,35 @@ Column {
             height: Math.max(18, value.implicitHeight)
             visible: line.modelData.value !== ""
 
+            MouseArea {
+                anchors.fill: parent
+                z: 1
+                acceptedButtons: Qt.RightButton
+                onClicked: {
+                    menu.active = true;
+                    menu.item.popup();
+                }
+            }
+            Loader {
+                id: menu
+
+                active: false
+                sourceComponent: UiMenu {
+                    UiMenuItem {
+                        objectName: "copyValue"
+                        text: qsTr("Copy value")
+                        glyph: "copy"
+                        onTriggered: PlainText.copy(line.modelData.value)
+                    }
+                    UiMenuItem {
+                        objectName: "copyFields"
+                        text: qsTr("Copy all fields")
+                        onTriggered: grid.copyAll()
+                    }
+                }
+            }
             UiText {
-                width: grid.labelWidth
+                width: grid.labelWidth - Theme.xs
                 height: 18
                 text: line.modelData.label
                 color: Theme.textMuted

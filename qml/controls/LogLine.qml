@@ -11,6 +11,7 @@ Item {
     required property string message
     required property string source
     required property int priority
+    property bool selected: false
     readonly property bool narrow: line.width < 620 // no room for the source
     readonly property bool loud: line.priority <= 4
     readonly property int tone: line.priority <= 3 ? Tone.Bad : Tone.Warn
@@ -19,6 +20,11 @@ Item {
     Accessible.role: Accessible.ListItem
     Accessible.name: line.time + " " + line.message
 
+    Rectangle {
+        anchors.fill: parent
+        visible: line.selected
+        color: Theme.selected
+    }
     StateMark {
         x: 2
         y: 5

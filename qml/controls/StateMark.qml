@@ -24,8 +24,8 @@ Item {
         radius: angular || dash ? 1 : 4
         rotation: mark.tone === Tone.Warn ? 45 : 0
         antialiasing: true
-        color: ring ? "transparent" : Theme.tone(mark.tone)
+        color: ring ? "transparent" : Theme.toneFill(mark.tone)
         border.width: ring ? 2 : 0
-        border.color: Theme.tone(mark.tone)
+        border.color: Theme.toneFill(mark.tone)
     }
 }

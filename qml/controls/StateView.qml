@@ -69,7 +69,7 @@ Item {
         UiText {
             width: parent.width
             visible: view.kind === "empty" && view.showsClusterState && Theme.stale
-            text: "This is the last known state. It may be out of date."
+            text: qsTr("This is the last known state. It may be out of date.")
             color: Theme.warn
             horizontalAlignment: Text.AlignHCenter
             wrapMode: Text.Wrap

@@ -3,7 +3,7 @@ import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
 
-// A column's title: sorts by it, and shows by an arrow that it does.
+// A column's title. A click sorts; dragging the right edge resizes, and a double click on it fits.
 AbstractButton {
     id: cell
 
@@ -12,11 +12,16 @@ AbstractButton {
     property bool descending: false
     property bool alignRight: false
 
+    signal resized(real width)
+    signal resizeFinished
+    signal fitRequested
+
     focusPolicy: Qt.TabFocus
     Accessible.role: Accessible.ColumnHeader
     Accessible.name: {
-        const order = cell.descending ? ", sorted, largest first" : ", sorted";
-        return cell.title + (cell.sorted ? order : "");
+        if (!cell.sorted)
+            return cell.title;
+        return (cell.descending ? qsTr("%1, sorted descending") : qsTr("%1, sorted")).arg(cell.title);
     }
 
     contentItem: Item {
@@ -24,8 +29,8 @@ AbstractButton {
             id: label
 
             anchors.verticalCenter: parent.verticalCenter
-            x: cell.alignRight ? parent.width - width - (cell.sorted ? 16 : 0) - Theme.lg : 0
-            width: Math.min(implicitWidth, parent.width - 16)
+            x: cell.alignRight ? parent.width - width - Theme.lg : 0
+            width: Math.min(implicitWidth, parent.width - Theme.lg - (cell.sorted ? 10 : 0))
             text: cell.title
             color: cell.sorted || cell.hovered ? Theme.text : Theme.textMuted
             font.pixelSize: Theme.small
@@ -33,8 +38,7 @@ AbstractButton {
             Accessible.ignored: true
         }
         Icon {
-            anchors.left: label.right
-            anchors.leftMargin: 4
+            x: cell.alignRight ? label.x - 14 : label.width + 4
             anchors.verticalCenter: parent.verticalCenter
             visible: cell.sorted
             name: cell.descending ? "down" : "up"
@@ -43,6 +47,31 @@ AbstractButton {
         FocusRing {
             shown: cell.visualFocus
             anchors.margins: 2
+        }
+    }
+
+    MouseArea {
+        id: edge
+
+        objectName: "columnEdge"
+        x: parent.width - Theme.sm - width / 2
+        width: 12
+        height: parent.height
+        hoverEnabled: true
+        preventStealing: true
+        cursorShape: Qt.SplitHCursor
+        onPositionChanged: mouse => {
+            if (edge.pressed)
+                cell.resized(edge.x + mouse.x + Theme.sm);
+        }
+        onReleased: cell.resizeFinished()
+        onDoubleClicked: cell.fitRequested()
+
+        Rectangle {
+            anchors.centerIn: parent
+            width: 1
+            height: 14
+            color: edge.containsMouse || edge.pressed ? Theme.accent : Theme.line
         }
     }
 }

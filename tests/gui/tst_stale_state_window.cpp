@@ -127,13 +127,13 @@ private Q_SLOTS:
         desk.client().setUnit(unit);
         desk.stage.go(QStringLiteral("units"));
         desk.session().units()->setCurrentKey(unit.name);
-        QVERIFY(desk.says(QStringLiteral("Nothing logged yet")));
+        QVERIFY(desk.says(QStringLiteral("No log entries")));
 
         desk.client().data().nodes[2].state = Node::State::Lost;
         desk.session().log()->reopen();
         QVERIFY(desk.accessible().contains(QStringLiteral("Loading the log")));
         QVERIFY(desk.says(QStringLiteral("No response from node-3")));
-        QVERIFY(!desk.accessible().contains(QStringLiteral("Nothing logged yet")));
+        QVERIFY(!desk.accessible().contains(QStringLiteral("No log entries")));
     }
 };
 
