@@ -137,7 +137,7 @@ void EngineRunner::claimed(const Result<store::Event> &event, qint64 sentMs)
     if (!event)
         return; // what is left of the time that we hold it runs out by itself
     if (!leads()) {
-        qCInfo(lcFleet) << "this machine's engine leads now";
+        qCInfo(lcFleet) << "this node is now the scheduler";
         m_isNew = true;
     }
     m_leaseIndex = event->node.modifiedIndex;
@@ -361,7 +361,7 @@ void EngineRunner::writeTarget(QList<TargetWrite> ofOneUnit)
     const QString key = m_mirror.state().keys().target(write.unit);
     store::WriteRequest request;
     if (write.kind == TargetWrite::Assign) {
-        qCInfo(lcFleet).noquote() << "engine:" << write.unit << "goes to" << write.machine;
+        qCInfo(lcFleet).noquote() << "engine:" << write.unit << "scheduled to" << write.machine;
         request = putRequest(key, write.machine.toLatin1());
         request.prevExist = false;
     } else {

@@ -25,7 +25,7 @@ QString meaningOf(const QString &result)
     static const QMap<QString, QString> sentences{
         {QStringLiteral("canceled"), QStringLiteral("the start was cancelled.")},
         {QStringLiteral("timeout"), QStringLiteral("the start timed out.")},
-        {QStringLiteral("failed"), QStringLiteral("the start failed, its log says more.")},
+        {QStringLiteral("failed"), QStringLiteral("the start failed; see the unit's log.")},
         {QStringLiteral("dependency"), QStringLiteral("a unit that it requires did not start.")},
         {QStringLiteral("assert"),
          QStringLiteral("an assertion in its file (Assert...=) is not met.")},
@@ -35,7 +35,8 @@ QString meaningOf(const QString &result)
          QStringLiteral("a condition in its file (Condition...=) is not met.")}};
     if (result == QLatin1String("done"))
         return {};
-    return sentences.value(result, QStringLiteral("the start's job ended as %1.").arg(result));
+    return sentences.value(
+        result, QStringLiteral("the start job finished with result %1.").arg(result));
 }
 
 /// An engine's sentence, as the end of one of ours.
@@ -157,7 +158,7 @@ void FleetAgent::adopt()
             if (states)
                 self->adopted(hashes, *states);
             else
-                qCWarning(lcFleet).noquote() << "looking for units:" << states.error().text();
+                qCWarning(lcFleet).noquote() << "cannot list units:" << states.error().text();
         });
 }
 
@@ -364,7 +365,7 @@ void FleetAgent::startEnded(const QString &unit, const QString &result)
 {
     if (!m_found.contains(unit))
         return;
-    qCInfo(lcFleet).noquote() << "the start of" << unit << "has ended:" << result;
+    qCInfo(lcFleet).noquote() << "start job of" << unit << "finished:" << result;
     keepOutcome(unit, {result, meaningOf(result), m_clock.wallUs()});
 }
 
@@ -548,6 +549,7 @@ void FleetAgent::beginUnload(const QString &unit, UnitBackend::Done done)
             self->m_found[unit].unloading = true;
             self->m_publisher.release(self->keys().state(unit, self->m_setup.machineId));
             self->m_publisher.release(self->keys().legacyState(unit));
+            self->removeExit(unit);
             self->m_endsAfter.insert(unit, self->m_sampleNumber + 1);
         }
         done(result);
@@ -592,6 +594,7 @@ void FleetAgent::takeBackStates(const QString &unit)
     request.prevValue = m_publisher.take(shared); // the next machine may have written it
     if (!request.prevValue->isEmpty())
         m_store.write(request, whatever);
+    removeExit(unit);
     const QString own = keys().state(unit, m_setup.machineId);
     m_publisher.take(own);
     const QPointer<FleetAgent> self(this);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/engine/exit_record.h"
 #include "agent/fleet/lease_holder.h"
 #include "agent/fleet/state_publisher.h"
 #include "agent/fleet/store_mirror.h"
@@ -94,6 +95,8 @@ private:
     void sample();
     void sampled(qint64 number, const QMap<QString, BackendState> &states);
     void publish(const QString &unit);
+    void publishExit(const QString &unit, const BackendState &state);
+    void removeExit(const QString &unit);
     void publishLaunch(const QString &unit, const BackendState &state, const StateDocument &told);
     QString acknowledgedRequest(const QString &unit, const BackendState &state);
     void keepResult(const QString &unit, const StateDocument &state);
@@ -121,6 +124,7 @@ private:
     QSet<QString> m_done;                ///< jobs here that have ended well, as of the last round
     QSet<QString> m_removing;            ///< its files are being taken away
     QList<AgentTask> m_tasks;
+    QHash<QString, CrashLoopDetector> m_crashLoops; ///< of the units that have an ExitRecord
     StatePublisher m_publisher;
     QHash<QString, Sample> m_samples;
     QHash<QString, QString> m_acknowledged; ///< the ID of the RunRequest in each unit's state

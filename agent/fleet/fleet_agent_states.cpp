@@ -123,6 +123,7 @@ void FleetAgent::publish(const QString &unit)
                              state.mainPid,     state.sinceUs,     outcomeOf(unit, number, state),
                              requestId};
     const QByteArray document = encode(told);
+    publishExit(unit, state);
     m_publisher.set(keys().state(unit, m_setup.machineId), document);
     // What follows is one key for all machines: who has lost the unit leaves it to the next.
     const ClusterState::Job *job = m_mirror.state().job(unit);
@@ -137,6 +138,26 @@ void FleetAgent::publish(const QString &unit)
         publishLaunch(unit, state, told);
     else
         m_publisher.release(keys().heartbeat(unit));
+}
+
+/// The pass over all units, once a minute, ends a crash loop after a stable run.
+void FleetAgent::publishExit(const QString &unit, const BackendState &state)
+{
+    ExitRecord record{state.restarts, state.result, state.exitCode, state.exitSignal};
+    if (record == ExitRecord())
+        return removeExit(unit);
+    const qint64 ageUs = state.sinceUs > 0 ? m_clock.wallUs() - state.sinceUs : 0;
+    record.crashLooping = m_crashLoops[unit].update(record, state.activeState, ageUs);
+    m_publisher.set(keys().exitRecord(unit, m_setup.machineId), encode(record));
+}
+
+void FleetAgent::removeExit(const QString &unit)
+{
+    if (!m_crashLoops.remove(unit))
+        return;
+    const QString key = keys().exitRecord(unit, m_setup.machineId);
+    m_publisher.take(key);
+    m_store.write(deleteRequest(key), [](const Result<store::Event> &) {}); // or it expires
 }
 
 /// A request is acknowledged when the state shows its effect: the job is over or has begun a run.

@@ -63,8 +63,9 @@ void LeaseHolder::look()
     const qint64 now = m_clock.monotonicMs();
     const QStringList ended = m_leases.takeLapsed(now);
     for (const QString &unit : ended) {
-        qCWarning(lcFleet).noquote() << "the lease of" << unit
-                                     << "could not be renewed: it ends, another machine may run it";
+        qCWarning(lcFleet).noquote()
+            << "the lease of" << unit
+            << "could not be renewed; stopping the unit, which another node may now run";
         Q_EMIT lapsed(unit);
     }
     const QStringList all = m_leases.ends().keys();

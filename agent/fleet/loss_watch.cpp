@@ -47,7 +47,7 @@ void LossWatch::takeAway(const QString &machineId)
     if (!presence)
         return;
     qCWarning(lcFleet).noquote() << "machine" << machineId
-                                 << "does not answer any more: others may take its units";
+                                 << "is not responding; its units may be rescheduled";
     remove(presence->node, machineId);
     const auto lease = valueOf(m_keys.lease());
     if (lease && readLease(lease->node.value).machineId == machineId)

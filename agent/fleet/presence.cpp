@@ -56,11 +56,11 @@ void Presence::tick()
     if (age >= fenceMs() && tried && !std::exchange(m_saidLost, true)) {
         m_there = false;
         if (m_able)
-            qCWarning(lcFleet) << "the machine's presence could not be renewed for" << age / 1000
-                               << "s: its units are stopped, others may run them now";
+            qCWarning(lcFleet) << "could not renew this node's presence for" << age / 1000
+                               << "s; stopping its units, which other nodes may now run";
         else
             qCWarning(lcFleet) << "no unit engine for" << age / 1000
-                               << "s: this machine gets no units until there is one";
+                               << "s; no units are scheduled to this node until it is back";
         Q_EMIT lost();
     }
     if (!m_there || m_failed || age >= renewalMs())

@@ -194,17 +194,17 @@ Result<QString> Service::placeOf(const QString &unit) const
 {
     const ClusterState::Job *job = m_mirror.state().job(unit);
     if (job == nullptr)
-        return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(unit));
+        return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
     QString machine = job->target;
     if (job->need.global && job->desired != Unit::Target::Inactive)
         machine = machineWithGlobal(unit, job->need);
     if (machine.isEmpty())
         return fail(
-            code::notFound, QStringLiteral("%1 is on no machine: it is %2.")
+            code::notFound, QStringLiteral("%1 is not on any node: it is %2.")
                                 .arg(
                                     unit, job->desired == Unit::Target::Inactive
-                                              ? QStringLiteral("stored only")
-                                              : QStringLiteral("waiting to be placed")));
+                                              ? QStringLiteral("only submitted")
+                                              : QStringLiteral("waiting to be scheduled")));
     if (machine != m_setup.machineId && !m_mirror.state().machines().contains(machine))
         return fail(
             code::nodeUnreachable, QStringLiteral("%1 is on %2, which is lost.")
@@ -222,7 +222,7 @@ Result<Placement> Service::explain(const QString &unit) const
 {
     const ClusterState::Job *job = state().job(unit);
     if (job == nullptr)
-        return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(unit));
+        return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
     Placement out = fleet::explain({unit, job->need}, snapshotOf(view()));
     out.machineId = job->target;
     out.reason = state().row(unit, m_names)->reason;

@@ -25,6 +25,14 @@ bool lostRace(const Error &error)
            isEtcdError(error, kExists);
 }
 
+/// TaskRegistry::change() does not store this if there is no task.
+FleetTask noTask()
+{
+    FleetTask task;
+    task.stage = Stage::Cancelled;
+    return task;
+}
+
 } // namespace
 
 TaskRegistry::TaskRegistry(
@@ -67,7 +75,9 @@ void TaskRegistry::change(const QString &id, const Edit &edit, const Done &done,
             if (triesLeft > 1)
                 self->change(id, edit, done, triesLeft - 1);
             else
-                done(fail(code::conflict, QStringLiteral("Others change it all the time.")));
+                done(fail(
+                    code::conflict,
+                    QStringLiteral("Too many concurrent changes to the task. Try again.")));
         });
     });
 }
@@ -140,11 +150,52 @@ void TaskRegistry::cancel(const QString &id, Done done)
             return task;
         }
         task.id = id;
+        task.awaitsPromotion = false;
         task.stage = Stage::Cancelled;
         task.ended = ended;
         return task;
     };
     change(id, edit, done, kTries);
+}
+
+void TaskRegistry::promote(const QString &id, const Done &done)
+{
+    const auto edit = [](const std::optional<FleetTask> &now) {
+        FleetTask task = now.value_or(noTask());
+        if (task.stage == Stage::Running && std::exchange(task.awaitsPromotion, false))
+            task.promoted = true;
+        return task;
+    };
+    const auto check = [id, done](const Result<FleetTask> &task) {
+        const bool isActive = task && task->stage == Stage::Running && !task->goesBack;
+        if (!task || (isActive && task->promoted))
+            return done(task);
+        const QString why = isActive && task->canary > 0
+                                ? QStringLiteral("its canaries are not healthy yet")
+                                : QStringLiteral("no canary rollout is in progress");
+        done(fail(code::conflict, QStringLiteral("Cannot promote %1: %2.").arg(id, why)));
+    };
+    change(id, edit, check, kTries);
+}
+
+void TaskRegistry::rollBack(const QString &id, const Done &done)
+{
+    const auto edit = [](const std::optional<FleetTask> &now) {
+        FleetTask task = now.value_or(noTask());
+        if (task.canRollBack())
+            turnBack(task, QStringLiteral("requested by an operator"));
+        return task;
+    };
+    const auto check = [id, done](const Result<FleetTask> &task) {
+        if (!task || task->goesBack)
+            return done(task);
+        done(fail(
+            code::conflict,
+            QStringLiteral(
+                "%1 has no rollout to roll back. Roll out the previous unit file instead.")
+                .arg(id)));
+    };
+    change(id, edit, check, kTries);
 }
 
 void TaskRegistry::drainForReboot(const QString &machineId, qint64 deadlineS, const Done &done)

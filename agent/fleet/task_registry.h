@@ -26,6 +26,11 @@ public:
     /// when there is nothing to cancel.
     void cancel(const QString &id, Done done);
 
+    /// Lets a rollout continue beyond its canaries. Fails unless they are healthy.
+    void promote(const QString &id, const Done &done);
+    /// Returns the updated units of a rollout to their previous version, in batches.
+    void rollBack(const QString &id, const Done &done);
+
     /// Drains the machine for a reboot. An operator's cordon or running drain is kept.
     void drainForReboot(const QString &machineId, qint64 deadlineS, const Done &done);
     /// Uncordons the machine, unless an operator has cordoned or drained it before or since.

@@ -36,7 +36,7 @@ Unit::Target targetOf(const QByteArray &word)
 
 tl::unexpected<Error> noUnit(const QString &unit)
 {
-    return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(unit));
+    return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
 }
 
 tl::unexpected<Error> noTemplate(const QString &unit)
@@ -58,8 +58,7 @@ Result<Unit::Target> targetAfter(Verb verb, Unit::Target now, const QString &uni
         if (now == Unit::Target::Launched)
             return fail(
                 code::conflict,
-                QStringLiteral("%1 is launched already: stop it to have it only loaded.")
-                    .arg(unit));
+                QStringLiteral("%1 is already launched. Stop it to leave it loaded.").arg(unit));
         return Unit::Target::Loaded;
     case Verb::Stop:
         if (now == Unit::Target::Inactive)
@@ -164,7 +163,7 @@ void UnitRegistry::create(
         if (written)
             setTarget(unit, Unit::Target::Inactive, std::nullopt, done);
         else if (isNew && isEtcdError(written.error(), kExists))
-            done(fail(code::conflict, QStringLiteral("There is a unit %1 already.").arg(unit)));
+            done(fail(code::conflict, QStringLiteral("Unit %1 already exists.").arg(unit)));
         else if (isEtcdError(written.error(), kExists))
             replaceIfMay(unit, hash, replaces, done);
         else
@@ -180,7 +179,7 @@ void UnitRegistry::replaceIfMay(
             done(
                 stored ? fail(
                              code::conflict,
-                             QStringLiteral("%1 has been destroyed meanwhile.").arg(unit))
+                             QStringLiteral("%1 was destroyed by another client.").arg(unit))
                        : fail(stored.error()));
             return;
         }
@@ -191,14 +190,14 @@ void UnitRegistry::replaceIfMay(
         }
         if (replaces.known && there.hash != *replaces.known) {
             done(fail(
-                code::conflict,
-                QStringLiteral("%1 has another text by now: somebody has changed it.").arg(unit)));
+                code::conflict, QStringLiteral("%1 was changed by another client.").arg(unit)));
             return;
         }
         if (there.desired == Unit::Target::Launched && !replaces.launched) {
             done(fail(
                 code::conflict,
-                QStringLiteral("%1 is launched with another text: stop it first, or replace it.")
+                QStringLiteral(
+                    "%1 is launched with a different unit file. Stop it first, or replace it.")
                     .arg(unit)));
             return;
         }
@@ -210,7 +209,7 @@ void UnitRegistry::replaceIfMay(
             else if (isEtcdError(written.error(), kCompareFailed))
                 done(fail(
                     code::conflict,
-                    QStringLiteral("%1 was changed by another at this very moment.").arg(unit)));
+                    QStringLiteral("%1 was changed concurrently. Try again.").arg(unit)));
             else
                 done(fail(written.error()));
         });

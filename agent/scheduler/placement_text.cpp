@@ -12,7 +12,7 @@ constexpr qsizetype kSpelledOut = 4;
 
 QString machinesText(const QStringList &names)
 {
-    return names.size() > kSpelledOut ? QStringLiteral("%1 machines").arg(names.size())
+    return names.size() > kSpelledOut ? QStringLiteral("%1 nodes").arg(names.size())
                                       : names.join(QStringLiteral(", "));
 }
 
@@ -20,11 +20,11 @@ QString machinesText(const QStringList &names)
 QString rankText(const Machine &machine, const Tenants &there, bool packs)
 {
     if (packs)
-        return QStringLiteral("the fullest (%1 %)")
+        return QStringLiteral("the highest utilization (%1%)")
             .arg(qRound(-100 * rankOf(machine, there, true)));
     if (there.weight() == there.size())
         return QStringLiteral("the fewest units (%1)").arg(there.size());
-    return QStringLiteral("the least load (%1)").arg(there.weight());
+    return QStringLiteral("the lowest load (%1)").arg(there.weight());
 }
 
 } // namespace
@@ -35,19 +35,18 @@ QString placedText(
 {
     const QString on = QStringLiteral("On ") + nameOf(machine) + QStringLiteral(": ");
     if (!workload.need.machineId.isEmpty())
-        return on + QStringLiteral("its MachineID asks for it.");
+        return on + QStringLiteral("required by MachineID.");
     if (!workload.need.peers.isEmpty())
-        return on + QStringLiteral("there is %1.")
+        return on + QStringLiteral("together with %1.")
                         .arg(workload.need.peers.join(QStringLiteral(" and ")));
     if (findings.machines == 1)
-        return on + QStringLiteral("the only machine.");
+        return on + QStringLiteral("the only node.");
     qsizetype able = findings.machines;
     for (const QStringList &refused : findings.refusals)
         able -= refused.size();
     if (able == 1)
-        return on + QStringLiteral("the only one of %1 machines that is able to run it.")
-                        .arg(findings.machines);
-    return QStringLiteral("On %1: %2 of the %3machines that are able to run it.")
+        return on + QStringLiteral("the only eligible node of %1.").arg(findings.machines);
+    return QStringLiteral("On %1: %2 of %3eligible nodes.")
         .arg(
             nameOf(machine), rankText(machine, there, packs(workload.need, policy)),
             findings.complete ? QString::number(able) + u' ' : QString());
@@ -56,9 +55,9 @@ QString placedText(
 QString waitsText(const Findings &findings)
 {
     if (findings.machines == 0)
-        return QStringLiteral("Waits: zero agents available.");
+        return QStringLiteral("Unschedulable: zero agents available.");
     if (!findings.complete)
-        return QStringLiteral("Waits: no agents able to run job (none of %1 machines).")
+        return QStringLiteral("Unschedulable: no agents able to run job (none of %1 nodes).")
             .arg(findings.machines);
     QMap<QString, QString> groups; // by the first machine's name, so that they are in its order
     for (auto it = findings.refusals.begin(); it != findings.refusals.end(); ++it) {
@@ -70,7 +69,7 @@ QString waitsText(const Findings &findings)
     QStringList spelled = groups.values().mid(0, kSpelledOut);
     if (groups.size() > kSpelledOut)
         spelled.append(QStringLiteral("and %1 more").arg(groups.size() - kSpelledOut));
-    return QStringLiteral("Waits: no agents able to run job (%1).")
+    return QStringLiteral("Unschedulable: no agents able to run job (%1).")
         .arg(spelled.join(QStringLiteral("; ")));
 }
 

@@ -290,7 +290,7 @@ readRequirements(const QString &unitName, const unitfile::UnitFile &file, QList<
                 *number = read.value_or(*number);
                 if (!read)
                     say(option, Problem::Error,
-                        QStringLiteral("Unit %1: %2=%3 is no number that it takes")
+                        QStringLiteral("Unit %1: %2=%3 is not a valid number")
                             .arg(unitName, key, value));
             } else if (!take(key, value, out)) {
                 say(option, Problem::Warning,

@@ -35,7 +35,10 @@ QString crowdObstacle(const Workload &workload, const Tenants &there)
     });
     if (most == 0 || others < most)
         return {};
-    return QStringLiteral("%1 of %2 are there, MaxPerNode is %3").arg(others).arg(model).arg(most);
+    return QStringLiteral("already runs %1 of %2; MaxPerNode is %3")
+        .arg(others)
+        .arg(model)
+        .arg(most);
 }
 
 /// Whether a conflict keeps this global unit off the machine, as ClusterState::excludedGlobals()
@@ -85,7 +88,7 @@ QString roomObstacle(const Workload &workload, const Machine &machine, const Ten
     if (uses == Resources() || there.contains(workload.name))
         return {};
     if (all == Resources())
-        return QStringLiteral("it has not said how much memory and CPU it has");
+        return QStringLiteral("the node has not reported its memory and CPU capacity");
     const auto [memory, cpu] = freeResources(machine, there);
     if (uses.memory > memory)
         return QStringLiteral("not enough memory: %1 needed, %2 of %3 free")
@@ -141,16 +144,29 @@ bool hasMetadata(const Machine &machine, const Requirements &need)
     return true;
 }
 
+/// "disk=ssd and zone=a or b"
+static QString missingMetadata(const Machine &machine, const Requirements &need)
+{
+    QStringList missing;
+    for (auto it = need.metadata.begin(); it != need.metadata.end(); ++it) {
+        const auto own = machine.metadata.constFind(it.key());
+        if (own == machine.metadata.constEnd() || !it.value().contains(*own))
+            missing.append(it.key() + u'=' + it.value().join(QStringLiteral(" or ")));
+    }
+    return missing.join(QStringLiteral(" and "));
+}
+
 QString obstacle(const Workload &workload, const Machine &machine, const Tenants &there)
 {
     if (machine.cordoned && !there.contains(workload.name))
-        return QStringLiteral("the machine is cordoned");
+        return QStringLiteral("the node is cordoned");
     const QString &wanted = workload.need.machineId;
     if (!wanted.isEmpty() && wanted != machine.id && wanted != machine.id.left(8))
         return QStringLiteral("agent ID \"%1\" does not match required \"%2\"")
             .arg(machine.id, wanted);
     if (!hasMetadata(machine, workload.need))
-        return QStringLiteral("local Machine metadata insufficient");
+        return QStringLiteral("local Machine metadata insufficient (needs %1)")
+            .arg(missingMetadata(machine, workload.need));
     const QString why = localObstacle(workload, there);
     return why.isEmpty() ? roomObstacle(workload, machine, there) : why;
 }

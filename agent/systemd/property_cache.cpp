@@ -10,17 +10,34 @@ namespace {
 QVariantMap cachedPart(const QVariantMap &values)
 {
     static const QSet<QString> names{
-        QStringLiteral("ActiveState"),          QStringLiteral("SubState"),
-        QStringLiteral("InvocationID"),         QStringLiteral("MainPID"),
-        QStringLiteral("ConditionTimestamp"),   QStringLiteral("ConditionResult"),
-        QStringLiteral("AssertTimestamp"),      QStringLiteral("AssertResult"),
-        QStringLiteral("ActiveEnterTimestamp"), QStringLiteral("InactiveEnterTimestamp"),
-        QStringLiteral("ActiveExitTimestamp"),  QStringLiteral("InactiveExitTimestamp")};
+        QStringLiteral("ActiveState"),
+        QStringLiteral("SubState"),
+        QStringLiteral("InvocationID"),
+        QStringLiteral("MainPID"),
+        QStringLiteral("ConditionTimestamp"),
+        QStringLiteral("ConditionResult"),
+        QStringLiteral("AssertTimestamp"),
+        QStringLiteral("AssertResult"),
+        QStringLiteral("ActiveEnterTimestamp"),
+        QStringLiteral("InactiveEnterTimestamp"),
+        QStringLiteral("ActiveExitTimestamp"),
+        QStringLiteral("InactiveExitTimestamp"),
+        QStringLiteral("NRestarts")};
     QVariantMap part;
     for (auto it = values.begin(); it != values.end(); ++it) {
         if (names.contains(it.key()))
             part.insert(it.key(), it.value());
     }
+    // An automatic restart resets these properties, so the last failure is kept until a requested
+    // start resets the restart counter.
+    const QString result = values.value(QStringLiteral("Result")).toString();
+    const bool hasFailed = !result.isEmpty() && result != u"success";
+    if (hasFailed || (!result.isEmpty() && values.value(QStringLiteral("NRestarts")).toUInt() == 0))
+        part.insert(
+            QStringLiteral("LastFailure"),
+            hasFailed
+                ? QVariantList{result, values.value(QStringLiteral("ExecMainCode")), values.value(QStringLiteral("ExecMainStatus"))}
+                : QVariantList());
     return part;
 }
 
@@ -60,7 +77,8 @@ void PropertyCache::applyRead(const QString &unit, const QVariantMap &values)
     const auto entry = m_units.find(unit);
     if (entry == m_units.end())
         return;
-    entry->values = cachedPart(values);
+    entry->values.removeIf([](QVariantMap::iterator it) { return it.key() != u"LastFailure"; });
+    entry->values.insert(cachedPart(values));
     entry->values.insert(entry->signalled);
     entry->fragmentPath = values.value(QStringLiteral("FragmentPath")).toString();
     entry->isComplete = true;

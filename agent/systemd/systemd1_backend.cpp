@@ -34,6 +34,11 @@ void fillDetails(BackendState &state, const QVariantMap &properties)
     state.skipped = tried && !properties.value(QStringLiteral("ConditionResult")).toBool();
     state.mainPid = qint32(properties.value(QStringLiteral("MainPID")).toUInt());
     state.sinceUs = qint64(sinceUs(properties, state.activeState));
+    state.restarts = properties.value(QStringLiteral("NRestarts")).toInt();
+    const QVariantList failure = properties.value(QStringLiteral("LastFailure")).toList();
+    state.result = failure.value(0).toString();
+    const bool hasExited = failure.value(1).toInt() == CLD_EXITED;
+    (hasExited ? state.exitCode : state.exitSignal) = failure.value(2).toInt();
 }
 
 /// Whether enabling the unit has no effect before the next boot.

@@ -23,6 +23,10 @@ struct BackendState {
     bool asserted = true;  ///< false: the last start found that an assertion is not met
     bool skipped = false;  ///< the last start found that a condition in the file is not met
     QString hiddenBy = {}; ///< a local unit file that takes precedence over the submitted one
+    qint32 restarts = 0;   ///< automatic ones
+    QString result = {};   ///< of the last failed run since a requested start; empty: none
+    qint32 exitCode = 0;   ///< of that run
+    qint32 exitSignal = 0;
 
     bool operator==(const BackendState &) const = default;
     bool isAlive() const

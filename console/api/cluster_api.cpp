@@ -223,9 +223,21 @@ QFuture<Result<void>> ClusterApi::unitDestroy(const QString &name) const
 QFuture<Result<FleetTask>>
 ClusterApi::unitRollout(const QString &name, const UnitRollout &how) const
 {
-    return call(
-        m_client, api::kUnitRollout,
-        {name, how.atOnce, how.pauseS, how.rollback, unlessEmpty(how.text)});
+    const api::Rollout request{
+        name,       how.atOnce,     how.pauseS, how.rollback, unlessEmpty(how.text),
+        how.canary, how.minHealthyS};
+    return how.canary != 0 ? call(m_client, api::kUnitCanary, request)
+                           : call(m_client, api::kUnitRollout, request);
+}
+
+QFuture<Result<FleetTask>> ClusterApi::unitPromote(const QString &name) const
+{
+    return call(m_client, api::kUnitPromote, {name});
+}
+
+QFuture<Result<FleetTask>> ClusterApi::unitRollback(const QString &name) const
+{
+    return call(m_client, api::kUnitRollback, {name});
 }
 
 QFuture<Result<UnitSource>> ClusterApi::unitCat(const QString &name) const

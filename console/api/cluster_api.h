@@ -48,6 +48,8 @@ struct UnitRollout {
     qint64 pauseS = 0;    ///< between two steps
     bool rollback = true; ///< when one does not run with the new text
     QString text = {};    ///< of a global unit: the new one
+    int canary = 0;       ///< units to update before the rollout waits for unitPromote()
+    qint64 minHealthyS = kDefaultMinHealthySeconds;
 };
 
 struct RebootMaximum {
@@ -118,6 +120,8 @@ public:
     /// A template's instances are restarted with its text, or a global unit's copies with a new
     /// one; the collection `fleetTasks` tells how far it is.
     Future<FleetTask> unitRollout(const QString &name, const UnitRollout &how = {}) const;
+    Future<FleetTask> unitPromote(const QString &name) const;
+    Future<FleetTask> unitRollback(const QString &name) const;
     Future<UnitSource> unitCat(const QString &name) const;
     Future<UnitDetails> unitStatus(const QString &name) const;
     /// Why it is where it is, and what each machine says to it now.

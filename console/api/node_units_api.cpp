@@ -17,7 +17,10 @@ Error explained(const Error &error)
     if (error.code != code::notFound || !isUnknown)
         return error;
     return {
-        code::unsupported, QStringLiteral("The node's agent is too old for this."), {}, nullptr};
+        code::unsupported,
+        QStringLiteral("The node's agent does not support this request. Upgrade it."),
+        {},
+        nullptr};
 }
 
 /// The rows of another subscription, with its errors explained.

@@ -154,7 +154,7 @@ private:
         ClusterApi(m_client).raftTransfer().then(this, [this](const Result<QString> &next) {
             if (!next)
                 return again(&Rolling::look, kSettleMs, next.error());
-            m_told(QStringLiteral("%1 hands over").arg(step().name));
+            m_told(QStringLiteral("%1 is transferring leadership").arg(step().name));
             m_handedOver = true; // the rows tell it a little later
             look();
         });
@@ -166,7 +166,7 @@ private:
             if (!started)
                 return again(&Rolling::look, kSettleMs, started.error());
             m_started = *started;
-            m_told(QStringLiteral("%1 restarts").arg(step().name));
+            m_told(QStringLiteral("%1 is restarting").arg(step().name));
             m_since.start();
             restart();
         });
@@ -200,7 +200,7 @@ private:
                 return again(
                     &Rolling::awaitPart, m_options.deadlineMs,
                     {code::deadline,
-                     QStringLiteral("its agent runs again, but does not take part"),
+                     QStringLiteral("its agent is running but has not rejoined the cluster"),
                      {},
                      nullptr});
             m_told(QStringLiteral("%1 is back after %2 s")
@@ -213,7 +213,7 @@ private:
 
     static Error stillLeads()
     {
-        return {code::conflict, QStringLiteral("it leads still, or again"), {}, nullptr};
+        return {code::conflict, QStringLiteral("it is still the leader"), {}, nullptr};
     }
     CallOptions toIt() const
     {
@@ -268,10 +268,10 @@ private:
 Result<QList<RestartStep>> planRestart(const QList<RaftStatus> &members, const RestartScope &scope)
 {
     if (!scope.all && scope.nodeIds.isEmpty())
-        return fail(code::badInput, QStringLiteral("Nobody is named who is to restart."));
+        return fail(code::badInput, QStringLiteral("No node to restart was given."));
     for (const QString &id : scope.nodeIds) {
         if (!find(members, id))
-            return fail(code::notFound, QStringLiteral("%1 is no member of the store.").arg(id));
+            return fail(code::notFound, QStringLiteral("%1 is not a Raft member.").arg(id));
     }
     const RaftStatus *leader = leaderOf(members);
     QList<RestartStep> out;
@@ -300,14 +300,14 @@ Result<void> mayRestart(const QList<RaftStatus> &members, const QString &nodeId)
 {
     const RaftStatus *self = find(members, nodeId);
     if (!self)
-        return fail(code::notFound, QStringLiteral("it is no member of the store"));
+        return fail(code::notFound, QStringLiteral("it is not a Raft member"));
     if (!self->reachable)
         return fail(code::nodeUnreachable, QStringLiteral("it cannot be reached"));
     if (!votes(*self))
         return {};
     const RaftStatus *leader = leaderOf(members);
     if (!leader)
-        return fail(kQuorum, QStringLiteral("nobody leads"));
+        return fail(kQuorum, QStringLiteral("the cluster has no leader"));
     const qint64 total = std::count_if(members.begin(), members.end(), votes);
     QStringList missing;
     qint64 left = 0;
@@ -322,12 +322,10 @@ Result<void> mayRestart(const QList<RaftStatus> &members, const QString &nodeId)
     }
     if (left >= total / 2 + 1)
         return {};
-    QString why = QStringLiteral("without it the store has no majority: of %1 that vote, %2 would "
-                                 "be left")
-                      .arg(total)
-                      .arg(left);
+    QString why =
+        QStringLiteral("quorum would be lost: of %1 voters, %2 would remain").arg(total).arg(left);
     if (!missing.isEmpty())
-        why += QStringLiteral(" (%1 cannot be counted on)").arg(missing.join(QStringLiteral(", ")));
+        why += QStringLiteral(" (unavailable: %1)").arg(missing.join(QStringLiteral(", ")));
     return fail(kQuorum, why);
 }
 

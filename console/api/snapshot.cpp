@@ -25,12 +25,13 @@ public:
             if (state != Client::State::Connected)
                 finish(fail(
                     code::unreachable,
-                    QStringLiteral("The connection was lost while %1 were read.").arg(collection)));
+                    QStringLiteral("The connection was lost while reading %1.").arg(collection)));
         });
         QTimer::singleShot(deadlineMs, this, [this, collection, deadlineMs] {
             finish(fail(
-                code::deadline,
-                QStringLiteral("%1 were not told within %2 ms.").arg(collection).arg(deadlineMs)));
+                code::deadline, QStringLiteral("Timed out reading %1 after %2 ms.")
+                                    .arg(collection)
+                                    .arg(deadlineMs)));
         });
     }
     QFuture<Result<Snapshot>> future() const { return m_promise.future(); }

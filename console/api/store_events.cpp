@@ -13,7 +13,7 @@ Result<StoreEvent> storeEventOf(const QJsonObject &line)
     if (!entry)
         return fail(entry.error());
     if (entry->key.isEmpty())
-        return fail(code::badInput, QStringLiteral("An event of the store names no key."));
+        return fail(code::badInput, QStringLiteral("A store event has no key."));
     out.entry = *entry;
     out.index = line.value(QLatin1String("index")).toInteger(entry->modifiedIndex);
     if (const QJsonValue before = line.value(QLatin1String("previous")); before.isObject()) {

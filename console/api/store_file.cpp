@@ -47,8 +47,7 @@ QJsonObject entryJson(const StoreEntry &entry)
 
 Error wrong(const QString &what)
 {
-    return {
-        code::badInput, QStringLiteral("This is no export of a store: %1.").arg(what), {}, nullptr};
+    return {code::badInput, QStringLiteral("Not a valid store export: %1.").arg(what), {}, nullptr};
 }
 
 Result<StoreEntry> entryFrom(const QJsonValue &value, qsizetype number)
@@ -62,7 +61,7 @@ Result<StoreEntry> entryFrom(const QJsonValue &value, qsizetype number)
     const QString key = json.value(kKey).toString();
     const QStringList parts = key.split(QLatin1Char('/'));
     if (key.startsWith(QLatin1Char('/')) || parts.contains(QStringLiteral("..")))
-        return bad(QStringLiteral("has a key that leads elsewhere: %1").arg(key));
+        return bad(QStringLiteral("has a key outside the exported directory: %1").arg(key));
     const QJsonValue dir = json.value(kDir);
     const QJsonValue ttl = json.value(kTtl);
     if (!dir.isUndefined() && !dir.isNull() && !dir.isBool())
@@ -93,8 +92,8 @@ ImportStep stepFor(const StoreEntry &wanted, const StoreEntry *there)
     step.seenIndex = there->modifiedIndex;
     if (there->dir != wanted.dir) {
         step.state = ImportStep::State::Blocked;
-        step.why =
-            there->dir ? QStringLiteral("a folder is there") : QStringLiteral("a key is there");
+        step.why = there->dir ? QStringLiteral("a directory exists at this path")
+                              : QStringLiteral("a key exists at this path");
         return step;
     }
     const bool same =
@@ -209,7 +208,7 @@ planImport(const StoreFile &file, const QString &target, const QList<StoreEntry>
         ImportStep step = stepFor(wanted, known.value(wanted.key));
         if (step.state == ImportStep::State::New && standsBelowAKey(wanted.key, known)) {
             step.state = ImportStep::State::Blocked;
-            step.why = QStringLiteral("what is above it is no folder");
+            step.why = QStringLiteral("its parent is not a directory");
         }
         out.append(step);
     }

@@ -56,7 +56,7 @@ private:
             finish(fail(error));
         else if (m_lines.isEmpty())
             finish(
-                fail(code::badInput, QStringLiteral("The answer of %1 is empty.").arg(m_method)));
+                fail(code::badInput, QStringLiteral("The response to %1 is empty.").arg(m_method)));
         else
             finish(m_lines);
     }

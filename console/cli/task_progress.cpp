@@ -28,8 +28,8 @@ QString replacedText(const UnitMove &move, const FleetTask &task, const QString 
     const QString who = replacedOne(move, task, where);
     const bool isDone = move.state == State::Moved;
     if (task.goesBack)
-        return isDone ? QStringLiteral("%1 has its earlier text again").arg(who)
-                      : QStringLiteral("%1 gets its earlier text again").arg(who);
+        return isDone ? QStringLiteral("%1 is rolled back").arg(who)
+                      : QStringLiteral("%1 is being rolled back").arg(who);
     return isDone ? QStringLiteral("%1 is replaced").arg(who)
                   : QStringLiteral("%1 is being replaced").arg(who);
 }
@@ -52,15 +52,18 @@ QString sentenceOf(const UnitMove &move, const FleetTask &task, const Names &nam
     case State::Waiting:
         break;
     case State::Blocked:
-        return QStringLiteral("%1 can run nowhere else: %2").arg(move.unit, move.reason);
+        return QStringLiteral("%1 cannot move: %2").arg(move.unit, move.reason);
     case State::Moving:
-        return QStringLiteral("%1 goes to %2").arg(move.unit, where);
+        return QStringLiteral("%1 is moving to %2").arg(move.unit, where);
     case State::Moved:
+        if (task.isCordon() && !move.reason.isEmpty())
+            return QStringLiteral("%1 is on %2; %3").arg(move.unit, where, move.reason);
         return QStringLiteral("%1 is on %2").arg(move.unit, where);
     case State::Failed:
         return move.to.isEmpty()
-                   ? QStringLiteral("%1 does not run: %2").arg(move.unit, move.reason)
-                   : QStringLiteral("%1 does not run on %2: %3").arg(move.unit, where, move.reason);
+                   ? QStringLiteral("%1 is not running: %2").arg(move.unit, move.reason)
+                   : QStringLiteral("%1 is not running on %2: %3")
+                         .arg(move.unit, where, move.reason);
     }
     return {};
 }
@@ -81,22 +84,26 @@ QString listOf(const FleetTask &task, const QList<State> &states)
 QString doneText(const FleetTask &rollout)
 {
     return rollout.isOfCopies()
-               ? QStringLiteral("%1 has the new text everywhere").arg(rollout.id)
-               : QStringLiteral("all instances of %1 have its text").arg(rollout.id);
+               ? QStringLiteral("%1 is updated on all nodes").arg(rollout.id)
+               : QStringLiteral("all instances of %1 are up to date").arg(rollout.id);
 }
 
 /// Of one that keeps no machine.
 Result<QString> outcomeOfOther(const FleetTask &task)
 {
     const bool isRollout = task.kind == FleetTask::Kind::Rollout;
+    if (task.awaitsPromotion)
+        return QStringLiteral("the canaries are healthy; run `qdctl unit rollout %1` with "
+                              "--promote or --rollback")
+            .arg(task.id);
     if (task.stage == Stage::Done)
-        return isRollout ? doneText(task) : QStringLiteral("no unit is to move any more");
+        return isRollout ? doneText(task) : QStringLiteral("the rebalance is complete");
     if (isRollout && !task.reason.isEmpty())
         return fail(
             code::conflict, QStringLiteral("The rollout of %1 %2: %3")
                                 .arg(
                                     task.id,
-                                    task.goesBack ? QStringLiteral("was taken back")
+                                    task.goesBack ? QStringLiteral("was rolled back")
                                                   : QStringLiteral("has stopped"),
                                     task.reason));
     const QString what =
@@ -104,7 +111,7 @@ Result<QString> outcomeOfOther(const FleetTask &task)
     if (task.stage == Stage::Cancelled)
         return fail(code::conflict, QStringLiteral("The %1 was cancelled.").arg(what));
     return fail(
-        code::conflict, QStringLiteral("The %1 has stopped, for a unit does not run: %2")
+        code::conflict, QStringLiteral("The %1 stopped because a unit is not running: %2")
                             .arg(what, listOf(task, {State::Moving, State::Failed})));
 }
 
@@ -154,14 +161,16 @@ private:
                 m_run.out().line(visible(line));
         }
         m_task = now;
-        if (now.stage != Stage::Running)
+        if (now.stage != Stage::Running || now.awaitsPromotion)
             end();
     }
     void end()
     {
         if (m_run.json())
             m_run.out().json(codec::toJson(m_task));
-        const auto outcome = outcomeOf(m_task, m_names);
+        const bool isRolledBack = m_wantsRollback && m_task.stage == Stage::Stopped;
+        const auto outcome = isRolledBack ? QStringLiteral("%1 was rolled back").arg(m_task.id)
+                                          : outcomeOf(m_task, m_names);
         if (!outcome)
             return m_run.fail(outcome.error());
         if (!m_run.json())
@@ -171,6 +180,7 @@ private:
 
     Invocation &m_run;
     FleetTask m_task;
+    bool m_wantsRollback = m_task.goesBack; ///< the command requested it, so it is a success
     Names m_names;
     std::unique_ptr<session::Subscription> m_live;
 };
@@ -184,7 +194,7 @@ QStringList newsOf(const FleetTask &before, const FleetTask &now, const Names &n
         known.append(sentenceOf(move, before, names));
     QStringList out;
     if (now.goesBack && !before.goesBack)
-        out.append(QStringLiteral("taken back: ") + now.reason);
+        out.append(QStringLiteral("rolling back: ") + now.reason);
     for (const UnitMove &move : now.moves) {
         const QString sentence = sentenceOf(move, now, names);
         if (!sentence.isEmpty() && !known.contains(sentence))
@@ -207,7 +217,7 @@ QStringList planOf(const FleetTask &plan, const Names &names)
             out.append(QStringLiteral("%1 would be replaced").arg(replacedOne(move, plan, to)));
         else
             out.append(
-                QStringLiteral("%1 would go from %2 to %3")
+                QStringLiteral("%1 would move from %2 to %3")
                     .arg(move.unit, nameOf(names, move.from), to) +
                 (move.reason.isEmpty() ? QString() : QStringLiteral(": ") + move.reason));
     }
@@ -234,7 +244,7 @@ Result<QString> outcomeOf(const FleetTask &task, const Names &names)
     if (!failed.isEmpty())
         return fail(
             code::conflict,
-            QStringLiteral("%1 is drained, but not all run elsewhere: %2").arg(node, failed));
+            QStringLiteral("%1 is drained, but some units are not running: %2").arg(node, failed));
     return QStringLiteral("%1 is drained").arg(node);
 }
 
@@ -246,7 +256,8 @@ std::optional<qint64> secondsOf(Invocation &run, const QString &option)
     const auto span = unitfile::parseTimeSpan(text);
     if (span && *span != unitfile::kInfinity)
         return qint64((*span + unitfile::kSecond - 1) / unitfile::kSecond);
-    run.wrongUsage(QStringLiteral("\"%1\" is no time, such as 10m or 1h30m.").arg(text));
+    run.wrongUsage(QStringLiteral("Invalid duration \"%1\"; expected a value such as 10m or 1h30m.")
+                       .arg(text));
     return std::nullopt;
 }
 

@@ -16,7 +16,7 @@ Result<UnitFile> readUnitFile(const QString &path)
     if (const int line = firstNonUtf8Line(*text); line > 0)
         return fail(
             code::badInput,
-            QStringLiteral("%1 was not submitted: %2, line %3: it is not plain text in UTF-8.")
+            QStringLiteral("%1 was not submitted: %2, line %3: not valid UTF-8 text.")
                 .arg(name, path, QString::number(line)));
     return UnitFile{name, QString::fromUtf8(*text)};
 }

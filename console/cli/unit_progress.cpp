@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/unit_progress.h"
 
+#include "console/api/unit_names.h"
 #include "shared/model/node.h"
 #include "shared/unitfile/unit_name.h"
 
@@ -51,10 +52,7 @@ Progress started(const Earlier &before, const Unit &now)
 
 QString unitName(const QString &word, const char *type)
 {
-    const bool full = isOneOf(
-        unitfile::nameType(word), {"service", "socket", "target", "timer", "mount", "automount",
-                                   "path", "swap", "slice", "scope", "device", "snapshot"});
-    return full ? word : word + u'.' + QLatin1String(type);
+    return session::fullUnitName(word, type);
 }
 
 QStringList unitNames(const QStringList &words, const char *type)
@@ -94,10 +92,10 @@ QString machineOf(const Unit &unit)
 
 Tone toneOf(const Unit &unit)
 {
+    if (unit.isFailing())
+        return Tone::Bad;
     if (unit.activeState == QLatin1String("active"))
         return Tone::Good;
-    if (unit.activeState == QLatin1String("failed"))
-        return Tone::Bad;
     return unit.activeState.endsWith(QLatin1String("ing")) ? Tone::Warning : Tone::Plain;
 }
 
@@ -105,7 +103,7 @@ QString sentenceOf(const Unit &unit)
 {
     const QString where = machineOf(unit);
     if (unit.global)
-        return QStringLiteral("%1 is global: it is %2 on every node that fits")
+        return QStringLiteral("%1 is global: it is %2 on every eligible node")
             .arg(
                 unit.name, unit.desired == Target::Launched ? QStringLiteral("started")
                            : unit.desired == Target::Loaded ? QStringLiteral("loaded")
@@ -113,13 +111,13 @@ QString sentenceOf(const Unit &unit)
     if (where.isEmpty())
         return unit.reason.isEmpty() || unit.desired == Target::Inactive
                    ? QStringLiteral("%1 is not on any node").arg(unit.name)
-                   : QStringLiteral("%1 is not on any node: %2").arg(unit.name, unit.reason);
+                   : QStringLiteral("%1 is not scheduled. %2").arg(unit.name, unit.reason);
     if (!unit.startError.isEmpty() && !runs(unit))
         return QStringLiteral("%1 was not started on %2: %3")
             .arg(unit.name, where, unit.startError);
     const bool rests = unit.activeState == QLatin1String("inactive");
     if (rests && unit.current == Target::Launched && !unit.invocationId.isEmpty())
-        return QStringLiteral("%1 has come to its end on %2").arg(unit.name, where);
+        return QStringLiteral("%1 has finished on %2").arg(unit.name, where);
     const QString state = unit.activeState.isEmpty() ? QStringLiteral("scheduled")
                           : rests                    ? QStringLiteral("loaded, not running,")
                                                      : unit.activeState;

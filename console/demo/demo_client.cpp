@@ -143,8 +143,10 @@ DemoClient::answer(const QString &method, const QCborMap &params, const QString 
     if (method == QLatin1String("raft.promote"))
         return promote(params.value(QLatin1String("nodeId")).toString());
     static const QStringList kTasks{
-        QStringLiteral("node.drain"), QStringLiteral("unit.rollout"), QStringLiteral("fleet.plan"),
-        QStringLiteral("fleet.rebalance"), QStringLiteral("fleet.cancel")};
+        QStringLiteral("node.drain"),   QStringLiteral("unit.rollout"),
+        QStringLiteral("fleet.plan"),   QStringLiteral("fleet.rebalance"),
+        QStringLiteral("fleet.cancel"), QStringLiteral("unit.canary"),
+        QStringLiteral("unit.promote"), QStringLiteral("unit.rollback")};
     if (kTasks.contains(method))
         return fleetTask(method, params);
     if (method.startsWith(QLatin1String("node."))) {
@@ -168,10 +170,18 @@ Result<QCborMap> DemoClient::actOnUnit(const QString &verb, const QString &name)
         std::find_if(m_data.units.begin(), m_data.units.end(), [&](const Unit &unit) {
             return unit.name == name;
         });
+    const QString templateName = name.section(u'@', 0, 0) + "@." + name.section(u'.', -1);
+    if (found == m_data.units.end() && m_data.files.contains(templateName) && verb == u"start") {
+        (void)submit(
+            {{QLatin1String("name"), name},
+             {QLatin1String("text"), m_data.files.value(templateName)}});
+        return actOnUnit(verb, name);
+    }
     if (found == m_data.units.end())
-        return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(name));
+        return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(name));
     if (verb == QLatin1String("destroy")) {
         removeUnit(name);
+        m_data.files.remove(name);
         return QCborMap{};
     }
     Unit unit = *found;
@@ -181,6 +191,9 @@ Result<QCborMap> DemoClient::actOnUnit(const QString &verb, const QString &name)
                    : unload ? Unit::Target::Inactive
                             : Unit::Target::Loaded;
     unit.current = unit.desired;
+    unit.crashLooping = false;
+    unit.restarts = 0;
+    unit.result.clear();
     unit.activeState = start ? QStringLiteral("active") : QStringLiteral("inactive");
     unit.subState = start ? QStringLiteral("running") : QStringLiteral("dead");
     if (unload) {
@@ -202,11 +215,12 @@ Result<QCborMap> DemoClient::submit(const QCborMap &params)
     if (!unit.name.contains(QLatin1Char('.')))
         return fail(
             code::badInput,
-            QStringLiteral("The name \"%1\" has no type, such as .service.").arg(unit.name));
+            QStringLiteral("The name \"%1\" has no type suffix, such as .service.").arg(unit.name));
     const QString text = params.value(QLatin1String("text")).toString();
     const QCborValue known = params.value(QLatin1String("known"));
     if (known.isString() && known.toString() != hashOf(m_data.files.value(unit.name)))
-        return fail(code::conflict, QStringLiteral("%1 has another text by now.").arg(unit.name));
+        return fail(
+            code::conflict, QStringLiteral("%1 was changed by another client.").arg(unit.name));
     unit.description =
         text.section(QStringLiteral("Description="), 1).section(QLatin1Char('\n'), 0, 0);
     m_data.files.insert(unit.name, text);
@@ -339,7 +353,7 @@ Result<QCborMap> DemoClient::setCordon(const QString &nodeId, Node::Cordon cordo
         setNode(node);
         return QCborMap{};
     }
-    return fail(code::notFound, QStringLiteral("There is no machine %1.").arg(nodeId));
+    return fail(code::notFound, QStringLiteral("Node %1 not found.").arg(nodeId));
 }
 
 /// What store.read and store.history send before they end.

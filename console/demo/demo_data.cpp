@@ -226,7 +226,7 @@ QList<UnitDiagnostic> DemoData::check(const QString &text)
         if (line.startsWith(QLatin1Char('['))) {
             if (!line.trimmed().endsWith(QLatin1Char(']')))
                 add(number, UnitDiagnostic::Severity::Error,
-                    QStringLiteral("The section's name has no closing bracket."));
+                    QStringLiteral("The section name has no closing bracket."));
         } else if (!line.contains(QLatin1Char('='))) {
             add(number, UnitDiagnostic::Severity::Error,
                 QStringLiteral(

@@ -26,7 +26,7 @@ Result<QCborMap> DemoClient::explain(const QString &name) const
     const auto isIt = [&name](const Unit &unit) { return unit.name == name; };
     const auto unit = std::find_if(m_data.units.begin(), m_data.units.end(), isIt);
     if (unit == m_data.units.end())
-        return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(name));
+        return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(name));
     const bool isNowhere = unit->machineId.isEmpty() && !unit->global;
     const QString model = name.left(name.indexOf(u'@') + 1); // "api@"; empty for a plain one
     QMap<QString, QString> others;
@@ -43,7 +43,7 @@ Result<QCborMap> DemoClient::explain(const QString &name) const
         verdict.memory = qint64(8) << 30;
         verdict.memoryFree = verdict.memory - (qint64(node.unitCount) << 28);
         if (isNowhere)
-            verdict.refusal = QStringLiteral("local Machine metadata insufficient");
+            verdict.refusal = QStringLiteral("local Machine metadata insufficient (needs gpu=yes)");
         else if (others.contains(node.id))
             verdict.refusal = QStringLiteral("found conflict with locally-scheduled Unit(%1)")
                                   .arg(others.value(node.id));
@@ -96,10 +96,16 @@ FleetTask DemoClient::planOf(const QString &id) const
                  from,
                  {},
                  Way::Blocked,
-                 QStringLiteral("local Machine metadata insufficient")});
+                 QStringLiteral("local Machine metadata insufficient (needs %1)")
+                     .arg(unit.reason.mid(unit.reason.indexOf(u"disk="), 8))});
         else if (!isBound && (id != kRebalance || out.moves.size() < 2))
             out.moves.append(
                 {unit.name, from, others.at(out.moves.size() % others.size()), Way::Waiting, {}});
+    }
+    if (isRollout) {
+        out.hash = QStringLiteral("9f2c41d7be03a58c6d1e47f0b2a9c83d5e6f7a10");
+        for (UnitMove &move : out.moves)
+            move.hash = QStringLiteral("43bcbc65c745e737f1c589b265bda8584a8f4558");
     }
     return out;
 }
@@ -119,12 +125,27 @@ Result<QCborMap> DemoClient::fleetTask(const QString &method, const QCborMap &pa
         (void)setCordon(task.id, Node::Cordon::None);
         return codec::toCbor(task);
     }
+    if (method == u"unit.promote" || method == u"unit.rollback") {
+        FleetTask task = m_tasks.value(text("name"));
+        task.awaitsPromotion = false;
+        task.promoted = method == u"unit.promote";
+        if (!task.promoted) {
+            task.goesBack = true;
+            task.reason = QStringLiteral("requested by an operator");
+            task.moves.removeIf([](const UnitMove &move) { return move.state == Way::Waiting; });
+            for (UnitMove &move : task.moves)
+                move.state = Way::Waiting;
+        }
+        publishTask(task);
+        return codec::toCbor(task);
+    }
     const bool isDrain = method == QLatin1String("node.drain");
     FleetTask task = planOf(
-        isDrain                                   ? text("nodeId")
-        : method == QLatin1String("unit.rollout") ? text("name")
-                                                  : kRebalance);
+        isDrain                       ? text("nodeId")
+        : method.startsWith(u"unit.") ? text("name")
+                                      : kRebalance);
     task.since = DemoData::moment();
+    task.canary = qint32(params.value(QLatin1String("canary")).toInteger());
     task.atOnce = qint32(params.value(QLatin1String("atOnce")).toInteger(1));
     if (const qint64 seconds = params.value(QLatin1String("deadline")).toInteger(0))
         task.deadline = task.since.addSecs(seconds);
@@ -154,10 +175,13 @@ void DemoClient::workOn(const QString &taskId)
         unit.machineName = std::find_if(m_data.nodes.begin(), m_data.nodes.end(), isThere)->name;
         setUnit(unit);
     }
-    if (UnitMove *next = firstIn(task, Way::Waiting)) {
+    if (task.isInCanaryPhase() && !task.goesBack &&
+        task.moves.value(task.canary - 1).state == Way::Moved) {
+        task.awaitsPromotion = true;
+    } else if (UnitMove *next = firstIn(task, Way::Waiting)) {
         next->state = Way::Moving;
     } else if (!firstIn(task, Way::Blocked)) {
-        task.stage = FleetTask::Stage::Done;
+        task.stage = task.goesBack ? FleetTask::Stage::Stopped : FleetTask::Stage::Done;
         task.ended = DemoData::moment().addSecs(42);
         (void)setCordon(task.id, Node::Cordon::Drained);
     }

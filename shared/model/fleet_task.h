@@ -56,6 +56,9 @@ struct FleetTask {
     Q_PROPERTY(bool goesBack MEMBER goesBack)
     Q_PROPERTY(QString reason MEMBER reason)
     Q_PROPERTY(bool uncordoned MEMBER uncordoned)
+    Q_PROPERTY(qint32 canary MEMBER canary)
+    Q_PROPERTY(bool awaitsPromotion MEMBER awaitsPromotion)
+    Q_PROPERTY(bool promoted MEMBER promoted)
 
 public:
     /// Cordon: the machine takes no new units, what runs there stays. Drain: the same, and its
@@ -87,7 +90,19 @@ public:
     bool goesBack = false;   ///< a rollout: those that have the new text get the earlier one again
     QString reason;          ///< why it goes back, cannot go on, or has begun by itself
     bool uncordoned = false; ///< a drain had ended when its node was uncordoned; `stage` says how
+    qint32 canary = 0;       ///< a rollout updates only this many units until it is promoted
+    bool awaitsPromotion = false; ///< the canaries are healthy; the stage is still Running
+    bool promoted = false;
 
+    /// A rollout that may not go beyond its canaries.
+    bool isInCanaryPhase() const { return canary > 0 && !promoted; }
+    /// The unit of a finished global rollout has the new version, so it needs a new rollout.
+    bool canRollBack() const
+    {
+        const bool isRunning = stage == Stage::Running;
+        return kind == Kind::Rollout && !goesBack &&
+               (isRunning || (!isOfCopies() && !moves.isEmpty()));
+    }
     /// It keeps new units away from a machine.
     bool isCordon() const { return kind == Kind::Cordon || kind == Kind::Drain; }
     /// Whether its node is still cordoned.
@@ -100,6 +115,9 @@ public:
     }
     bool operator==(const FleetTask &) const = default;
 };
+
+/// How long each batch of a rollout must stay healthy by default.
+inline constexpr qint64 kDefaultMinHealthySeconds = 5;
 
 /// There is one of them at a time.
 inline const QString kRebalance = QStringLiteral("rebalance");

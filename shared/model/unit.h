@@ -29,6 +29,12 @@ struct Unit {
     Q_PROPERTY(QString startError MEMBER startError)
     Q_PROPERTY(QDateTime startEnded MEMBER startEnded)
     Q_PROPERTY(bool global MEMBER global)
+    Q_PROPERTY(qint32 restarts MEMBER restarts)
+    Q_PROPERTY(QString result MEMBER result)
+    Q_PROPERTY(qint32 exitCode MEMBER exitCode)
+    Q_PROPERTY(qint32 exitSignal MEMBER exitSignal)
+    Q_PROPERTY(bool crashLooping MEMBER crashLooping)
+    Q_PROPERTY(bool outdated MEMBER outdated)
 
 public:
     /// fleet's states (ch4-6-fleet-cases.md 2.6.1).
@@ -53,7 +59,21 @@ public:
     QString startError;  ///< why it came to nothing, a sentence
     QDateTime startEnded;
     bool global = false;
+    qint32 restarts = 0;       ///< automatic restarts since the last requested start
+    QString result = {};       ///< systemd's result of the last failed run, such as "exit-code"
+    qint32 exitCode = 0;       ///< of that run's main process
+    qint32 exitSignal = 0;     ///< the signal that killed it; 0: none
+    bool crashLooping = false; ///< it keeps restarting, whatever its active state is right now
+    bool outdated = false;     ///< an instance whose unit file differs from its template's
 
+    /// It has failed, could not be started, or keeps restarting.
+    bool isFailing() const
+    {
+        const bool wasNotStarted = desired == Target::Launched && activeState == u"inactive" &&
+                                   !startError.isEmpty() && startResult != u"skipped" &&
+                                   startResult != u"canceled";
+        return activeState == u"failed" || crashLooping || wasNotStarted;
+    }
     bool operator==(const Unit &) const = default;
 };
 

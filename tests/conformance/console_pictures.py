@@ -21,7 +21,7 @@ QT_TIMER_WARNING = "QUnifiedTimer::stopAnimationDriver: driver is not running\n"
 STATES = {
     "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "The nodes cannot be read",
     "units-empty": "No units", "units-loading": "Loading units", "units-error": "The units cannot be read",
-    "units-of-node-old": "The node's agent is too old", "units-of-node-lost": "The units cannot be read",
+    "units-of-node-old": "does not support this request", "units-of-node-lost": "The units cannot be read",
     "raft-empty": "No member reports", "raft-loading": "Asking the members", "raft-error": "The members cannot be read",
     "store-empty": "The store is empty", "store-loading": "Reading the store",
     "store-error": "The store cannot be read",

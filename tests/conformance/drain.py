@@ -47,7 +47,7 @@ class Drain(QdctlCase):
         self.assertEqual(self.places(), before)
         told = self.expect(DONE, "node", "drain", "node-2").stdout.splitlines()
         after = self.places()
-        self.assertEqual(planned, [f"{name} would go from node-2 to {after[name]}" for name in leaving])
+        self.assertEqual(planned, [f"{name} would move from node-2 to {after[name]}" for name in leaving])
         self.assertEqual([line for line in told if " is on " in line], [f"{name} is on {after[name]}" for name in leaving])
         self.assertEqual(told[-1], "node-2 is drained")
         self.assertNotIn("node-2", after.values())
@@ -63,7 +63,7 @@ class Drain(QdctlCase):
         self.submit("next.service")
         self.expect(DONE, "unit", "start", "next.service")
         self.assertNotEqual(self.places()["next.service"], "node-2")
-        self.assertEqual(self.expect(DONE, "node", "uncordon", "node-2").stdout, "node-2 takes units again\n")
+        self.assertEqual(self.expect(DONE, "node", "uncordon", "node-2").stdout, "node-2 uncordoned\n")
         self.submit("last.service")
         self.expect(DONE, "unit", "start", "last.service")
         self.assertEqual(self.places()["last.service"], "node-2")
@@ -74,7 +74,7 @@ class Drain(QdctlCase):
         self.expect(DONE, "unit", "start", "pinned.service")
         # The scheduler must see the drain before the deadline, even if a stall causes an election.
         run = self.expect(FAILED, "node", "drain", "node-1", "--deadline", "8s")
-        self.assertIn("pinned.service can run nowhere else: ", run.stdout)
+        self.assertIn("pinned.service cannot move: ", run.stdout)
         # On a slow machine others are under way still.
         self.assertRegex(run.stderr, r"node-1 was not drained in time: (.*, )?pinned\.service")
         self.assertTrue(self.runs_on(1, "pinned.service"))
@@ -119,7 +119,7 @@ class Drain(QdctlCase):
         before = self.cluster.units()
         self.submit("more@.service", service=BROKEN)
         run = self.expect(FAILED, "unit", "rollout", "more@")
-        self.assertIn("taken back: more@1.service does not run", run.stdout)
+        self.assertIn("rolling back: more@1.service is not running", run.stdout)
         after = self.cluster.units()
         for name in names:
             self.assertEqual(after[name]["hash"], before[name]["hash"])
@@ -131,7 +131,7 @@ class Drain(QdctlCase):
         before = self.cluster.units()["more@1.service"]["hash"]
         self.submit("more@.service", service="[Service]\nExecStart=/bin/sh -c 'sleep 1; exit 1'\nRestart=always\n")
         run = self.expect(FAILED, "unit", "rollout", "more@", "--at-once", "4", "--pause", "40s")
-        self.assertIn("does not run: it has ended there, and was restarted", run.stdout)
+        self.assertIn("is not running: it exited and was restarted", run.stdout)
         self.assertEqual(self.cluster.units()["more@1.service"]["hash"], before)
 
     @proves()
@@ -157,7 +157,7 @@ class Drain(QdctlCase):
         self.submit("ill.service", "MovesOnFailure=1\nMoveDelay=1s\n", BROKEN)
         self.ctl("unit", "start", "ill.service")
         reason = lambda: self.cluster.units()["ill.service"]["reason"]
-        wait_for(lambda: "MovesOnFailure=1 is used up" in reason(), 30, "it has failed on a second node")
+        wait_for(lambda: "MovesOnFailure=1 is reached" in reason(), 30, "it has failed on a second node")
         self.assertIn("where ill.service has failed (move 1 of 1)", reason())
 
     @proves()
@@ -165,7 +165,7 @@ class Drain(QdctlCase):
         job = "[Service]\nType=oneshot\nExecStart=/bin/true\n"
         self.submit("job.service", "RunOnce=true\n", job)
         self.expect(DONE, "unit", "start", "job.service")
-        wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Done: it has ended well on "), 10,
+        wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Completed on "), 10,
                  "its result is kept")
 
     def by_id(self, names):

@@ -196,7 +196,7 @@ class Units(QdctlCase):
                          r"^qdctl: failing.service is failed on node-[123]\.\n$")
         self.submit("once.service", "[Service]\nType=oneshot\nExecStart=/bin/echo just once\n")
         self.assertRegex(self.expect(DONE, "unit", "start", "once.service").stdout,
-                         r"^once.service has come to its end on node-[123]\n$")
+                         r"^once.service has finished on node-[123]\n$")
         reasons = {
             "asserts.service": ("[Unit]\nAssertPathExists=/nope\n", FAILED, "an assertion in its file (Assert...=) is not"
                                 " met."),
@@ -213,7 +213,7 @@ class Units(QdctlCase):
             self.assertIn(reason, run.stdout + run.stderr)
             self.assertIn(f"Not started: {reason}", self.expect(DONE, "unit", "status", name).stdout)
         self.submit("picky.service", "[Service]\nExecStart=/bin/sleep 600\n[X-Fleet]\nMachineMetadata=disk=ssd\n")
-        self.assertIn("is not on any node: ", self.expect(FAILED, "unit", "start", "picky.service", "--wait", "2").stderr)
+        self.assertIn("is not scheduled. ", self.expect(FAILED, "unit", "start", "picky.service", "--wait", "2").stderr)
         path = os.path.join(self.units, "wrong.service")
         with open(path, "w", encoding="utf-8") as file:
             file.write("[Service]\nDescription=no command\n")
@@ -221,7 +221,7 @@ class Units(QdctlCase):
         path = os.path.join(self.units, "box.scope")
         with open(path, "w", encoding="utf-8") as file:
             file.write("[Scope]\n")
-        self.assertIn("units of type scope are not made by files", self.expect(FAILED, "unit", "submit", path).stderr)
+        self.assertIn("units of type scope cannot be defined by a unit file", self.expect(FAILED, "unit", "submit", path).stderr)
 
     @proves()
     def test_a_start_that_is_cancelled_is_called_so(self):
@@ -240,7 +240,7 @@ class Units(QdctlCase):
                          f"qdctl: behind.service was not started on node-{number}: the start was cancelled.\n")
         self.expect(DONE, "unit", "destroy", "gate.service")
         self.assertEqual(opening.process.wait(timeout=10), FAILED)
-        self.assertEqual(opening.text(opening.errors), "qdctl: gate.service was destroyed meanwhile.\n")
+        self.assertEqual(opening.text(opening.errors), "qdctl: gate.service was destroyed by another client.\n")
 
     @proves()
     def test_edit_and_logs(self):

@@ -139,8 +139,8 @@ class RollingRestart(QdctlCase):
             self.assertIsNone(each.failure)
             self.assertFalse(each.is_alive(), "it has ended in time")
         self.assertEqual(re.sub(r"[0-9.]+ s\n", "T\n", told).splitlines(),
-                         [f"{plan[0]} restarts", f"{plan[0]} is back after T", f"{plan[1]} restarts",
-                          f"{plan[1]} is back after T", f"{leader} hands over", f"{leader} restarts",
+                         [f"{plan[0]} is restarting", f"{plan[0]} is back after T", f"{plan[1]} is restarting",
+                          f"{plan[1]} is back after T", f"{leader} is transferring leadership", f"{leader} is restarting",
                           f"{leader} is back after T"])
         self.assertEqual([self.lives(number) for number in (1, 2, 3)], [lives + 1 for lives in before])
         self.assertEqual([self.cluster.agent_pid(number) for number in (1, 2, 3)], agents)
@@ -164,13 +164,13 @@ class RollingRestart(QdctlCase):
         try:
             stopped = self.expect(FAILED, "raft", "restart", "--all", "--wait", "3")
             self.assertIn(f"{first} did not come back within 3 s", stopped.stderr)
-            self.assertEqual(stopped.stdout, f"{first} restarts\n")
+            self.assertEqual(stopped.stdout, f"{first} is restarting\n")
             # Another one would cost the majority.
             refused = self.expect(FAILED, "raft", "restart", second, "--plan")
-            self.assertIn(f"{second} cannot be restarted now: without it the store has no majority: of 3 that vote, "
-                          f"1 would be left ({first} cannot be counted on)", refused.stderr)
+            self.assertIn(f"{second} cannot be restarted now: quorum would be lost: of 3 voters, "
+                          f"1 would remain (unavailable: {first})", refused.stderr)
             refused = self.expect(FAILED, "raft", "restart", second)
-            self.assertIn(f"{second} was not restarted: without it the store has no majority", refused.stderr)
+            self.assertIn(f"{second} was not restarted: quorum would be lost", refused.stderr)
             self.assertEqual([self.lives(number) for number in others], before)
             self.assertTrue(put(self.cluster.endpoint(others[0]), "/still", "here"))
         finally:

@@ -83,7 +83,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_2, Qt::ControlModifier);
         desk.session().units()->setCurrentKey(QStringLiteral("web@2.service"));
         desk.click("unitPlacement");
-        QVERIFY(desk.says(QStringLiteral("2 of 3 able to run it")));
+        QVERIFY(desk.says(QStringLiteral("2 of 3 eligible")));
         QVERIFY(desk.says(QStringLiteral("node-2, The best one, 9 units")));
         QVERIFY(desk.says(
             QStringLiteral("node-1, found conflict with locally-scheduled Unit(web@1.service)")));
@@ -100,7 +100,7 @@ private Q_SLOTS:
         QVERIFY(desk.opened());
         desk.click("boardUnit"); // the first one there is: it is nowhere
         QVERIFY(desk.says(QStringLiteral("Details of gpu-train.service")));
-        QVERIFY(desk.says(QStringLiteral("0 of 3 able to run it")));
+        QVERIFY(desk.says(QStringLiteral("0 of 3 eligible")));
         QVERIFY(desk.board().currentKey().isEmpty());
         desk.client().failNext(
             QStringLiteral("unit.explain"),

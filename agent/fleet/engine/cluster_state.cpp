@@ -51,7 +51,7 @@ void fillState(Unit &unit, const StateDocument &state)
 QString resultText(const StateDocument &result, const QMap<QString, QString> &names)
 {
     const auto ended = QDateTime::fromMSecsSinceEpoch(result.sinceUs / 1000, Qt::UTC);
-    return QStringLiteral("Done: it has ended well on %1, at %2 UTC, and is not started again.")
+    return QStringLiteral("Completed on %1 at %2 UTC. It will not run again.")
         .arg(
             shownName(names.value(result.machineId), result.machineId),
             ended.toString(QStringLiteral("yyyy-MM-dd HH:mm:ss")));
@@ -168,6 +168,7 @@ void ClusterState::clear()
     m_rivals.clear();
     m_requests.clear();
     m_held.clear();
+    m_exits.clear();
     m_lease.reset();
     m_tasks.clear();
     m_words.clear();
@@ -202,6 +203,8 @@ bool ClusterState::apply(const QString &key, const std::optional<QByteArray> &va
         return applyRequest(path.mid(1), value);
     if (path[0] == QLatin1String("held"))
         return applyHeld(path.mid(1), value);
+    if (path[0] == QLatin1String("exit"))
+        return applyExit(path.mid(1), value);
     if (path[0] == QLatin1String("task"))
         return applyTask(path.mid(1), value);
     if (path[0] == QLatin1String("reason") && path.size() == 2) {
@@ -342,6 +345,7 @@ bool ClusterState::applyJob(const QStringList &path, const std::optional<QByteAr
         return false;
     const QString &name = path[0];
     m_changed.insert(name);
+    markInstancesChanged(name);
     if (path.size() == 1) {
         if (!value) {
             m_planChanges.units.insert(name);
@@ -718,18 +722,17 @@ void ClusterState::forgetIfEmpty(const QString &name)
 void ClusterState::fillGlobal(Unit &unit, const Job &job, const QMap<QString, QString> &names) const
 {
     unit.global = true;
-    const QString which = job.need.metadata.isEmpty()
-                              ? QString()
-                              : QStringLiteral(", those with ") + metadataText(job.need);
+    const QString which =
+        job.need.metadata.isEmpty() ? QString() : QStringLiteral(" with ") + metadataText(job.need);
     const qsizetype excluded = machinesExcluding(unit.name).size();
     unit.reason = unit.desired == Unit::Target::Inactive
-                      ? QStringLiteral("Stored only: neither loaded nor started.")
-                      : QStringLiteral("Global: on %1 of %2 machines%3.")
+                      ? QStringLiteral("Submitted, but not loaded or started.")
+                      : QStringLiteral("Global: on %1 of %2 nodes%3.")
                             .arg(m_globals.value(unit.name) - excluded)
                             .arg(m_machines.size())
                             .arg(which);
     if (excluded > 0)
-        unit.reason += QStringLiteral(" A conflicting unit keeps it off %1.").arg(excluded);
+        unit.reason += QStringLiteral(" Nodes excluded by a conflict: %1.").arg(excluded);
     if (job.states.isEmpty())
         return;
     const StateDocument &state = mostTelling(job.states);
@@ -751,6 +754,7 @@ ClusterState::row(const QString &name, const QMap<QString, QString> &names) cons
     out.description = job->description;
     out.hash = job->hash;
     out.desired = job->desired;
+    showExitAndVersion(out, *job);
     if (job->need.global) {
         fillGlobal(out, *job, names);
         showRequestAndHold(out, *job);
@@ -765,12 +769,12 @@ ClusterState::row(const QString &name, const QMap<QString, QString> &names) cons
         fillState(out, *state);
     if (job->desired == Unit::Target::Inactive && job->target.isEmpty())
         out.reason = isTemplate(name)
-                         ? QStringLiteral("A template: only its instances can be started.")
-                         : QStringLiteral("Stored only: neither loaded nor started.");
+                         ? QStringLiteral("Template: only its instances can be started.")
+                         : QStringLiteral("Submitted, but not loaded or started.");
     else if (!job->reason.sentence.isEmpty() && job->reason.machineId == job->target)
         out.reason = job->reason.sentence;
     else if (job->target.isEmpty())
-        out.reason = QStringLiteral("Waits for the engine to place it.");
+        out.reason = QStringLiteral("Waiting to be scheduled.");
     else
         out.reason = QStringLiteral("On %1.").arg(out.machineName);
     if (const StateDocument *const result = resultOf(name)) {

@@ -3,6 +3,7 @@
 
 #include "agent/fleet/engine/agent_plan.h"
 #include "agent/fleet/engine/documents.h"
+#include "agent/fleet/engine/exit_record.h"
 #include "agent/fleet/engine/reconcile.h"
 #include "shared/model/node.h"
 
@@ -126,6 +127,9 @@ private:
     bool applyTask(const QStringList &path, const std::optional<QByteArray> &value);
     bool applyRequest(const QStringList &path, const std::optional<QByteArray> &value);
     bool applyHeld(const QStringList &path, const std::optional<QByteArray> &value);
+    bool applyExit(const QStringList &path, const std::optional<QByteArray> &value);
+    void showExitAndVersion(Unit &unit, const Job &job) const;
+    void markInstancesChanged(const QString &name);
     void showRequestAndHold(Unit &unit, const Job &job) const;
     WantedUnit wanted(const QString &machineId, const QString &name, const Job &job) const;
     void noteConflicts(const QString &name);
@@ -173,6 +177,7 @@ private:
     QSet<QString> m_failed;                    ///< of the units that go elsewhere then
     QMap<QString, QSet<QString>> m_rivals;     ///< global unit -> the units that it conflicts with
     QHash<QString, RunRequest> m_requests;     ///< by unit name
+    QMap<QString, ExitRecord> m_exits;         ///< by "<unit>,<machine>"
     QSet<QString> m_held;
     QSet<QString> m_stopped;
     std::optional<LeaseDocument> m_lease;

@@ -48,8 +48,8 @@ QList<UnitDiagnostic> diagnose(const QString &name, const QString &text)
         refuse(0, ok.error().message);
     else if (!isOfFile(unitfile::nameType(name)))
         refuse(
-            0,
-            QStringLiteral("units of type %1 are not made by files").arg(unitfile::nameType(name)));
+            0, QStringLiteral("units of type %1 cannot be defined by a unit file")
+                   .arg(unitfile::nameType(name)));
     const QByteArray bytes = text.toUtf8();
     for (const unitfile::Problem &problem :
          unitfile::check(name, bytes) + unitfile::checkSupport(bytes))
@@ -72,7 +72,7 @@ Result<void> acceptable(const QString &name, const QString &text, bool isStrict)
 {
     if (text.size() > kMostText)
         return fail(
-            code::limit, QStringLiteral("The text of %1 is longer than %2 KiB.")
+            code::limit, QStringLiteral("The unit file of %1 exceeds %2 KiB.")
                              .arg(name.left(256))
                              .arg(kMostText / 1024));
     for (const UnitDiagnostic &problem : diagnose(name, text)) {

@@ -12,6 +12,8 @@ namespace qd::fleet {
 
 namespace {
 
+constexpr QLatin1String kCanaryKind("CanaryRollout");
+
 std::optional<QJsonObject> parsed(const QByteArray &json)
 {
     const QJsonDocument document = QJsonDocument::fromJson(json);
@@ -204,6 +206,9 @@ QByteArray encode(const FleetTask &task)
         object.insert(QLatin1String("endedAs"), endedAs);
         object.insert(stage, codec::toJson(cancelled).value(stage));
     }
+    // Older agents would update every unit. They ignore a task whose kind they do not know.
+    if (task.isInCanaryPhase())
+        object.insert(QLatin1String("kind"), kCanaryKind);
     return QJsonDocument(object).toJson(QJsonDocument::Compact);
 }
 
@@ -214,6 +219,8 @@ std::optional<FleetTask> readTask(const QByteArray &json)
         return std::nullopt;
     if (const QJsonValue endedAs = object->take(QLatin1String("endedAs")); endedAs.isString())
         object->insert(QLatin1String("stage"), endedAs);
+    if (field(*object, "kind") == kCanaryKind)
+        object->insert(QLatin1String("kind"), QLatin1String("Rollout"));
     const auto task = codec::fromJson<FleetTask>(*object);
     return task ? std::optional(*task) : std::nullopt;
 }

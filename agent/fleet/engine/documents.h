@@ -51,6 +51,11 @@ public:
     QString reason(const QString &name) const { return below("reason", name); }
     /// Ours: how a unit that runs once has ended well, as its state said then.
     QString result(const QString &name) const { return below("result", name); }
+    /// Ours: an ExitRecord. A unit name cannot contain a comma.
+    QString exitRecord(const QString &name, const QString &machine) const
+    {
+        return below("exit", name + u',' + machine);
+    }
     /// Ours: the latest RunRequest.
     QString request(const QString &name) const { return below("request", name); }
     /// Ours: the unit was launched in a restored backup, and is not started while this key exists.

@@ -76,7 +76,7 @@ Placement explain(const Workload &workload, Snapshot snapshot)
     out.bestId = choice.node;
     out.sentence = choice.sentence;
     if (global)
-        out.sentence = QStringLiteral("Global: on %1 of %2 machines.")
+        out.sentence = QStringLiteral("Global: on %1 of %2 nodes.")
                            .arg(out.able)
                            .arg(snapshot.machines.size());
     for (size_t i = 0; i < rows.size() && out.machines.size() < kMostTold; ++i)

@@ -271,9 +271,10 @@ void Planner::tell(const Entry &entry, const Workload &workload, const Place *pl
     if (const auto left = m_left.constFind(entry.name); left != m_left.constEnd()) {
         const Place &before = m_places.of(left->machineId);
         text.prepend(
-            before.isThere ? QStringLiteral("Left %1: %2. ").arg(nameOf(before.machine), left->why)
-                           : QStringLiteral("Its machine %1 was lost. ")
-                                 .arg(shownName(m_names.value(left->machineId), left->machineId)));
+            before.isThere
+                ? QStringLiteral("Moved from %1: %2. ").arg(nameOf(before.machine), left->why)
+                : QStringLiteral("Its node %1 was lost. ")
+                      .arg(shownName(m_names.value(left->machineId), left->machineId)));
     }
     m_out.reasons.insert(m_out.reasons.cend(), entry.name, text);
 }

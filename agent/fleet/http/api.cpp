@@ -90,8 +90,8 @@ void Api::handle(const Request &request, const Reply &reply)
     if (m_isGuarded() && request.client && !request.client->address().isEmpty())
         return refuse(
             reply, 403,
-            QStringLiteral("the store asks for a password, which fleet does not know: ask at the "
-                           "node's own socket"));
+            QStringLiteral("the store requires authentication, which fleet does not support; use "
+                           "the node's local socket"));
     if (!m_service.isReady() || !m_inTouch())
         return refuse(reply, 503, QStringLiteral("fleet server unable to communicate with etcd"));
     const auto path = http::percentDecoded(request.path);

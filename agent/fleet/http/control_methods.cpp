@@ -46,7 +46,7 @@ void addControlMethods(rpc::Methods &methods, Api &api)
         const Method method = methodOf(call->method);
         if (method == Method::Other)
             return call.reply(
-                fail(code::badInput, QStringLiteral("\"method\" is PUT, DELETE or PATCH.")));
+                fail(code::badInput, QStringLiteral("\"method\" must be PUT, DELETE or PATCH.")));
         pass(api, method, call->body, call);
     });
 }

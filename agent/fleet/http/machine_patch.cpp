@@ -39,7 +39,7 @@ Result<QList<MetadataChange>> readMachinePatch(const QByteArray &json)
 {
     const QJsonDocument document = QJsonDocument::fromJson(json);
     if (!document.isArray())
-        return fail(code::badInput, QStringLiteral("unable to decode body: it is no JSON list"));
+        return fail(code::badInput, QStringLiteral("unable to decode body: not a JSON array"));
     QList<MetadataChange> out;
     const QJsonArray all = document.array();
     for (const QJsonValue &each : all) {

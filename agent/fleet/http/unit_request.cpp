@@ -92,7 +92,8 @@ Result<std::optional<QByteArray>> readOptions(const QJsonValue &value)
     const QByteArray text = unitfile::serialize(file);
     if (!says(text, file.options))
         return fail(
-            code::badInput, QStringLiteral("invalid options: they do not fit into a unit file"));
+            code::badInput,
+            QStringLiteral("invalid options: they cannot be written as a unit file"));
     return std::optional(text);
 }
 
@@ -135,7 +136,7 @@ Result<UnitRequest> readUnitRequest(const QByteArray &json)
             code::badInput,
             QStringLiteral("unable to decode body: %1")
                 .arg(
-                    problem.error == QJsonParseError::NoError ? QStringLiteral("it is no object")
+                    problem.error == QJsonParseError::NoError ? QStringLiteral("not a JSON object")
                                                               : problem.errorString()));
     const QJsonObject object = document.object();
     const auto name = wordIn(object, "name");

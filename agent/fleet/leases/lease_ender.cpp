@@ -57,7 +57,8 @@ void LeaseEnder::end(const QString &unit, bool isKilled)
     const auto whatever = [](const Result<void> &) {}; // the next look tells
     const bool isAsked = m_stopped.contains(unit);
     if (!isAsked)
-        qCWarning(lcFleet).noquote() << "guard: the lease of" << unit << "has run out: it ends";
+        qCWarning(lcFleet).noquote()
+            << "guard: the lease of" << unit << "has expired; stopping the unit";
     m_stopped.insert(unit);
     if (!isAsked || isKilled)
         m_backend.stop(unit, whatever);

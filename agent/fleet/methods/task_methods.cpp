@@ -46,9 +46,19 @@ std::optional<QString> TaskMethods::machineOf(const Call &call) const
     const QString id = call->nodeId;
     if (m_service.knows(id))
         return id;
-    call.reply(
-        fail(code::notFound, QStringLiteral("There is no machine %1 that runs units.").arg(id)));
+    call.reply(fail(
+        code::notFound, QStringLiteral("Node %1 not found, or it does not run units.").arg(id)));
     return std::nullopt;
+}
+
+template <class Call>
+bool TaskMethods::hasTask(const Call &call) const
+{
+    const QString name = call->name;
+    if (m_service.state().tasks().contains(name))
+        return true;
+    call.reply(fail(code::notFound, QStringLiteral("%1 has no recent rollout.").arg(name)));
+    return false;
 }
 
 void TaskMethods::drain(const rpc::CallOf<api::kNodeDrain> &call)
@@ -76,7 +86,7 @@ void TaskMethods::rebalance(const rpc::CallOf<api::kFleetRebalance> &call)
         return m_service.tasks().begin(task, 0, call);
     if (act == QLatin1String("policy"))
         return setRebalancePolicy(call);
-    call.reply(fail(code::badInput, QStringLiteral("\"act\" is begin or policy.")));
+    call.reply(fail(code::badInput, QStringLiteral("\"act\" must be begin or policy.")));
 }
 
 void TaskMethods::setRebalancePolicy(const rpc::CallOf<api::kFleetRebalance> &call)
@@ -96,25 +106,32 @@ void TaskMethods::setRebalancePolicy(const rpc::CallOf<api::kFleetRebalance> &ca
     });
 }
 
-void TaskMethods::rollout(const rpc::CallOf<api::kUnitRollout> &call)
+template <class Call>
+void TaskMethods::rollout(const Call &call)
 {
     const QString name = call->name;
     const ClusterState::Job *job = m_service.state().job(name);
     if (job == nullptr || (!isTemplate(name) && !job->need.global))
         return call.reply(fail(
-            code::notFound, QStringLiteral("There is no template or global unit %1.").arg(name)));
+            code::notFound, QStringLiteral("Template or global unit %1 not found.").arg(name)));
     if (isTemplate(name) && call->text)
         return call.reply(fail(
-            code::badInput, QStringLiteral("%1 is a template: submit its new text.").arg(name)));
+            code::badInput,
+            QStringLiteral("%1 is a template. Submit its new unit file, then roll it out.")
+                .arg(name)));
     const auto pause = numberOf(call, "pause", call->pause, kMostSeconds);
     const auto atOnce = pause ? numberOf(call, "atOnce", call->atOnce, kMostAtOnce) : std::nullopt;
-    if (!atOnce)
+    const auto canary = atOnce ? numberOf(call, "canary", call->canary, kMostAtOnce) : std::nullopt;
+    const auto minHealthy =
+        canary ? numberOf(call, "minHealthy", call->minHealthy, kMostSeconds) : std::nullopt;
+    if (!minHealthy)
         return;
     FleetTask task;
     task.id = name;
     task.kind = FleetTask::Kind::Rollout;
     task.hash = job->hash;
-    task.pause = int(*pause);
+    task.pause = int(std::max(*pause, *minHealthy));
+    task.canary = int(*canary);
     task.atOnce = int(*atOnce);
     task.rollback = call->rollback;
     if (isTemplate(name))
@@ -132,26 +149,29 @@ std::optional<QString> TaskMethods::newTextOf(const Call &call, const QString &u
     };
     const QString text = call->text.value_or(QString());
     if (text.isEmpty())
-        return refuse(code::badInput, "%1 is a global unit: say which text it is to get.");
+        return refuse(code::badInput, "%1 is a global unit, so the new unit file is required.");
     if (const auto ok = acceptable(unit, text); !ok) {
         call.reply(fail(ok.error()));
         return std::nullopt;
     }
     if (!readRequirements(unit, unitfile::parse(text.toUtf8())).global)
-        return refuse(code::badInput, "With the new text %1 would be no global unit any more.");
+        return refuse(code::badInput, "The new unit file of %1 must keep Global=true.");
     const auto task = m_service.state().tasks().constFind(unit);
     if (task != m_service.state().tasks().constEnd() && task->stage == FleetTask::Stage::Running)
-        return refuse(code::conflict, "A rollout of %1 runs: cancel it first.");
+        return refuse(code::conflict, "A rollout of %1 is in progress. Cancel it first.");
     return text;
 }
 
 /// The unit keeps its text until all machines have the new one.
-void TaskMethods::rolloutOfCopies(const rpc::CallOf<api::kUnitRollout> &call, FleetTask task)
+template <class Call>
+void TaskMethods::rolloutOfCopies(const Call &call, FleetTask task)
 {
     if (!task.rollback)
         return call.reply(fail(
             code::badInput,
-            QStringLiteral("%1 is a global unit: it has one text, so it goes back.").arg(task.id)));
+            QStringLiteral(
+                "Rollback cannot be disabled for %1: a global unit has only one version.")
+                .arg(task.id)));
     const auto text = newTextOf(call, task.id);
     if (!text)
         return;
@@ -183,7 +203,7 @@ void TaskMethods::plan(const rpc::CallOf<api::kFleetPlan> &call) const
     } else {
         return call.reply(fail(
             code::notFound,
-            QStringLiteral("%1 is no machine, no template and no global unit.").arg(task.id)));
+            QStringLiteral("%1 is not a node, template or global unit.").arg(task.id)));
     }
     ClusterView view = m_service.view();
     if (task.kind == FleetTask::Kind::Drain)
@@ -196,7 +216,21 @@ void TaskMethods::addTo(rpc::Methods &methods)
 {
     rpc::serve(methods, api::kNodeDrain, this, &TaskMethods::drain);
     rpc::serve(methods, api::kFleetRebalance, this, &TaskMethods::rebalance);
-    rpc::serve(methods, api::kUnitRollout, this, &TaskMethods::rollout);
+    rpc::serve(methods, api::kUnitRollout, [this](const auto &call) { rollout(call); });
+    rpc::serve(methods, api::kUnitCanary, [this](const auto &call) {
+        if (qint64(call->canary) < 1)
+            return call.reply(
+                fail(code::badInput, QStringLiteral("\"canary\" must be at least 1.")));
+        rollout(call);
+    });
+    rpc::serve(methods, api::kUnitPromote, [this](const auto &call) {
+        if (hasTask(call))
+            m_service.tasks().promote(call->name, call);
+    });
+    rpc::serve(methods, api::kUnitRollback, [this](const auto &call) {
+        if (hasTask(call))
+            m_service.tasks().rollBack(call->name, call);
+    });
     rpc::serve(methods, api::kFleetPlan, this, &TaskMethods::plan);
     rpc::serve(methods, api::kNodeCordon, [this](const auto &call) {
         if (const auto machine = machineOf(call))
@@ -210,7 +244,7 @@ void TaskMethods::addTo(rpc::Methods &methods)
         if (m_tasks.contains(call->id))
             m_service.tasks().cancel(call->id, call);
         else
-            call.reply(fail(code::notFound, QStringLiteral("There is nothing to cancel.")));
+            call.reply(fail(code::notFound, QStringLiteral("No such task to cancel.")));
     });
     rpc::serve(methods, api::kFleetTasks, m_tasks);
 }

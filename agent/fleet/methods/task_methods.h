@@ -23,8 +23,10 @@ private:
     void drain(const rpc::CallOf<api::kNodeDrain> &call);
     void rebalance(const rpc::CallOf<api::kFleetRebalance> &call);
     void setRebalancePolicy(const rpc::CallOf<api::kFleetRebalance> &call);
-    void rollout(const rpc::CallOf<api::kUnitRollout> &call);
-    void rolloutOfCopies(const rpc::CallOf<api::kUnitRollout> &call, FleetTask task);
+    template <class Call>
+    void rollout(const Call &call);
+    template <class Call>
+    void rolloutOfCopies(const Call &call, FleetTask task);
     /// What a global unit is to get, which comes with the call; answers it when that cannot be.
     template <class Call>
     std::optional<QString> newTextOf(const Call &call, const QString &unit) const;
@@ -32,6 +34,9 @@ private:
     /// The machine that the call names; answers it when there is none.
     template <class Call>
     std::optional<QString> machineOf(const Call &call) const;
+    /// Fails the call if the unit that it names has no task.
+    template <class Call>
+    bool hasTask(const Call &call) const;
 
     Service &m_service;
     rpc::Collection<FleetTask> m_tasks;

@@ -13,7 +13,7 @@ constexpr int kStatusLines = 10;
 
 tl::unexpected<Error> noUnit(const QString &unit)
 {
-    return fail(code::notFound, QStringLiteral("There is no unit %1.").arg(unit));
+    return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
 }
 
 } // namespace

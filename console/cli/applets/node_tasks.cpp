@@ -95,7 +95,7 @@ void setPolicy(Invocation &run)
     run.then(run.api().fleetRebalancePolicy(threshold, pause), [&run, threshold] {
         const QString when = QStringLiteral("when a node has %1 more than another").arg(threshold);
         if (!run.json())
-            run.out().line(QStringLiteral("units are spread anew %1")
+            run.out().line(QStringLiteral("units are rebalanced %1")
                                .arg(threshold > 0 ? when : QStringLiteral("on request only")));
         run.finish();
     });
@@ -108,7 +108,7 @@ void rebalance(Invocation &run)
     const bool dry = run.values().has(QStringLiteral("dry-run"));
     const bool cancel = run.values().has(QStringLiteral("cancel"));
     if (dry && cancel)
-        return run.wrongUsage(QStringLiteral("Either --dry-run or --cancel."));
+        return run.wrongUsage(QStringLiteral("--dry-run cannot be combined with --cancel."));
     if (cancel)
         return cancelTask(run, kRebalance);
     run.then(run.api().nodes(), [&run, dry](const session::Listing<Node> &nodes) {
@@ -153,12 +153,12 @@ Applet rebalanceApplet()
 QList<Applet> nodeTaskApplets()
 {
     using Api = session::ClusterApi;
-    Applet cordon = applet("cordon", "%1 takes no new units", &Api::nodeCordon);
+    Applet cordon = applet("cordon", "%1 cordoned", &Api::nodeCordon);
     cordon.summary = "Mark a node as unschedulable.";
     cordon.details =
         "Units already on the node stay there. Global units, including new ones, still run on\n"
         "it.";
-    Applet uncordon = applet("uncordon", "%1 takes units again", &Api::nodeUncordon);
+    Applet uncordon = applet("uncordon", "%1 uncordoned", &Api::nodeUncordon);
     uncordon.summary = "Mark a node as schedulable.";
     uncordon.details = "Units are not moved back to the node.";
     return {cordon, uncordon, drainApplet(), rebalanceApplet()};

@@ -3,6 +3,9 @@
 #include "console/cli/invocation.h"
 #include "console/cli/unit_progress.h"
 
+#include <array>
+#include <unistd.h>
+
 namespace qd::cli {
 namespace {
 
@@ -22,9 +25,27 @@ void destroyNext(Invocation &run, QStringList names)
     });
 }
 
+/// Asks only if a user can both see the question and answer it.
+bool confirmDestroy(Invocation &run, const QStringList &names)
+{
+    if (run.values().has(QStringLiteral("yes")) || isatty(STDIN_FILENO) == 0 ||
+        isatty(STDERR_FILENO) == 0)
+        return true;
+    run.out().errorBytes(
+        QStringLiteral("Destroy %1? [y/N] ").arg(names.join(QStringLiteral(", "))).toUtf8());
+    std::array<char, 64> line{};
+    const ssize_t size = ::read(STDIN_FILENO, line.data(), line.size());
+    const QByteArray answer = QByteArray(line.data(), qMax<ssize_t>(size, 0)).trimmed().toLower();
+    return answer == "y" || answer == "yes";
+}
+
 void destroy(Invocation &run)
 {
-    destroyNext(run, unitNames(run.values().all(QStringLiteral("UNIT"))));
+    const QStringList names = unitNames(run.values().all(QStringLiteral("UNIT")));
+    if (!confirmDestroy(run, names))
+        return run.fail(
+            {code::conflict, QStringLiteral("Cancelled; no unit was destroyed."), {}, {}});
+    destroyNext(run, names);
 }
 
 } // namespace
@@ -35,6 +56,8 @@ Applet unitDestroyApplet()
     applet.words = QStringList{"unit", "destroy"};
     applet.summary = "Stop units and remove them from the cluster.";
     applet.arguments = {{"UNIT", "unit file, e.g. hello.service", Argument::Count::Many}};
+    applet.details = "Asks for confirmation when run on a terminal.";
+    applet.options = {{"yes", {}, "do not ask for confirmation"}};
     applet.examples = QStringList{"qdctl unit destroy hello.service"};
     applet.run = destroy;
     return applet;

@@ -35,6 +35,12 @@ void print(Invocation &run, QList<Unit> units)
              unit.global ? QStringLiteral("(every)") : machineOf(unit)});
     }
     table.print(run.out());
+    for (const Unit &unit : std::as_const(units)) {
+        if (unit.crashLooping)
+            run.out().note(
+                QStringLiteral("%1 is in a crash loop (%2 restarts); see `qdctl unit status %1`.")
+                    .arg(unit.name, QString::number(unit.restarts)));
+    }
 }
 
 void list(Invocation &run)
@@ -43,7 +49,7 @@ void list(Invocation &run)
         if (run.json())
             run.out().json(listJson(units.revision, units.items));
         else if (units.items.isEmpty())
-            run.out().note(QStringLiteral("There is no unit yet: qdctl unit submit makes one."));
+            run.out().note(QStringLiteral("No units. Add one with `qdctl unit submit`."));
         else
             print(run, units.items);
         run.finish();

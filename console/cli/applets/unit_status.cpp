@@ -26,6 +26,15 @@ QJsonObject detailsJson(const session::UnitDetails &details)
         {QStringLiteral("lines"), lines}};
 }
 
+/// "exit-code (status 3)"; empty if no run has failed.
+QString failureText(const Unit &unit)
+{
+    if (unit.exitSignal > 0)
+        return QStringLiteral("%1 (signal %2)").arg(unit.result).arg(unit.exitSignal);
+    return unit.exitCode > 0 ? QStringLiteral("%1 (status %2)").arg(unit.result).arg(unit.exitCode)
+                             : unit.result;
+}
+
 void print(Invocation &run, const session::UnitDetails &details)
 {
     Output &out = run.out();
@@ -47,7 +56,14 @@ void print(Invocation &run, const session::UnitDetails &details)
         active += QStringLiteral(" since ") +
                   unit.since.toLocalTime().toString(QStringLiteral("yyyy-MM-dd HH:mm:ss"));
     row(QStringLiteral("Active"), stateCell(active, tone, unit.machineId, staleness).text);
+    row(QStringLiteral("Failure"), failureText(unit));
+    if (unit.restarts > 0)
+        row(QStringLiteral("Restarts"),
+            QString::number(unit.restarts) + (unit.crashLooping ? " (crash loop)" : ""));
     row(QStringLiteral("Loaded"), unit.loadState);
+    if (unit.outdated)
+        row(QStringLiteral("Version"),
+            QStringLiteral("outdated; update with `qdctl unit rollout`"));
     row(QStringLiteral("Machine"), unit.global ? QStringLiteral("every node") : machineOf(unit));
     row(QStringLiteral("Placement"), unit.reason);
     row(QStringLiteral("Main PID"), unit.mainPid > 0 ? QString::number(unit.mainPid) : QString());

@@ -129,7 +129,7 @@ private:
                 continue;
             lost = true;
             m_status = exit_status::failed;
-            m_run.out().error(QStringLiteral("%1 was destroyed meanwhile").arg(name));
+            m_run.out().error(QStringLiteral("%1 was destroyed by another client").arg(name));
         }
         if (lost)
             finishIfDone();
@@ -178,11 +178,11 @@ private:
     {
         if (!m_asked) {
             m_run.fail(
-                {code::deadline, QStringLiteral("The units were not told in time."), {}, {}});
+                {code::deadline, QStringLiteral("Timed out reading the list of units."), {}, {}});
             return;
         }
         for (const QString &name : std::as_const(m_waiting))
-            complain(m_now.value(name), QStringLiteral("Not within the time: "));
+            complain(m_now.value(name), QStringLiteral("Timed out: "));
         m_run.finish(m_status);
     }
 

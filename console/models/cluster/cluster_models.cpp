@@ -46,7 +46,10 @@ std::vector<Column<Unit>> unitColumns()
          [](const Unit &a, const Unit &b) { return three(a.desired, b.desired); }},
         {[](const Unit &u) { return u.global ? QStringLiteral("every node") : u.machineName; }},
         {[](const Unit &u) { return u.description; },
-         [](const Unit &a, const Unit &b) { return a.description.compare(b.description); }}};
+         [](const Unit &a, const Unit &b) { return a.description.compare(b.description); }},
+        {[](const Unit &u) { return u.restarts > 0 ? QString::number(u.restarts) : QString(); },
+         [](const Unit &a, const Unit &b) { return three(a.restarts, b.restarts); }, false},
+        {[](const Unit &u) { return u.outdated ? UnitsModel::tr("outdated") : QString(); }}};
 }
 
 /// What the leader knows of a member.

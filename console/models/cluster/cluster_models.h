@@ -48,7 +48,7 @@ class UnitsModel : public QD_LIVE_TABLE(Unit) {
     QML_UNCREATABLE("made by the session")
     Q_PROPERTY(int failedCount READ failedCount NOTIFY applied)
 public:
-    enum Columns { State, Name, SubState, Desired, Machine, Description };
+    enum Columns { State, Name, SubState, Desired, Machine, Description, Restarts, Version };
     Q_ENUM(Columns)
     explicit UnitsModel(QObject *parent = nullptr);
     int failedCount() const;

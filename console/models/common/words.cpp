@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "words.h"
 
+#include <QCoreApplication>
 #include <QMetaEnum>
 
 namespace qd::models {
@@ -20,7 +21,7 @@ Tone::Value toneOf(Node::State state)
 
 Tone::Value toneOf(const Unit &unit)
 {
-    if (unit.activeState == QLatin1String("failed"))
+    if (unit.isFailing())
         return Tone::Bad;
     if (unit.activeState == QLatin1String("active"))
         return Tone::Good;
@@ -39,6 +40,8 @@ bool waitsForNode(const Unit &unit)
 
 QString stateOf(const Unit &unit)
 {
+    if (unit.crashLooping)
+        return QCoreApplication::translate("Units", "crash loop");
     if (!unit.activeState.isEmpty())
         return unit.activeState;
     if (waitsForNode(unit))

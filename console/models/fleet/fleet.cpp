@@ -8,7 +8,7 @@ Fleet::Fleet(const NodesModel &nodes, const UnitsModel &units, const Clock &cloc
     , m_engine(clock)
     , m_presence(nodes, clock)
     , m_placement(units)
-    , m_tasks(nodes)
+    , m_tasks(nodes, units)
     , m_plan(nodes)
 {
     // What has been begun is followed.

@@ -32,12 +32,6 @@ size_t sumOf(const Unit &unit)
         int(unit.current));
 }
 
-QString counted(int number, const char *one, const char *many)
-{
-    const QString text = QLocale(QLocale::English).toString(number);
-    return text + QLatin1Char(' ') + QLatin1String(number == 1 ? one : many);
-}
-
 template <class Tones>
 Tone::Value worstOf(const Tones &tones)
 {
@@ -57,9 +51,9 @@ QString shortName(const QString &unit)
 QString placeOf(const Unit &unit)
 {
     if (unit.global)
-        return QStringLiteral("every node");
+        return FleetBoard::tr("all nodes");
     if (unit.machineId.isEmpty())
-        return QStringLiteral("nowhere");
+        return FleetBoard::tr("not scheduled");
     return shownName(unit.machineName, unit.machineId);
 }
 
@@ -68,8 +62,11 @@ template <class Card>
 QString noteOf(const Card &card)
 {
     const int failed = card.tones[Tone::Bad];
-    const QString all = counted(int(card.units.size()), "unit", "units");
-    return failed > 0 ? QStringLiteral("%1, %2 failed").arg(all).arg(failed) : all;
+    const QString all = card.units.size() == 1
+                            ? FleetBoard::tr("1 unit")
+                            : FleetBoard::tr("%1 units")
+                                  .arg(QLocale(QLocale::English).toString(int(card.units.size())));
+    return failed > 0 ? FleetBoard::tr("%1, %2 failed").arg(all).arg(failed) : all;
 }
 
 } // namespace
@@ -157,8 +154,8 @@ FleetBoard::Cards FleetBoard::byMachine()
     places.reserve(qsizetype(out.size()));
     for (size_t i = 0; i < out.size(); ++i)
         places.insert(out[i].key, i);
-    Card waiting{Waiting, kWaitingKey, QStringLiteral("Not placed"), {}, {}};
-    Card everywhere{Everywhere, kEverywhereKey, QStringLiteral("On every node"), {}, {}};
+    Card waiting{Waiting, kWaitingKey, tr("Not scheduled"), {}, {}};
+    Card everywhere{Everywhere, kEverywhereKey, tr("On all nodes"), {}, {}};
     m_units.forEach([&](const Unit &unit) {
         const auto place = places.constFind(unit.machineId);
         if (unit.global)
@@ -182,7 +179,7 @@ FleetBoard::Cards FleetBoard::byTemplate()
 {
     Cards out;
     QHash<QString, size_t> places;
-    Card single{Single, kSingleKey, QStringLiteral("Without a template"), {}, {}};
+    Card single{Single, kSingleKey, tr("Standalone units"), {}, {}};
     m_units.forEach([&](const Unit &unit) {
         const QString model = unitfile::templateOf(unit.name);
         if (model.isEmpty())
@@ -285,10 +282,10 @@ QVariantMap FleetBoard::machineFace(const Card &card) const
 
 QVariantMap FleetBoard::face(const Card &card) const
 {
-    static const QMap<Kind, QString> kSubtitles{
-        {Waiting, QStringLiteral("No node takes them now")},
-        {Everywhere, QStringLiteral("Global units")},
-        {Single, QStringLiteral("Units that stand alone")}};
+    const QMap<Kind, QString> subtitles{
+        {Waiting, tr("No eligible node")},
+        {Everywhere, tr("Global units")},
+        {Single, tr("Not instances of a template")}};
     int running = 0;
     bool stale = false;
     for (const QString &name : card.units) {
@@ -296,11 +293,11 @@ QVariantMap FleetBoard::face(const Card &card) const
         running += unit && toneOf(*unit) == Tone::Good ? 1 : 0;
         stale = stale || (unit && m_units.isStale(*unit));
     }
-    const QString active = QStringLiteral("%1 of %2 active").arg(running).arg(card.units.size());
+    const QString active = tr("%1 of %2 active").arg(running).arg(card.units.size());
     return {
-        {QStringLiteral("subtitle"), kSubtitles.value(card.kind, QStringLiteral("Template"))},
+        {QStringLiteral("subtitle"), subtitles.value(card.kind, tr("Template"))},
         {QStringLiteral("state"),
-         card.units.isEmpty() ? QStringLiteral("no instances") : lastKnownIf(stale, active)},
+         card.units.isEmpty() ? tr("no instances") : lastKnownIf(stale, active)},
         {QStringLiteral("tone"), int(worstOf(card.tones))},
         {QStringLiteral("tags"), QStringList()}};
 }

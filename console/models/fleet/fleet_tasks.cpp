@@ -19,10 +19,17 @@ bool isRunning(const FleetTask &task)
 
 } // namespace
 
-FleetTasks::FleetTasks(const NodesModel &nodes, QObject *parent)
+FleetTasks::FleetTasks(const NodesModel &nodes, const UnitsModel &units, QObject *parent)
     : QObject(parent)
     , m_nodes(nodes)
+    , m_units(units)
 {
+    connect(&units, &LiveTable::applied, this, [this] {
+        const QSet<QString> before = m_failing;
+        updateFailures();
+        if (m_failing != before)
+            Q_EMIT changed();
+    });
 }
 
 void FleetTasks::setClient(session::Client *client)
@@ -50,11 +57,39 @@ void FleetTasks::take(const QList<QCborMap> &rows, const QStringList &removed)
         if (const auto task = codec::fromCbor<FleetTask>(row))
             m_tasks.insert(task->id, *task);
     }
+    updateFailures();
     Q_EMIT changed();
 }
 
-QVariantMap FleetTasks::rowOf(const FleetTask &task) const
+void FleetTasks::updateFailures()
 {
+    m_failing.clear();
+    for (const FleetTask &task : std::as_const(m_tasks)) {
+        for (const UnitMove &move : task.moves) {
+            const Unit *unit = m_units.find(move.unit);
+            if (unit && !unit->global && unit->isFailing())
+                m_failing.insert(move.unit);
+        }
+    }
+}
+
+/// A task does not wait for a unit that had already failed, and records it as moved.
+FleetTask FleetTasks::withFailures(FleetTask task) const
+{
+    for (UnitMove &move : task.moves) {
+        if (move.state == UnitMove::State::Moved && m_failing.contains(move.unit))
+            move.state = UnitMove::State::Failed;
+    }
+    return task;
+}
+
+QVariantMap FleetTasks::rowOf(const FleetTask &stored) const
+{
+    const FleetTask task = withFailures(stored);
+    const bool isRollout = task.kind == FleetTask::Kind::Rollout;
+    const auto failures = std::count_if(task.moves.begin(), task.moves.end(), [](const auto &move) {
+        return move.state == UnitMove::State::Failed;
+    });
     return {
         {QStringLiteral("id"), task.id},
         {QStringLiteral("title"), titleOf(task, m_nodes)},
@@ -69,6 +104,14 @@ QVariantMap FleetTasks::rowOf(const FleetTask &task) const
         {QStringLiteral("ofCopies"), task.isOfCopies()},
         {QStringLiteral("reason"), task.reason},
         {QStringLiteral("cancels"), cancelledText(task)},
+        {QStringLiteral("isCordon"), task.isCordon()},
+        {QStringLiteral("isRollout"), isRollout},
+        {QStringLiteral("versions"), isRollout ? versionsOf(task) : QVariantList()},
+        {QStringLiteral("healthy"), doneOf(task)},
+        {QStringLiteral("unhealthy"), int(failures)},
+        {QStringLiteral("canary"), task.isInCanaryPhase() && !task.goesBack ? task.canary : 0},
+        {QStringLiteral("awaitsPromotion"), task.awaitsPromotion},
+        {QStringLiteral("canRollBack"), task.canRollBack()},
         {QStringLiteral("keepsAway"), task.cordonsNode()}};
 }
 
@@ -94,14 +137,28 @@ void FleetTasks::setCurrentId(const QString &id)
 
 void FleetTasks::cancel(const QString &id)
 {
-    if (!m_client)
-        return;
-    const QString title = titleOf(m_tasks.value(id), m_nodes);
-    session::ClusterApi(*m_client).fleetCancel(id).then(
-        this, [this, title](const Result<FleetTask> &task) {
-            if (!task)
-                Q_EMIT failed(QStringLiteral("%1 goes on").arg(title), task.error().text());
-        });
+    if (m_client)
+        reportFailure(session::ClusterApi(*m_client).fleetCancel(id), tr("Cannot cancel the task"));
+}
+
+void FleetTasks::promote(const QString &id)
+{
+    if (m_client)
+        reportFailure(session::ClusterApi(*m_client).unitPromote(id), tr("Promotion failed"));
+}
+
+void FleetTasks::rollBack(const QString &id)
+{
+    if (m_client)
+        reportFailure(session::ClusterApi(*m_client).unitRollback(id), tr("Rollback failed"));
+}
+
+void FleetTasks::reportFailure(QFuture<Result<FleetTask>> request, const QString &title)
+{
+    request.then(this, [this, title](const Result<FleetTask> &task) {
+        if (!task)
+            Q_EMIT failed(title, task.error().text());
+    });
 }
 
 QVariantMap FleetTasks::current() const
@@ -111,7 +168,7 @@ QVariantMap FleetTasks::current() const
 
 QVariantList FleetTasks::moves() const
 {
-    return movesOf(m_tasks.value(m_currentId), m_nodes);
+    return movesOf(withFailures(m_tasks.value(m_currentId)), m_nodes);
 }
 
 } // namespace qd::models

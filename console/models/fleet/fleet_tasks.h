@@ -16,14 +16,15 @@ class FleetTasks : public QObject {
     Q_PROPERTY(QVariantMap current READ current NOTIFY changed)
     Q_PROPERTY(QVariantList moves READ moves NOTIFY changed)
 public:
-    /// `nodes` must outlive it.
-    explicit FleetTasks(const NodesModel &nodes, QObject *parent = nullptr);
+    /// `nodes` and `units` must outlive it.
+    FleetTasks(const NodesModel &nodes, const UnitsModel &units, QObject *parent = nullptr);
 
     void setClient(session::Client *client);
     /// Those that run first, then the newest: id, title, stage, tone, running, done, all, since,
     /// deadline, ended (ms; 0: none), ofCopies (its moves are nodes), reason (why it goes back, or
     /// has begun by itself), cancels (what cancelling it comes to), keepsAway (it is a node's,
-    /// which takes no new units).
+    /// which takes no new units). A rollout adds versions, healthy, unhealthy, canary,
+    /// awaitsPromotion and canRollBack.
     QVariantList rows() const;
     QString currentId() const { return m_currentId; }
     void setCurrentId(const QString &id);
@@ -32,6 +33,8 @@ public:
     QVariantList moves() const;
     /// Of a node: it takes units again.
     Q_INVOKABLE void cancel(const QString &id);
+    Q_INVOKABLE void promote(const QString &id);
+    Q_INVOKABLE void rollBack(const QString &id);
 
 Q_SIGNALS:
     void changed();
@@ -39,9 +42,14 @@ Q_SIGNALS:
 
 private:
     void take(const QList<QCborMap> &rows, const QStringList &removed);
-    QVariantMap rowOf(const FleetTask &task) const;
+    QVariantMap rowOf(const FleetTask &stored) const;
+    FleetTask withFailures(FleetTask task) const;
+    void updateFailures();
+    void reportFailure(QFuture<Result<FleetTask>> request, const QString &title);
 
     const NodesModel &m_nodes;
+    const UnitsModel &m_units;
+    QSet<QString> m_failing; ///< the moved or updated units that are failing now
     session::Client *m_client = nullptr;
     std::unique_ptr<session::Subscription> m_source;
     QMap<QString, FleetTask> m_tasks;

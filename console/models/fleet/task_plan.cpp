@@ -17,12 +17,6 @@ Kind kindOf(const QString &word)
                                               : Kind::Rebalance;
 }
 
-QString counted(qsizetype count, const QString &what)
-{
-    return QStringLiteral("%1 %2%3").arg(count).arg(
-        what, count == 1 ? QString() : QStringLiteral("s"));
-}
-
 } // namespace
 
 TaskPlan::TaskPlan(const NodesModel &nodes, QObject *parent)
@@ -78,7 +72,7 @@ void TaskPlan::take(const Result<FleetTask> &plan)
     setPhase(Known);
 }
 
-void TaskPlan::begin(int deadlineS, int atOnce, int pauseS)
+void TaskPlan::begin(int deadlineS, int atOnce, int pauseS, int canary)
 {
     if (!m_client || m_phase != Known)
         return;
@@ -87,7 +81,8 @@ void TaskPlan::begin(int deadlineS, int atOnce, int pauseS)
     auto asked =
         m_plan.kind == Kind::Drain ? api.nodeDrain(m_plan.id, deadlineS, atOnce)
         : m_plan.kind == Kind::Rollout
-            ? api.unitRollout(m_plan.id, {.atOnce = atOnce, .pauseS = pauseS, .text = m_text})
+            ? api.unitRollout(
+                  m_plan.id, {.atOnce = atOnce, .pauseS = pauseS, .text = m_text, .canary = canary})
             : api.fleetRebalance();
     asked.then(this, [this, question = m_question](const Result<FleetTask> &task) {
         if (question != m_question)
@@ -107,15 +102,11 @@ QString TaskPlan::summary() const
         });
     const qsizetype others = m_plan.moves.size() - blocked;
     if (isOfCopies())
-        return counted(others, QStringLiteral("node")) +
-               QStringLiteral(" would restart it with the new text");
-    const bool stays = m_plan.kind == Kind::Rollout;
-    QString out = counted(others, QStringLiteral("unit")) +
-                  (stays ? QStringLiteral(" would be restarted with the new text")
-                         : QStringLiteral(" would move"));
-    if (blocked > 0)
-        out += QStringLiteral(", %1 can run nowhere else").arg(blocked);
-    return out;
+        return tr("Nodes to update: %1").arg(others);
+    if (m_plan.kind == Kind::Rollout)
+        return tr("Instances to update: %1").arg(others);
+    return blocked > 0 ? tr("Units to move: %1. Cannot move: %2").arg(others).arg(blocked)
+                       : tr("Units to move: %1").arg(others);
 }
 
 QVariantList TaskPlan::moves() const

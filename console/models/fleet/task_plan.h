@@ -42,8 +42,8 @@ public:
     /// `kind` as above; `id` is a machine's, a template's or a global unit's name, or empty; `text`
     /// is what the global unit is to get.
     Q_INVOKABLE void ask(const QString &kind, const QString &id, const QString &text);
-    /// `deadlineS` counts for a drain, `pauseS` for a rollout, `atOnce` for both.
-    Q_INVOKABLE void begin(int deadlineS, int atOnce, int pauseS);
+    /// `deadlineS` counts for a drain, `pauseS` and `canary` for a rollout, `atOnce` for both.
+    Q_INVOKABLE void begin(int deadlineS, int atOnce, int pauseS, int canary = 0);
 
 Q_SIGNALS:
     void changed();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "task_words.h"
 
+#include "fleet_tasks.h"
 #include "shared/model/pod_move.h"
 
 namespace qd::models {
@@ -11,6 +12,7 @@ using Stage = FleetTask::Stage;
 using State = UnitMove::State;
 
 constexpr int kMostMoves = 500;
+constexpr int kShortHashLength = 7;
 
 QString nameOfId(const QString &id, const NodesModel &nodes)
 {
@@ -41,26 +43,44 @@ Tone::Value toneOfMove(State state)
     return Tone::Bad;
 }
 
+/// The state of a move that is Waiting, Moving or Moved.
+QString progressText(State state, const FleetTask &task)
+{
+    const int step = state == State::Waiting ? 0 : state == State::Moving ? 1 : 2;
+    if (task.kind != Kind::Rollout)
+        return QStringList{
+            FleetTasks::tr("Will move"), FleetTasks::tr("Moving"), FleetTasks::tr("Moved")}
+            .at(step);
+    if (task.goesBack)
+        return QStringList{
+            FleetTasks::tr("Rollback pending"), FleetTasks::tr("Rolling back"),
+            FleetTasks::tr("Rolled back")}
+            .at(step);
+    if (!task.since.isValid())
+        return FleetTasks::tr("Will be updated");
+    return QStringList{
+        FleetTasks::tr("Pending"), FleetTasks::tr("Updating"), FleetTasks::tr("Updated")}
+        .at(step);
+}
+
 QString wordsOf(const UnitMove &move, const FleetTask &task)
 {
     if (move.state == State::Blocked)
-        return QStringLiteral("Can run nowhere else");
+        return FleetTasks::tr("Cannot move");
     if (move.state == State::Failed)
-        return QStringLiteral("Does not run");
-    if (isPodMove(move) && move.state == State::Waiting)
-        return QStringLiteral("Will be evicted");
-    if (isPodMove(move))
-        return QLatin1String(move.state == State::Moved ? "Evicted" : "Terminating");
-    const bool isPlan = !task.since.isValid();
-    if (isPlan && task.kind == Kind::Rollout)
-        return QStringLiteral("Would restart with the new text");
-    // Of one that goes elsewhere, gets another text, or gets its earlier one again.
-    static const QMap<State, QStringList> kWords{
-        {State::Waiting, {"Is to go", "Has its old text", "Has the new text still"}},
-        {State::Moving, {"On its way", "Starts with the new text", "Starts with its earlier text"}},
-        {State::Moved, {"Is there", "Runs with the new text", "Has its earlier text again"}}};
-    const int column = task.kind != Kind::Rollout ? 0 : task.goesBack ? 2 : 1;
-    return kWords.value(move.state).at(column);
+        return FleetTasks::tr("Failed");
+    if (!isPodMove(move))
+        return progressText(move.state, task);
+    if (move.state == State::Waiting)
+        return FleetTasks::tr("Will be evicted");
+    return move.state == State::Moved ? FleetTasks::tr("Evicted") : FleetTasks::tr("Terminating");
+}
+
+/// The version that a unit of a rollout has now.
+QString versionOf(const UnitMove &move, const FleetTask &task)
+{
+    const bool hasNewVersion = (move.state != State::Waiting) != task.goesBack;
+    return (hasNewVersion ? task.hash : move.hash).left(kShortHashLength);
 }
 
 /// What needs a look first.
@@ -77,44 +97,47 @@ QString titleOf(const FleetTask &task, const NodesModel &nodes)
 {
     switch (task.kind) {
     case Kind::Cordon:
-        return QStringLiteral("Cordon of %1").arg(nameOfId(task.id, nodes));
+        return FleetTasks::tr("Cordon of %1").arg(nameOfId(task.id, nodes));
     case Kind::Drain:
-        return QStringLiteral("Drain of %1").arg(nameOfId(task.id, nodes));
+        return FleetTasks::tr("Drain of %1").arg(nameOfId(task.id, nodes));
     case Kind::Rollout:
-        return QStringLiteral("Rollout of %1").arg(task.id);
+        return FleetTasks::tr("Rollout of %1").arg(task.id);
     case Kind::Failover:
-        return QStringLiteral("Failover of %1").arg(task.id);
+        return FleetTasks::tr("Failover of %1").arg(task.id);
     case Kind::Rebalance:
         break;
     }
-    return QStringLiteral("Rebalance");
+    return FleetTasks::tr("Rebalance");
 }
 
 QString stageOf(const FleetTask &task)
 {
     switch (task.stage) {
     case Stage::Running:
+        if (task.awaitsPromotion)
+            return FleetTasks::tr("awaiting promotion");
         if (task.goesBack)
-            return QStringLiteral("going back");
-        return task.kind == Kind::Cordon ? QStringLiteral("in force") : QStringLiteral("running");
+            return FleetTasks::tr("rolling back");
+        return task.kind == Kind::Cordon ? FleetTasks::tr("active") : FleetTasks::tr("running");
     case Stage::Done:
-        return has(task, State::Failed) ? QStringLiteral("done, not all run")
-                                        : QStringLiteral("done");
+        return has(task, State::Failed) ? FleetTasks::tr("done with failures")
+                                        : FleetTasks::tr("done");
     case Stage::DeadlinePassed:
-        return QStringLiteral("out of time");
+        return FleetTasks::tr("deadline exceeded");
     case Stage::Stopped:
-        return task.goesBack ? QStringLiteral("taken back") : QStringLiteral("stopped");
+        return task.goesBack ? FleetTasks::tr("rolled back") : FleetTasks::tr("stopped");
     case Stage::Cancelled:
         break;
     }
-    return QStringLiteral("cancelled");
+    return FleetTasks::tr("cancelled");
 }
 
 Tone::Value toneOf(const FleetTask &task)
 {
     if (has(task, State::Failed) || (task.stage == Stage::Stopped && !task.goesBack))
         return Tone::Bad;
-    if (task.stage == Stage::DeadlinePassed || has(task, State::Blocked) || task.goesBack)
+    if (task.stage == Stage::DeadlinePassed || has(task, State::Blocked) || task.goesBack ||
+        task.awaitsPromotion)
         return Tone::Warn;
     if (task.stage == Stage::Running)
         return task.kind == Kind::Cordon ? Tone::Warn : Tone::Busy;
@@ -124,13 +147,29 @@ Tone::Value toneOf(const FleetTask &task)
 QString cancelledText(const FleetTask &task)
 {
     if (task.isCordon())
-        return !task.cordonsNode() ? QString()
-                                   : QStringLiteral("The node takes units again; a drain ends");
+        return !task.cordonsNode()
+                   ? QString()
+                   : FleetTasks::tr("Mark the node as schedulable and end its drain");
     const bool isOpen = task.stage == Stage::Running && !(task.goesBack && task.isOfCopies());
     if (!isOpen)
         return {};
-    return task.isOfCopies() ? QStringLiteral("All nodes get its earlier text again")
-                             : QStringLiteral("What is on its way goes on, nothing else begins");
+    return task.isOfCopies() ? FleetTasks::tr("Restore the previous version on all nodes")
+                             : FleetTasks::tr("Finish the current step and start no more");
+}
+
+QVariantList versionsOf(const FleetTask &task)
+{
+    QMap<QString, int> counts;
+    for (const UnitMove &move : task.moves)
+        ++counts[versionOf(move, task)];
+    QVariantList out;
+    for (auto it = counts.cbegin(); it != counts.cend(); ++it) {
+        const bool isNew = it.key() == task.hash.left(kShortHashLength);
+        out.insert(
+            isNew ? 0 : out.size(),
+            QVariantMap{{"hash", it.key()}, {"count", it.value()}, {"isNew", isNew}});
+    }
+    return out;
 }
 
 int doneOf(const FleetTask &task)
@@ -160,6 +199,8 @@ QVariantList movesOf(const FleetTask &task, const NodesModel &nodes)
             {QStringLiteral("says"),
              move.reason.isEmpty() ? words : words + QStringLiteral(": ") + move.reason},
             {QStringLiteral("note"), isCopy ? QString() : way},
+            {QStringLiteral("unit"), isPodMove(move) ? QString() : move.unit},
+            {QStringLiteral("tag"), task.kind == Kind::Rollout ? versionOf(move, task) : QString()},
             {QStringLiteral("tone"), int(toneOfMove(move.state))}});
     }
     return out;

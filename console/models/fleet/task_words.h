@@ -15,6 +15,8 @@ QString stageOf(const FleetTask &task);
 Tone::Value toneOf(const FleetTask &task);
 /// What cancelling it comes to; empty: there is nothing to cancel.
 QString cancelledText(const FleetTask &task);
+/// The versions of a rollout's units, the new one first: hash, count, isNew.
+QVariantList versionsOf(const FleetTask &task);
 /// How many of its units are where they are to be, or have what they are to get.
 int doneOf(const FleetTask &task);
 /// Its units, or the nodes of a global one; those that need a look first, of very many the first:

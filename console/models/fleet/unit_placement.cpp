@@ -18,18 +18,17 @@ QString markOf(const Unit *unit)
 /// "8 units, 3.2 of 8.0 GiB and 1.5 of 4 cores free"
 QString loadOf(const MachineVerdict &machine)
 {
-    QString out = QStringLiteral("%1 %2")
-                      .arg(machine.units)
-                      .arg(machine.units == 1 ? QStringLiteral("unit") : QStringLiteral("units"));
+    QString out = machine.units == 1 ? UnitPlacement::tr("1 unit")
+                                     : UnitPlacement::tr("%1 units").arg(machine.units);
     if (machine.load != machine.units)
-        out += QStringLiteral(", load %1").arg(machine.load);
+        out += UnitPlacement::tr(", load %1").arg(machine.load);
     constexpr double kGiB = 1024.0 * 1024 * 1024;
     if (machine.memory > 0)
-        out += QStringLiteral(", %1 of %2 GiB free")
+        out += UnitPlacement::tr(", %1 of %2 GiB free")
                    .arg(double(machine.memoryFree) / kGiB, 0, 'f', 1)
                    .arg(double(machine.memory) / kGiB, 0, 'f', 1);
     if (machine.cpu > 0)
-        out += QStringLiteral(", %1 of %2 cores free").arg(machine.cpuFree).arg(machine.cpu);
+        out += UnitPlacement::tr(", %1 of %2 cores free").arg(machine.cpuFree).arg(machine.cpu);
     return out;
 }
 
@@ -39,8 +38,8 @@ QVariantMap rowOf(const MachineVerdict &machine, const Placement &answer)
     const bool isBest = machine.machineId == answer.bestId;
     return {
         {QStringLiteral("name"), shownName(machine.machineName, machine.machineId)},
-        {QStringLiteral("says"), isBest   ? QStringLiteral("The best one")
-                                 : isAble ? QStringLiteral("Able to run it")
+        {QStringLiteral("says"), isBest   ? UnitPlacement::tr("Best fit")
+                                 : isAble ? UnitPlacement::tr("Eligible")
                                           : machine.refusal},
         {QStringLiteral("note"), loadOf(machine)},
         {QStringLiteral("tone"), int(isBest   ? Tone::Good
@@ -48,7 +47,7 @@ QVariantMap rowOf(const MachineVerdict &machine, const Placement &answer)
                                               : Tone::Warn)},
         {QStringLiteral("lit"), isBest},
         {QStringLiteral("tag"),
-         machine.machineId == answer.machineId ? QStringLiteral("here") : QString()}};
+         machine.machineId == answer.machineId ? UnitPlacement::tr("current") : QString()}};
 }
 
 } // namespace
@@ -120,7 +119,7 @@ QString UnitPlacement::counts() const
     const int all = m_answer.able + m_answer.refused;
     if (all == 0)
         return {};
-    return QStringLiteral("%1 of %2 able to run it").arg(m_answer.able).arg(all);
+    return tr("%1 of %2 eligible").arg(m_answer.able).arg(all);
 }
 
 } // namespace qd::models

@@ -18,6 +18,7 @@ class UnitPlacement : public QObject {
     Q_PROPERTY(QString trouble READ trouble NOTIFY changed)
     Q_PROPERTY(QString verdict READ verdict NOTIFY changed)
     Q_PROPERTY(QString decided READ decided NOTIFY changed)
+    Q_PROPERTY(bool scheduled READ isScheduled NOTIFY changed)
     Q_PROPERTY(QString counts READ counts NOTIFY changed)
     Q_PROPERTY(QVariantList machines READ machines NOTIFY changed)
 public:
@@ -36,6 +37,7 @@ public:
     QString verdict() const { return m_answer.sentence; }
     /// What was said when it got its place; empty when that is the verdict, too.
     QString decided() const;
+    bool isScheduled() const { return !m_answer.machineId.isEmpty(); }
     /// "2 of 3 nodes are able to run it"
     QString counts() const;
     /// The able ones, best first, then those that refuse: name, says, note, tone,

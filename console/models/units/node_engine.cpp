@@ -11,12 +11,13 @@ constexpr int kAgainMs = 1'500;
 QString doneText(const QString &verb, const QString &unit, const session::UnitActed &acted)
 {
     if (!acted.job.isEmpty())
-        return QStringLiteral("%1: %2 asked for").arg(unit, verb);
+        return NodeEngine::tr("%1: %2 requested").arg(unit, verb);
     if (verb == QLatin1String("enable") && acted.changes.isEmpty())
         return acted.hasInstall
-                   ? QStringLiteral("%1 was enabled already").arg(unit)
-                   : QStringLiteral("%1 has no [Install] section: nothing to enable").arg(unit);
-    return QStringLiteral("%1: %2 done").arg(unit, verb);
+                   ? NodeEngine::tr("%1 is already enabled").arg(unit)
+                   : NodeEngine::tr("%1 has no [Install] section, so it cannot be enabled")
+                         .arg(unit);
+    return NodeEngine::tr("%1: %2 completed").arg(unit, verb);
 }
 
 } // namespace
@@ -192,7 +193,7 @@ void NodeEngine::act(const QString &verb, const QString &unit)
             if (acted)
                 Q_EMIT done(doneText(verb, unit, *acted));
             else
-                Q_EMIT failed(QStringLiteral("Cannot %1 %2").arg(verb, unit), acted.error().text());
+                Q_EMIT failed(tr("%1: %2 failed").arg(unit, verb), acted.error().text());
         });
 }
 
@@ -200,15 +201,14 @@ void NodeEngine::kill(const QString &unit, const QString &signal, int pid)
 {
     if (!m_client || m_nodeId.isEmpty() || unit.isEmpty())
         return;
-    const QString whom =
-        pid > 0 ? QStringLiteral("process %1").arg(pid) : QStringLiteral("all of %1").arg(unit);
+    const QString whom = pid > 0 ? tr("process %1").arg(pid) : tr("all processes of %1").arg(unit);
     session::NodeUnitsApi(*m_client, m_nodeId)
         .kill(unit, signal, pid)
         .then(this, [this, signal, whom](const Result<void> &sent) {
             if (sent)
-                Q_EMIT done(QStringLiteral("SIG%1 sent to %2").arg(signal, whom));
+                Q_EMIT done(tr("Sent SIG%1 to %2").arg(signal, whom));
             else
-                Q_EMIT failed(QStringLiteral("Cannot signal %1").arg(whom), sent.error().text());
+                Q_EMIT failed(tr("Cannot signal %1").arg(whom), sent.error().text());
         });
 }
 
@@ -220,10 +220,9 @@ void NodeEngine::cancelJob(const QString &job)
         .cancel(job)
         .then(this, [this, job](const Result<void> &cancelled) {
             if (cancelled)
-                Q_EMIT done(QStringLiteral("Job %1 is cancelled").arg(job));
+                Q_EMIT done(tr("Cancelled job %1").arg(job));
             else
-                Q_EMIT failed(
-                    QStringLiteral("Cannot cancel job %1").arg(job), cancelled.error().text());
+                Q_EMIT failed(tr("Cannot cancel job %1").arg(job), cancelled.error().text());
         });
 }
 

@@ -26,7 +26,7 @@ QString acceptedText(const NodeUnit &unit)
 {
     if (unit.accepted == 0)
         return {};
-    return QStringLiteral("%1, %2 open").arg(unit.accepted).arg(unit.connections);
+    return NodeUnitsModel::tr("%1 (%2 open)").arg(unit.accepted).arg(unit.connections);
 }
 
 double shareUsed(const NodeUnit &unit)

@@ -7,10 +7,10 @@ namespace {
 QString stateWord(const QString &letter)
 {
     if (letter == QLatin1String("D"))
-        return QStringLiteral("waits for a disk");
+        return ProcessList::tr("disk sleep");
     if (letter == QLatin1String("T") || letter == QLatin1String("t"))
-        return QStringLiteral("stopped");
-    return letter == QLatin1String("Z") ? QStringLiteral("ended") : QString();
+        return ProcessList::tr("stopped");
+    return letter == QLatin1String("Z") ? ProcessList::tr("zombie") : QString();
 }
 
 } // namespace

@@ -157,8 +157,8 @@ QVariantMap UnitActivity::memory() const
 QVariantMap UnitActivity::disk() const
 {
     return inBytes(
-        {line(QStringLiteral("read"), valuesOf(m_use, &UnitUse::readRate)),
-         line(QStringLiteral("written"), valuesOf(m_use, &UnitUse::writeRate))},
+        {line(tr("read"), valuesOf(m_use, &UnitUse::readRate)),
+         line(tr("write"), valuesOf(m_use, &UnitUse::writeRate))},
         true);
 }
 

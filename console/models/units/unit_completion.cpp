@@ -5,6 +5,8 @@
 #include "shared/unitfile/unit_name.h"
 #include "shared/unitfile/values.h"
 
+#include <QCoreApplication>
+
 namespace qd::models {
 namespace {
 
@@ -17,34 +19,34 @@ struct Specifier {
     const char *text;
 };
 constexpr Specifier kSpecifiers[] = {
-    {"%n", "the unit's whole name"},
-    {"%N", "the name without its type"},
-    {"%p", "what is before the @"},
-    {"%i", "the instance, what is after the @"},
-    {"%I", "the instance, unescaped"},
-    {"%j", "the last part of what is before the @"},
-    {"%f", "the instance as a path"},
-    {"%H", "the machine's name"},
-    {"%l", "the machine's name up to the first dot"},
-    {"%m", "the machine's id"},
-    {"%b", "the id of this boot"},
-    {"%v", "the kernel's version"},
-    {"%a", "the processor's architecture"},
-    {"%u", "the user"},
-    {"%U", "the user's number"},
-    {"%g", "the group"},
-    {"%G", "the group's number"},
-    {"%h", "the user's home"},
-    {"%s", "the user's shell"},
-    {"%t", "the folder for run time, /run"},
-    {"%S", "the folder for state, /var/lib"},
-    {"%C", "the folder for caches, /var/cache"},
-    {"%L", "the folder for logs, /var/log"},
-    {"%E", "the folder for configuration, /etc"},
-    {"%d", "the folder of the credentials, /run/credentials/..."},
-    {"%T", "the folder for temporary files"},
-    {"%V", "the folder for those that outlive a boot"},
-    {"%%", "a % itself"},
+    {"%n", QT_TRANSLATE_NOOP("Units", "Full unit name")},
+    {"%N", QT_TRANSLATE_NOOP("Units", "Unit name without the type suffix")},
+    {"%p", QT_TRANSLATE_NOOP("Units", "Prefix, the part before @")},
+    {"%i", QT_TRANSLATE_NOOP("Units", "Instance name, the part after @")},
+    {"%I", QT_TRANSLATE_NOOP("Units", "Unescaped instance name")},
+    {"%j", QT_TRANSLATE_NOOP("Units", "Final component of the prefix")},
+    {"%f", QT_TRANSLATE_NOOP("Units", "Instance name as a path")},
+    {"%H", QT_TRANSLATE_NOOP("Units", "Host name")},
+    {"%l", QT_TRANSLATE_NOOP("Units", "Short host name")},
+    {"%m", QT_TRANSLATE_NOOP("Units", "Machine ID")},
+    {"%b", QT_TRANSLATE_NOOP("Units", "Boot ID")},
+    {"%v", QT_TRANSLATE_NOOP("Units", "Kernel release")},
+    {"%a", QT_TRANSLATE_NOOP("Units", "CPU architecture")},
+    {"%u", QT_TRANSLATE_NOOP("Units", "User name")},
+    {"%U", QT_TRANSLATE_NOOP("Units", "User ID")},
+    {"%g", QT_TRANSLATE_NOOP("Units", "Group name")},
+    {"%G", QT_TRANSLATE_NOOP("Units", "Group ID")},
+    {"%h", QT_TRANSLATE_NOOP("Units", "Home directory")},
+    {"%s", QT_TRANSLATE_NOOP("Units", "User shell")},
+    {"%t", QT_TRANSLATE_NOOP("Units", "Runtime directory, /run")},
+    {"%S", QT_TRANSLATE_NOOP("Units", "State directory, /var/lib")},
+    {"%C", QT_TRANSLATE_NOOP("Units", "Cache directory, /var/cache")},
+    {"%L", QT_TRANSLATE_NOOP("Units", "Log directory, /var/log")},
+    {"%E", QT_TRANSLATE_NOOP("Units", "Configuration directory, /etc")},
+    {"%d", QT_TRANSLATE_NOOP("Units", "Credentials directory")},
+    {"%T", QT_TRANSLATE_NOOP("Units", "Temporary directory")},
+    {"%V", QT_TRANSLATE_NOOP("Units", "Persistent temporary directory")},
+    {"%%", QT_TRANSLATE_NOOP("Units", "Percent sign")},
 };
 
 /// Where in a unit file a cursor is.
@@ -202,7 +204,8 @@ Suggestions values(const Place &place, int cursor, const UnitContext &context)
         out.from = cursor - 1;
         for (const Specifier &one : kSpecifiers)
             out.items.append(
-                {QLatin1String(one.letter), QLatin1String(one.letter), QLatin1String(one.text)});
+                {QLatin1String(one.letter), QLatin1String(one.letter),
+                 QCoreApplication::translate("Units", one.text)});
         return out;
     }
     // The last word, without what may stand before it.

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_draft.h"
 
+#include "console/api/unit_names.h"
 #include "console/models/common/line_diff.h"
+#include "shared/base/text_file.h"
 #include "shared/codec/codec.h"
 #include "unit_completion.h"
+
+#include <QSaveFile>
 
 namespace qd::models {
 namespace {
@@ -174,20 +178,52 @@ void UnitDraft::openOnNode(const QString &nodeId, const QString &name, bool full
     openKept(name);
 }
 
-void UnitDraft::openKept(const QString &name)
+void UnitDraft::openFile(const QUrl &url, const QString &nodeId)
+{
+    const QString name = session::fullUnitName(url.fileName());
+    const QString title = tr("Cannot open %1").arg(url.fileName());
+    const auto bytes = readTextFile(url.toLocalFile(), kMaxUnitFileBytes);
+    if (!bytes)
+        return Q_EMIT failed(title, bytes.error().text());
+    if (const int line = firstNonUtf8Line(*bytes); line > 0)
+        return Q_EMIT failed(title, tr("Line %1 is not valid UTF-8.").arg(line));
+    goHome(nodeId, true);
+    if (m_knownUnits && m_knownUnits().contains(name))
+        return openKept(name, QString::fromUtf8(*bytes));
+    show({name, {}, {}, {}, {}}, false);
+    setText(QString::fromUtf8(*bytes));
+}
+
+bool UnitDraft::saveFile(const QUrl &url)
+{
+    QSaveFile file(url.toLocalFile());
+    if (file.open(QIODevice::WriteOnly) && file.write(m_text.toUtf8()) >= 0 && file.commit())
+        return true;
+    Q_EMIT failed(tr("Cannot save %1").arg(url.fileName()), file.errorString());
+    return false;
+}
+
+QString UnitDraft::fullName() const
+{
+    return session::fullUnitName(m_name.isEmpty() ? QStringLiteral("new") : m_name);
+}
+
+void UnitDraft::openKept(const QString &name, const std::optional<QString> &newText)
 {
     if (!m_home)
         return;
     setBusy(true);
-    m_home->read(this, name, [this, name, opening = ++m_opening](const Result<KeptText> &kept) {
-        if (opening != m_opening)
-            return;
-        setBusy(false);
-        if (kept)
+    m_home->read(
+        this, name, [this, name, newText, opening = ++m_opening](const Result<KeptText> &kept) {
+            if (opening != m_opening)
+                return;
+            setBusy(false);
+            if (!kept)
+                return Q_EMIT failed(tr("Cannot read %1").arg(name), kept.error().text());
             show(*kept, true);
-        else
-            Q_EMIT failed(QStringLiteral("Cannot read %1").arg(name), kept.error().text());
-    });
+            if (newText)
+                setText(*newText);
+        });
 }
 
 QVariantList UnitDraft::files() const
@@ -203,9 +239,9 @@ void UnitDraft::check()
 {
     if (!m_home)
         return;
-    const QString name = m_name.isEmpty() ? QStringLiteral("new.service") : m_name;
     m_home->check(
-        this, name, m_text, [this, round = m_round](const Result<QList<UnitDiagnostic>> &found) {
+        this, fullName(), m_text,
+        [this, round = m_round](const Result<QList<UnitDiagnostic>> &found) {
             if (round != m_round)
                 return;
             m_checkTrouble = found ? QString() : found.error().text();
@@ -240,6 +276,8 @@ void UnitDraft::review()
 {
     if (!m_home || m_busy)
         return;
+    if (!m_name.isEmpty())
+        setName(fullName());
     if (!isExisting()) // it takes the place of nothing
         return showReview({m_name, {}, {}, {}, {}});
     setBusy(true);
@@ -250,7 +288,7 @@ void UnitDraft::review()
         if (now)
             showReview(*now);
         else
-            Q_EMIT failed(QStringLiteral("Cannot read %1").arg(m_name), now.error().text());
+            Q_EMIT failed(tr("Cannot read %1").arg(m_name), now.error().text());
     });
 }
 
@@ -280,6 +318,8 @@ void UnitDraft::submit(bool thenStart)
 {
     if (!m_home || m_busy)
         return;
+    if (!m_name.isEmpty())
+        setName(fullName());
     setBusy(true);
     m_home->write(
         this, m_name, m_text, isExisting() ? m_over : KeptText{}, !isExisting(),
@@ -291,7 +331,7 @@ void UnitDraft::submit(bool thenStart)
             if (isLate && isExisting() && opening == m_opening)
                 return review(); // somebody was quicker: shown, and nothing is lost
             if (!done) {
-                Q_EMIT failed(QStringLiteral("Cannot submit %1").arg(name), done.error().text());
+                Q_EMIT failed(tr("Cannot submit %1").arg(name), done.error().text());
                 return;
             }
             if (opening == m_opening)
@@ -315,8 +355,7 @@ void UnitDraft::written(const QString &name, const QString &text, bool thenStart
 QVariantMap UnitDraft::suggest(int cursor) const
 {
     const UnitContext context{
-        m_name.isEmpty() ? QStringLiteral("new.service") : m_name,
-        m_knownUnits ? m_knownUnits() : QStringList(), !isOfNode()};
+        fullName(), m_knownUnits ? m_knownUnits() : QStringList(), !isOfNode()};
     const Suggestions found = suggestAt(m_text, cursor, context);
     QVariantList items;
     for (const Suggestion &one : found.items)

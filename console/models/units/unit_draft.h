@@ -4,6 +4,7 @@
 #include "unit_home.h"
 
 #include <QTimer>
+#include <QUrl>
 #include <qqmlregistration.h>
 
 namespace qd::models {
@@ -75,6 +76,9 @@ public:
     QVariantList theirChanges() const { return m_theirChanges; }
 
     Q_INVOKABLE void openNew();
+    /// Opens a local file as a new unit, or as a change to the known unit of the same name.
+    Q_INVOKABLE void openFile(const QUrl &url, const QString &nodeId);
+    Q_INVOKABLE bool saveFile(const QUrl &url);
     /// Loads the text of a unit of the cluster.
     Q_INVOKABLE void openExisting(const QString &name);
     /// Loads what an edit of a node's unit writes.
@@ -106,7 +110,8 @@ Q_SIGNALS:
 
 private:
     void goHome(const QString &nodeId, bool full);
-    void openKept(const QString &name);
+    void openKept(const QString &name, const std::optional<QString> &newText = {});
+    QString fullName() const;
     void check();
     void setBusy(bool busy);
     void show(const KeptText &kept, bool existing);

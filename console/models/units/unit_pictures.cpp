@@ -202,7 +202,7 @@ void UnitPictures::drawGraph()
         const UnitLinks *links = m_web.find(name);
         m_boxes.append(QVariantMap{
             {QStringLiteral("name"), name},
-            {QStringLiteral("state"), links ? links->activeState : QStringLiteral("not loaded")},
+            {QStringLiteral("state"), links ? links->activeState : tr("not loaded")},
             {QStringLiteral("tone"), toneOfLinks(links)},
             {QStringLiteral("x"), layout.boxes.at(i).x()},
             {QStringLiteral("y"), layout.boxes.at(i).y()},
@@ -234,8 +234,7 @@ void UnitPictures::drawStartup()
             {QStringLiteral("tone"), toneOfBar(bar)},
             {QStringLiteral("from"), double(bar.beginUs) / double(whole)},
             {QStringLiteral("to"), double(bar.beginUs + bar.tookUs) / double(whole)},
-            {QStringLiteral("text"),
-             bar.ended ? session::spanText(bar.tookUs) : QStringLiteral("not yet there")},
+            {QStringLiteral("text"), bar.ended ? session::spanText(bar.tookUs) : tr("starting")},
             {QStringLiteral("begin"), session::spanText(bar.beginUs)},
             {QStringLiteral("waitedFor"), bar.waitedFor},
             {QStringLiteral("waitedText"), session::spanText(bar.waitedUs)},

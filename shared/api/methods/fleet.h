@@ -19,7 +19,9 @@ struct Rollout {
     Truncated pause = 0; ///< seconds between batches
     bool rollback = true;
     std::optional<QString> text; ///< the new unit file of a global unit
-    QD_FIELDS(name, atOnce, pause, rollback, text)
+    Truncated canary = 0;        ///< units to update before the rollout waits for unit.promote
+    Truncated minHealthy = kDefaultMinHealthySeconds; ///< lower bound of `pause`
+    QD_FIELDS(name, atOnce, pause, rollback, text, canary, minHealthy)
 };
 
 struct Rebalance {
@@ -66,6 +68,13 @@ inline constexpr Method<Drain, FleetTask> kNodeDrain{
     "node.drain", Access::Operator, "Cordon a node and move its units."};
 inline constexpr Method<Rollout, FleetTask> kUnitRollout{
     "unit.rollout", Access::Operator, "Roll out a template or global unit."};
+/// Older agents ignore `canary` in unit.rollout and update every unit. They reject this method.
+inline constexpr Method<Rollout, FleetTask> kUnitCanary{
+    "unit.canary", Access::Operator, "Start a rollout that waits after its canaries."};
+inline constexpr Method<Name, FleetTask> kUnitPromote{
+    "unit.promote", Access::Operator, "Continue a rollout beyond its canaries."};
+inline constexpr Method<Name, FleetTask> kUnitRollback{
+    "unit.rollback", Access::Operator, "Return a rollout's units to their previous version."};
 inline constexpr Method<Rebalance, std::optional<FleetTask>> kFleetRebalance{
     "fleet.rebalance", Access::Operator, "Rebalance now, or set the policy."};
 inline constexpr Method<TaskPlan, FleetTask> kFleetPlan{

@@ -451,12 +451,12 @@ private Q_SLOTS:
             sentenceOf(one), s("a.service was not started on node-2: Unit b.service not found."));
         one.startError.clear();
         one.invocationId = s("1");
-        QCOMPARE(sentenceOf(one), s("a.service has come to its end on node-2"));
+        QCOMPARE(sentenceOf(one), s("a.service has finished on node-2"));
         one.current = T::Loaded;
         QCOMPARE(sentenceOf(one), s("a.service is loaded, not running, on node-2"));
         Unit nowhere = unit(T::Launched, T::Inactive);
         nowhere.reason = s("no machine has zone=b");
-        QCOMPARE(sentenceOf(nowhere), s("a.service is not on any node: no machine has zone=b"));
+        QCOMPARE(sentenceOf(nowhere), s("a.service is not scheduled. no machine has zone=b"));
         nowhere.global = true;
         QVERIFY(sentenceOf(nowhere).contains(s("every node")));
     }

@@ -494,7 +494,7 @@ private Q_SLOTS:
         QCOMPARE(shell.run({s("unit"), s("submit"), path}), 1);
         QCOMPARE(
             shell.err, QByteArray("qdctl: latin.service was not submitted: ") + path.toUtf8() +
-                           ", line 3: it is not plain text in UTF-8.\n");
+                           ", line 3: not valid UTF-8 text.\n");
         QVERIFY(m_client->asked.isEmpty());
     }
 
@@ -537,11 +537,11 @@ private Q_SLOTS:
         tell({});
         QCOMPARE(shell.await(), 1);
         QCOMPARE(
-            shell.err, QByteArray("qdctl: Not within the time: a.service is not on any node: no "
-                                  "machine has zone=b.\n"));
+            shell.err,
+            QByteArray("qdctl: Timed out: a.service is not scheduled. no machine has zone=b.\n"));
         Shell patient(m_client);
         QCOMPARE(patient.run(words("unit start a.service --no-wait")), 0);
-        QCOMPARE(patient.out, QByteArray("a.service is not on any node: no machine has zone=b\n"));
+        QCOMPARE(patient.out, QByteArray("a.service is not scheduled. no machine has zone=b\n"));
         Shell silent(m_client);
         QCOMPARE(silent.run(words("unit start a.service --wait 0")), 3);
     }
@@ -562,7 +562,7 @@ private Q_SLOTS:
         QTRY_COMPARE(m_client->asked.size(), 2);
         tellMore(unit("a.service", Target::Loaded, Target::Loaded));
         QCOMPARE(two.await(), 0);
-        m_client->answers.insert(s("unit.load"), fail(code::notFound, s("There is no unit c.")));
+        m_client->answers.insert(s("unit.load"), fail(code::notFound, s("Unit c not found.")));
         Shell none(m_client);
         none.start(words("unit load c.service"));
         tell({});

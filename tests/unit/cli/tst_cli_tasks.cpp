@@ -58,14 +58,14 @@ private Q_SLOTS:
         m_client->answers.insert(s("node.uncordon"), codec::toCbor(FleetTask{}));
         Shell shell(m_client);
         QCOMPARE(shell.run(words("node cordon n1")), 0);
-        QCOMPARE(shell.lines(), QStringList{s("n1 takes no new units")});
+        QCOMPARE(shell.lines(), QStringList{s("n1 cordoned")});
         QCOMPARE(m_client->asked.last().params.value(s("nodeId")).toString(), cordoned.id);
         Shell list(m_client);
         QCOMPARE(list.run(words("node list")), 0);
         QVERIFY(list.lines().at(1).startsWith(s("n1    Ready, cordoned  10.0.0.1")));
         Shell back(m_client);
         QCOMPARE(back.run(words("node uncordon n1")), 0);
-        QCOMPARE(back.lines(), QStringList{s("n1 takes units again")});
+        QCOMPARE(back.lines(), QStringList{s("n1 uncordoned")});
     }
 
     void aDrainIsToldLineByLine()
@@ -85,8 +85,8 @@ private Q_SLOTS:
         tellTask(task);
         QCOMPARE(
             shell.lines(), (QStringList{
-                               s("db.service can run nowhere else: n2: no disk"),
-                               s("web.service goes to n2"), s("web.service is on n2")}));
+                               s("db.service cannot move: n2: no disk"),
+                               s("web.service is moving to n2"), s("web.service is on n2")}));
         QCOMPARE(shell.status, -1);
         task.stage = FleetTask::Stage::DeadlinePassed;
         tellTask(task);
@@ -125,19 +125,19 @@ private Q_SLOTS:
         m_client->answers.insert(s("fleet.plan"), codec::toCbor(task));
         Shell dry(m_client);
         QCOMPARE(dry.run(words("node rebalance --dry-run")), 0);
-        QCOMPARE(dry.lines(), QStringList{s("web.service would go from n1 to n2: so")});
+        QCOMPARE(dry.lines(), QStringList{s("web.service would move from n1 to n2: so")});
         QCOMPARE(m_client->asked.last().params.value(s("id")).toString(), kRebalance);
         Shell shell(m_client);
         shell.start(words("node rebalance"));
         QTRY_VERIFY(m_client->live.contains(s("fleetTasks")));
         QCOMPARE(m_client->asked.last().params.value(s("act")).toString(), s("begin"));
         task.moves[0].state = UnitMove::State::Failed;
-        task.moves[0].reason = s("it has failed there");
+        task.moves[0].reason = s("the unit failed");
         task.stage = FleetTask::Stage::Stopped;
         tellTask(task);
         QCOMPARE(shell.await(), 1);
         QCOMPARE(
-            shell.lines(), QStringList{s("web.service does not run on n2: it has failed there")});
+            shell.lines(), QStringList{s("web.service is not running on n2: the unit failed")});
         QVERIFY(shell.err.contains("has stopped"));
     }
 
@@ -152,8 +152,8 @@ private Q_SLOTS:
         QCOMPARE(shell.run(words("node drain n1 --dry-run")), 0);
         QCOMPARE(
             shell.lines(), (QStringList{
-                               s("db.service can run nowhere else: n2: no disk"),
-                               s("web.service would go from n1 to n2")}));
+                               s("db.service cannot move: n2: no disk"),
+                               s("web.service would move from n1 to n2")}));
         QCOMPARE(m_client->asked.last().params.value(s("id")).toString(), plan.id);
     }
 
@@ -192,14 +192,14 @@ private Q_SLOTS:
         QCOMPARE(shell.run(words("node rebalance --auto 5 --pause 10m")), 0);
         QCOMPARE(
             shell.lines(),
-            QStringList{s("units are spread anew when a node has 5 more than another")});
+            QStringList{s("units are rebalanced when a node has 5 more than another")});
         const QCborMap asked = m_client->asked.last().params;
         QCOMPARE(asked.value(s("act")).toString(), s("policy"));
         QCOMPARE(asked.value(s("threshold")).toInteger(), 5);
         QCOMPARE(asked.value(s("pause")).toInteger(), 600);
         Shell off(m_client);
         QCOMPARE(off.run(words("node rebalance --auto 0")), 0);
-        QCOMPARE(off.lines(), QStringList{s("units are spread anew on request only")});
+        QCOMPARE(off.lines(), QStringList{s("units are rebalanced on request only")});
     }
 
     void aRolloutIsToldToItsEnd()
@@ -223,7 +223,7 @@ private Q_SLOTS:
         QCOMPARE(
             shell.lines(), (QStringList{
                                s("web@1.service is being replaced"), s("web@1.service is replaced"),
-                               s("all instances of web@.service have its text")}));
+                               s("all instances of web@.service are up to date")}));
     }
 
     void aRolloutThatIsTakenBackSaysWhy()
@@ -249,7 +249,7 @@ private Q_SLOTS:
         task.moves = {{task.id, two.id, two.id, UnitMove::State::Moving, {}}};
         tellTask(task);
         task.goesBack = true;
-        task.reason = s("log.service does not run: it has failed there");
+        task.reason = s("log.service is not running: the unit failed");
         tellTask(task);
         task.moves[0].state = UnitMove::State::Moved;
         task.stage = FleetTask::Stage::Stopped;
@@ -258,10 +258,10 @@ private Q_SLOTS:
         QCOMPARE(
             shell.lines(), (QStringList{
                                s("log.service on n2 is being replaced"),
-                               s("taken back: log.service does not run: it has failed there"),
-                               s("log.service on n2 gets its earlier text again"),
-                               s("log.service on n2 has its earlier text again")}));
-        QVERIFY(shell.err.contains("was taken back"));
+                               s("rolling back: log.service is not running: the unit failed"),
+                               s("log.service on n2 is being rolled back"),
+                               s("log.service on n2 is rolled back")}));
+        QVERIFY(shell.err.contains("was rolled back"));
     }
 };
 

@@ -131,10 +131,10 @@ private:
         if (why.isEmpty())
             return choice.sentence;
         if (!m_view.machines.contains(unit.target))
-            return QStringLiteral("Its machine %1 was lost. ")
+            return QStringLiteral("Its node %1 was lost. ")
                        .arg(m_view.names.value(unit.target, unit.target.left(8))) +
                    choice.sentence;
-        return QStringLiteral("Left %1: %2. ").arg(m_snapshot.nameOf(unit.target), why) +
+        return QStringLiteral("Moved from %1: %2. ").arg(m_snapshot.nameOf(unit.target), why) +
                choice.sentence;
     }
 

@@ -344,7 +344,7 @@ private Q_SLOTS:
         QCOMPARE(m_one->node.service->state().cordonOf(idOf(1)), Node::Cordon::Drained);
         const QString reason = m_two->node.unit(kHello).reason;
         QVERIFY2(
-            reason.startsWith(QStringLiteral("Left node-1, which is drained. On node-2: ")),
+            reason.startsWith(QStringLiteral("Moved from node-1 by a drain. On node-2: ")),
             qPrintable(reason));
     }
 
@@ -359,7 +359,7 @@ private Q_SLOTS:
         };
         QTRY_COMPARE(told().moves.size(), 1);
         QCOMPARE(told().moves.first().state, UnitMove::State::Blocked);
-        QCOMPARE(told().moves.first().reason, QStringLiteral("node-2: the machine is cordoned"));
+        QCOMPARE(told().moves.first().reason, QStringLiteral("node-2: the node is cordoned"));
         const auto lifted = taskOf(ask(*two, QStringLiteral("node.uncordon"), machine(1)));
         QCOMPARE(lifted->stage, FleetTask::Stage::Cancelled);
         QCOMPARE(lifted->moves.size(), 1);
@@ -435,7 +435,7 @@ private Q_SLOTS:
         QVERIFY(m_one->node.machine.runs(next));
         QTRY_COMPARE(
             m_two->tasks->tasks().value(kRebalance).value_or(FleetTask{}).reason,
-            QStringLiteral("node-1 has a load of 2, node-2 of 0"));
+            QStringLiteral("node-1 has a load of 2, node-2 has 0"));
     }
 
     void instancesAreRestartedWithTheirTemplatesText()
@@ -516,7 +516,7 @@ private Q_SLOTS:
         m_two->node.machine.refusesToStart.clear();
         QTRY_COMPARE_WITH_TIMEOUT(now().stage, FleetTask::Stage::Stopped, 20'000);
         QTRY_VERIFY_WITH_TIMEOUT(have(200), 20'000);
-        QVERIFY(now().reason.contains(QStringLiteral("does not run")));
+        QVERIFY(now().reason.contains(QStringLiteral("is not running")));
     }
 
     void statusComesFromWhereTheUnitIs()

@@ -212,8 +212,9 @@ private Q_SLOTS:
         cluster.settle();
         QCOMPARE(
             cluster.reasons.value(QStringLiteral("none.service")),
-            QStringLiteral("Waits: no agents able to run job (core-01, core-02, core-03: local "
-                           "Machine metadata insufficient)."));
+            QStringLiteral(
+                "Unschedulable: no agents able to run job (core-01, core-02, core-03: local "
+                "Machine metadata insufficient (needs region=eu))."));
         QCOMPARE(cluster.of(QStringLiteral("stray.service")), QString());
         QVERIFY(cluster.reasons.value(QStringLiteral("stray.service"))
                     .contains(QStringLiteral("core-01: agent ID \"%1\" does not match required "
@@ -390,7 +391,7 @@ private Q_SLOTS:
                 QCOMPARE(cluster.of(u(i)), before.value(u(i)));
             else
                 QVERIFY(cluster.reasons.value(u(i)).startsWith(
-                    QStringLiteral("Its machine core-02 was lost. On core-0")));
+                    QStringLiteral("Its node core-02 was lost. On core-0")));
         }
         cluster.view.machines.insert(kB, lost);
         QVERIFY(cluster.round().writes.isEmpty()); // no move back
@@ -666,10 +667,9 @@ private Q_SLOTS:
         const auto reasonOf = [&](const char *unit) {
             return state.row(QString::fromLatin1(unit), {})->reason;
         };
-        QCOMPARE(reasonOf("all.service"), QStringLiteral("Global: on 99 of 99 machines."));
+        QCOMPARE(reasonOf("all.service"), QStringLiteral("Global: on 99 of 99 nodes."));
         QCOMPARE(
-            reasonOf("ssd.service"),
-            QStringLiteral("Global: on 9 of 99 machines, those with disk=ssd."));
+            reasonOf("ssd.service"), QStringLiteral("Global: on 9 of 99 nodes with disk=ssd."));
         // What moves is counted where it is now.
         state.apply(keys.target(u(300)), idOf(31).toLatin1());
         state.apply(keys.job(u(301)), std::nullopt);

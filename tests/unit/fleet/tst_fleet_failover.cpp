@@ -110,7 +110,7 @@ private Q_SLOTS:
         QCOMPARE(fleet.placeOf("web"), 1);
         QCOMPARE(
             failoverText(task, fleet.view.units.value(named("web")).need),
-            QStringLiteral("It has failed, and stays here: its failover was cancelled."));
+            QStringLiteral("Failed; its failover was cancelled."));
         fleet.start();
         fleet.settle();
         fail(fleet, "web");
@@ -131,7 +131,7 @@ private Q_SLOTS:
         wait(fleet, 10);
         const FleetTask task = fleet.tasks.value(named("web"));
         QCOMPARE(fleet.placeOf("web"), 1);
-        QCOMPARE(task.reason, QStringLiteral("node-2: the machine is cordoned"));
+        QCOMPARE(task.reason, QStringLiteral("node-2: the node is cordoned"));
         QVERIFY(task.moves.isEmpty()); // that does not count
         cordon.stage = Stage::Cancelled;
         wait(fleet, 10);
@@ -187,12 +187,12 @@ private Q_SLOTS:
         (void)state.takeChanged();
         state.apply(keys.task(web), encode(task));
         QVERIFY(state.takeChanged().contains(web));
-        QVERIFY(state.row(web, {})->reason.startsWith(QStringLiteral(
-            "It has failed, and goes to another machine at 22:13:20 UTC (move 1 of 3). ")));
-        task.reason = QStringLiteral("there is no other machine");
+        QVERIFY(state.row(web, {})->reason.startsWith(
+            QStringLiteral("Failed; moves to another node at 22:13:20 UTC (move 1 of 3). ")));
+        task.reason = QStringLiteral("there is no other node");
         QCOMPARE(
-            failoverText(task, {}), QStringLiteral("It has failed, and can go nowhere else: there "
-                                                   "is no other machine."));
+            failoverText(task, {}),
+            QStringLiteral("Failed, and cannot move: there is no other node."));
         document.activeState = QStringLiteral("active");
         state.apply(keys.state(web, idOf(1)), encode(document));
         QVERIFY(!state.hasFailures());

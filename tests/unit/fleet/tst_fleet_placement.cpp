@@ -86,7 +86,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.of(QStringLiteral("bigger.service")), QString());
         QCOMPARE(
             cluster.reasons.value(QStringLiteral("bigger.service")),
-            QStringLiteral("Waits: no agents able to run job ("
+            QStringLiteral("Unschedulable: no agents able to run job ("
                            "core-01: not enough memory: 10.0 GiB needed, 4.0 GiB of 4.0 GiB free; "
                            "core-02: not enough memory: 10.0 GiB needed, 8.0 GiB of 8.0 GiB free; "
                            "core-03: not enough memory: 10.0 GiB needed, 6.0 GiB of 16.0 GiB "
@@ -114,7 +114,7 @@ private Q_SLOTS:
         cluster.settle();
         QCOMPARE(cluster.of(QStringLiteral("small.service")), QString());
         QVERIFY(cluster.reasons.value(QStringLiteral("small.service"))
-                    .contains(QStringLiteral("core-03: it has not said how much memory")));
+                    .contains(QStringLiteral("core-03: the node has not reported its memory")));
     }
 
     void aHeavyUnitCountsForSeveral()
@@ -131,8 +131,7 @@ private Q_SLOTS:
         cluster.settle();
         QCOMPARE(
             cluster.reasons.value(u(8)),
-            QStringLiteral(
-                "On core-01: the least load (4) of the 3 machines that are able to run it."));
+            QStringLiteral("On core-01: the lowest load (4) of 3 eligible nodes."));
     }
 
     void soManyOfATemplateOnAMachine()
@@ -146,8 +145,8 @@ private Q_SLOTS:
         QVERIFY(!cluster.of(QStringLiteral("web@8.timer")).isEmpty());
         QCOMPARE(
             cluster.reasons.value(QStringLiteral("web@7.service")),
-            QStringLiteral("Waits: no agents able to run job (core-01, core-02, core-03: "
-                           "2 of web@.service are there, MaxPerNode is 2)."));
+            QStringLiteral("Unschedulable: no agents able to run job (core-01, core-02, core-03: "
+                           "already runs 2 of web@.service; MaxPerNode is 2)."));
         // The strictest instance counts for all of them.
         cluster.view.units[QStringLiteral("web@1.service")].need.maxPerNode = 1;
         const QString before = cluster.of(QStringLiteral("web@1.service"));
@@ -169,8 +168,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.of(u(5)), kB);
         QCOMPARE(
             cluster.reasons.value(u(3)),
-            QStringLiteral(
-                "On core-02: the fullest (25 %) of the 2 machines that are able to run it."));
+            QStringLiteral("On core-02: the highest utilization (25%) of 2 eligible nodes."));
         // Units without a size are spread as ever.
         QCOMPARE(cluster.of(QStringLiteral("v.service")), kC);
         QCOMPARE(cluster.of(QStringLiteral("w.service")), kC);
@@ -189,9 +187,7 @@ private Q_SLOTS:
         const Placement told = explain(asks, snapshotOf(cluster));
         QCOMPARE(told.bestId, kA);
         QCOMPARE(
-            told.sentence,
-            QStringLiteral(
-                "On core-01: the fewest units (0) of the 2 machines that are able to run it."));
+            told.sentence, QStringLiteral("On core-01: the fewest units (0) of 2 eligible nodes."));
         QCOMPARE(told.able, 2);
         QCOMPARE(told.refused, 1);
         QCOMPARE(told.machines.size(), 3);
@@ -223,7 +219,7 @@ private Q_SLOTS:
             big.machines.last().refusal,
             QStringLiteral("not enough memory: 10.0 GiB needed, 8.0 GiB of 8.0 GiB free"));
         const Placement log = ask(QStringLiteral("log.service"));
-        QCOMPARE(log.sentence, QStringLiteral("Global: on 1 of 3 machines."));
+        QCOMPARE(log.sentence, QStringLiteral("Global: on 1 of 3 nodes."));
         QCOMPARE(log.machines.first().machineId, kC);
     }
 

@@ -328,8 +328,7 @@ private Q_SLOTS:
         QCOMPARE(first.writes.size(), 10 * machines);
         QCOMPARE(
             first.reasons.value(u(0)),
-            QStringLiteral("On 00000000: the fewest units (0) of the machines that are able to run "
-                           "it."));
+            QStringLiteral("On 00000000: the fewest units (0) of eligible nodes."));
         QVERIFY(planner.round().writes.isEmpty());
         const quint64 before = planner.looks();
         planner.removeMachine(numbered(7));

@@ -66,7 +66,7 @@ private Q_SLOTS:
         // First the one that does not run, then, when it does, the other one.
         QCOMPARE(fleet.having("new"), QStringList{named("web@1")});
         QVERIFY(task.goesBack);
-        QCOMPARE(task.reason, QStringLiteral("web@2.service does not run: it has failed there"));
+        QCOMPARE(task.reason, QStringLiteral("web@2.service is not running: the unit failed"));
         fleet.start();
         fleet.settle();
         QCOMPARE(fleet.having("new"), QStringList());
@@ -91,7 +91,7 @@ private Q_SLOTS:
         fleet.settle();
         fleet.now = fleet.now.addSecs(3'600); // the second does not come up
         fleet.settle();
-        QCOMPARE(task.reason, QStringLiteral("web@2.service does not run in time"));
+        QCOMPARE(task.reason, QStringLiteral("web@2.service did not start in time"));
         QCOMPARE(fleet.having("old"), QStringList{named("web@2")});
         fleet.view.units[named("web@2")].health = Health::Failed;
         fleet.settle();
@@ -155,7 +155,7 @@ private Q_SLOTS:
         fleet.run("web@1", "second");
         QCOMPARE(
             task.reason,
-            QStringLiteral("web@1.service does not run: it has ended there, and was restarted"));
+            QStringLiteral("web@1.service is not running: it exited and was restarted"));
         QCOMPARE(fleet.having("old").size(), 2);
         fleet.run("web@1", "third");
         QCOMPARE(task.stage, Stage::Stopped);
@@ -216,9 +216,7 @@ private Q_SLOTS:
         fleet.settle();
         fleet.view.units[named("web@1")].need = fleet.view.units.value(named("web@2")).need;
         fleet.settle();
-        QCOMPARE(
-            task.reason,
-            QStringLiteral("web@1.service does not run: no machine is able to run it"));
+        QCOMPARE(task.reason, QStringLiteral("web@1.service is not running: no node can run it"));
         QCOMPARE(fleet.having("new").size(), 3);
     }
 

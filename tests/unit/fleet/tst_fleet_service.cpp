@@ -28,8 +28,7 @@ private Q_SLOTS:
         QVERIFY(submit(one, kHello).has_value());
         QCOMPARE(one.unit(kHello).desired, Target::Inactive);
         QCOMPARE(one.unit(kHello).description, QStringLiteral("Says hello"));
-        QCOMPARE(
-            one.unit(kHello).reason, QStringLiteral("Stored only: neither loaded nor started."));
+        QCOMPARE(one.unit(kHello).reason, QStringLiteral("Submitted, but not loaded or started."));
         QCOMPARE(one.service->placeOf(kHello).error().code, code::notFound);
 
         QVERIFY(apply(one, Verb::Load, kHello).has_value());
@@ -39,8 +38,7 @@ private Q_SLOTS:
         QCOMPARE(one.unit(kHello).activeState, QStringLiteral("inactive"));
         QCOMPARE(
             one.unit(kHello).reason,
-            QStringLiteral("On node-1: the fewest units (0) of the 2 machines that are able to run "
-                           "it."));
+            QStringLiteral("On node-1: the fewest units (0) of 2 eligible nodes."));
         // The other node tells the same, and can be used as well.
         QTRY_COMPARE(cluster[2].unit(kHello), one.unit(kHello));
         QVERIFY(apply(cluster[2], Verb::Start, kHello).has_value());
@@ -294,13 +292,14 @@ private Q_SLOTS:
             return one.unit(kHello).reason.contains(QString::fromLatin1(what));
         };
         fail(1);
-        QTRY_VERIFY(says("It has failed, and goes to another machine at "));
+        QTRY_VERIFY(says("Failed; moves to another node at "));
         QCOMPARE(one.unit(kHello).machineId, one.id());
         cluster.pass(11'000);
         QTRY_COMPARE(cluster.running(kHello), QList<int>{2});
-        QTRY_VERIFY(says("Left node-1, where hello.service has failed (move 1 of 1). On node-2: "));
+        QTRY_VERIFY(
+            says("Moved from node-1, where hello.service failed (move 1 of 1). On node-2: "));
         fail(2);
-        QTRY_VERIFY(says("It has failed, and stays here: "));
+        QTRY_VERIFY(says("Failed; the limit "));
     }
 
     void aJobThatHasEndedWellIsNotStartedAgain()
@@ -324,14 +323,14 @@ private Q_SLOTS:
         const auto says = [&](const char *what) {
             return two.unit(job).reason.startsWith(QString::fromLatin1(what));
         };
-        QTRY_VERIFY(says("Done: it has ended well on node-1, at 2023-11-14 22:13:20 UTC"));
+        QTRY_VERIFY(says("Completed on node-1 at 2023-11-14 22:13:20 UTC"));
         // Stopped and started so quickly that its machine has heard of neither.
         two.store.remove(Keys().result(job));
         QTRY_VERIFY(one.machine.units.value(job).state.queued);
         one.machine.finishStarts();
         one.machine.end(job);
         one.backend->stir();
-        QTRY_VERIFY(says("Done: it has ended well on node-1"));
+        QTRY_VERIFY(says("Completed on node-1"));
         one.crash();
         cluster.pass(4 * kTtl * 1000);
         QTRY_COMPARE(two.unit(job).machineId, QString());
@@ -339,7 +338,7 @@ private Q_SLOTS:
         QVERIFY(apply(two, Verb::Start, kHello));
         QTRY_VERIFY(two.machine.units.contains(kHello));
         QVERIFY(!two.machine.units.contains(job));
-        QVERIFY(says("Done: it has ended well on node-1"));
+        QVERIFY(says("Completed on node-1"));
         QCOMPARE(two.unit(job).startResult, QStringLiteral("done"));
         // It runs anew when somebody wants that.
         QVERIFY(apply(two, Verb::Stop, job));
@@ -409,7 +408,7 @@ private Q_SLOTS:
         QTRY_COMPARE(two.unit(kHello).activeState, QStringLiteral("active"));
         QVERIFY(two.unit(kHello).invocationId != before);
         QVERIFY2(
-            two.unit(kHello).reason.startsWith(QStringLiteral("Its machine node-1 was lost. On ")),
+            two.unit(kHello).reason.startsWith(QStringLiteral("Its node node-1 was lost. On ")),
             qPrintable(two.unit(kHello).reason));
         QVERIFY(!two.store.value(Keys().state(kHello, one.id())));
 
@@ -562,8 +561,7 @@ private Q_SLOTS:
                     .has_value());
         QVERIFY(apply(cluster[1], Verb::Start, web).has_value());
         QTRY_COMPARE(
-            cluster[1].unit(web).reason,
-            QStringLiteral("Global: on 0 of 2 machines, those with role=web."));
+            cluster[1].unit(web).reason, QStringLiteral("Global: on 0 of 2 nodes with role=web."));
         cluster[2].kill();
         cluster[2].start({{QStringLiteral("role"), QStringLiteral("web")}});
         QTRY_COMPARE(cluster.running(web), QList<int>{2});
@@ -584,8 +582,8 @@ private Q_SLOTS:
         QVERIFY(apply(one, Verb::Start, kHello).has_value());
         QTRY_COMPARE(
             one.unit(kHello).reason,
-            QStringLiteral("Waits: no agents able to run job (node-1: local Machine metadata "
-                           "insufficient)."));
+            QStringLiteral("Unschedulable: no agents able to run job (node-1: local Machine "
+                           "metadata insufficient (needs disk=ssd))."));
         QCOMPARE(one.unit(kHello).desired, Target::Launched);
         QCOMPARE(one.unit(kHello).machineId, QString());
     }

@@ -55,7 +55,7 @@ private Q_SLOTS:
         one.backend->stir();
         QTRY_VERIFY(one.store.value(Keys().result(job)));
         QVERIFY2(
-            one.unit(job).reason.startsWith(QStringLiteral("Done: it has ended well on node-1")),
+            one.unit(job).reason.startsWith(QStringLiteral("Completed on node-1")),
             qPrintable(one.unit(job).reason));
     }
 

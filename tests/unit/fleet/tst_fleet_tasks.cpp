@@ -28,8 +28,9 @@ private Q_SLOTS:
         QCOMPARE(fleet.placeOf("sidekick"), 0);
         QCOMPARE(
             round.reasons.value(named("sidekick")),
-            QStringLiteral("Waits: no agents able to run job (node-1: the machine is cordoned; "
-                           "node-2: required peer Unit(db.service) is not scheduled locally)."));
+            QStringLiteral(
+                "Unschedulable: no agents able to run job (node-1: the node is cordoned; node-2: "
+                "required peer Unit(db.service) is not scheduled locally)."));
         fleet.view.machines[idOf(1)].cordoned = false;
         fleet.carryOut(reconcile(fleet.view));
         QCOMPARE(fleet.placeOf("sidekick"), 1);
@@ -116,7 +117,8 @@ private Q_SLOTS:
         QCOMPARE(fleet.placeOf("web@1"), 3);
         QCOMPARE(fleet.move("web@1", 1).state, State::Moving);
         QCOMPARE(fleet.placeOf("web@2"), 1);
-        QCOMPARE(fleet.move("web@2", 1).reason, QStringLiteral("waits until web@1.service runs"));
+        QCOMPARE(
+            fleet.move("web@2", 1).reason, QStringLiteral("waiting for web@1.service to start"));
         fleet.start();
         fleet.settle();
         QCOMPARE(fleet.move("web@1", 1).state, State::Moved);
@@ -173,8 +175,8 @@ private Q_SLOTS:
         QCOMPARE(fleet.move("cache", 1).state, State::Blocked);
         QCOMPARE(
             fleet.move("cache", 1).reason,
-            QStringLiteral("node-2: local Machine metadata insufficient; "
-                           "node-3: local Machine metadata insufficient"));
+            QStringLiteral("node-2: local Machine metadata insufficient (needs disk=ssd); "
+                           "node-3: local Machine metadata insufficient (needs disk=ssd)"));
         QCOMPARE(fleet.stage(1), Stage::Running);
         fleet.now = fleet.now.addSecs(600);
         fleet.settle();
@@ -208,8 +210,8 @@ private Q_SLOTS:
         QCOMPARE(fleet.placeOf("web@2"), 2);
         QCOMPARE(
             fleet.move("web@2", 2).reason,
-            QStringLiteral("node-1: the machine is cordoned; node-3: sidekick@2.service has to "
-                           "come with it: local Machine metadata insufficient"));
+            QStringLiteral("node-1: the node is cordoned; node-3: sidekick@2.service must move "
+                           "with it: local Machine metadata insufficient (needs disk=ssd)"));
     }
 
     void aUnitThatFailsElsewhereHoldsTheOthersOfItsTemplateBack()
@@ -376,7 +378,7 @@ private Q_SLOTS:
         drain.stage = Stage::Cancelled;
         const auto task = due();
         QVERIFY(task);
-        QCOMPARE(task->reason, QStringLiteral("node-1 has a load of 4, node-2 of 0"));
+        QCOMPARE(task->reason, QStringLiteral("node-1 has a load of 4, node-2 has 0"));
         fleet.tasks.insert(kRebalance, *task);
         fleet.settle();
         fleet.start();

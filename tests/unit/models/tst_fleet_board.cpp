@@ -175,7 +175,7 @@ private Q_SLOTS:
         placement.setUnit(QStringLiteral("api@3.service"));
         QCOMPARE(placement.phase(), UnitPlacement::Asking);
         QTRY_COMPARE(placement.phase(), UnitPlacement::Known);
-        QCOMPARE(placement.counts(), QStringLiteral("1 of 3 able to run it"));
+        QCOMPARE(placement.counts(), QStringLiteral("1 of 3 eligible"));
         const QVariantMap best = placement.machines().first().toMap();
         QCOMPARE(best.value(QStringLiteral("name")).toString(), QStringLiteral("node-3"));
         QCOMPARE(best.value(QStringLiteral("tag")).toString(), QStringLiteral("here"));
@@ -192,7 +192,7 @@ private Q_SLOTS:
         desk.client().setUnit(unit);
         desk.session.units()->flush();
         QCOMPARE(asked(), 2);
-        QTRY_COMPARE(placement.counts(), QStringLiteral("0 of 3 able to run it"));
+        QTRY_COMPARE(placement.counts(), QStringLiteral("0 of 3 eligible"));
     }
 
     void theEnginesLeaseIsKnownWhileSomebodyLooks()

@@ -109,7 +109,7 @@ private Q_SLOTS:
         QTRY_VERIFY(run.isFinished());
         QCOMPARE(bool(run.result()), restarted);
         QCOMPARE(told.size(), restarted ? 2 : 1);
-        QVERIFY(told.first().endsWith(QLatin1String(" restarts")));
+        QVERIFY(told.first().endsWith(QLatin1String(" is restarting")));
         QCOMPARE(told.last().contains(QLatin1String(" is back after ")), restarted);
     }
 
@@ -119,14 +119,13 @@ private Q_SLOTS:
         QCOMPARE(refusal(members(3), kTwo), QString());
         QCOMPARE(
             refusal(members(2), kTwo),
-            QStringLiteral(
-                "without it the store has no majority: of 2 that vote, 1 would be left"));
+            QStringLiteral("quorum would be lost: of 2 voters, 1 would remain"));
         auto three = members(3);
         three[0].reachable = false; // node-3
         QCOMPARE(
-            refusal(three, kTwo), QStringLiteral("without it the store has no majority: of 3 that "
-                                                 "vote, 1 would be left (node-3 cannot be "
-                                                 "counted on)"));
+            refusal(three, kTwo),
+            QStringLiteral(
+                "quorum would be lost: of 3 voters, 1 would remain (unavailable: node-3)"));
         auto five = members(5);
         five[0].reachable = false;
         QCOMPARE(refusal(five, kTwo), QString());
@@ -156,7 +155,7 @@ private Q_SLOTS:
     {
         auto all = members(3);
         all[2].role = Node::Role::Candidate;
-        QCOMPARE(refusal(all, kTwo), QStringLiteral("nobody leads"));
+        QCOMPARE(refusal(all, kTwo), QStringLiteral("the cluster has no leader"));
     }
 
     void whoIsBackHasCaughtUp()

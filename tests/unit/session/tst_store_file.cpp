@@ -92,7 +92,7 @@ private Q_SLOTS:
             seen, (QStringList{
                       s("/to/a new"), s("/to/b same"), s("/to/c changed"), s("/to/d blocked"),
                       s("/to/d/e blocked"), s("/to/k/below blocked")}));
-        QCOMPARE(plan.at(3).why, s("a key is there"));
+        QCOMPARE(plan.at(3).why, s("a key exists at this path"));
         const ImportCount count = countOf(plan);
         QCOMPARE(count.writes(), 2);
         QCOMPARE(count.blocked, 3);

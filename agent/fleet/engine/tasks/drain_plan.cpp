@@ -123,7 +123,7 @@ private:
         const QStringList group = boundTogether(move.unit, m_snapshot.on(task.id).units());
         const QString first = whoIsBefore(group, task.atOnce);
         if (!first.isEmpty()) {
-            move.reason = QStringLiteral("waits until %1 runs").arg(first);
+            move.reason = QStringLiteral("waiting for %1 to start").arg(first);
             return;
         }
         const Choice choice = relocate(group, task.id, m_snapshot);
@@ -154,7 +154,7 @@ private:
         if (move.state == State::Moving)
             m_underWay[kindOf(move.unit)].append(move.unit);
         m_out.moves.reasons.insert(
-            move.unit, QStringLiteral("Left %1, which is drained. %2")
+            move.unit, QStringLiteral("Moved from %1 by a drain. %2")
                            .arg(m_snapshot.nameOf(move.from), choice.sentence));
     }
 

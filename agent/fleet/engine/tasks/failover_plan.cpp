@@ -101,7 +101,7 @@ private:
     {
         if (!task.moves.isEmpty() && task.moves.last().to == unit.target) {
             task.moves.last().state = State::Failed;
-            task.moves.last().reason = QStringLiteral("it has failed there");
+            task.moves.last().reason = QStringLiteral("the unit failed");
         }
         if (isGivenUp(task))
             return task;
@@ -143,7 +143,7 @@ private:
         task.moves.append({unit.name, unit.target, choice.node, State::Moving, {}});
         for (const QString &name : group)
             m_out.moves.reasons.insert(
-                name, QStringLiteral("Left %1, where %2 has failed (move %3 of %4). %5")
+                name, QStringLiteral("Moved from %1, where %2 failed (move %3 of %4). %5")
                           .arg(from, unit.name)
                           .arg(task.moves.size())
                           .arg(unit.need.movesOnFailure)
@@ -200,15 +200,15 @@ QStringList failedOn(const FleetTask &failover, const PlannedUnit &unit)
 QString failoverText(const FleetTask &task, const Requirements &need)
 {
     if (isGivenUp(task) && task.moves.size() < need.movesOnFailure)
-        return QStringLiteral("It has failed, and stays here: its failover was cancelled.");
+        return QStringLiteral("Failed; its failover was cancelled.");
     if (isGivenUp(task))
-        return QStringLiteral("It has failed, and stays here: MovesOnFailure=%1 is used up.")
+        return QStringLiteral("Failed; the limit MovesOnFailure=%1 is reached.")
             .arg(need.movesOnFailure);
     if (!isFailover(task) || task.stage != Stage::Running || !task.next.isValid())
         return {};
     if (!task.reason.isEmpty())
-        return QStringLiteral("It has failed, and can go nowhere else: %1.").arg(task.reason);
-    return QStringLiteral("It has failed, and goes to another machine at %1 UTC (move %2 of %3).")
+        return QStringLiteral("Failed, and cannot move: %1.").arg(task.reason);
+    return QStringLiteral("Failed; moves to another node at %1 UTC (move %2 of %3).")
         .arg(task.next.toUTC().toString(QStringLiteral("HH:mm:ss")))
         .arg(task.moves.size() + 1)
         .arg(need.movesOnFailure);

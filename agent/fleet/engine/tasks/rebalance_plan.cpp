@@ -47,7 +47,7 @@ bool goOn(FleetTask &task, const ClusterView &view, const Tasks &tasks, EngineRo
     for (const QString &unit : shift->units) {
         task.moves.append(setOut(view.units.value(unit), shift->to));
         out.reasons.insert(
-            unit, QStringLiteral("Left %1 to even out the load. %2")
+            unit, QStringLiteral("Moved from %1 by a rebalance. %2")
                       .arg(snapshot.nameOf(shift->from), choice.sentence));
     }
     return true;
@@ -84,7 +84,7 @@ dueRebalance(const Tasks &tasks, const ClusterView &view, const QDateTime &now)
     out.kind = FleetTask::Kind::Rebalance;
     out.since = now;
     out.pause = qint32(view.rebalance.pause);
-    out.reason = QStringLiteral("%1 has a load of %2, %3 of %4")
+    out.reason = QStringLiteral("%1 has a load of %2, %3 has %4")
                      .arg(snapshot.nameOf(most))
                      .arg(snapshot.load(most))
                      .arg(snapshot.nameOf(least))

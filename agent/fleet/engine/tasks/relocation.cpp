@@ -13,7 +13,7 @@ QString whyNowhere(const QMap<QString, QString> &reasons, const Snapshot &snapsh
     for (auto it = reasons.begin(); it != reasons.end() && out.size() < kSpelledOut; ++it)
         out.append(snapshot.nameOf(it.key()) + QStringLiteral(": ") + it.value());
     if (out.isEmpty())
-        return QStringLiteral("there is no other machine");
+        return QStringLiteral("there is no other node");
     if (reasons.size() > kSpelledOut)
         out.append(QStringLiteral("and %1 more").arg(reasons.size() - kSpelledOut));
     return out.join(QStringLiteral("; "));
@@ -59,7 +59,7 @@ QString obstacleOfOthers(const Needs &units, const Machine &machine, const Tenan
         const QString why = obstacle({it.key(), it.value()}, machine, together);
         together.insert(it.key(), it.value());
         if (!why.isEmpty())
-            return QStringLiteral("%1 has to come with it: %2").arg(it.key(), why);
+            return QStringLiteral("%1 must move with it: %2").arg(it.key(), why);
     }
     return {};
 }

@@ -24,7 +24,7 @@ void judgeRun(UnitMove &move, const PlannedUnit &unit)
     if (first.isEmpty() || unit.invocationId.isEmpty() || first == unit.invocationId)
         return;
     move.state = State::Failed;
-    move.reason = QStringLiteral("it has ended there, and was restarted");
+    move.reason = QStringLiteral("it exited and was restarted");
 }
 
 /// The instances that have had another text when the rollout came to them.
@@ -94,46 +94,80 @@ bool isWorthGoingOn(FleetTask &task, const PlannedUnit &unit, const QDateTime &n
     if (!isDone && !isAnother && unit.need.global)
         return true;
     if (!isDone)
-        task.reason = QStringLiteral("%1 is another one by now").arg(task.id);
+        task.reason = QStringLiteral("%1 was changed during the rollout").arg(task.id);
     endTask(task, isDone ? Stage::Done : Stage::Stopped, now);
     return false;
 }
 
-void nextOnes(FleetTask &task, const QDateTime &now, QMap<QString, QString> &texts)
+/// The moves of the next batch. Only a unit that is meant to run can be a canary.
+QList<UnitMove *> nextBatch(FleetTask &task, const ClusterView &view)
 {
-    int left = std::max(1, task.atOnce);
+    const bool isCanary = task.isInCanaryPhase() && !task.goesBack;
+    qsizetype started = 0;
+    QList<UnitMove *> waiting;
     for (UnitMove &move : task.moves) {
-        if (move.state != State::Waiting || left-- <= 0)
+        if (isCanary &&
+            (move.from.isEmpty() || view.units.value(move.unit).desired != Unit::Target::Launched))
             continue;
-        move.state = State::Moving;
+        if (move.state == State::Waiting)
+            waiting.append(&move);
+        else
+            ++started;
+    }
+    const qsizetype size = std::max(1, task.atOnce);
+    return waiting.mid(0, isCanary ? std::clamp<qsizetype>(task.canary - started, 0, size) : size);
+}
+
+/// False if no unit is due.
+bool startBatch(
+    FleetTask &task, const ClusterView &view, const QDateTime &now, QMap<QString, QString> &texts)
+{
+    const QList<UnitMove *> batch = nextBatch(task, view);
+    if (batch.isEmpty())
+        return false;
+    for (UnitMove *move : batch) {
+        move->state = State::Moving;
         if (!task.isOfCopies()) // else the machines look at the task
-            texts.insert(move.unit, task.goesBack ? move.hash : task.hash);
+            texts.insert(move->unit, task.goesBack ? move->hash : task.hash);
     }
     task.next = {};
     task.deadline = now.addSecs(kPatienceS);
+    task.awaitsPromotion = false;
+    return true;
 }
 
 /// The next ones, or the end, when the pause is over: the last ones have to outlast it, too.
-void goOn(FleetTask &task, const QDateTime &now, QMap<QString, QString> &texts)
+void goOn(
+    FleetTask &task, const ClusterView &view, const QDateTime &now, QMap<QString, QString> &texts)
 {
-    if (isPausing(task, now))
+    if (isPausing(task, now) || startBatch(task, view, now, texts))
         return;
-    if (has(task, State::Waiting))
-        nextOnes(task, now, texts);
+    if (task.isInCanaryPhase() && !task.moves.isEmpty())
+        task.awaitsPromotion = true;
     else if (task.isOfCopies())
         texts.insert(task.id, task.hash); // with that it is done
     else
         endTask(task, Stage::Done, now);
 }
 
+/// The wait for promotion has no limit, so a canary that starts again, on another node for example,
+/// gets a new deadline and must outlast another pause.
+void recheckCanaries(FleetTask &task, const QDateTime &now)
+{
+    if (!task.awaitsPromotion || !has(task, State::Moving))
+        return;
+    task.awaitsPromotion = false;
+    task.next = {};
+    task.deadline = now.addSecs(kPatienceS);
+}
+
 /// To the end, whatever becomes of one: it is the text that they have had.
-void goBack(FleetTask &task, const QDateTime &now, QMap<QString, QString> &texts)
+void goBack(
+    FleetTask &task, const ClusterView &view, const QDateTime &now, QMap<QString, QString> &texts)
 {
     if (has(task, State::Moving) && now < task.deadline)
         return;
-    if (has(task, State::Waiting))
-        nextOnes(task, now, texts);
-    else
+    if (!startBatch(task, view, now, texts))
         endTask(task, Stage::Stopped, now);
 }
 
@@ -142,11 +176,11 @@ QString whyBack(const FleetTask &task)
 {
     for (const UnitMove &move : task.moves) {
         if (move.state == State::Failed)
-            return QStringLiteral("%1 does not run: %2").arg(move.unit, move.reason);
+            return QStringLiteral("%1 is not running: %2").arg(move.unit, move.reason);
     }
     for (const UnitMove &move : task.moves) {
         if (move.state == State::Moving)
-            return QStringLiteral("%1 does not run in time").arg(move.unit);
+            return QStringLiteral("%1 did not start in time").arg(move.unit);
     }
     return {};
 }
@@ -162,10 +196,11 @@ void step(
     } else {
         followInstances(task, view);
     }
+    recheckCanaries(task, now);
     if (task.goesBack)
-        goBack(task, now, texts);
+        goBack(task, view, now, texts);
     else if (!isHeldUp(task, now))
-        goOn(task, now, texts);
+        goOn(task, view, now, texts);
     else if (task.stage != Stage::Running && task.rollback)
         turnBack(task, whyBack(task));
 }
@@ -188,6 +223,7 @@ void turnBack(FleetTask &task, const QString &why)
     task.stage = Stage::Running;
     task.ended = {};
     task.goesBack = true;
+    task.awaitsPromotion = false;
     task.reason = why;
     task.moves.removeIf(
         [](const UnitMove &move) { return move.state == State::Waiting || move.hash.isEmpty(); });

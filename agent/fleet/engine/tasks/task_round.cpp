@@ -63,13 +63,16 @@ bool has(const FleetTask &task, State state)
 UnitMove setOut(const PlannedUnit &unit, const QString &to)
 {
     const bool runs = unit.health == Health::Well;
-    return {unit.name, unit.target, to, runs ? State::Moving : State::Moved, {}};
+    const QString reason =
+        unit.health == Health::Failed ? QStringLiteral("it had failed before the move") : QString();
+    return {unit.name, unit.target, to, runs ? State::Moving : State::Moved, reason};
 }
 
 void endTask(FleetTask &task, FleetTask::Stage how, const QDateTime &now)
 {
     task.stage = how;
     task.ended = now;
+    task.awaitsPromotion = false;
 }
 
 bool isHeldUp(FleetTask &task, const QDateTime &now)
@@ -94,10 +97,10 @@ void judge(UnitMove &move, const PlannedUnit &unit)
 {
     if (unit.target.isEmpty() && !unit.need.global && !unit.need.isOver) {
         move.state = State::Failed;
-        move.reason = QStringLiteral("no machine is able to run it");
+        move.reason = QStringLiteral("no node can run it");
     } else if (unit.health == Health::Failed) {
         move.state = State::Failed;
-        move.reason = QStringLiteral("it has failed there");
+        move.reason = QStringLiteral("the unit failed");
     } else {
         move.state = unit.health == Health::Well ? State::Moved : State::Moving;
     }
