@@ -28,7 +28,7 @@ Scene placement(const char *name, const char *kind, const QString &unit)
             stage.go(QStringLiteral("fleet"));
             stage.session().fleet()->placement()->setUnit(unit);
         },
-        {QStringLiteral("await able to run it")}};
+        {QStringLiteral("await eligible")}};
 }
 
 const QString kGlobal = QStringLiteral("log-shipper.service");
@@ -49,18 +49,20 @@ Scene rolledOut(const char *name, const QStringList &more)
 }
 
 /// A node is being drained, or a unit replaced, and some of it is done.
-Scene working(const char *name, const char *kind, int steps, const QString &unit = {})
+Scene working(
+    const char *name, const char *kind, int steps, const QString &unit = {}, int canary = 0)
 {
     return {
         QString::fromLatin1(name),
         QString::fromLatin1(kind),
-        [steps, unit](Stage &stage, demo::DemoConnector &connector) {
+        [steps, unit, canary](Stage &stage, demo::DemoConnector &connector) {
             stage.go(QStringLiteral("fleet"));
             const bool isDrain = unit.isEmpty();
             const QString id = isDrain ? connector.client()->data().nodes.at(0).id : unit;
             models::TaskPlan *plan = stage.session().fleet()->plan();
-            QObject::connect(
-                plan, &models::TaskPlan::changed, plan, [plan] { plan->begin(600, 1, 0); });
+            QObject::connect(plan, &models::TaskPlan::changed, plan, [plan, canary] {
+                plan->begin(600, 1, 0, canary);
+            });
             QObject::connect(
                 plan, &models::TaskPlan::begun, connector.client(),
                 [client = connector.client(), id, steps] {
@@ -69,8 +71,7 @@ Scene working(const char *name, const char *kind, int steps, const QString &unit
                 });
             plan->ask(isDrain ? QStringLiteral("drain") : QStringLiteral("rollout"), id, {});
         },
-        {unit.isEmpty() ? QStringLiteral("await On its way")
-                        : QStringLiteral("await Starts with the new text")}};
+        {unit.isEmpty() ? QStringLiteral("await Moving") : QStringLiteral("await Update")}};
 }
 
 } // namespace
@@ -81,38 +82,39 @@ QList<Scene> fleetScenes()
         board("fleet", "normal", -1),
         board("fleet-node", "normal", 3),
         board("fleet-waiting", "normal", 0),
-        board("fleet-templates", "normal", -1, {QStringLiteral("key G")}),
+        board("fleet-templates", "normal", -1, {QStringLiteral("key Shift+G")}),
         board("fleet-many", "fleet:1000", -1),
         board(
             "fleet-many-filter", "fleet:1000", -1,
             {QStringLiteral("key /"), QStringLiteral("type failed")}),
         board(
             "fleet-many-templates", "fleet:1000", -1,
-            {QStringLiteral("key G"), QStringLiteral("key Down")}),
+            {QStringLiteral("key Shift+G"), QStringLiteral("key Down")}),
         placement("fleet-why", "normal", QStringLiteral("api@3.service")),
         placement("fleet-why-nowhere", "normal", QStringLiteral("gpu-train.service")),
         placement("fleet-why-many", "fleet:1000", QStringLiteral("web@0417.service")),
         placement("fleet-why-hostile", "hostile", QStringLiteral("🚀🚀🚀.service")),
         board(
             "fleet-plan", "normal", 2,
-            {QStringLiteral("click button Drain"), QStringLiteral("await would move")}),
+            {QStringLiteral("click button Drain"), QStringLiteral("await Units to move")}),
         board(
             "fleet-plan-rebalance", "normal", -1,
-            {QStringLiteral("key B"), QStringLiteral("await would move")}),
+            {QStringLiteral("key B"), QStringLiteral("await Units to move")}),
         board(
             "fleet-plan-hostile", "hostile", 2,
-            {QStringLiteral("key B"), QStringLiteral("await would move")}),
+            {QStringLiteral("key B"), QStringLiteral("await Units to move")}),
         board(
             "fleet-plan-many", "fleet:1000", -1,
-            {QStringLiteral("key B"), QStringLiteral("await would move")}),
+            {QStringLiteral("key B"), QStringLiteral("await Units to move")}),
         working("fleet-drain", "normal", 4),
         working("fleet-drain-many", "fleet:1000", 3),
         working("fleet-drain-hostile", "hostile", 3),
         rolledOut("fleet-rollout-review", {}),
         rolledOut(
             "fleet-rollout-plan",
-            {QStringLiteral("click button Roll out"), QStringLiteral("await would restart it")}),
+            {QStringLiteral("click button Roll out"), QStringLiteral("await Nodes to update")}),
         working("fleet-rollout", "normal", 2, kGlobal),
+        working("fleet-rollout-canary", "normal", 2, QStringLiteral("api@.service"), 1),
         working("fleet-rollout-many", "fleet:1000", 40, QStringLiteral("web@.service")),
         board(
             "fleet-no-match", "normal", -1,
