@@ -68,8 +68,8 @@ void Driver::step()
     } else if ((m_waitedMs += kTurnMs) > kDeadlineMs) {
         takePicture(m_window, m_folder, QStringLiteral("at-the-deadline"));
         finish(fail(
-            code::deadline, QStringLiteral("%1: not within %2 s; the window then is in "
-                                           "at-the-deadline.png and .txt.")
+            code::deadline, QStringLiteral("%1: timed out after %2 s; see "
+                                           "at-the-deadline.png and .txt")
                                 .arg(place)
                                 .arg(kDeadlineMs / 1000)));
     }
@@ -89,15 +89,19 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
     }
     if (verb == QLatin1String("key")) {
         if (!hands::press(m_window, rest))
-            return fail(code::badInput, QStringLiteral("There is no such key."));
+            return fail(code::badInput, QStringLiteral("Unknown key \"%1\"").arg(rest));
         return true;
     }
     if (verb == QLatin1String("picture")) {
         if (!takePicture(m_window, m_folder, rest))
-            return fail(code::io, QStringLiteral("The picture cannot be written."));
+            return fail(
+                code::io, QStringLiteral("Cannot write %1.png and .txt to %2").arg(rest, m_folder));
         return true;
     }
-    return fail(code::badInput, QStringLiteral("There is no such act."));
+    return fail(
+        code::badInput,
+        QStringLiteral("Unknown command \"%1\". Available: await, gone, click, key, type, picture")
+            .arg(verb));
 }
 
 Result<bool> Driver::clickOn(const QString &what)

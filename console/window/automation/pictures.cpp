@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/shell/preferences.h"
 #include "console/window/automation/accessible_text.h"
 #include "console/window/automation/driver.h"
 #include "console/window/automation/scenes.h"
@@ -34,6 +35,7 @@ public:
             return;
         }
         const Scene &scene = m_scenes.at(m_at);
+        models::Preferences::instance().setDirectory({}); // forgets the previous scene's layout
         m_connector = std::make_unique<demo::DemoConnector>(scene.kind);
         m_stage = std::make_unique<Stage>(*m_connector, m_connector->clock());
         if (const auto opened = m_stage->open(m_dark, m_size); !opened) {
@@ -68,7 +70,7 @@ private:
         if (!takePicture(m_stage->window(), m_folder, name)) {
             finish(fail(
                 code::io,
-                QStringLiteral("Cannot write %1.png and .txt into %2.").arg(name, m_folder)));
+                QStringLiteral("Cannot write %1.png and .txt to %2").arg(name, m_folder)));
             return;
         }
         printf("%s/%s.png\n", qPrintable(m_folder), qPrintable(name));
@@ -116,11 +118,11 @@ void takePictures(
     QList<Scene> scenes = allScenes(*workspaces);
     scenes.removeIf([&filter](const Scene &scene) { return !scene.name.contains(filter); });
     if (scenes.isEmpty()) {
-        done(fail(code::badInput, QStringLiteral("No view's name contains \"%1\".").arg(filter)));
+        done(fail(code::badInput, QStringLiteral("No scene name contains \"%1\"").arg(filter)));
         return;
     }
     if (!QDir().mkpath(folder)) {
-        done(fail(code::io, QStringLiteral("The folder %1 cannot be made.").arg(folder)));
+        done(fail(code::io, QStringLiteral("Cannot create directory %1").arg(folder)));
         return;
     }
     auto photographer =
