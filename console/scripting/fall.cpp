@@ -84,14 +84,14 @@ Result<void> limitMemory(int memoryMiB)
 {
     const std::uint64_t now = used();
     if (now == 0)
-        return fail(code::io, QStringLiteral("cannot read /proc/self/statm"));
+        return fail(code::io, QStringLiteral("Cannot read /proc/self/statm"));
     const std::uint64_t more = std::uint64_t(memoryMiB) * kMiB;
     g_limit = now + more;
     g_narrow = more / 4;
     const rlimit limit{g_limit, g_limit};
     if (setrlimit(RLIMIT_AS, &limit) != 0)
         return fail(
-            code::io, QStringLiteral("cannot limit the script's memory: %1")
+            code::io, QStringLiteral("Cannot limit the script's memory: %1")
                           .arg(QString::fromLocal8Bit(strerror(errno))));
     const rlimit noCore{0, 0};
     setrlimit(RLIMIT_CORE, &noCore);
@@ -134,7 +134,7 @@ QString explain(int signalNumber, int memoryMiB)
     case SIGKILL:
         return QStringLiteral("the script's process was killed");
     default:
-        return QStringLiteral("the script's process fell (signal %1); this is a fault of the "
+        return QStringLiteral("the script's process crashed (signal %1); this is a bug in the "
                               "script engine")
             .arg(signalNumber);
     }

@@ -107,6 +107,21 @@ QFuture<Result<QCborMap>> markedCall(
         });
 }
 
+/// A method without a declaration counts as a change.
+bool isChangeRequest(const QString &method, const QCborMap &params)
+{
+    if (method == kKubeStream) {
+        static const QStringList reads{"get", "list", "watch", "logs"};
+        return !reads.contains(params.value(QLatin1String("verb")).toString());
+    }
+    static const api::Catalog catalog = api::catalog();
+    for (const api::MethodInfo &declared : catalog.methods) {
+        if (declared.name == method)
+            return declared.isChange;
+    }
+    return method != kLog;
+}
+
 Error interruptedError()
 {
     return Error{code::unreachable, QStringLiteral("Interrupted")};
@@ -163,6 +178,25 @@ QJSValue ScriptBridge::errorObject(const Error &error)
 void ScriptBridge::raise(const Error &error)
 {
     m_engine.m_engine.throwError(errorObject(error));
+}
+
+bool ScriptBridge::refuseChange(const QString &method, const QCborMap &params)
+{
+    if (!m_engine.m_options.readOnly || !isChangeRequest(method, params))
+        return false;
+    raise({code::denied, QStringLiteral("Cannot call %1: the script is read-only").arg(method)});
+    return true;
+}
+
+void ScriptBridge::post(const QString &message)
+{
+    m_engine.say(message, OutputKind::Message);
+}
+
+void ScriptBridge::stir()
+{
+    m_stirred = true;
+    m_engine.beginReaction();
 }
 
 void ScriptBridge::print(const QString &line)
@@ -224,6 +258,8 @@ QString ScriptBridge::call(
     if (isPatient)
         options.deadlineMs = 0;
     const QCborMap map = parsed(params);
+    if (refuseChange(method, map))
+        return {};
     const auto result = halt<QCborMap>(
         [this, method, map, options] { return markedCall(m_client, method, map, options); });
     return result ? toScriptJson(*result) : QString();
@@ -251,6 +287,8 @@ void ScriptBridge::begin(
     const QString &method, const QString &params, const QString &node, const QJSValue &done)
 {
     const QCborMap map = parsed(params);
+    if (refuseChange(method, map))
+        return;
     const session::CallOptions options = callOptionsFor(method, node);
     const int id = m_nextId++;
     m_callbacks.insert(id, done);
@@ -318,7 +356,7 @@ void ScriptBridge::unsubscribe(int id)
 int ScriptBridge::stream(const QString &method, const QString &params, const QJSValue &onLine)
 {
     const QCborMap map = parsed(params);
-    return openStream(method, map, onLine);
+    return refuseChange(method, map) ? 0 : openStream(method, map, onLine);
 }
 
 std::unique_ptr<session::ByteStream>
@@ -362,6 +400,8 @@ int ScriptBridge::openStream(const QString &method, const QCborMap &params, cons
 QStringList ScriptBridge::readStream(const QString &method, const QString &params)
 {
     const QCborMap map = parsed(params);
+    if (refuseChange(method, map))
+        return {};
     struct Reading {
         Remote remote;
         QStringList lines;
@@ -401,6 +441,8 @@ QStringList ScriptBridge::readStream(const QString &method, const QString &param
 
 QString ScriptBridge::publishRelease(const QString &path, const QString &params)
 {
+    if (refuseChange(QStringLiteral("release.publish")))
+        return {};
     const auto request = api::fromCbor<api::ReleasePublish>(parsed(params));
     if (!request) {
         raise(request.error());
@@ -424,6 +466,8 @@ QString ScriptBridge::exportStore(const QString &key)
 
 QString ScriptBridge::importStore(const QString &text, const QString &target, bool write)
 {
+    if (write && refuseChange(QStringLiteral("store.import")))
+        return {};
     const auto file = session::storeFileFrom(text.toUtf8());
     if (!file) {
         raise(file.error());
@@ -447,6 +491,8 @@ QString ScriptBridge::importStore(const QString &text, const QString &target, bo
 
 QString ScriptBridge::restartMembers(bool all, const QStringList &nodeIds, double seconds, bool run)
 {
+    if (run && refuseChange(QStringLiteral("agent.restart")))
+        return {};
     const auto members =
         halt<QList<RaftStatus>>([this] { return session::surveyMembers(m_client); });
     if (!members)

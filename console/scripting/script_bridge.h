@@ -24,6 +24,9 @@ public:
     /// collections: {NAME: fields}}.
     Q_INVOKABLE QString methods() const;
     Q_INVOKABLE void alert(const QString &line);
+    /// Sends JSON to the window.
+    Q_INVOKABLE void post(const QString &message);
+    Q_INVOKABLE QString extensionRequest() const { return m_engine.m_options.extension; }
     /// Blocks the script until the answer is there, with `isPatient` however long that takes;
     /// throws on an error.
     Q_INVOKABLE QString
@@ -65,7 +68,7 @@ public:
     Q_INVOKABLE void release();
     Q_INVOKABLE void fail(const QJSValue &error);
     /// Who asked a promise is told now.
-    Q_INVOKABLE void stir() { m_stirred = true; }
+    Q_INVOKABLE void stir();
     bool takeStirred() { return std::exchange(m_stirred, false); }
     Q_INVOKABLE void exit(int status);
 
@@ -80,6 +83,8 @@ private:
     /// An Error with the message for a person and, as `code`, the one for programs.
     QJSValue errorObject(const Error &error);
     void raise(const Error &error);
+    /// Throws if the script is read-only and the request is a change.
+    bool refuseChange(const QString &method, const QCborMap &params = {});
     void forget(int id);
     std::unique_ptr<session::ByteStream> opened(const QString &method, const QCborMap &params);
     int openStream(const QString &method, const QCborMap &params, const QJSValue &onLine);

@@ -21,8 +21,8 @@ constexpr qsizetype kMaxTraceFrames = 20;
 
 QStringList builtInFiles(const ScriptOptions &options)
 {
-    QStringList files{
-        "standard_library.js", "argument_checks.js", "kube_calls.js", "fleet_calls.js"};
+    QStringList files{"standard_library.js", "argument_checks.js", "formatting.js", "kube_calls.js",
+                      "fleet_calls.js",      "admin_calls.js",     "extensions.js"};
     if (options.dryRun)
         files.append("dry_run.js");
     files.append("prelude.js");
@@ -64,8 +64,8 @@ QString languageHint(const QString &text)
     static const QRegularExpression waits(QStringLiteral("\\b(async\\s+function|await\\s)"));
     if (waits.match(text).hasMatch())
         return QStringLiteral(
-            " (scripts have no async/await: calls simply return; for work in parallel "
-            "write task(function* () { yield cluster.async(...) }))");
+            " (async/await is not supported: calls are synchronous; for concurrent calls, "
+            "use task(function* () { yield cluster.async(...) }))");
     return {};
 }
 
@@ -321,6 +321,34 @@ void ScriptEngine::settlePromises()
     m_turn.startedMs.store(0);
     m_settling = false;
     if (isInterrupted() && !m_finished)
+        reportInterrupt();
+}
+
+/// The engine runs promise reactions from the event loop, outside enter(). An unbroken chain of
+/// them counts as one turn.
+void ScriptEngine::beginReaction()
+{
+    if (m_depth > 0 || m_settling)
+        return;
+    if (m_turn.startedMs.load() == 0)
+        m_turn.startedMs.store(SystemClock().monotonicMs());
+    if (std::exchange(m_reactionRounds, kQuietRounds) == 0)
+        QMetaObject::invokeMethod(this, &ScriptEngine::endReactions, Qt::QueuedConnection);
+}
+
+void ScriptEngine::endReactions()
+{
+    if (m_settling || m_finished) {
+        m_reactionRounds = 0;
+        return;
+    }
+    if (!isInterrupted() && --m_reactionRounds > 0) {
+        QMetaObject::invokeMethod(this, &ScriptEngine::endReactions, Qt::QueuedConnection);
+        return;
+    }
+    m_reactionRounds = 0;
+    m_turn.startedMs.store(0);
+    if (isInterrupted())
         reportInterrupt();
 }
 

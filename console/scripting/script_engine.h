@@ -15,8 +15,8 @@
 /// synchronous and block the script alone (architecture.md 5; anchors-console.md 2.3).
 namespace qd::scripting {
 
-/// Trace: one stack frame of the preceding Error.
-enum class OutputKind { Print, Alert, Error, Trace };
+/// Trace: one stack frame of the preceding Error. Message: JSON from an extension to the window.
+enum class OutputKind { Print, Alert, Error, Trace, Message };
 
 enum class ScriptMode {
     Script,
@@ -26,7 +26,9 @@ enum class ScriptMode {
 
 struct ScriptOptions {
     ScriptMode mode = ScriptMode::Script;
-    bool dryRun = false; ///< print changes instead of sending them
+    bool dryRun = false;   ///< print changes instead of sending them
+    bool readOnly = false; ///< refuse changes
+    QString extension;     ///< the JSON request for extensions.js; empty outside the window
 };
 
 /// What the script's thread and the host's share.
@@ -81,6 +83,8 @@ private:
     bool isIdle() const;
     void endWhenIdle();
     void settlePromises();
+    void beginReaction();
+    void endReactions();
     void finish(int status);
 
     QJSEngine m_engine;
@@ -93,6 +97,7 @@ private:
     std::atomic<bool> m_interrupted{false};
     int m_depth = 0;
     int m_status = 0;
+    int m_reactionRounds = 0; ///< event loop rounds until the current promise chain counts as ended
     bool m_settling = false;
     bool m_started = false;
     bool m_finished = false;

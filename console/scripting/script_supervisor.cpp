@@ -50,12 +50,13 @@ ScriptSupervisor::ScriptSupervisor(
 {
     m_process.setProcessChannelMode(QProcess::SeparateChannels);
     connect(&m_process, &QProcess::readyReadStandardOutput, this, &ScriptSupervisor::readLines);
+    connect(&m_killTimer, &QTimer::timeout, &m_process, &QProcess::kill);
     connect(&m_process, &QProcess::finished, this, &ScriptSupervisor::ended);
     connect(&m_process, &QProcess::errorOccurred, this, [this](QProcess::ProcessError error) {
         if (error != QProcess::FailedToStart)
             return;
         Q_EMIT output(
-            QStringLiteral("cannot start %1: %2").arg(m_program, m_process.errorString()),
+            QStringLiteral("Cannot start %1: %2").arg(m_program, m_process.errorString()),
             OutputKind::Error);
         Q_EMIT finished(1);
     });
@@ -75,7 +76,7 @@ void ScriptSupervisor::start(const QString &fileName, const QStringList &argumen
 void ScriptSupervisor::startText(
     const QString &text, const QString &shownName, const QStringList &arguments)
 {
-    launch(QStringList{QStringLiteral("--stdin"), shownName} + arguments, text.toUtf8());
+    launch(QStringList{"--stdin", "--", shownName} + arguments, text.toUtf8());
 }
 
 void ScriptSupervisor::startModule(const QString &fileName, const QStringList &arguments)
@@ -121,6 +122,10 @@ void ScriptSupervisor::spawn(const QStringList &what)
           << QString::number(m_limits.memoryMiB);
     if (m_dryRun)
         words << QStringLiteral("--dry-run");
+    if (m_readOnly)
+        words << QStringLiteral("--read-only");
+    if (!m_extension.isEmpty())
+        words << QStringLiteral("--extension") << m_extension;
     m_process.start(m_program, words + what);
 }
 
@@ -130,7 +135,7 @@ void ScriptSupervisor::stop()
         return;
     m_stopped = true;
     m_process.terminate();
-    QTimer::singleShot(kKillAfterMs, &m_process, &QProcess::kill);
+    m_killTimer.start(kKillAfterMs);
 }
 
 void ScriptSupervisor::readLines()
@@ -150,6 +155,7 @@ void ScriptSupervisor::readLines()
 
 void ScriptSupervisor::ended(int exitCode, QProcess::ExitStatus how)
 {
+    m_killTimer.stop(); // it must not hit the next script
     readLines();
     const QString complaint = QString::fromUtf8(m_process.readAllStandardError()).trimmed();
     if (m_stopped) {

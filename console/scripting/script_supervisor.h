@@ -27,6 +27,8 @@ public:
     void stop();
     /// Call it before starting.
     void setDryRun(bool dryRun) { m_dryRun = dryRun; }
+    void setReadOnly(bool readOnly) { m_readOnly = readOnly; }
+    void setExtensionRequest(const QString &json) { m_extension = json; }
 
     /// Starts a REPL. After each ready(), call evaluate() or endInput() once. See also
     /// isCompleteInput().
@@ -59,7 +61,10 @@ private:
     QStringList m_session;
     ScriptLimits m_limits;
     QProcess m_process;
+    QTimer m_killTimer;
+    QString m_extension;
     bool m_dryRun = false;
+    bool m_readOnly = false;
     bool m_stopped = false;
     bool m_sawError = false;
 };

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/window/remote_connector.h"
 
-#include "console/scripting/script_supervisor.h"
 #include "console/session/remote_client.h"
 #include "console/session/renewal.h"
-#include "console/ssh/passphrase_cache.h"
+#include "console/window/hosted_runner.h"
 #include "shared/base/log.h"
 #include "shared/security/join_token.h"
 #include "shared/security/verify.h"
@@ -13,36 +12,6 @@
 
 namespace qd::window {
 namespace {
-
-/// The script host's process, as the Script workspace sees it.
-class HostedRunner final : public models::ScriptRunner {
-public:
-    HostedRunner(const QString &program, const QStringList &session)
-        : m_supervisor(program, session, {})
-    {
-        using scripting::OutputKind;
-        using scripting::ScriptSupervisor;
-        connect(
-            &m_supervisor, &ScriptSupervisor::output, this,
-            [this](const QString &line, OutputKind kind) {
-                const Kind shown = kind == OutputKind::Print   ? Kind::Print
-                                   : kind == OutputKind::Alert ? Kind::Alert
-                                                               : Kind::Error;
-                Q_EMIT output(line, shown);
-            });
-        connect(&m_supervisor, &ScriptSupervisor::finished, this, &ScriptRunner::finished);
-    }
-    void start(const QString &text, const QString &fileName) override
-    {
-        const ssh::PassphraseHandover handover; // the script's process logs in to the jump host too
-        m_supervisor.setEnvironment(handover.environment());
-        m_supervisor.startText(text, fileName, {});
-    }
-    void stop() override { m_supervisor.stop(); }
-
-private:
-    scripting::ScriptSupervisor m_supervisor;
-};
 
 QString userName()
 {
@@ -196,7 +165,7 @@ std::unique_ptr<models::ScriptRunner> RemoteConnector::scriptRunner(const QStrin
         options << QStringLiteral("--config") << m_folder;
     if (!profile.isEmpty())
         options << QStringLiteral("--profile") << profile;
-    return std::make_unique<HostedRunner>(m_scriptProgram, options);
+    return makeHostedRunner(m_scriptProgram, options);
 }
 
 } // namespace qd::window

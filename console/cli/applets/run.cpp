@@ -34,6 +34,8 @@ void print(Invocation &run, const QString &line, scripting::OutputKind kind)
     case scripting::OutputKind::Trace:
         run.out().note(line);
         break;
+    case scripting::OutputKind::Message:
+        break;
     }
 }
 
@@ -97,7 +99,8 @@ QList<Option> scriptOptions()
          {},
          true},
         {"memory", "MIB", "memory limit of the script (default: 512)", {}, {}, true},
-        {"dry-run", {}, "print the calls that would change something instead of sending them"}};
+        {"dry-run", {}, "print the calls that would change something instead of sending them"},
+        {"read-only", {}, "make every call that would change something fail"}};
 }
 
 scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run)
@@ -109,6 +112,7 @@ scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run)
     auto *const supervisor = run.keep(std::make_unique<scripting::ScriptSupervisor>(
         QCoreApplication::applicationFilePath(), sessionOptions(values), limits));
     supervisor->setDryRun(values.has(QStringLiteral("dry-run")));
+    supervisor->setReadOnly(values.has(QStringLiteral("read-only")));
     QObject::connect(
         supervisor, &scripting::ScriptSupervisor::output, &run,
         [&run](const QString &line, scripting::OutputKind kind) { print(run, line, kind); });

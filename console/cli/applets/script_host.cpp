@@ -85,6 +85,8 @@ void host(Invocation &run)
     }
     scripting::ScriptOptions options;
     options.dryRun = values.has(QStringLiteral("dry-run"));
+    options.readOnly = values.has(QStringLiteral("read-only"));
+    options.extension = values.text(QStringLiteral("extension"));
     if (values.has(QStringLiteral("module")))
         options.mode = scripting::ScriptMode::Module;
     if (values.has(QStringLiteral("repl"))) {
@@ -114,6 +116,8 @@ Applet scriptHostApplet()
          true},
         {"memory-mib", "MIB", "memory limit of the script", {}, {}, true},
         {"dry-run", {}, "print changes instead of sending them"},
+        {"read-only", {}, "refuse changes"},
+        {"extension", "JSON", "run FILE as an extension of the console"},
         {"module", {}, "load FILE as an ES module"},
         {"repl", {}, "read REPL commands from standard input"},
         {"stdin", {}, "read the script from standard input"}};

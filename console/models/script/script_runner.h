@@ -2,27 +2,53 @@
 #pragma once
 
 #include <QObject>
-#include <QString>
+#include <QStringList>
+#include <memory>
 
 namespace qd::models {
 
-/// Runs a script somewhere else than in the window's process; one at a time.
+/// Runs one script at a time, outside the window's process.
 class ScriptRunner : public QObject {
     Q_OBJECT
 public:
-    enum class Kind { Print, Alert, Error };
+    /// Trace: a stack frame. Message: JSON from an extension. Input: the echo of a REPL input.
+    enum class Kind { Print, Alert, Error, Trace, Message, Input };
     Q_ENUM(Kind)
+
+    struct Options {
+        QStringList arguments;
+        bool dryRun = false;
+        bool readOnly = false;
+        bool repl = false;
+        QString modulePath; ///< runs this file as an ES module instead of the text
+        QString extension;  ///< the JSON request for extensions.js
+    };
 
     using QObject::QObject;
     ~ScriptRunner() override = default;
-    /// `fileName` is what errors call the text.
+    /// Applies to the next start().
+    void setOptions(const Options &options) { m_options = options; }
+    const Options &options() const { return m_options; }
+    /// `fileName` is the name of the text in error messages.
     virtual void start(const QString &text, const QString &fileName) = 0;
     virtual void stop() = 0;
+    /// An idle runner for the same cluster; null if there can be only one.
+    virtual std::unique_ptr<ScriptRunner> clone() const { return nullptr; }
+
+    /// REPL: false if the input needs another line.
+    virtual bool isComplete(const QString & /*input*/) const { return true; }
+    /// REPL: call it once after each ready().
+    virtual void evaluate(const QString & /*input*/) {}
+    virtual void interrupt() {}
 
 Q_SIGNALS:
     void output(const QString &line, qd::models::ScriptRunner::Kind kind);
-    /// 0 done, 1 failed, 130 stopped by the user, 137 killed.
+    void ready();
+    /// 0 done, 1 failed, 3 cluster unreachable, 130 stopped by the user, 137 killed.
     void finished(int status);
+
+private:
+    Options m_options;
 };
 
 } // namespace qd::models
