@@ -2,6 +2,7 @@
 #include "console/models/pods/manifest_draft.h"
 
 #include "console/models/pods/manifest_text.h"
+#include "shared/base/text_file.h"
 #include "shared/kube/status.h"
 #include "shared/kube/yaml.h"
 
@@ -84,6 +85,20 @@ void ManifestDraft::open(const QString &key)
     m_original = parse().value_or(QList<QJsonObject>()).value(0);
     Q_EMIT textChanged();
     setStage(Editing);
+}
+
+void ManifestDraft::openFile(const QUrl &url)
+{
+    const QString title = tr("Cannot open %1").arg(url.fileName());
+    if (m_stage != Closed && isModified())
+        return Q_EMIT m_model->failed(title, tr("Apply or discard the current manifest first."));
+    const auto text = readTextFile(url.toLocalFile(), kube::kMaxManifestBytes);
+    if (!text)
+        return Q_EMIT m_model->failed(title, text.error().text());
+    if (const int line = firstNonUtf8Line(*text); line > 0)
+        return Q_EMIT m_model->failed(title, tr("Line %1 is not valid UTF-8.").arg(line));
+    open({});
+    setText(QString::fromUtf8(*text));
 }
 
 void ManifestDraft::setText(const QString &text)

@@ -3,6 +3,8 @@
 
 #include "console/models/pods/pods_model.h"
 
+#include <QUrl>
+
 namespace qd::models {
 
 /// The text in the YAML editor. Nothing is written before review() has shown the difference between
@@ -36,6 +38,8 @@ public:
 
     /// An empty key begins new manifests, which are applied server-side.
     Q_INVOKABLE void open(const QString &key);
+    /// Begins new manifests with the text of a local file, unless the editor has unsaved changes.
+    Q_INVOKABLE void openFile(const QUrl &url);
     Q_INVOKABLE void review(bool force = false);
     Q_INVOKABLE void keepEditing();
     Q_INVOKABLE void apply();

@@ -27,7 +27,9 @@ const QMap<QString, QStringList> &sectionKinds()
     return kinds;
 }
 
-kube::Resource resourceNamed(const QString &kind)
+} // namespace
+
+kube::Resource PodsModel::resourceNamed(const QString &kind)
 {
     if (const kube::Resource *const known = kube::findResource(kind))
         return *known;
@@ -37,8 +39,6 @@ kube::Resource resourceNamed(const QString &kind)
     type.plural = kind.toLower() + u's';
     return type;
 }
-
-} // namespace
 
 PodsModel::PodsModel(QObject *parent)
     : FeatureModel(parent)
@@ -447,15 +447,6 @@ void PodsModel::scale(const QString &key, int replicas)
         key, tr("Scaled %2 to %1").arg(replicas), tr("Cannot scale %1"),
         [&](const auto &type, const auto &ns, const auto &name) {
             return m_client->scale(type, ns, name, replicas);
-        });
-}
-
-void PodsModel::remove(const QString &key, const QString &uid)
-{
-    write(
-        key, tr("Deleted %1"), tr("Cannot delete %1"),
-        [&](const auto &type, const auto &ns, const auto &name) {
-            return m_client->remove(type, ns, name, uid);
         });
 }
 

@@ -52,6 +52,7 @@ public:
     bool isConnected() const { return m_client.has_value(); }
     bool mayChange() const;
     static QString defaultKubeconfig();
+    static kube::Resource resourceNamed(const QString &kind);
 
     /// {error, current, contexts: [{id, name, server, plugin, insecure}]}. Runs nothing.
     Q_INVOKABLE QVariantMap readKubeconfig(const QString &pathOrUrl);
@@ -65,7 +66,6 @@ public:
     Q_INVOKABLE void show(const QString &key);
 
     Q_INVOKABLE void scale(const QString &key, int replicas);
-    Q_INVOKABLE void remove(const QString &key, const QString &uid);
     Q_INVOKABLE void setPaused(const QString &key, bool paused);
     Q_INVOKABLE void restart(const QString &key);
     Q_INVOKABLE void undo(const QString &key, const QString &replicaSetKey);

@@ -27,6 +27,8 @@ quint16 portInPod(const QJsonObject &pod, const QJsonValue &port)
 struct PortForwards::Forward {
     QTcpServer server; ///< owns the connections
     std::unique_ptr<kubeclient::Informer> pods;
+    QString key;
+    int remotePort = 0;
     QString ns;
     QString target;    ///< "service/web:80"
     QString chosenPod; ///< the pod that the user named, which need not be ready
@@ -64,6 +66,8 @@ QString PortForwards::start(const QString &key, int remotePort, int localPort)
     auto owned = std::make_unique<Forward>();
     Forward &forward = *owned;
     const QStringList parts = key.split(u'/');
+    forward.key = key;
+    forward.remotePort = remotePort;
     forward.ns = parts[1];
     forward.target = QStringLiteral("%1/%2:%3").arg(parts[0].toLower(), parts[2]).arg(remotePort);
     forward.port = remotePort;
@@ -95,6 +99,7 @@ QString PortForwards::start(const QString &key, int remotePort, int localPort)
         &forward.server, &QTcpServer::newConnection, this, [this, &forward] { accept(forward); });
     m_forwards[forward.server.serverPort()] = std::move(owned);
     Q_EMIT changed();
+    Q_EMIT started();
     return {};
 }
 
@@ -150,6 +155,8 @@ QVariantList PortForwards::rows() const
         const QString state =
             hasPod ? tr("pod %1").arg(forward->pod) : tr("waiting for a ready pod");
         rows.append(QVariantMap{
+            {"key", forward->key},
+            {"remotePort", forward->remotePort},
             {"localPort", localPort},
             {"text", QStringLiteral("127.0.0.1:%1 → %2").arg(localPort).arg(forward->target)},
             {"state", error.isEmpty() ? state : error},

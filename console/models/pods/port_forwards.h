@@ -11,7 +11,7 @@ class PortForwards : public QObject {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(qd::models::PodsModel *model READ model WRITE setModel NOTIFY changed)
-    /// {localPort, text, state, tone}
+    /// {key, remotePort, localPort, text, state, tone}
     Q_PROPERTY(QVariantList rows READ rows NOTIFY changed)
 public:
     explicit PortForwards(QObject *parent = nullptr);
@@ -26,6 +26,7 @@ public:
 
 Q_SIGNALS:
     void changed();
+    void started();
 
 private:
     struct Forward;
