@@ -148,7 +148,7 @@ Result<void> mountRun()
 Result<void> arrangeMounts(const NodeSpec &spec, const QStringList &groups)
 {
     if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
-        return fail(system(QStringLiteral("cannot make the node's mounts private")));
+        return fail(system(QStringLiteral("cannot set private propagation on the node's mounts")));
     const QString etc = spec.dir + QStringLiteral("/etc");
     const bool unifiedOnly = unified::isInUse(); // asked while /sys is still the host's
     Result<void> done =

@@ -129,6 +129,7 @@ private:
 
     void begin()
     {
+        m_promise.setProgressValue(int(m_at));
         if (m_at == m_options.steps.size())
             return finish({});
         m_handedOver = false;

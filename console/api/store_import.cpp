@@ -44,6 +44,7 @@ private:
     {
         while (m_at < m_plan.size() && !isWritten())
             ++m_at;
+        m_promise.setProgressValue(int(m_at));
         if (m_at == m_plan.size()) {
             finish(m_outcome);
             return;

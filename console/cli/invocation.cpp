@@ -31,11 +31,21 @@ Invocation::Invocation(const CommandLine &line, Output &out, session::Client *cl
 
 Invocation::~Invocation() = default;
 
+bool Invocation::showProgress(const Progress &progress)
+{
+    if (m_over || !m_out.progressBar() || json() || values().has(QStringLiteral("quiet")))
+        return false;
+    m_out.progressBar()->show(progress);
+    return true;
+}
+
 void Invocation::finish(int status)
 {
     if (m_over)
         return;
     m_over = true;
+    if (m_out.progressBar())
+        m_out.progressBar()->hide();
     Q_EMIT finished(status);
 }
 

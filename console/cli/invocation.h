@@ -56,6 +56,10 @@ public:
         });
     }
 
+    /// Shows or updates the progress bar, which is erased when the run ends. Returns false if there
+    /// is none: without a terminal, or with --json or --quiet.
+    bool showProgress(const Progress &progress);
+
     void finish(int status = exit_status::done);
     void fail(const Error &error);
     void wrongUsage(const QString &sentence);

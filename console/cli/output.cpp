@@ -6,6 +6,7 @@
 #include <QJsonDocument>
 #include <cerrno>
 #include <cstdio>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace qd::cli {
@@ -39,6 +40,12 @@ Output::Sink to(FILE *file, const std::shared_ptr<int> &error = {})
     };
 }
 
+int stderrColumns()
+{
+    winsize size{};
+    return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+}
+
 } // namespace
 
 Output Output::standard()
@@ -52,7 +59,16 @@ Output Output::standard()
     Output out(to(stdout, writeError), toStderr, colours);
     out.m_session = to(unfiltered(stdout), writeError);
     out.m_writeError = writeError;
+    if (isatty(STDERR_FILENO) != 0 && qgetenv("TERM") != "dumb")
+        out.setProgressBar(std::make_shared<ProgressBar>(to(unfiltered(stderr)), stderrColumns));
     return out;
+}
+
+void Output::setProgressBar(const std::shared_ptr<ProgressBar> &bar)
+{
+    m_bar = bar;
+    for (Sink *const sink : {&m_out, &m_err})
+        *sink = [bar, write = *sink](const QByteArray &bytes) { bar->writeAbove(write, bytes); };
 }
 
 void Output::json(const QJsonObject &object)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/cli/progress_bar.h"
 #include "shared/base/visible.h"
 
 #include <QByteArray>
@@ -48,6 +49,11 @@ public:
     /// The result is only for line() and bytes(): see trustedEscape().
     QString coloured(const QString &text, Tone tone) const;
 
+    /// Writes all further output above `bar`. standard() calls this if stderr is a terminal.
+    void setProgressBar(const std::shared_ptr<ProgressBar> &bar);
+    /// Null if there is no terminal. Applets use Invocation::showProgress().
+    ProgressBar *progressBar() const { return m_bar.get(); }
+
     using JsonFilter = std::function<QJsonObject(const QJsonObject &)>;
     /// While `stale`, nothing is green. `mark`, if set, is applied to each JSON document.
     void setStale(bool stale, JsonFilter mark)
@@ -64,6 +70,7 @@ private:
     Sink m_err;
     Sink m_session; ///< stdout without the terminal filter; empty: m_out
     std::shared_ptr<int> m_writeError = std::make_shared<int>(0); ///< shared with the sinks
+    std::shared_ptr<ProgressBar> m_bar;
     bool m_terminal;
     bool m_stale = false;
     JsonFilter m_mark;

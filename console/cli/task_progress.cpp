@@ -123,6 +123,17 @@ Names namesOf(const QList<Node> &nodes)
     return out;
 }
 
+Progress progressOf(const FleetTask &task, const Names &names)
+{
+    QString label = QStringLiteral("Rebalancing");
+    if (task.isCordon())
+        label = QStringLiteral("Draining ") + nameOf(names, task.id);
+    else if (task.kind == FleetTask::Kind::Rollout)
+        label = QLatin1String(task.goesBack ? "Rolling back " : "Rolling out ") + task.id;
+    const auto isMoved = [](const UnitMove &move) { return move.state == State::Moved; };
+    return {label, std::count_if(task.moves.begin(), task.moves.end(), isMoved), task.moves.size()};
+}
+
 class TaskWatch : public QObject {
 public:
     TaskWatch(Invocation &run, FleetTask task, Names names)
@@ -161,6 +172,7 @@ private:
                 m_run.out().line(visible(line));
         }
         m_task = now;
+        m_run.showProgress(progressOf(now, m_names));
         if (now.stage != Stage::Running || now.awaitsPromotion)
             end();
     }

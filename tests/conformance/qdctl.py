@@ -10,6 +10,7 @@ import urllib.request
 from local_cluster import LocalCluster, get, put
 from qdctl_case import CANNOT_REACH, DONE, FAILED, USAGE, Background, QdctlCase
 from qdtest import main, program, proves, time_bound, wait_for
+from user_io import on_terminal
 
 class Qdctl(QdctlCase):
     @classmethod
@@ -181,6 +182,30 @@ class Qdctl(QdctlCase):
                 print(past.events.map(e => e.action + " " + (e.previous ? e.previous.value : "-")).join());
             """)
         self.assertEqual(self.expect(DONE, "run", path).stdout, "set -,set one,delete two\n")
+
+    @proves()
+    def test_a_progress_bar_is_shown_only_on_a_terminal(self):
+        def shown(*words, term="xterm"):
+            return on_terminal(program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), *words,
+                               env={"TERM": term, "NO_COLOR": "1"})
+
+        self.expect(DONE, "store", "set", "/bar/a", "1")
+        self.expect(DONE, "store", "set", "/bar/b", "2")
+        path = os.path.join(self.folder(), "bar.json")
+        export = ("store", "export", "/bar", "--out", path)
+        summary = f"Exported 2 entries from /bar to {path}\n"
+        self.assertIn(b"\rExporting /bar [", shown(*export))
+        self.assertEqual(shown(*export, term="dumb"), summary.encode())
+        piped = self.expect(DONE, *export)
+        self.assertEqual((piped.stdout, piped.stderr), (summary, ""))
+
+        imported = shown("store", "import", path, "--to", "/bar-copy", "--yes")
+        self.assertIn(b"\rImporting keys [>                   ]   0%  0/2", imported)
+        self.assertIn(b"\r\x1b[Kwritten: 2\n", imported)
+        self.assertTrue(imported.endswith(b"\r\x1b[K"), imported)
+        as_json = shown("store", "import", path, "--to", "/bar-json", "--yes", "--json")
+        self.assertNotIn(b"\r", as_json)
+        self.assertEqual(json.loads(as_json)["written"], 2)
 
     @proves()
     def test_a_subtree_is_exported_planned_and_imported(self):

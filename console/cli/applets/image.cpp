@@ -65,13 +65,16 @@ Applet imageListApplet()
     return applet;
 }
 
-/// Prints each new step to stderr, and the progress within a step once a second.
+/// Shows a progress bar. Without a terminal, prints each new step, and its progress once a second.
 class TransferReport {
 public:
     void print(Invocation &run, const api::ImageProgress &progress)
     {
         if (run.json())
             return run.out().jsonLine(api::jsonOf(api::toMap(progress)));
+        if (!progress.message.isEmpty() &&
+            run.showProgress({progress.message, progress.doneBytes, progress.totalBytes, true}))
+            return;
         const bool isSameStep = std::exchange(m_step, progress.message) == progress.message;
         if (run.values().has("quiet") || progress.message.isEmpty() || !progress.names.isEmpty() ||
             (isSameStep && !m_sincePrint.hasExpired(kProgressIntervalMs)))

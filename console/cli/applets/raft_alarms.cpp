@@ -54,7 +54,7 @@ Applet raftAlarmsApplet()
         "  NoSpace   The member's disk is nearly full. It rejects writes until space is freed.\n"
         "  Diverged  The member's state differs from the others' and it has stopped.\n"
         "            Remove the node and join it again.\n"
-        "  Split     The members' states differ and no majority agrees.\n"
+        "  Split     The members' states differ and no quorum agrees.\n"
         "  Corrupt   One of the member's log files or snapshots is damaged.";
     applet.examples = QStringList{"qdctl raft alarms", "qdctl raft alarms --json"};
     applet.exits = QStringList{"0 no alarms are active", "1 at least one alarm is active"};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/api/rolling_restart.h"
 #include "console/cli/applets.h"
+#include "console/cli/future_progress.h"
 #include "console/cli/named_node.h"
 
 namespace qd::cli {
@@ -33,11 +34,14 @@ void carryOut(Invocation &run, const Plan &plan)
         if (!run.json() && !run.isOver())
             run.out().line(visible(sentence));
     };
-    run.then(session::runRestart(run.client(), options, told), [&run, plan] {
-        if (run.json())
-            run.out().json(QJsonObject{{QStringLiteral("steps"), session::restartJson(plan)}});
-        run.finish();
-    });
+    const auto restarted = session::runRestart(run.client(), options, told);
+    run.then(
+        withProgress(run, QStringLiteral("Restarting agents"), plan.size(), restarted),
+        [&run, plan] {
+            if (run.json())
+                run.out().json(QJsonObject{{QStringLiteral("steps"), session::restartJson(plan)}});
+            run.finish();
+        });
 }
 
 void begin(Invocation &run, const session::RestartScope &scope)

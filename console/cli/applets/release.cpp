@@ -42,7 +42,8 @@ void publishReleaseFile(Invocation &run)
     QObject::connect(
         upload, &session::ReleaseUpload::progress, &run,
         [&run, sinceReport](const QString &message, qint64 done, qint64 total) {
-            if (run.json() || !sinceReport->hasExpired(kUploadReportMs))
+            if (run.json() || run.showProgress({message, done, total, true}) ||
+                !sinceReport->hasExpired(kUploadReportMs))
                 return;
             sinceReport->start();
             run.out().note(

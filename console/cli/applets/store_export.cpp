@@ -38,6 +38,7 @@ void exportKeys(Invocation &run)
                                                           : QStringLiteral("/");
     request.recursive = true;
     request.quorum = true;
+    run.showProgress({QStringLiteral("Exporting ") + request.key});
     run.then(run.api().storeRead(request), [&run](const session::StoreAnswer &answer) {
         write(run, session::storeFileOf(answer));
     });

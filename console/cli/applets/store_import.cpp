@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/api/store_import.h"
 #include "console/cli/applets.h"
+#include "console/cli/future_progress.h"
 #include "console/cli/invocation.h"
 #include "console/cli/table.h"
 #include "shared/base/text_file.h"
@@ -88,7 +89,9 @@ void act(Invocation &run, const Plan &plan)
     printPlan(run, plan);
     if (run.values().has(QStringLiteral("yes"))) {
         run.then(
-            session::runImport(run.client(), plan),
+            withProgress(
+                run, QStringLiteral("Importing keys"), plan.size(),
+                session::runImport(run.client(), plan)),
             [&run, plan](const session::ImportOutcome &outcome) {
                 tellOutcome(run, plan, outcome);
             });

@@ -229,6 +229,7 @@ private:
             else
                 pending.append(row.nodeName);
         }
+        m_run.showProgress({"Updating nodes to " + m_version, updated, updated + pending.size()});
         m_obstacle = pending.isEmpty() ? "no node's group has the target version " + m_version
                                        : "still waiting for " + pending.join(", ");
         if (pending.isEmpty() && updated > 0)

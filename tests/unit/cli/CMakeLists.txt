@@ -6,3 +6,4 @@ qd_test(tst_cli_node_units SOURCES fake_client.h tst_cli_node_units.cpp LINKS qd
 qd_test(tst_fleetctl_explain SOURCES tst_fleetctl_explain.cpp LINKS qd_fleetctl qd_codec qd_model)
 qd_test(tst_cli_staleness SOURCES fake_client.h tst_cli_staleness.cpp LINKS qd_cli qd_console_api qd_model)
 qd_test(tst_cli_containers AREA containers SOURCES fake_client.h tst_cli_containers.cpp LINKS qd_cli qd_console_api qd_model)
+qd_test(tst_cli_progress SOURCES fake_client.h tst_cli_progress.cpp LINKS qd_cli qd_console_api qd_model)
