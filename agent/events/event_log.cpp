@@ -138,7 +138,7 @@ void EventLog::record(ClusterEvent event)
 {
     if (!event.time.isValid())
         event.time = now();
-    if (event.node.isEmpty())
+    if (event.node.isEmpty() && event.kind != u"pod.unschedulable") // that pod has no node
         event.node = m_nodeName;
     if (event.id.isEmpty())
         event.id = m_runId + QStringLiteral("-%1").arg(++m_recorded, 8, 10, QChar(u'0'));

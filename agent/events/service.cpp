@@ -24,7 +24,7 @@ ClusterEvent quorumEvent(const QuorumStatus &status)
     event.kind = status.quorum ? QStringLiteral("quorum.restored") : QStringLiteral("quorum.lost");
     event.subject = status.nodeName;
     event.message = status.quorum
-                        ? status.nodeName + " has a quorum again"
+                        ? status.nodeName + " has regained quorum"
                         : QStringLiteral("%1 has no quorum: %2 of %3 voters are reachable")
                               .arg(status.nodeName)
                               .arg(status.reachableVoters)

@@ -2,6 +2,7 @@
 #include "agent/node/kube_features.h"
 
 #include "agent/access/service.h"
+#include "agent/control/event_sink.h"
 #include "agent/control/interfaces.h"
 #include "agent/kube/controllers/start.h"
 #include "agent/kube/dns/start.h"
@@ -28,7 +29,9 @@ struct Kubernetes : QObject {
     Kubernetes(const control::FeatureContext &agent, const QString &nodeName)
         : cache(agent.store)
         , api(kube::registry::start(agent.store, cache, agent.clock))
-        , events(cache, *api, agent.clock, nodeName)
+        , events(
+              cache, *api, agent.clock, nodeName,
+              std::bind_front(&control::EventSink::record, &agent.events))
         , context{
               cache, *api, events, agent.clock, nodeName, agent.machineId, agent.workloads.nodeIp}
     {

@@ -8,8 +8,8 @@ void LogSheet::setModel(QAbstractItemModel *model)
     if (m_model == model)
         return;
     m_model = model;
-    constexpr const char *names[] = {"time",   "day",      "node",   "colour",
-                                     "source", "priority", "message"};
+    constexpr const char *names[] = {"time",   "day",      "node",    "colour",
+                                     "source", "priority", "message", "unit"};
     const QHash<int, QByteArray> roles = model ? model->roleNames() : QHash<int, QByteArray>();
     for (int i = 0; i < RoleCount; ++i)
         m_roles[i] = roles.key(names[i], -1);
@@ -55,9 +55,9 @@ SheetLine LogSheet::line(int row) const
         return {};
     const QModelIndex index = m_model->index(row, 0);
     const auto value = [&](Role role) { return index.data(m_roles[role]); };
-    return {value(Time).toString(),   value(Day).toString(),    value(Node).toString(),
-            value(Colour).toInt(),    value(Source).toString(), value(Priority).toInt(),
-            value(Message).toString()};
+    return {value(Time).toString(),    value(Day).toString(),    value(Node).toString(),
+            value(Colour).toInt(),     value(Source).toString(), value(Priority).toInt(),
+            value(Message).toString(), value(Unit).toString()};
 }
 
 } // namespace qd::charts

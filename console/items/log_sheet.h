@@ -21,12 +21,13 @@ struct SheetLine {
     QString source;
     int priority = 6;
     QString message;
+    QString unit;
 
     bool operator==(const SheetLine &) const = default;
 };
 
 /// What all the rows of a log have in common: where they come from, and how they look. Reads the
-/// model's roles "time", "day", "node", "colour", "source", "priority" and "message".
+/// model's roles "time", "day", "node", "colour", "source", "priority", "message" and "unit".
 class LogSheet : public QObject {
     Q_OBJECT
     QML_ELEMENT
@@ -69,7 +70,7 @@ Q_SIGNALS:
     void formChanged(); ///< rows may need another height
 
 private:
-    enum Role { Time, Day, Node, Colour, Source, Priority, Message, RoleCount };
+    enum Role { Time, Day, Node, Colour, Source, Priority, Message, Unit, RoleCount };
 
     QPointer<QAbstractItemModel> m_model;
     int m_roles[RoleCount] = {};

@@ -11,7 +11,8 @@
 namespace qd::charts {
 namespace {
 
-constexpr double kNarrow = 760; ///< below it there is no room for who speaks
+constexpr double kNarrow = 760;         ///< below it there is no room for who speaks
+constexpr double kUnitAndSource = 1000; ///< below it, the two share a column
 constexpr double kLineHeight = 20;
 constexpr double kHeading = 24;
 constexpr double kMargin = 12;
@@ -89,7 +90,7 @@ double SheetRow::top() const
 
 double SheetRow::messageLeft() const
 {
-    return width() < kNarrow ? 190 : 372;
+    return width() < kNarrow ? 190 : width() < kUnitAndSource ? 372 : 512;
 }
 
 /// Rows get other numbers when lines come above them; most say the same afterwards.
@@ -201,8 +202,12 @@ void SheetRow::paint(QPainter *painter)
     }
     const bool isNarrow = width() < kNarrow;
     paintCell(*painter, 24, 92, m_line.time);
+    const bool isWide = width() >= kUnitAndSource;
     if (!isNarrow)
-        paintCell(*painter, 214, 150, m_line.source);
+        paintCell(
+            *painter, 214, 150, isWide || !m_line.unit.isEmpty() ? m_line.unit : m_line.source);
+    if (isWide)
+        paintCell(*painter, 372, 132, m_line.source);
     painter->setPen(source);
     paintCell(*painter, 120, isNarrow ? 64 : 88, m_line.node);
     painter->setPen(isLoud ? tone : m_line.priority == 7 ? style.quiet : style.text);

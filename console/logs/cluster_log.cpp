@@ -66,10 +66,7 @@ void ClusterLog::nodesAre(const QList<Node> &nodes)
             nodes.begin(), nodes.end(), [&](const Node &node) { return isNamed(node, name); });
         if (!there) {
             Q_EMIT ended(
-                {code::notFound,
-                 QStringLiteral("There is no node \"%1\".").arg(name),
-                 {},
-                 nullptr});
+                {code::notFound, QStringLiteral("Unknown node \"%1\".").arg(name), {}, nullptr});
             return;
         }
     }

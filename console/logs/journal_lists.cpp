@@ -28,7 +28,7 @@ Result<QList<Node>> chosen(const QList<Node> &all, const QStringList &names)
         const bool known = std::any_of(
             out.begin(), out.end(), [&](const Node &node) { return isNamed(node, name); });
         if (!known)
-            return fail(code::notFound, QStringLiteral("There is no node \"%1\".").arg(name));
+            return fail(code::notFound, QStringLiteral("Unknown node \"%1\".").arg(name));
     }
     std::sort(out.begin(), out.end(), [](const Node &one, const Node &other) {
         return one.name < other.name;

@@ -21,7 +21,7 @@ Result<LogStart> readStart(const QString &text)
     if (const auto found = time.match(text); found.hasMatch())
         return LogStart{{}, found.captured(1).toLongLong(nullptr, 16), false};
     if (!cursor.match(text).hasMatch())
-        return fail(code::badInput, QStringLiteral("\"%1\" is no cursor of a journal.").arg(text));
+        return fail(code::badInput, QStringLiteral("Invalid journal cursor \"%1\".").arg(text));
     return LogStart{text, 0, false};
 }
 

@@ -270,7 +270,10 @@ void LogReading::watchSilence()
         const QString name = m_sources[source].node.name;
         setState(
             source, LogSource::State::Away,
-            {code::nodeUnreachable, QStringLiteral("%1 does not answer.").arg(name), {}, nullptr});
+            {code::nodeUnreachable,
+             QStringLiteral("%1 is not responding.").arg(name),
+             {},
+             nullptr});
         if (!m_query.follow) {
             m_opening -= stream.heard ? 0 : 1;
             stream.bytes.reset();

@@ -116,8 +116,8 @@ Result<qint64> parseLogTime(const QString &text, qint64 nowUs)
     if (const auto us = relative(wish, nowUs))
         return *us;
     return fail(
-        code::badInput, QStringLiteral("\"%1\" is no time: it goes 2026-12-18 19:30:00, 19:30, "
-                                       "yesterday, or -1h.")
+        code::badInput, QStringLiteral("Invalid time \"%1\"; expected \"2026-12-18 19:30\", "
+                                       "\"19:30\", \"yesterday\" or \"-1h\".")
                             .arg(text));
 }
 
@@ -142,9 +142,10 @@ Result<void> takeWord(const QString &word, JournalQuery *query)
         query->matches.append(word);
     else
         return fail(
-            code::badInput, QStringLiteral("\"%1\" is no match: it goes FIELD=value, the field in "
-                                           "capitals.")
-                                .arg(word));
+            code::badInput,
+            QStringLiteral(
+                "Invalid match \"%1\"; expected FIELD=value with an upper-case field name.")
+                .arg(word));
     return {};
 }
 
@@ -156,8 +157,8 @@ Result<Priorities> parsePriorities(const QString &text)
     if (!first || !second)
         return fail(
             code::badInput,
-            QStringLiteral("\"%1\" is no priority: emerg, alert, crit, err, warning, "
-                           "notice, info, debug, 0 to 7, or two of them with \"..\".")
+            QStringLiteral("Invalid priority \"%1\"; expected emerg, alert, crit, err, warning, "
+                           "notice, info, debug, 0 to 7, or a range such as \"err..info\".")
                 .arg(text));
     return Priorities{qMin(*first, *second), qMax(*first, *second)};
 }
@@ -175,7 +176,7 @@ Result<QStringList> parseFacilities(const QString &text)
         const qsizetype facility = isNumber ? number : names.indexOf(word);
         if (facility < 0 || facility >= names.size())
             return fail(
-                code::badInput, QStringLiteral("\"%1\" is no facility: %2.")
+                code::badInput, QStringLiteral("Unknown facility \"%1\". Available: %2")
                                     .arg(word, names.join(QStringLiteral(", "))));
         out.append(QString::number(facility));
     }

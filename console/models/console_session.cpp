@@ -43,12 +43,8 @@ ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject
     connect(&m_engine, &NodeEngine::failed, this, &ConsoleSession::failed);
     connect(m_fleet.tasks(), &FleetTasks::failed, this, &ConsoleSession::failed);
     m_store.setClock(clock);
-    connect(&m_store, &StoreTree::done, this, &ConsoleSession::done);
-    connect(&m_store, &StoreTree::failed, this, &ConsoleSession::failed);
     connect(&m_storeDraft, &StoreDraft::failed, this, &ConsoleSession::failed);
-    connect(&m_storeDraft, &StoreDraft::saved, this, [this](const QString &key) {
-        Q_EMIT done(QStringLiteral("%1 is saved").arg(key));
-    });
+    connect(&m_store, &StoreTree::eventReceived, &m_keyHistory, &StoreEvents::remember);
     connect(&m_storeTransfer, &StoreTransfer::done, this, &ConsoleSession::done);
     connect(&m_storeTransfer, &StoreTransfer::failed, this, &ConsoleSession::failed);
     connect(&m_draft, &UnitDraft::submitted, this, [this](const QString &name, bool thenStart) {

@@ -28,16 +28,6 @@ tl::unexpected<Error> locked()
     return fail(codeLocked, QStringLiteral("the keychain is locked"));
 }
 
-/// Empty if there is none. D-Bus would otherwise try to launch a bus.
-QString sessionBusAddress()
-{
-    const QString runtime = qEnvironmentVariable("XDG_RUNTIME_DIR");
-    const QString socket = runtime + QLatin1String("/bus");
-    const bool hasSocket = !runtime.isEmpty() && QFileInfo::exists(socket);
-    return qEnvironmentVariable(
-        "DBUS_SESSION_BUS_ADDRESS", hasSocket ? "unix:path=" + socket : QString());
-}
-
 Result<void> checkEnvironment()
 {
     if (qgetenv("QD_KEYCHAIN") == "off")
@@ -146,6 +136,15 @@ bool hasDisplay()
 }
 
 } // namespace
+
+QString sessionBusAddress()
+{
+    const QString runtime = qEnvironmentVariable("XDG_RUNTIME_DIR");
+    const QString socket = runtime + QLatin1String("/bus");
+    const bool hasSocket = !runtime.isEmpty() && QFileInfo::exists(socket);
+    return qEnvironmentVariable(
+        "DBUS_SESSION_BUS_ADDRESS", hasSocket ? "unix:path=" + socket : QString());
+}
 
 bool mayExist()
 {

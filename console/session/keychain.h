@@ -16,6 +16,8 @@ inline const QString codeLocked = QStringLiteral("keychain.locked");
 using Done = std::function<void(const Result<void> &)>;
 using Read = std::function<void(const Result<QByteArray> &)>;
 
+/// Empty if there is none. D-Bus would otherwise try to launch a bus.
+QString sessionBusAddress();
 /// False without a session bus, or with QD_KEYCHAIN=off. Does not contact the bus.
 bool mayExist();
 

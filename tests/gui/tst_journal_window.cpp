@@ -170,7 +170,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_G);
         QTRY_VERIFY(desk.item("journalTime")->hasActiveFocus());
         desk.type(QStringLiteral("noonish\n"));
-        QVERIFY(desk.says(QStringLiteral("is no time")));
+        QVERIFY(desk.says(QStringLiteral("Invalid time")));
         desk.press(Qt::Key_A, Qt::ControlModifier);
         const QDateTime there = demo::DemoData::moment().addSecs(-3'600).toLocalTime();
         desk.type(there.toString(QStringLiteral("yyyy-MM-dd HH:mm:ss")) + QLatin1Char('\n'));

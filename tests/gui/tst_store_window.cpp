@@ -66,7 +66,7 @@ private Q_SLOTS:
         desk.type(QStringLiteral("calm sea"));
         desk.press(Qt::Key_S, Qt::ControlModifier);
         QTRY_COMPARE(desk.valueOf(kMotd), QByteArray("calm sea"));
-        QVERIFY(desk.says(QStringLiteral("/motd is saved")));
+        QVERIFY(desk.says(QStringLiteral("Saved /motd")));
         QVERIFY(desk.hasFocus("storeTree"));
         QTRY_COMPARE(desk.textOf("value"), QStringLiteral("calm sea"));
     }
@@ -157,7 +157,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_Delete);
         desk.click("askButton");
         QTRY_VERIFY(!desk.client().data().store.contains(kMotd));
-        QVERIFY(desk.says(QStringLiteral("/motd is deleted")));
+        QVERIFY(desk.says(QStringLiteral("Deleted /motd")));
         desk.session().store()->setCurrentKey(QStringLiteral("/locks"));
         desk.item("storeTree")->forceActiveFocus();
         desk.press(Qt::Key_Delete);
@@ -236,7 +236,7 @@ private Q_SLOTS:
         QCOMPARE(desk.textOf("transferPath"), QStringLiteral("~/services.json"));
         desk.item("transferPath")->setProperty("text", path);
         desk.press(Qt::Key_Return);
-        QVERIFY(desk.says(QStringLiteral("2 entries of /services are in ")));
+        QVERIFY(desk.says(QStringLiteral("Exported /services to ")));
         desk.client().setKey(QStringLiteral("/services/queue"), "changed");
         desk.client().removeKey(QStringLiteral("/services/postgres"));
         QVERIFY(desk.hasFocus("storeTree"));
@@ -253,7 +253,7 @@ private Q_SLOTS:
         desk.click("transferAct");
         QTRY_COMPARE(
             desk.valueOf(QStringLiteral("/services/queue")), QByteArray("127.0.0.12:5672"));
-        QVERIFY(desk.says(QStringLiteral("2 keys are written")));
+        QVERIFY(desk.says(QStringLiteral("keys written: 2")));
         desk.item("transferPath")->setProperty("text", QStringLiteral("/no/such.json"));
         desk.item("transferPath")->forceActiveFocus();
         desk.press(Qt::Key_Return);

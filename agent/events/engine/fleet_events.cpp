@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/events/engine/fleet_events.h"
 
+#include "agent/fleet/engine/exit_record.h"
+
 #include <QMetaEnum>
 
 namespace qd::events {
@@ -53,6 +55,7 @@ void FleetEvents::clear()
     m_placements.clear();
     m_runs.clear();
     m_tasks.clear();
+    m_crashLoops.clear();
 }
 
 void FleetEvents::load(const QString &key, const Value &value)
@@ -93,6 +96,8 @@ FleetEvents::Events FleetEvents::derive(const QString &key, const Value &value)
         return applyJob(path, value);
     if (directory == u"states")
         return applyState(path, value);
+    if (directory == u"exit" && path.size() == 1)
+        return applyExit(path[0], value);
     if (directory == u"task" && path.size() == 1)
         return applyTask(path[0], value);
     return {};
@@ -114,7 +119,7 @@ FleetEvents::Events FleetEvents::applyPresence(const QStringList &path, const Va
         return {};
     const QString name = m_names(id);
     if (!value)
-        return {eventOf(Severity::Error, "node.lost", name, name, name + " is lost")};
+        return {eventOf(Severity::Error, "node.lost", name, name, name + " is unreachable")};
     if (isKnown)
         return {eventOf(Severity::Info, "node.back", name, name, name + " is back")};
     return {eventOf(Severity::Info, "node.joined", name, name, name + " joined the cluster")};
@@ -186,6 +191,21 @@ FleetEvents::Events FleetEvents::applyState(const QStringList &path, const Value
     return {eventOf(Severity::Warning, "unit.restarting", unit, node, message)};
 }
 
+FleetEvents::Events FleetEvents::applyExit(const QString &name, const Value &value)
+{
+    const auto record = value ? fleet::readExitRecord(*value) : std::nullopt;
+    const bool wasLooping = m_crashLoops.remove(name);
+    if (!record || !record->crashLooping)
+        return {};
+    m_crashLoops.insert(name);
+    if (wasLooping)
+        return {};
+    const QString unit = name.section(u',', 0, -2);
+    const QString node = m_names(name.section(u',', -1));
+    return {eventOf(
+        Severity::Error, "unit.crashLoop", unit, node, unit + " is in a crash loop on " + node)};
+}
+
 FleetEvents::Events FleetEvents::applyTask(const QString &id, const Value &value)
 {
     using Stage = FleetTask::Stage;
@@ -216,6 +236,10 @@ FleetEvents::Events FleetEvents::applyTask(const QString &id, const Value &value
     }
     if (!isRunning && (!isSame || wasRunning))
         events.append(taskEvent(*task));
+    if (isRunning && task->awaitsPromotion && !(isSame && before->awaitsPromotion))
+        events.append(eventOf(
+            Severity::Info, "task.awaitsPromotion", id, {},
+            "Rollout of " + id + " is waiting for promotion"));
     return events;
 }
 

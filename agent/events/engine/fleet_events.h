@@ -45,6 +45,7 @@ private:
     Events applyPresence(const QStringList &path, const Value &value);
     Events applyJob(const QStringList &path, const Value &value);
     Events applyState(const QStringList &path, const Value &value);
+    Events applyExit(const QString &name, const Value &value);
     Events applyTask(const QString &id, const Value &value);
     ClusterEvent taskEvent(const FleetTask &task) const;
 
@@ -54,6 +55,7 @@ private:
     QHash<QString, Placement> m_placements;     ///< by unit
     QHash<QString, QHash<QString, Run>> m_runs; ///< by unit, then machine ID
     QHash<QString, FleetTask> m_tasks;
+    QSet<QString> m_crashLoops; ///< "UNIT,MACHINE"
 };
 
 } // namespace qd::events

@@ -20,12 +20,21 @@ bool isNormalEvent(const QJsonObject &event)
 
 } // namespace
 
-EventRecorder::EventRecorder(Cache &cache, Api &api, const Clock &clock, QString nodeName)
+EventRecorder::EventRecorder(
+    Cache &cache, Api &api, const Clock &clock, QString nodeName, FailureSink failureSink)
     : m_cache(cache)
     , m_api(api)
     , m_clock(clock)
     , m_nodeName(std::move(nodeName))
+    , m_failureSink(std::move(failureSink))
 {
+}
+
+void EventRecorder::reportFailure(const Object &pod, const QString &reason, const QString &message)
+{
+    const auto event = m_failures.eventFor(pod, reason, message, m_clock.monotonicMs());
+    if (event && m_failureSink)
+        m_failureSink(*event);
 }
 
 QString EventRecorder::eventName(const Object &subject, const QStringList &occurrence)
@@ -47,6 +56,8 @@ void EventRecorder::record(
     const Object &subject, const QString &component, EventType type, const QString &reason,
     const QString &message, const QString &fieldPath)
 {
+    if (type == EventType::Warning)
+        reportFailure(subject, reason, message);
     if (m_queue.size() >= kMaxQueued) {
         if (type == EventType::Normal)
             return;

@@ -142,6 +142,7 @@ void PodWorker::advance()
         m_timer.start(int(sleepMs));
     for (const PodEvent &event : step.events)
         record(event);
+    reportFailedRuns(*observation);
     for (const Action &action : step.actions) {
         perform(action).spawn(&m_tasks, [this, action](const Result<void> &outcome) {
             m_machine.complete(action, outcome, m_node.context.nowMs());
@@ -514,6 +515,23 @@ std::unique_ptr<nativeruntime::NetworkSandbox> PodWorker::makeSandbox() const
     return std::make_unique<nativeruntime::NetworkSandbox>(
         m_services.layout, m_services.workers, m_services.network, "pod-" + m_uid,
         planPodSandbox(m_machine.pod(), readNodeFacts(m_usesHostNetwork)));
+}
+
+/// Older exits were reported when they happened, possibly by the agent before a restart.
+void PodWorker::reportFailedRuns(const Observation &observation) const
+{
+    constexpr qint64 kMaxExitAgeMs = 60'000;
+    const ObjectPtr pod = m_node.context.state().find(m_key);
+    if (!pod || pod->uid != m_uid)
+        return;
+    for (const Run &run : observation.runs) {
+        if (run.state == Run::State::Exited && observation.nowMs - run.finishedMs < kMaxExitAgeMs)
+            m_node.context.events.reportFailure(
+                *pod, run.reason,
+                QStringLiteral("container %1 exited with code %2")
+                    .arg(run.container)
+                    .arg(run.exitCode));
+    }
 }
 
 void PodWorker::record(const PodEvent &event) const

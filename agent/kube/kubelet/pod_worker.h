@@ -72,6 +72,7 @@ private:
     Result<void> project(Projections &projections) const;
     std::unique_ptr<nativeruntime::NetworkSandbox> makeSandbox() const;
     void record(const PodEvent &event) const;
+    void reportFailedRuns(const Observation &observation) const;
 
     NodeServices &m_node;
     nativeruntime::Services &m_services;

@@ -23,7 +23,7 @@ std::vector<Column<AccessEntry>> accessColumns()
         {[](const AccessEntry &entry) { return entry.role; }},
         {[](const AccessEntry &entry) { return minuteText(entry.expiry); }},
         {[](const AccessEntry &entry) {
-            return entry.lastSeen.isValid() ? minuteText(entry.lastSeen) : QStringLiteral("never");
+            return entry.lastSeen.isValid() ? minuteText(entry.lastSeen) : AccessModel::tr("never");
         }},
         {[](const AccessEntry &entry) { return entry.id; }}};
 }
@@ -82,7 +82,8 @@ void AccessModel::loadWarnings(const Node &node)
                     return;
                 const QStringList warnings =
                     about ? about->warnings
-                          : QStringList{"Cannot check its settings: " + about.error().text()};
+                          : QStringList{
+                                tr("Cannot check its settings: %1").arg(about.error().text())};
                 for (const QString &warning : warnings)
                     m_warnings.append(name + ": " + warning);
                 m_warnings.sort();
@@ -97,11 +98,10 @@ void AccessModel::revoke(const QString &id, const QString &name)
     session::call(*m_client, api::kAccessRevoke, {id})
         .then(this, [this, name](const Result<api::Revocation> &result) {
             if (result)
-                Q_EMIT done(QStringLiteral("Revoked the access of %1").arg(name));
+                Q_EMIT done(tr("Revoked the access of %1").arg(name));
             else
                 Q_EMIT failed(
-                    QStringLiteral("Cannot revoke the access of %1").arg(name),
-                    result.error().text());
+                    tr("Cannot revoke the access of %1").arg(name), result.error().text());
         });
 }
 

@@ -28,6 +28,7 @@ public:
 
     /// Call it before any model subscribes, so that the first report precedes their rows.
     void setClient(session::Client *client);
+    const Clock &clock() const { return m_clock; }
     const session::Staleness &value() const { return m_value; }
     /// The staleness of what one node reports about itself, which does not depend on a quorum.
     session::Staleness ofNode(const QString &nodeId) const;

@@ -2,7 +2,12 @@
 #pragma once
 
 #include "console/models/common/feature_model.h"
-#include "console/models/common/live_table.h"
+#include "console/models/common/live_table_model.h"
+#include "console/models/events/event_lanes.h"
+#include "console/models/events/scoped_feed.h"
+#include "shared/model/audit_record.h"
+
+#include <QUrl>
 
 namespace qd::models {
 
@@ -15,9 +20,11 @@ class EventsModel : public qd::models::FeatureModel {
     Q_PROPERTY(qd::models::LiveTable *audit READ audit CONSTANT)
     /// "events", "audit", or empty while the workspace is hidden.
     Q_PROPERTY(QString shown READ shown WRITE setShown NOTIFY shownChanged)
+    /// Restricts the shown table; see ScopedFeed. The timeline ignores the time range.
+    Q_PROPERTY(QVariantMap scope READ scope WRITE setScope NOTIFY scopeChanged)
 
 public:
-    enum EventColumn { EventTime, EventKind, EventNode, EventMessage };
+    enum EventColumn { EventTime, EventKind, EventNode, EventMessage, EventSubject };
     Q_ENUM(EventColumn)
     enum AuditColumn {
         AuditTime,
@@ -25,7 +32,9 @@ public:
         AuditCaller,
         AuditAction,
         AuditTarget,
-        AuditDetails
+        AuditDetails,
+        AuditProtocol,
+        AuditNode
     };
     Q_ENUM(AuditColumn)
 
@@ -35,18 +44,46 @@ public:
     LiveTable *audit() const { return m_audit; }
     QString shown() const { return m_shown; }
     void setShown(const QString &collection);
+    QVariantMap scope() const { return m_scope; }
+    void setScope(const QVariantMap &scope);
+    const std::vector<EventLane> &lanes() const { return m_lanes; }
+
+    /// The session's clock, in milliseconds since 1970.
+    Q_INVOKABLE double now() const;
+    /// The distinct values of a field of the shown log.
+    Q_INVOKABLE QStringList valuesOf(const QString &field) const;
+    /// {time, tone, message} of an event on the timeline.
+    Q_INVOKABLE QVariantMap summaryOf(const QString &id) const;
+    /// {kind, key, node} for showObject(), of a row of the shown log.
+    Q_INVOKABLE QVariantMap linkOf(const QString &id) const;
+    /// Parses a time as `--since` does: {time} or {error}.
+    Q_INVOKABLE QVariantMap parseTime(const QString &text) const;
+    /// Writes the rows that pass the filters: CSV if the name ends in .csv, otherwise JSON lines.
+    Q_INVOKABLE void exportTo(const QUrl &file);
 
 Q_SIGNALS:
     void shownChanged();
+    void scopeChanged();
+    void lanesChanged();
 
 private:
     void setClient(session::Client *client) override;
+    bool isAudit() const;
     void subscribeShown();
+    QPointer<ScopedFeed> attach(LiveTable &table, const char *collection);
+    void applyScope();
+    void rebuildLanes();
 
-    LiveTable *m_events; ///< a child, like m_audit
-    LiveTable *m_audit;
+    LiveTableModel<ClusterEvent> *m_events;   ///< a child, like the other tables
+    LiveTableModel<ClusterEvent> *m_timeline; ///< all events, with the text filter of m_events
+    LiveTableModel<AuditRecord> *m_audit;
+    QPointer<ScopedFeed> m_eventFeed; ///< owned by its table
+    QPointer<ScopedFeed> m_auditFeed;
+    std::vector<EventLane> m_lanes;
+    QTimer m_laneTimer;
     session::Client *m_client = nullptr;
     QString m_shown;
+    QVariantMap m_scope;
 };
 
 } // namespace qd::models

@@ -16,7 +16,7 @@ JournalExport::~JournalExport() = default;
 void JournalExport::setClient(session::Client *client)
 {
     if (m_log)
-        stop(QStringLiteral("The connection was given up before all was written."));
+        stop(tr("The export is incomplete: the connection was closed."));
     m_client = client;
 }
 
@@ -45,7 +45,7 @@ void JournalExport::begin(const QString &path, const QString &form)
     m_file.setFileName(
         trimmed.startsWith(QLatin1String("~/")) ? QDir::homePath() + trimmed.mid(1) : trimmed);
     if (!m_file.open(QIODevice::WriteOnly | QIODevice::Truncate)) {
-        stop(QStringLiteral("Cannot write %1: %2").arg(m_file.fileName(), m_file.errorString()));
+        stop(tr("Cannot write %1: %2").arg(m_file.fileName(), m_file.errorString()));
         return;
     }
     JournalQuery query = m_query;
@@ -65,7 +65,7 @@ void JournalExport::take(const QList<logs::LogLine> &lines)
     for (const logs::LogLine &line : lines)
         text += logs::logText(line.record, m_form);
     if (m_file.write(text) != text.size() || !m_file.flush()) {
-        stop(QStringLiteral("Cannot write %1: %2").arg(m_file.fileName(), m_file.errorString()));
+        stop(tr("Cannot write %1: %2").arg(m_file.fileName(), m_file.errorString()));
         return;
     }
     m_written += int(lines.size());
@@ -81,10 +81,10 @@ void JournalExport::finish(const Error &error)
     }
     QString trouble = error.code.isEmpty() ? QString() : error.text();
     if (!missing.isEmpty())
-        trouble = QStringLiteral("Without the lines of %1: no answer.")
+        trouble = tr("The export is incomplete: no response from %1.")
                       .arg(missing.join(QStringLiteral(", ")));
     if (error.code.isEmpty())
-        m_result = QStringLiteral("%1 lines in %2")
+        m_result = tr("Exported to %2 (entries: %1)")
                        .arg(QLocale::c().toString(m_written), m_file.fileName());
     stop(trouble);
 }

@@ -45,7 +45,7 @@ JournalQuery JournalFilter::read(QVariantMap *troubles) const
     const QRegularExpression pattern(m_pattern);
     if (!pattern.isValid())
         troubles->insert(
-            QStringLiteral("pattern"), QStringLiteral("At character %1: %2")
+            QStringLiteral("pattern"), tr("Invalid regular expression at character %1: %2")
                                            .arg(pattern.patternErrorOffset() + 1)
                                            .arg(pattern.errorString()));
     const qint64 nowUs = SystemClock().wallUs();
@@ -60,8 +60,7 @@ JournalQuery JournalFilter::read(QVariantMap *troubles) const
     out.sinceUs = time(QStringLiteral("since"), m_since);
     out.untilUs = time(QStringLiteral("until"), m_until);
     if (out.sinceUs > 0 && out.untilUs > 0 && out.untilUs < out.sinceUs)
-        troubles->insert(
-            QStringLiteral("until"), QStringLiteral("This lies before the beginning."));
+        troubles->insert(QStringLiteral("until"), tr("The end time is before the start time."));
     return out;
 }
 

@@ -439,9 +439,11 @@ QString JournalModel::span() const
     const QDateTime first = localTime(m_pages.at(0).realtimeUs);
     const QDateTime last = localTime(m_pages.at(count() - 1).realtimeUs);
     const bool oneDay = first.date() == last.date();
-    return first.toString(QStringLiteral("yyyy-MM-dd HH:mm:ss")) + QStringLiteral(" to ") +
-           last.toString(
-               oneDay ? QStringLiteral("HH:mm:ss") : QStringLiteral("yyyy-MM-dd HH:mm:ss"));
+    return tr("%1 to %2")
+        .arg(
+            first.toString(QStringLiteral("yyyy-MM-dd HH:mm:ss")),
+            last.toString(
+                oneDay ? QStringLiteral("HH:mm:ss") : QStringLiteral("yyyy-MM-dd HH:mm:ss")));
 }
 
 QString JournalModel::textOf(int first, int last) const

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "registration.h"
 
+#include <QCoreApplication>
 #include <algorithm>
 #include <limits>
 
@@ -31,7 +32,7 @@ void Registration::renew(qint64 ttlS, qint64 nowMs)
     }
     m_teeth.push_back({from, kStill, ttlS});
     if (!m_isUp)
-        turn(true, QStringLiteral("registered"), nowMs);
+        turn(true, QCoreApplication::translate("Services", "registered"), nowMs);
 }
 
 void Registration::end(const QString &how, qint64 nowMs)

@@ -18,7 +18,7 @@ public:
     struct Change {
         qint64 atMs = 0;
         bool isUp = false;
-        QString how;         ///< "registered", "ran out"
+        QString how;         ///< "registered", "expired"
         qint64 lastedMs = 0; ///< how long it was as it was before, as far as that was seen
     };
 

@@ -132,7 +132,7 @@ void ServiceBoard::takeReading(const Result<session::StoreAnswer> &answer)
         // With its folder everybody is gone of whom the new watch has not told.
         for (auto &[key, service] : m_services) {
             if (service.seen.secondsLeft(m_clock.monotonicMs()) < 0)
-                service.seen.end(QStringLiteral("gone unseen"), m_clock.monotonicMs());
+                service.seen.end(tr("missing"), m_clock.monotonicMs());
         }
         return;
     }
@@ -143,7 +143,7 @@ void ServiceBoard::takeReading(const Result<session::StoreAnswer> &answer)
     }
     for (auto &[key, service] : m_services) {
         if (!there.contains(key) && service.index <= answer->index)
-            service.seen.end(QStringLiteral("gone unseen"), m_clock.monotonicMs());
+            service.seen.end(tr("missing"), m_clock.monotonicMs());
     }
 }
 
@@ -154,9 +154,7 @@ void ServiceBoard::takeEvent(const session::StoreEvent &event)
         return;
     }
     const bool ranOut = event.action == QLatin1String("expire");
-    endBelow(
-        event.entry.key, ranOut ? QStringLiteral("ran out") : QStringLiteral("removed"),
-        event.index);
+    endBelow(event.entry.key, ranOut ? tr("expired") : tr("removed"), event.index);
 }
 
 void ServiceBoard::renew(const StoreEntry &entry, qint64 index)
@@ -254,8 +252,8 @@ QString ServiceBoard::stateOf(const Service &service) const
 {
     const Registration &seen = service.seen;
     if (!seen.isUp())
-        return seen.changes().empty() ? QStringLiteral("down") : seen.changes().back().how;
-    return seen.isLate(m_clock.monotonicMs()) ? QStringLiteral("late") : QStringLiteral("up");
+        return seen.changes().empty() ? tr("down") : seen.changes().back().how;
+    return seen.isLate(m_clock.monotonicMs()) ? tr("late") : tr("up");
 }
 
 Tone::Value ServiceBoard::toneOf(const Service &service) const

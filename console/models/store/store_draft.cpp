@@ -3,6 +3,8 @@
 
 #include "console/models/common/value_text.h"
 
+#include <QJsonDocument>
+
 namespace qd::models {
 namespace {
 
@@ -89,19 +91,32 @@ bool StoreDraft::isDirty() const
 QString StoreDraft::problem() const
 {
     if (m_creating && (!m_key.startsWith(QLatin1Char('/')) || m_key.endsWith(QLatin1Char('/'))))
-        return QStringLiteral("A key is a path such as /app/colour.");
+        return tr("Enter a key path, such as /app/color.");
     bool isNumber = false;
     const bool positive = m_ttl.trimmed().toLongLong(&isNumber) > 0 && isNumber;
     if (!m_ttl.trimmed().isEmpty() && !positive)
-        return QStringLiteral("The time to live is a whole number of seconds, or nothing.");
+        return tr("The TTL must be a positive whole number of seconds, or empty.");
     if (isTooLong(m_text))
-        return QStringLiteral("The value is too long for a call: `etcdctl set` takes it.");
+        return tr("The value is too large for the console. Use `etcdctl set`.");
     return {};
 }
 
 QString StoreDraft::wrong() const
 {
     return m_open ? problem() : QString();
+}
+
+QString StoreDraft::jsonError() const
+{
+    if (!m_open || !m_wasJson)
+        return {};
+    const QByteArray bytes = m_text.toUtf8();
+    QJsonParseError error;
+    if (!QJsonDocument::fromJson(bytes, &error).isNull())
+        return {};
+    return tr("Invalid JSON at line %1: %2")
+        .arg(bytes.left(error.offset).count('\n') + 1)
+        .arg(error.errorString());
 }
 
 void StoreDraft::setBusy(bool busy)
@@ -130,6 +145,8 @@ void StoreDraft::show(const StoreEntry &entry)
     m_text = m_openedText = QString::fromUtf8(entry.value);
     m_ttl = m_openedTtl = ttlText(entry.ttl);
     m_baseIndex = entry.modifiedIndex;
+    m_base = entry;
+    m_wasJson = !QJsonDocument::fromJson(entry.value).isNull();
     setBusy(false);
     setConflict({});
     Q_EMIT opened();
@@ -149,19 +166,17 @@ void StoreDraft::edit(const QString &key)
             if (round != m_round)
                 return;
             setBusy(false);
-            const QString what = QStringLiteral("Cannot edit %1").arg(key);
+            const QString what = tr("Cannot edit %1").arg(key);
             if (!answer)
                 Q_EMIT failed(what, answer.error().text());
             else if (answer->entry.dir)
-                Q_EMIT failed(what, QStringLiteral("It is a folder."));
+                Q_EMIT failed(what, tr("It is a directory."));
             else if (!isText(answer->entry.value))
-                Q_EMIT failed(
-                    what, QStringLiteral("Its value is no text: `qdctl store set --stdin` "
-                                         "takes bytes."));
+                Q_EMIT failed(what, tr("The value is binary. Use `qdctl store set --stdin`."));
             else if (!isEditable(answer->entry.value))
                 Q_EMIT failed(
-                    what, QStringLiteral("An editor would change its line ends (CR LF) or blanks: "
-                                         "`qdctl store set --stdin` leaves them as they are."));
+                    what, tr("The editor would change its line endings (CRLF) or spaces. Use "
+                             "`qdctl store set --stdin`."));
             else
                 show(answer->entry);
         });
@@ -223,6 +238,7 @@ void StoreDraft::takeAnswer(const Result<session::StoreAnswer> &answer)
     if (answer) {
         const QString key = answer->entry.key;
         close();
+        Q_EMIT written(m_baseIndex > 0 ? m_base : StoreEntry(), answer->entry);
         Q_EMIT saved(key);
         return;
     }
@@ -240,7 +256,7 @@ void StoreDraft::takeAnswer(const Result<session::StoreAnswer> &answer)
         setConflict({{QStringLiteral("kind"), QStringLiteral("gone")}});
         return;
     }
-    Q_EMIT failed(QStringLiteral("Cannot save %1").arg(m_key), answer.error().text());
+    Q_EMIT failed(tr("Cannot save %1").arg(m_key), answer.error().text());
 }
 
 void StoreDraft::readTheirs(const QString &kind)
@@ -253,12 +269,13 @@ void StoreDraft::readTheirs(const QString &kind)
             if (round != m_round)
                 return;
             setBusy(false);
+            m_theirs = answer ? answer->entry : StoreEntry();
             if (answer)
                 setConflict(conflictOf(kind, answer->entry));
             else if (answer.error().code == kNoSuchKey)
                 setConflict({{QStringLiteral("kind"), QStringLiteral("gone")}});
             else
-                Q_EMIT failed(QStringLiteral("Cannot read %1").arg(m_key), answer.error().text());
+                Q_EMIT failed(tr("Cannot read %1").arg(m_key), answer.error().text());
         });
 }
 
@@ -283,6 +300,7 @@ void StoreDraft::overwrite()
     if (m_conflict.isEmpty() || m_busy)
         return;
     m_baseIndex = m_conflict.value(QStringLiteral("index")).toLongLong(); // gone: 0
+    m_base = m_theirs;
     setConflict({});
     Q_EMIT opened();
     save();

@@ -23,6 +23,7 @@ class StoreDraft : public QObject {
     Q_PROPERTY(bool folder READ isFolder WRITE setFolder NOTIFY edited)
     Q_PROPERTY(bool dirty READ isDirty NOTIFY edited)
     Q_PROPERTY(QString wrong READ wrong NOTIFY edited)
+    Q_PROPERTY(QString jsonError READ jsonError NOTIFY edited)
     Q_PROPERTY(bool busy READ isBusy NOTIFY busyChanged)
     Q_PROPERTY(double baseIndex READ baseIndex NOTIFY opened)
     Q_PROPERTY(QVariantMap conflict READ conflict NOTIFY conflictChanged)
@@ -44,6 +45,8 @@ public:
     bool isDirty() const;
     /// Why it cannot be saved as it is; empty = it can.
     QString wrong() const;
+    /// Why the text is not valid JSON, if it replaces a JSON object or array; otherwise empty.
+    QString jsonError() const;
     bool isBusy() const { return m_busy; }
     /// The index of the value that was opened: it is replaced by no other.
     qint64 baseIndex() const { return m_baseIndex; }
@@ -70,6 +73,8 @@ Q_SIGNALS:
     void busyChanged();
     void conflictChanged();
     void saved(const QString &key);
+    /// `before` has no index if the key is new.
+    void written(const qd::StoreEntry &before, const qd::StoreEntry &after);
     void failed(const QString &what, const QString &why);
 
 private:
@@ -93,6 +98,9 @@ private:
     QString m_openedTtl;
     QString m_openedKey;
     qint64 m_baseIndex = 0;
+    StoreEntry m_base;   ///< what a save replaces
+    StoreEntry m_theirs; ///< of the conflict
+    bool m_wasJson = false;
     QVariantMap m_conflict;
     quint64 m_round = 0; ///< an answer about another draft does not count
 };

@@ -21,15 +21,22 @@ Tone::Value toneOf(const session::StoreEvent &event)
 
 QString briefOf(const StoreEntry &entry)
 {
-    return entry.dir ? QStringLiteral("folder") : previewOf(entry.value);
+    return entry.dir ? StoreEvents::tr("directory") : previewOf(entry.value);
 }
 
 QString wholeOf(const StoreEntry &entry)
 {
     if (entry.dir)
-        return QStringLiteral("folder");
+        return StoreEvents::tr("directory");
     const QByteArray shown = entry.value.left(kShownBytes);
     return isText(entry.value) ? QString::fromUtf8(shown) : hexDump(entry.value);
+}
+
+qsizetype memoryOf(const session::StoreEvent &event)
+{
+    constexpr qsizetype kOverhead = 400;
+    return kOverhead + event.entry.key.size() * 4 + event.entry.value.size() +
+           (event.previous ? event.previous->value.size() : 0);
 }
 
 } // namespace
@@ -49,6 +56,8 @@ void StoreEvents::setClient(session::Client *client)
     stop();
     m_client = client;
     m_key.clear();
+    m_remembered.clear();
+    m_rememberedBytes = 0;
     clear();
     setPhase(Idle);
 }
@@ -89,10 +98,63 @@ void StoreEvents::load(const QString &key, bool recursive)
             }
             m_from = history->from;
             m_to = history->to;
-            m_pending.assign(history->events.begin(), history->events.end());
+            m_pending = withRemembered(history->events);
             showPending();
             setPhase(Loaded);
         });
+}
+
+void StoreEvents::remember(const session::StoreEvent &event)
+{
+    QList<session::StoreEvent> &events = m_remembered[event.entry.key];
+    events.append(event);
+    m_rememberedBytes += memoryOf(event);
+    if (size_t(events.size()) > kMaxRememberedPerKey)
+        m_rememberedBytes -= memoryOf(events.takeFirst());
+    while (m_rememberedBytes > kMaxRememberedBytes)
+        forgetOlderHalf(event.index);
+}
+
+void StoreEvents::forgetOlderHalf(qint64 newestIndex)
+{
+    qint64 oldest = newestIndex;
+    for (const auto &[key, events] : m_remembered)
+        oldest = std::min(oldest, events.first().index);
+    for (auto &[key, events] : m_remembered) {
+        while (!events.isEmpty() && events.first().index <= oldest + (newestIndex - oldest) / 2)
+            m_rememberedBytes -= memoryOf(events.takeFirst());
+    }
+    std::erase_if(m_remembered, [](const auto &each) { return each.second.isEmpty(); });
+}
+
+std::deque<session::StoreEvent>
+StoreEvents::withRemembered(const QList<session::StoreEvent> &events) const
+{
+    std::map<qint64, const session::StoreEvent *> byIndex;
+    const QString below = m_key.endsWith(u'/') ? m_key : m_key + u'/';
+    for (const auto &[key, remembered] : m_remembered) {
+        if (key != m_key && !(m_recursive && key.startsWith(below)))
+            continue;
+        for (const session::StoreEvent &event : remembered)
+            byIndex[event.index] = &event;
+    }
+    for (const session::StoreEvent &event : events)
+        byIndex[event.index] = &event;
+    std::deque<session::StoreEvent> merged;
+    for (auto it = byIndex.rbegin(); it != byIndex.rend() && merged.size() < kMost; ++it)
+        merged.push_front(*it->second);
+    return merged;
+}
+
+std::optional<StoreEntry> StoreEvents::restorable(int row, bool old) const
+{
+    if (row < 0 || row >= count())
+        return std::nullopt;
+    const session::StoreEvent &event = m_events[size_t(row)];
+    if (!old && isRemoval(event))
+        return std::nullopt;
+    const std::optional<StoreEntry> entry = old ? event.previous : event.entry;
+    return entry && !entry->dir && entry->value.size() < kShownBytes ? entry : std::nullopt;
 }
 
 void StoreEvents::watch(const QString &key, bool recursive)
@@ -181,6 +243,8 @@ QVariantMap StoreEvents::at(int row) const
         {QStringLiteral("action"), event.action},
         {QStringLiteral("key"), event.entry.key},
         {QStringLiteral("hasBefore"), event.previous.has_value()},
+        {QStringLiteral("canRestoreBefore"), restorable(row, true).has_value()},
+        {QStringLiteral("canRestoreAfter"), restorable(row, false).has_value()},
         {QStringLiteral("hasAfter"), !isRemoval(event)},
         {QStringLiteral("before"), event.previous ? wholeOf(*event.previous) : QString()},
         {QStringLiteral("after"), isRemoval(event) ? QString() : wholeOf(event.entry)}};

@@ -7,6 +7,7 @@
 #include <QPointer>
 #include <QTimer>
 #include <deque>
+#include <map>
 #include <memory>
 #include <qqmlregistration.h>
 
@@ -33,6 +34,8 @@ public:
     Q_ENUM(Phase)
     enum Role { IndexRole = Qt::UserRole, ActionRole, KeyRole, BeforeRole, AfterRole, ToneRole };
     static constexpr size_t kMost = 1'000;
+    static constexpr size_t kMaxRememberedPerKey = 100;
+    static constexpr qsizetype kMaxRememberedBytes = 16 << 20;
 
     explicit StoreEvents(QObject *parent = nullptr);
     ~StoreEvents() override;
@@ -60,6 +63,11 @@ public:
     /// {index, action, key, before, after} in full, as text or as bytes.
     Q_INVOKABLE QVariantMap at(int row) const;
 
+    /// The old or new entry of a row, unless it is absent, a directory or truncated.
+    std::optional<StoreEntry> restorable(int row, bool old) const;
+    /// Keeps an event for load(), beyond the store's own history.
+    void remember(const session::StoreEvent &event);
+
     int rowCount(const QModelIndex &parent = {}) const override;
     QVariant data(const QModelIndex &index, int role) const override;
     QHash<int, QByteArray> roleNames() const override;
@@ -72,12 +80,16 @@ private:
     void begin(const QString &key, bool recursive, Phase phase);
     void take(const QByteArray &bytes);
     void showPending();
+    std::deque<session::StoreEvent> withRemembered(const QList<session::StoreEvent> &events) const;
+    void forgetOlderHalf(qint64 newestIndex);
 
     QPointer<session::Client> m_client;
     std::unique_ptr<session::ByteStream> m_stream;
     QByteArray m_rest;
-    std::deque<session::StoreEvent> m_events;  ///< newest first
-    std::deque<session::StoreEvent> m_pending; ///< oldest first
+    std::deque<session::StoreEvent> m_events;                   ///< newest first
+    std::deque<session::StoreEvent> m_pending;                  ///< oldest first
+    std::map<QString, QList<session::StoreEvent>> m_remembered; ///< by key, oldest first
+    qsizetype m_rememberedBytes = 0;
     QTimer m_frame;
     Phase m_phase = Idle;
     QString m_key;

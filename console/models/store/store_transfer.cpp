@@ -102,7 +102,7 @@ void StoreTransfer::exportTo(const QString &path, const QString &key)
             if (round != m_round)
                 return;
             setBusy(false);
-            const QString what = QStringLiteral("Cannot export %1").arg(key);
+            const QString what = tr("Cannot export %1").arg(key);
             if (!answer) {
                 Q_EMIT failed(what, answer.error().text());
                 return;
@@ -111,7 +111,7 @@ void StoreTransfer::exportTo(const QString &path, const QString &key)
             if (const QString why = writeFile(file, session::toText(exported)); !why.isEmpty())
                 Q_EMIT failed(what, QStringLiteral("%1: %2").arg(file, why));
             else
-                Q_EMIT done(QStringLiteral("%1 entries of %2 are in %3")
+                Q_EMIT done(tr("Exported %2 to %3 (entries: %1)")
                                 .arg(exported.entries.size())
                                 .arg(key, file));
         });
@@ -165,13 +165,10 @@ void StoreTransfer::takePlan(const QList<session::ImportStep> &plan)
 QString StoreTransfer::summary() const
 {
     const session::ImportCount count = session::countOf(m_plan);
-    QString out = QStringLiteral("%1 new, %2 changed, %3 the same")
-                      .arg(count.fresh)
-                      .arg(count.changed)
-                      .arg(count.same);
-    if (count.blocked > 0)
-        out += QStringLiteral(", %1 blocked").arg(count.blocked);
-    return out;
+    const QString text = count.blocked > 0 ? tr("%1 new, %2 changed, %3 unchanged, %4 blocked")
+                                           : tr("%1 new, %2 changed, %3 unchanged");
+    const QString out = text.arg(count.fresh).arg(count.changed).arg(count.same);
+    return count.blocked > 0 ? out.arg(count.blocked) : out;
 }
 
 void StoreTransfer::apply()
@@ -193,14 +190,14 @@ void StoreTransfer::apply()
 void StoreTransfer::takeOutcome(const session::ImportOutcome &outcome)
 {
     forget();
-    const QString written = QStringLiteral("%1 keys are written").arg(outcome.written);
+    const QString written = tr("Import finished (keys written: %1)").arg(outcome.written);
     if (outcome.failures.isEmpty()) {
         Q_EMIT done(written);
         return;
     }
     const session::ImportFailure &first = outcome.failures.first();
-    refuse(QStringLiteral("%1; %2 are not, since they are no longer as the plan saw them, or too "
-                          "long for a call. The first: %3: %4")
+    refuse(tr("%1. Skipped because they changed after the preview or are too large: %2. First "
+              "error: %3: %4")
                .arg(written)
                .arg(outcome.failures.size())
                .arg(first.key, first.error.text()));

@@ -255,7 +255,7 @@ void StoreTree::merge(Entry &entry, const QList<StoreEntry> &page)
         ++m_known;
         fresh = true;
     }
-    if (!m_words.isEmpty())
+    if (!m_rowFilter.isEmpty())
         m_frame.start();
     else if (fresh)
         showFresh(entry);
@@ -335,6 +335,7 @@ void StoreTree::takeEvents(const QByteArray &bytes)
 
 void StoreTree::apply(const session::StoreEvent &event)
 {
+    Q_EMIT eventReceived(event);
     const StoreEntry &entry = event.entry;
     if (session::isRemoval(event)) {
         removeEntry(entry.key);
@@ -382,7 +383,7 @@ StoreTree::Entry *StoreTree::put(Entry &parent, const StoreEntry &entry)
     Entry *made = parent.children.insert(place, parent.makeChild())->get();
     take(*made, entry);
     ++m_known;
-    if (m_words.isEmpty())
+    if (m_rowFilter.isEmpty())
         showFresh(parent);
     else
         m_frame.start();
@@ -436,9 +437,18 @@ bool StoreTree::isShown(const Entry &entry) const
 
 bool StoreTree::matches(const Entry &entry) const
 {
-    return std::all_of(m_words.begin(), m_words.end(), [&entry](const QString &word) {
-        return entry.data.key.contains(word, Qt::CaseInsensitive);
-    });
+    const auto fields = [&entry](const QString &name) -> std::optional<QStringList> {
+        if (name == u"key")
+            return QStringList{entry.data.key};
+        if (name == u"value")
+            return QStringList{QString::fromUtf8(entry.data.value)};
+        if (name == u"ttl")
+            return QStringList{QString::number(entry.data.ttl)};
+        return std::nullopt;
+    };
+    return m_filterError.isEmpty() &&
+           (m_filter.isEmpty() ||
+            m_rowFilter.matches(RowFilter::searchText({entry.data.key}), fields));
 }
 
 /// Adds the rows below an entry; says whether there are any.
@@ -448,7 +458,7 @@ bool StoreTree::collect(const Entry &of, Rows &rows) const
     for (const auto &child : of.children) {
         const size_t at = rows.size();
         rows.push_back(child.get());
-        const bool below = (!m_words.isEmpty() || child->expanded) && collect(*child, rows);
+        const bool below = (!m_rowFilter.isEmpty() || child->expanded) && collect(*child, rows);
         if (!below && !matches(*child))
             rows.resize(at);
     }
@@ -473,7 +483,9 @@ void StoreTree::setFilter(const QString &filter)
     if (m_filter == filter)
         return;
     m_filter = filter;
-    m_words = filter.split(QLatin1Char(' '), Qt::SkipEmptyParts);
+    const auto parsed = RowFilter::parse(filter);
+    m_rowFilter = parsed.value_or(RowFilter());
+    m_filterError = parsed ? QString() : parsed.error().text();
     rebuildRows();
     Q_EMIT filterChanged();
 }
@@ -483,7 +495,7 @@ void StoreTree::expand(Entry &entry)
     entry.expanded = true;
     if (!entry.loaded && !entry.busy)
         load(entry);
-    if (m_words.isEmpty() && !entry.children.empty()) {
+    if (m_rowFilter.isEmpty() && !entry.children.empty()) {
         const int at = rowOf(&entry);
         Rows below;
         collect(entry, below);
@@ -499,7 +511,7 @@ void StoreTree::expand(Entry &entry)
 void StoreTree::collapse(Entry &entry)
 {
     entry.expanded = false;
-    if (const int at = rowOf(&entry); at >= 0 && m_words.isEmpty() && endOf(at) > at + 1)
+    if (const int at = rowOf(&entry); at >= 0 && m_rowFilter.isEmpty() && endOf(at) > at + 1)
         dropRows(at + 1, endOf(at) - 1);
     touched(&entry);
 }
@@ -621,29 +633,6 @@ void StoreTree::readLease(const QString &key)
         });
 }
 
-void StoreTree::remove(const QString &key)
-{
-    const Entry *entry = find(key);
-    if (!m_client || !entry || !entry->parent)
-        return;
-    session::StoreWrite request;
-    request.key = key;
-    request.dir = request.recursive = entry->data.dir;
-    if (!entry->data.dir)
-        request.prevIndex = entry->data.modifiedIndex;
-    session::ClusterApi(*m_client).storeDelete(request).then(
-        this, [this, key](const Result<session::StoreAnswer> &answer) {
-            if (answer) {
-                Q_EMIT done(QStringLiteral("%1 is deleted").arg(key));
-                return;
-            }
-            const bool changed = answer.error().code == QLatin1String("etcd.101");
-            const QString why = changed ? QStringLiteral("It has changed since it was read.")
-                                        : answer.error().text();
-            Q_EMIT failed(QStringLiteral("Cannot delete %1").arg(key), why);
-        });
-}
-
 QString StoreTree::keyAt(int row) const
 {
     return row >= 0 && row < count() ? m_rows[size_t(row)]->data.key : QString();
@@ -721,7 +710,7 @@ QVariant StoreTree::data(const QModelIndex &index, int role) const
     case DirRole:
         return entry.data.dir;
     case ExpandedRole:
-        return m_words.isEmpty() ? entry.expanded : entry.loaded && !entry.children.empty();
+        return m_rowFilter.isEmpty() ? entry.expanded : entry.loaded && !entry.children.empty();
     case BusyRole:
         return entry.busy;
     case PreviewRole:

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/api/cluster_api.h"
+#include "console/models/common/row_filter.h"
 #include "shared/base/clock.h"
 
 #include <QAbstractListModel>
@@ -25,6 +26,7 @@ class StoreTree : public QAbstractListModel {
     Q_PROPERTY(bool following READ isFollowing NOTIFY phaseChanged)
     Q_PROPERTY(QString errorText READ errorText NOTIFY phaseChanged)
     Q_PROPERTY(QString filter READ filter WRITE setFilter NOTIFY filterChanged)
+    Q_PROPERTY(QString filterError MEMBER m_filterError NOTIFY filterChanged)
     Q_PROPERTY(QString currentKey READ currentKey WRITE setCurrentKey NOTIFY currentChanged)
     Q_PROPERTY(int currentRow READ currentRow NOTIFY currentChanged)
     Q_PROPERTY(QVariantMap current READ current NOTIFY currentChanged)
@@ -57,7 +59,7 @@ public:
     bool isFollowing() const { return bool(m_watch); }
     /// Why the root could not be loaded, or why the events ended.
     QString errorText() const { return m_errorText; }
-    /// Words, all of which a key must contain. Looks at what has been loaded, opened or not.
+    /// A RowFilter over the loaded keys, with the fields `key`, `value` and `ttl`.
     QString filter() const { return m_filter; }
     void setFilter(const QString &filter);
     QString currentKey() const { return m_currentKey; }
@@ -73,8 +75,6 @@ public:
     qint64 secondsLeft() const;
     /// A second has passed.
     void tick();
-    /// A key goes only as it is shown; a folder with all that is in it.
-    Q_INVOKABLE void remove(const QString &key);
     Q_INVOKABLE void reload();
     Q_INVOKABLE void setExpanded(int row, bool expanded);
     Q_INVOKABLE int parentRow(int row) const;
@@ -98,8 +98,7 @@ Q_SIGNALS:
     /// goTo found no such key.
     void missing(const QString &key);
     void ticked();
-    void done(const QString &what);
-    void failed(const QString &what, const QString &why);
+    void eventReceived(const qd::session::StoreEvent &event);
 
 private:
     struct Entry;
@@ -146,7 +145,8 @@ private:
     Rows m_rows;
     QTimer m_frame; ///< while a filter is set, changes of the tree show once a frame
     QString m_filter;
-    QStringList m_words;
+    RowFilter m_rowFilter;
+    QString m_filterError;
     QStringList m_stale; ///< directories to load anew after a reconnect
     QString m_currentKey;
     QString m_goal; ///< where goTo is on its way to

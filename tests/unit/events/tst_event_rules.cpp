@@ -65,7 +65,7 @@ private Q_SLOTS:
         QCOMPARE(fleet.set("/machines/a/object", "{}"), "node.joined: node-a joined the cluster");
         QCOMPARE(fleet.set("/machines/a/object", "{}"), "");
         QCOMPARE(fleet.set("/machines/a/metadata/x", {}), "");
-        QCOMPARE(fleet.set("/machines/a/object", {}), "node.lost: node-a is lost");
+        QCOMPARE(fleet.set("/machines/a/object", {}), "node.lost: node-a is unreachable");
         QCOMPARE(fleet.set("/machines/a/object", "{}"), "node.back: node-a is back");
         fleet.events.load("/_coreos.com/fleet/machines/b", {});
         QCOMPARE(fleet.set("/machines/b/object", "{}"), "node.back: node-b is back");

@@ -244,13 +244,14 @@ private Q_SLOTS:
         const auto row = [](const char *line, const char *complaint) {
             QTest::newRow(line) << QString::fromLatin1(line) << QString::fromLatin1(complaint);
         };
-        row("journal --since tomorrowish", "\"tomorrowish\" is no time");
-        row("journal -p loud", "\"loud\" is no priority");
-        row("journal --facility daemon,nobody", "\"nobody\" is no facility: kern, user");
+        row("journal --since tomorrowish", "Invalid time \"tomorrowish\"");
+        row("journal -p loud", "Invalid priority \"loud\"");
+        row("journal --facility daemon,nobody",
+            "Unknown facility \"nobody\". Available: kern, user");
         row("journal --lines=x", "Invalid --lines \"x\"; expected an integer or all");
         row("journal -r -f", "--reverse and --follow cannot be combined.");
         row("journal --since now --until yesterday", "--since is later than --until.");
-        row("journal --after-cursor x", "\"x\" is no cursor of a journal.");
+        row("journal --after-cursor x", "Invalid journal cursor \"x\".");
         row("journal -o long", "Invalid --output \"long\"; expected one of short");
         row("journal --cursor x --cursor-file y",
             "--cursor, --after-cursor and --cursor-file cannot");

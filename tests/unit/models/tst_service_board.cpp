@@ -71,8 +71,8 @@ private Q_SLOTS:
         Registration seen;
         seen.renew(30, 0);
         QVERIFY(seen.changes().empty()); // it was there before
-        seen.end(QStringLiteral("ran out"), 30'000);
-        seen.end(QStringLiteral("ran out"), 31'000); // it is gone only once
+        seen.end(QStringLiteral("expired"), 30'000);
+        seen.end(QStringLiteral("expired"), 31'000); // it is gone only once
         seen.renew(30, 40'000);
         QCOMPARE(seen.flaps(), 1);
         QCOMPARE(seen.changes().size(), size_t(2));
@@ -157,7 +157,7 @@ private Q_SLOTS:
         QCOMPARE(board.teeth(0).last(), -1.0);
         board.client.data().store.remove(kSecond);
         board.client.connectAgain(QStringLiteral("node-2"));
-        QTRY_COMPARE(board.state(1), QStringLiteral("gone unseen"));
+        QTRY_COMPARE(board.state(1), QStringLiteral("missing"));
         QCOMPARE(board.state(0), QStringLiteral("up"));
         QCOMPARE(board.at(0, ServiceBoard::FlapsRole).toInt(), 0);
         QVERIFY(board.model.errorText().isEmpty());
@@ -172,7 +172,7 @@ private Q_SLOTS:
         board.client.data().store.remove(kFirst);
         board.client.data().store.remove(kFolder);
         board.client.connectAgain(QStringLiteral("node-2"));
-        QTRY_COMPARE(board.state(0), QStringLiteral("gone unseen"));
+        QTRY_COMPARE(board.state(0), QStringLiteral("missing"));
         QCOMPARE(board.model.upCount(), 0);
     }
 

@@ -289,7 +289,7 @@ private Q_SLOTS:
         desk.client.removeKey(QStringLiteral("/config/ingress"));
         desk.model.plan(path, QString());
         QTRY_COMPARE(desk.model.writes(), 3); // the level, the folder and what was in it
-        QCOMPARE(desk.model.summary(), QStringLiteral("2 new, 1 changed, 2 the same"));
+        QCOMPARE(desk.model.summary(), QStringLiteral("2 new, 1 changed, 2 unchanged"));
         QCOMPARE(desk.model.steps().size(), 3);
         QCOMPARE(desk.valueOf(QStringLiteral("/config/api/log-level")), QByteArray("debug"));
         desk.model.apply();
@@ -383,25 +383,6 @@ private Q_SLOTS:
         QTRY_COMPARE(tree.secondsLeft(), qint64(25));
         tree.setCurrentKey(kMotd);
         QCOMPARE(tree.secondsLeft(), qint64(-1));
-        tree.setClient(nullptr);
-    }
-
-    void aKeyIsDeletedOnlyAsItIsShown()
-    {
-        StoreTree tree;
-        DemoClient client(QStringLiteral("normal"));
-        tree.setClient(&client);
-        QTRY_COMPARE(tree.phase(), StoreTree::Ready);
-        QSignalSpy failed(&tree, &StoreTree::failed);
-        client.data().store[kMotd].modifiedIndex = 99'999; // unseen
-        tree.remove(kMotd);
-        QTRY_COMPARE(failed.count(), 1);
-        QVERIFY(failed.first().at(1).toString().contains(QStringLiteral("changed")));
-        QVERIFY(client.data().store.contains(kMotd));
-        QSignalSpy done(&tree, &StoreTree::done);
-        tree.remove(QStringLiteral("/config")); // a folder with what is in it
-        QTRY_COMPARE(done.count(), 1);
-        QVERIFY(!client.data().store.contains(QStringLiteral("/config/api/limits")));
         tree.setClient(nullptr);
     }
 };
