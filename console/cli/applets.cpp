@@ -22,8 +22,8 @@ const QList<Applet> &applets()
         QList<Applet>{
             unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
             fleetApplet(), runApplet(), replApplet(), scriptHostApplet()} +
-        QList<Applet>{eventsApplet(), auditApplet()} + systemctlApplets() + systemctlAskApplets() +
-        systemctlWebApplets() + systemctlNodeApplets() +
+        QList<Applet>{eventsApplet(), captureApplet(), auditApplet()} + systemctlApplets() +
+        systemctlAskApplets() + systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), nodeShellApplet(), topApplet()} +
         locksmithApplets() + containerApplets() + imageApplets() + networkApplets() +
         kubeconfigApplets() + podApplets() + releaseApplets() + rolloutApplets() + updateApplets() +

@@ -62,6 +62,7 @@ Applet logsApplet();
 QList<Applet> helpApplets();
 QList<Applet> completionApplets();
 Applet eventsApplet();
+Applet captureApplet();
 Applet auditApplet();
 QList<Applet> containerApplets();
 Applet containerRunApplet();

@@ -3,9 +3,11 @@
 
 namespace qd::demo {
 
-Result<std::unique_ptr<session::Client>> DemoConnector::open(const QString &)
+Result<std::unique_ptr<session::Client>> DemoConnector::open(const QString &profile)
 {
-    auto client = std::make_unique<DemoClient>(m_kind);
+    const bool isStaging = profile == QLatin1String("staging") && m_kind == QLatin1String("normal");
+    auto client = std::make_unique<DemoClient>(isStaging ? QStringLiteral("fleet:5") : m_kind);
+    m_clients.insert(profile, client.get());
     m_client = client.get();
     return std::unique_ptr<session::Client>(std::move(client));
 }
@@ -22,7 +24,9 @@ void DemoConnector::beginPairing(
     m_pairingAddress = address;
     m_pairingVia = via;
     if (!token.startsWith(QLatin1String("qd1."))) {
-        done(fail(code::badInput, QStringLiteral("This is not a join token: it begins with qd1.")));
+        done(fail(
+            code::badInput,
+            QStringLiteral("This is not a join token; expected one that starts with qd1.")));
         return;
     }
     done(DataSet::builtIn().fixture("fingerprint").toString());

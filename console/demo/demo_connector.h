@@ -13,11 +13,16 @@ namespace qd::demo {
 class DemoClock final : public Clock {
 public:
     qint64 monotonicMs() const override { return m_nowMs; }
-    qint64 wallUs() const override { return DemoData::moment().toMSecsSinceEpoch() * 1000; }
+    qint64 wallUs() const override
+    {
+        return DemoData::moment().toMSecsSinceEpoch() * 1000 + m_wallOffsetMs * 1000;
+    }
+    void advanceWall(qint64 ms) { m_wallOffsetMs += ms; }
     void advance(qint64 ms) { m_nowMs += ms; }
 
 private:
     qint64 m_nowMs = 10'000'000;
+    qint64 m_wallOffsetMs = 0;
 };
 
 /// Runs no script: prints what a short one would, and stops when told to.
@@ -52,6 +57,7 @@ public:
 
     /// The client that was opened last; null when it is gone.
     DemoClient *client() const { return m_client; }
+    DemoClient *client(const QString &profile) const { return m_clients.value(profile); }
     DemoClock &clock() { return m_clock; }
     void setKind(const QString &kind) { m_kind = kind; }
     void clearProfiles() { m_profiles.clear(); }
@@ -66,6 +72,7 @@ private:
         {QStringLiteral("staging"), QStringLiteral("quay-staging"),
          QStringLiteral("10.20.0.4:7443")}};
     QPointer<DemoClient> m_client;
+    QHash<QString, QPointer<DemoClient>> m_clients;
 };
 
 } // namespace qd::demo

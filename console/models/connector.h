@@ -24,7 +24,7 @@ public:
     virtual QList<ProfileEntry> profiles() const = 0;
     using Done = std::function<void(const Result<void> &)>;
     /// Precedes open(): reads the key from the keychain and logs in to the jump host. It replaces
-    /// an earlier call, and may call `done` at once.
+    /// an earlier call for that profile, and may call `done` at once.
     virtual void prepare(const QString & /*profile*/, const Done &done) { done({}); }
     /// Precedes forget(): deletes the key from the keychain.
     virtual void removeKey(const QString & /*profile*/, const Done &done) { done({}); }

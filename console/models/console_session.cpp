@@ -1,26 +1,34 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console_session.h"
 
+#include "console/capture/recorder.h"
+#include "console/capture/replay_client.h"
+#include "console/models/clusters/guarded_client.h"
+#include "console/models/shell/preferences.h"
 #include "console/session/renewal.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/units.h"
 
+#include <QUrl>
+
 namespace qd::models {
 namespace {
 
-QString doneText(const QString &verb, const QString &unit)
+/// The notifications for an action that has succeeded and for one that has failed.
+std::pair<QString, QString> outcomeTexts(const QString &verb)
 {
-    if (verb == QLatin1String("destroy"))
-        return QStringLiteral("%1 is destroyed").arg(unit);
-    return QStringLiteral("%1: %2 asked for").arg(unit, verb);
-}
-
-QString doneToNode(const QString &verb, const QString &name)
-{
-    if (verb == QLatin1String("drain"))
-        return QStringLiteral("%1 is being drained").arg(name);
-    return verb == QLatin1String("cordon") ? QStringLiteral("%1 takes no new units").arg(name)
-                                           : QStringLiteral("%1 takes units again").arg(name);
+    using Session = ConsoleSession;
+    const QHash<QString, std::pair<QString, QString>> texts{
+        {"load", {Session::tr("Loading %1"), Session::tr("Cannot load %1")}},
+        {"start", {Session::tr("Starting %1"), Session::tr("Cannot start %1")}},
+        {"stop", {Session::tr("Stopping %1"), Session::tr("Cannot stop %1")}},
+        {"restart", {Session::tr("Restarting %1"), Session::tr("Cannot restart %1")}},
+        {"unload", {Session::tr("Unloading %1"), Session::tr("Cannot unload %1")}},
+        {"destroy", {Session::tr("Destroyed %1"), Session::tr("Cannot destroy %1")}},
+        {"drain", {Session::tr("Draining %1"), Session::tr("Cannot drain %1")}},
+        {"cordon", {Session::tr("Cordoned %1"), Session::tr("Cannot cordon %1")}},
+        {"uncordon", {Session::tr("Uncordoned %1"), Session::tr("Cannot uncordon %1")}}};
+    return texts.value(verb, {Session::tr("Changed %1"), Session::tr("Cannot change %1")});
 }
 
 } // namespace
@@ -28,6 +36,7 @@ QString doneToNode(const QString &verb, const QString &name)
 ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject *parent)
     : QObject(parent)
     , m_connector(connector)
+    , m_clock(clock)
     , m_staleness(clock)
     , m_fleet(m_nodes, m_units, clock)
     , m_raftHistory(m_raft, clock)
@@ -49,13 +58,13 @@ ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject
     connect(&m_storeTransfer, &StoreTransfer::failed, this, &ConsoleSession::failed);
     connect(&m_draft, &UnitDraft::submitted, this, [this](const QString &name, bool thenStart) {
         if (m_draft.isOfNode()) {
-            Q_EMIT done(QStringLiteral("%1 is saved, and read by the engine").arg(name));
+            Q_EMIT done(tr("Saved and reloaded %1").arg(name));
             m_engine.units()->setCurrentKey(name);
             if (thenStart)
                 m_engine.act(QStringLiteral("restart"), name); // starts it, too
             return;
         }
-        Q_EMIT done(QStringLiteral("%1 is submitted").arg(name));
+        Q_EMIT done(tr("Submitted %1").arg(name));
         m_units.setCurrentKey(name);
         if (thenStart)
             act(QStringLiteral("start"), name);
@@ -103,7 +112,8 @@ void ConsoleSession::setNotice(const QString &notice)
 void ConsoleSession::connectTo(const QString &profile)
 {
     disconnectFrom();
-    setNotice(QStringLiteral("Connecting to %1 …").arg(profile));
+    Q_EMIT aboutToConnect(profile);
+    setNotice(tr("Connecting to %1…").arg(profile));
     m_connector.prepare(profile, [self = QPointer(this), profile](const Result<void> &prepared) {
         if (self)
             self->openProfile(profile, prepared);
@@ -117,24 +127,77 @@ void ConsoleSession::openProfile(const QString &profile, const Result<void> &pre
     if (!client) {
         m_trouble = client.error().text();
         Q_EMIT linkChanged();
-        Q_EMIT failed(QStringLiteral("Cannot open %1").arg(profile), m_trouble);
+        Q_EMIT failed(tr("Cannot connect to %1").arg(profile), m_trouble);
         return;
     }
-    m_client = std::move(*client);
-    m_profile = profile;
-    m_clusterName = profile;
-    m_wasLive = false;
+    if (const auto *renewal = session::Renewal::of(client->get())) {
+        connect(renewal, &session::Renewal::finished, this, [this](const QString &warning) {
+            if (!warning.isEmpty())
+                Q_EMIT failed(tr("Certificate not renewed"), warning);
+        });
+    }
+    adopt(profile, std::move(*client));
+}
+
+void ConsoleSession::openRecording(
+    const QString &name, std::unique_ptr<capture::ReplayClient> client)
+{
+    disconnectFrom();
+    m_replay = client.get();
+    adopt(name, std::move(client));
+}
+
+QString ConsoleSession::preferenceKey(const char *name) const
+{
+    return QStringLiteral("clusters/%1/%2").arg(QUrl::toPercentEncoding(m_profile), name);
+}
+
+void ConsoleSession::applyReadOnly(bool readOnly)
+{
+    m_readOnly = readOnly;
+    static_cast<GuardedClient &>(*m_client).setReadOnly(readOnly);
+}
+
+void ConsoleSession::setReadOnly(bool readOnly)
+{
+    if (!m_client || readOnly == m_readOnly || isReadOnlyLocked())
+        return;
+    applyReadOnly(readOnly);
+    Preferences::instance().setValue(preferenceKey("readOnly"), readOnly);
+    Q_EMIT readOnlyChanged();
+    Q_EMIT linkChanged();
+}
+
+void ConsoleSession::setColorIndex(int index)
+{
+    if (!m_client || index < 0 || index >= kColorCount)
+        return;
+    m_colorIndex = index;
+    if (!isRecorded())
+        Preferences::instance().setValue(preferenceKey("color"), index);
+    Q_EMIT colorChanged();
+}
+
+void ConsoleSession::adopt(const QString &name, std::unique_ptr<session::Client> client)
+{
+    m_client = std::make_unique<GuardedClient>(std::move(client));
+    m_profile = name;
+    m_clusterName = name;
+    m_wasLive = isRecorded();
+    const Preferences &preferences = Preferences::instance();
+    applyReadOnly(
+        isReadOnlyLocked() || preferences.value(preferenceKey("readOnly"), false).toBool());
+    m_colorIndex =
+        std::clamp(preferences.value(preferenceKey("color"), -1).toInt(), -1, kColorCount - 1);
+    if (!isRecorded())
+        m_recorder = std::make_unique<capture::Recorder>(*m_client, m_clock);
     connect(m_client.get(), &session::Client::stateChanged, this, &ConsoleSession::takeState);
     connect(m_client.get(), &session::Client::trouble, this, [this](const Error &error) {
         m_trouble = error.text();
         Q_EMIT linkChanged();
     });
-    if (const auto *renewal = session::Renewal::of(m_client.get())) {
-        connect(renewal, &session::Renewal::finished, this, [this](const QString &warning) {
-            if (!warning.isEmpty())
-                Q_EMIT failed(QStringLiteral("Certificate not renewed"), warning);
-        });
-    }
+    Q_EMIT readOnlyChanged();
+    Q_EMIT colorChanged();
     attachModels();
     takeState(m_client->state());
 }
@@ -147,12 +210,20 @@ void ConsoleSession::markStaleRows()
     m_engine.jobs()->setStaleness(m_staleness.ofNode(m_engine.nodeId()));
 }
 
+std::unique_ptr<session::Subscription> ConsoleSession::subscribeRecorded(const QString &collection)
+{
+    auto subscription = m_client->subscribe(collection);
+    if (m_recorder)
+        m_recorder->tap(collection, *subscription);
+    return subscription;
+}
+
 void ConsoleSession::attachModels()
 {
     m_staleness.setClient(m_client.get());
-    m_nodes.attach(m_client->subscribe(api::kNodes.name));
-    m_units.attach(m_client->subscribe(api::kUnits.name));
-    m_raft.attach(m_client->subscribe(api::kRaft.name));
+    m_nodes.attach(subscribeRecorded(api::kNodes.name));
+    m_units.attach(subscribeRecorded(api::kUnits.name));
+    m_raft.attach(subscribeRecorded(api::kRaft.name));
     m_fleet.setClient(m_client.get());
     m_store.setClient(m_client.get());
     m_storeDraft.setClient(m_client.get());
@@ -165,13 +236,14 @@ void ConsoleSession::attachModels()
     m_journal.setClient(m_client.get());
     m_engine.setClient(m_client.get());
     m_draft.setClient(m_client.get());
-    m_script.setRunner(m_connector.scriptRunner(m_profile));
+    m_script.setRunner(isRecorded() ? nullptr : m_connector.scriptRunner(m_profile));
     Q_EMIT clientChanged(m_client.get());
 }
 
 void ConsoleSession::detachModels()
 {
     Q_EMIT clientChanged(nullptr);
+    m_recorder.reset();
     m_staleness.setClient(nullptr);
     m_script.setRunner(nullptr);
     m_nodes.attach(nullptr);
@@ -200,6 +272,7 @@ void ConsoleSession::disconnectFrom()
     m_raftHistory.clear();
     m_client->disconnect(this);
     m_client.reset();
+    m_replay = nullptr;
     m_profile.clear();
     m_clusterName.clear();
     m_nodeName.clear();
@@ -225,7 +298,7 @@ void ConsoleSession::takeState(session::Client::State state)
     } else {
         m_link = m_wasLive ? Lost : Connecting;
     }
-    m_raftHistory.setRunning(m_link == Live);
+    m_raftHistory.setRunning(m_link == Live && !isRecorded());
     Q_EMIT linkChanged();
 }
 
@@ -233,8 +306,7 @@ void ConsoleSession::forget(const QString &profile)
 {
     m_connector.removeKey(profile, [self = QPointer(this), profile](const Result<void> &removed) {
         if (self && !removed)
-            Q_EMIT self->failed(
-                QStringLiteral("Cannot forget %1").arg(profile), removed.error().text());
+            Q_EMIT self->failed(tr("Cannot remove %1").arg(profile), removed.error().text());
         if (!self || !removed)
             return;
         self->m_connector.forget(profile);
@@ -299,13 +371,12 @@ void ConsoleSession::act(const QString &verb, const QString &unit)
     m_client->call(QStringLiteral("unit.") + verb, params)
         .then(this, [this, verb, unit](const Result<QCborMap> &answer) {
             if (!answer) {
-                Q_EMIT failed(
-                    QStringLiteral("Cannot %1 %2").arg(verb, unit), answer.error().text());
+                Q_EMIT failed(outcomeTexts(verb).second.arg(unit), answer.error().text());
                 return;
             }
             if (verb == QLatin1String("destroy") && m_units.currentKey() == unit)
                 m_units.setCurrentKey({});
-            Q_EMIT done(doneText(verb, unit));
+            Q_EMIT done(outcomeTexts(verb).first.arg(unit));
         });
 }
 
@@ -317,10 +388,9 @@ void ConsoleSession::actOnNode(const QString &verb, const QString &nodeId, const
     m_client->call(QStringLiteral("node.") + verb, params)
         .then(this, [this, verb, name](const Result<QCborMap> &answer) {
             if (answer)
-                Q_EMIT done(doneToNode(verb, name));
+                Q_EMIT done(outcomeTexts(verb).first.arg(name));
             else
-                Q_EMIT failed(
-                    QStringLiteral("Cannot %1 %2").arg(verb, name), answer.error().text());
+                Q_EMIT failed(outcomeTexts(verb).second.arg(name), answer.error().text());
         });
 }
 
@@ -331,9 +401,10 @@ void ConsoleSession::transferLeadership(const QString &nodeId, const QString &na
     session::ClusterApi(*m_client).raftTransfer(nodeId).then(
         this, [this, name](const Result<QString> &leader) {
             if (leader)
-                Q_EMIT done(QStringLiteral("%1 leads").arg(name));
+                Q_EMIT done(tr("%1 is now the leader").arg(name));
             else
-                Q_EMIT failed(QStringLiteral("%1 does not lead").arg(name), leader.error().text());
+                Q_EMIT failed(
+                    tr("Cannot transfer leadership to %1").arg(name), leader.error().text());
         });
 }
 
@@ -368,7 +439,7 @@ void ConsoleSession::restart(const session::RestartScope &scope)
                     return restartInOrder(*plan);
                 setRestarting(false);
                 if (!plan)
-                    Q_EMIT failed(QStringLiteral("Nothing was restarted"), plan.error().text());
+                    Q_EMIT failed(tr("Cannot restart the members"), plan.error().text());
             })
         .onCanceled(this, [this] { setRestarting(false); }); // the console has left the cluster
 }
@@ -382,8 +453,7 @@ void ConsoleSession::restartInOrder(const QList<session::RestartStep> &plan)
             [this](const Result<void> &restarted) {
                 setRestarting(false);
                 if (!restarted)
-                    Q_EMIT failed(
-                        QStringLiteral("The restart has stopped"), restarted.error().text());
+                    Q_EMIT failed(tr("Rolling restart stopped"), restarted.error().text());
             })
         .onCanceled(this, [this] { setRestarting(false); }); // the console has left the cluster
 }
@@ -395,9 +465,9 @@ void ConsoleSession::promote(const QString &nodeId, const QString &name)
     session::ClusterApi(*m_client).raftPromote(nodeId).then(
         this, [this, name](const Result<void> &votes) {
             if (votes)
-                Q_EMIT done(QStringLiteral("%1 votes").arg(name));
+                Q_EMIT done(tr("Promoted %1 to voter").arg(name));
             else
-                Q_EMIT failed(QStringLiteral("%1 does not vote").arg(name), votes.error().text());
+                Q_EMIT failed(tr("Cannot promote %1").arg(name), votes.error().text());
         });
 }
 
@@ -422,10 +492,9 @@ void ConsoleSession::removeNode(const QString &nodeId, const QString &name)
     session::ClusterApi(*m_client).nodeRemove(nodeId).then(
         this, [this, name](const Result<void> &removed) {
             if (removed)
-                Q_EMIT done(QStringLiteral("%1 is removed from the cluster").arg(name));
+                Q_EMIT done(tr("Removed %1 from the cluster").arg(name));
             else
-                Q_EMIT failed(
-                    QStringLiteral("%1 is not removed").arg(name), removed.error().text());
+                Q_EMIT failed(tr("Cannot remove %1").arg(name), removed.error().text());
         });
 }
 

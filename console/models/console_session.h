@@ -21,10 +21,15 @@
 
 #include "console/api/rolling_restart.h"
 
+namespace qd::capture {
+class Recorder;
+class ReplayClient;
+} // namespace qd::capture
+
 namespace qd::models {
 
-/// All that one window knows: which cluster, how the connection stands, and the models that its
-/// views show. Views act through it and hold nothing themselves.
+/// One cluster in the window: its connection and the models that its views show. Views act through
+/// it and hold nothing themselves.
 class ConsoleSession : public QObject {
     Q_OBJECT
     QML_ELEMENT
@@ -37,6 +42,10 @@ class ConsoleSession : public QObject {
     Q_PROPERTY(bool mayOperate READ mayOperate NOTIFY linkChanged)
     Q_PROPERTY(bool mayAdminister READ mayAdminister NOTIFY linkChanged)
     Q_PROPERTY(QString profile READ profile NOTIFY linkChanged)
+    Q_PROPERTY(bool readOnly READ isReadOnly WRITE setReadOnly NOTIFY readOnlyChanged)
+    Q_PROPERTY(bool readOnlyLocked READ isReadOnlyLocked NOTIFY linkChanged)
+    Q_PROPERTY(bool recorded READ isRecorded NOTIFY linkChanged)
+    Q_PROPERTY(int colorIndex READ colorIndex WRITE setColorIndex NOTIFY colorChanged)
     Q_PROPERTY(bool restarting READ restarting NOTIFY restartingChanged)
     Q_PROPERTY(QString notice READ notice NOTIFY noticeChanged)
     Q_PROPERTY(QVariantList profiles READ profiles NOTIFY profilesChanged)
@@ -68,6 +77,7 @@ public:
     Q_ENUM(Link)
     enum Pairing { Unpaired, Asking, Confirm, Confirming };
     Q_ENUM(Pairing)
+    static constexpr int kColorCount = 8;
 
     ConsoleSession(Connector &connector, const Clock &clock, QObject *parent = nullptr);
     ~ConsoleSession() override;
@@ -77,9 +87,27 @@ public:
     QString clusterName() const { return m_clusterName; }
     QString nodeName() const { return m_nodeName; }
     QString role() const { return m_role; }
-    bool mayAdminister() const { return m_role == QLatin1String("admin"); }
-    bool mayOperate() const { return m_role != QLatin1String("viewer"); }
+    bool mayAdminister() const { return !m_readOnly && m_role == QLatin1String("admin"); }
+    bool mayOperate() const { return !m_readOnly && m_role != QLatin1String("viewer"); }
+    /// For a capture, its name.
     QString profile() const { return m_profile; }
+    /// client() refuses every change. It is remembered per profile.
+    bool isReadOnly() const { return m_readOnly; }
+    void setReadOnly(bool readOnly);
+    /// Read-only mode cannot be turned off: in a capture, and after lockReadOnly().
+    bool isReadOnlyLocked() const { return m_readOnlyLocked || isRecorded(); }
+    /// Takes effect at the next connection.
+    void lockReadOnly() { m_readOnlyLocked = true; }
+    /// An index into Theme.clusterColors, remembered per profile; -1 if none has been chosen.
+    int colorIndex() const { return m_colorIndex; }
+    void setColorIndex(int index);
+    /// The session shows a capture.
+    bool isRecorded() const { return m_replay != nullptr; }
+    /// Null unless the session shows a capture.
+    capture::ReplayClient *replay() const { return m_replay; }
+    /// Null unless the session shows a live cluster.
+    capture::Recorder *recorder() const { return m_recorder.get(); }
+    void openRecording(const QString &name, std::unique_ptr<capture::ReplayClient> client);
     /// Members are being restarted by this console.
     bool restarting() const { return m_restarting; }
     /// What the program does before there is a cluster to connect to, or why it could not.
@@ -138,7 +166,10 @@ public:
 Q_SIGNALS:
     /// Emitted with the new client, and with null before that client is destroyed.
     void clientChanged(qd::session::Client *client);
+    void aboutToConnect(const QString &profile);
     void linkChanged();
+    void readOnlyChanged();
+    void colorChanged();
     void noticeChanged();
     void restartingChanged();
     void profilesChanged();
@@ -156,6 +187,10 @@ Q_SIGNALS:
 
 private:
     void openProfile(const QString &profile, const Result<void> &prepared);
+    void adopt(const QString &name, std::unique_ptr<session::Client> client);
+    QString preferenceKey(const char *name) const;
+    void applyReadOnly(bool readOnly);
+    std::unique_ptr<session::Subscription> subscribeRecorded(const QString &collection);
     void takeState(session::Client::State state);
     void setRestarting(bool restarting);
     void restart(const session::RestartScope &scope);
@@ -168,7 +203,13 @@ private:
     void setPairing(Pairing pairing, const QString &trouble = {});
 
     Connector &m_connector;
+    const Clock &m_clock;
     std::unique_ptr<session::Client> m_client;
+    std::unique_ptr<capture::Recorder> m_recorder;
+    capture::ReplayClient *m_replay = nullptr; ///< inside m_client
+    bool m_readOnly = false;
+    bool m_readOnlyLocked = false;
+    int m_colorIndex = -1;
     Link m_link = Offline;
     bool m_wasLive = false;
     bool m_restarting = false;

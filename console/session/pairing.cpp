@@ -74,7 +74,8 @@ void Pairing::confirm(
             const auto usable =
                 security::Credentials::fromPem(profile.certificate, key, profile.authority);
             if (!usable)
-                done(fail(usable.error().during(QStringLiteral("The cluster's answer is unfit"))));
+                done(fail(
+                    usable.error().during(QStringLiteral("Invalid response from the cluster"))));
             else
                 done(out);
         });

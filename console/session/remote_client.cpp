@@ -81,7 +81,10 @@ void RemoteClient::tryNext()
     if (m_addresses.isEmpty()) {
         setState(State::Disconnected);
         Q_EMIT trouble(
-            {code::badInput, QStringLiteral("There is no address to connect to."), {}, nullptr});
+            {code::badInput,
+             QStringLiteral("The profile has no address to connect to."),
+             {},
+             nullptr});
         return;
     }
     const QString address = m_addresses.at(m_next % m_addresses.size());

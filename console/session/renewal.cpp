@@ -93,7 +93,8 @@ Result<void> Renewal::save(const api::RenewedCertificate &renewed)
     if (!profile)
         return fail(profile.error());
     if (security::keyId(QSslCertificate(profile->certificate)) != key)
-        return fail(code::conflict, QStringLiteral("The profile was paired again meanwhile."));
+        return fail(
+            code::conflict, QStringLiteral("The profile was paired again during the renewal."));
     profile->certificate = renewed.certificate.toLatin1();
     if (security::keyId(authority) != security::keyId(QSslCertificate(profile->authority)))
         profile->authority = renewed.ca.toLatin1();

@@ -14,7 +14,7 @@ Result<void> writePrivately(const QString &path, const QByteArray &bytes)
 {
     const QString folder = QFileInfo(path).path();
     if (!QDir().mkpath(folder) || ::chmod(QFile::encodeName(folder).constData(), 0700) != 0)
-        return fail(code::io, QStringLiteral("Cannot make the folder %1.").arg(folder));
+        return fail(code::io, QStringLiteral("Cannot create the directory %1.").arg(folder));
     QSaveFile out(path);
     if (!out.open(QIODevice::WriteOnly) ||
         !out.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner) ||
@@ -43,7 +43,7 @@ Result<QByteArray> FileSecretStore::load(const QString &name) const
 {
     QFile in(file(name));
     if (!in.exists())
-        return fail(code::notFound, QStringLiteral("There is no key for \"%1\".").arg(name));
+        return fail(code::notFound, QStringLiteral("No key found for profile \"%1\".").arg(name));
     if (!in.open(QIODevice::ReadOnly))
         return fail(
             code::io, QStringLiteral("Cannot read %1: %2").arg(in.fileName(), in.errorString()));
@@ -65,7 +65,7 @@ Result<QByteArray> MemorySecretStore::load(const QString &name) const
 {
     const auto it = m_secrets.constFind(name);
     if (it == m_secrets.constEnd())
-        return fail(code::notFound, QStringLiteral("There is no key for \"%1\".").arg(name));
+        return fail(code::notFound, QStringLiteral("No key found for profile \"%1\".").arg(name));
     return *it;
 }
 

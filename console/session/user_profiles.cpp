@@ -71,12 +71,12 @@ Result<Profile> UserProfiles::choose(const QString &name) const
     const QString list = names.join(QStringLiteral(", "));
     if (all.isEmpty())
         return fail(
-            code::notFound, QStringLiteral("This user is not paired with a cluster yet: "
-                                           "qdctl pair TOKEN --address ADDRESS does it."));
+            code::notFound, QStringLiteral("Not paired with a cluster yet. "
+                                           "Run qdctl pair TOKEN --address ADDRESS."));
     if (!name.isEmpty())
         return fail(
             code::notFound,
-            QStringLiteral("There is no profile \"%1\"; there is %2.").arg(name, list));
+            QStringLiteral("Unknown profile \"%1\". Available: %2").arg(name, list));
     if (const qsizetype index = names.indexOf(defaultName()); index >= 0)
         return all.at(index);
     if (all.size() > 1)

@@ -16,13 +16,13 @@ LocalNodes::LocalNodes(Setup setup, QObject *parent)
         else
             done(fail(
                 code::io, said.isEmpty()
-                              ? QStringLiteral("quarterdeckd ended with status %1.").arg(status)
+                              ? QStringLiteral("quarterdeckd exited with status %1.").arg(status)
                               : said));
     });
     connect(&m_process, &QProcess::errorOccurred, this, [this](QProcess::ProcessError error) {
         if (error == QProcess::FailedToStart && m_done)
             std::exchange(m_done, {})(fail(
-                code::io, QStringLiteral("%1 cannot be started: %2.")
+                code::io, QStringLiteral("Cannot start %1: %2.")
                               .arg(m_setup.program, m_process.errorString())));
     });
 }
@@ -45,7 +45,8 @@ void LocalNodes::down(Done done)
 void LocalNodes::run(const QStringList &words, Done done)
 {
     if (m_process.state() != QProcess::NotRunning) {
-        done(fail(code::conflict, QStringLiteral("The local nodes are being started or stopped.")));
+        done(fail(
+            code::conflict, QStringLiteral("The local cluster is still starting or stopping.")));
         return;
     }
     m_done = std::move(done);

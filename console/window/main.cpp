@@ -20,6 +20,9 @@ using namespace qd;
 
 namespace {
 
+/// For screenshots and --drive, whose results must not depend on an earlier run.
+constexpr QSize kScriptedSize(1280, 800);
+
 int complain(const Error &error)
 {
     fprintf(stderr, "quarterdeck: %s\n", qPrintable(error.text()));
@@ -41,7 +44,8 @@ void endWith(int status)
 int photograph(const window::Options &options)
 {
     window::takePictures(
-        options.screenshotDir, options.sceneFilter, options.dark.value_or(true), options.size,
+        options.screenshotDir, options.sceneFilter, options.dark.value_or(true),
+        options.size.value_or(kScriptedSize),
         [](const Result<void> &result) { endWith(result ? 0 : complain(result.error())); });
     return QCoreApplication::exec();
 }
@@ -65,6 +69,33 @@ Result<void> drive(window::Stage &stage, const QString &file)
     return {};
 }
 
+/// Connects to the clusters and opens the captures that the command line names.
+Result<void>
+openSources(models::Clusters &clusters, const window::Options &options, window::LocalNodes *nodes)
+{
+    models::ConsoleSession *const first = clusters.current();
+    clusters.setRecording(true);
+    if (options.readOnly)
+        clusters.lockReadOnly();
+    if (nodes)
+        first->setNotice(QCoreApplication::translate("Window", "Starting a local cluster…"));
+    for (const QString &profile : nodes ? QStringList() : options.profiles)
+        clusters.open(profile);
+    for (const QString &file : options.captures) {
+        if (const auto loaded = clusters.loadCapture(file); !loaded)
+            return loaded;
+    }
+    clusters.setCurrent(first);
+    if (nodes) {
+        nodes->up([first](const Result<void> &result) {
+            first->setNotice(result ? QString() : result.error().text());
+            if (result)
+                first->connectTo(QStringLiteral("local"));
+        });
+    }
+    return {};
+}
+
 int show(models::Connector &connector, const window::Options &options, window::LocalNodes *nodes)
 {
     const SystemClock clock;
@@ -72,33 +103,28 @@ int show(models::Connector &connector, const window::Options &options, window::L
         models::Preferences::instance().setDirectory(options.configFolder);
     window::Stage stage(connector, clock);
     window::Look look(options.configFolder);
-    if (const auto opened = stage.open(options.dark.value_or(look.dark()), options.size); !opened)
+    const bool isScripted = !options.driveFile.isEmpty();
+    const QSize size = options.size.value_or(isScripted ? kScriptedSize : look.size());
+    if (const auto opened = stage.open(options.dark.value_or(look.dark()), size); !opened)
         return complain(opened.error());
     if (auto *const remote = dynamic_cast<window::RemoteConnector *>(&connector))
         remote->setPrompter(stage.shells().prompts()->prompter());
     look.follow(stage.window());
+    if (!isScripted && !options.size)
+        look.followGeometry(stage.window());
     stage.window()->requestActivate();
-    if (nodes) {
-        stage.session().setNotice(
-            QStringLiteral("Starting %1 nodes on this machine …").arg(options.localNodes));
-        nodes->up([&stage](const Result<void> &result) {
-            stage.session().setNotice(result ? QString() : result.error().text());
-            if (result)
-                stage.session().connectTo(QStringLiteral("local"));
-        });
-    } else if (!options.profile.isEmpty()) {
-        stage.session().connectTo(options.profile);
-    }
+    if (const auto opened = openSources(stage.clusters(), options, nodes); !opened)
+        return complain(opened.error());
     if (!options.driveFile.isEmpty()) {
         if (const auto begun = drive(stage, options.driveFile); !begun)
             return complain(begun.error());
     }
     // The nodes that the window hosts go with it.
-    QObject::connect(qApp, &QGuiApplication::lastWindowClosed, &stage.session(), [&] {
+    QObject::connect(qApp, &QGuiApplication::lastWindowClosed, &stage.clusters(), [&] {
         const bool driven =
             options.driveFile.isEmpty() || stage.window()->property("driven").toBool();
         const int status = driven ? 0 : 1;
-        stage.session().disconnectFrom();
+        stage.clusters().disconnectAll();
         if (!nodes) {
             endWith(status);
             return;

@@ -19,7 +19,9 @@ void describe(QCommandLineParser &parser)
             {QString::fromLatin1(name), QString::fromLatin1(what), QString::fromLatin1(value)});
     };
     add("config", "Directory of profiles and keys (default: ~/.config/quarterdeck).", "DIR");
-    add("profile", "Connect to this profile on startup.", "NAME");
+    add("profile", "Connect to this profile on startup. May be repeated.", "NAME");
+    add("read-only", "Refuse every change to any cluster.");
+    add("open", "Open a capture file. May be repeated.", "FILE");
     add("local",
         "Start a local cluster and connect to it. The cluster stops when the window closes.");
     add("nodes", "With --local: number of nodes (default: 3).", "N");
@@ -32,7 +34,7 @@ void describe(QCommandLineParser &parser)
         "KIND");
     add("theme", "Color theme: dark or light (default: the last one used, initially dark).",
         "THEME");
-    add("size", "Window size (default: 1280x800).", "WxH");
+    add("size", "Window size (default: the last one used, initially 1280x800).", "WxH");
     add("screenshot", "Save a screenshot and the accessible text of every view to DIR, then exit.",
         "DIR");
     add("scene", "With --screenshot: only views whose name contains TEXT.", "TEXT");
@@ -50,7 +52,7 @@ Result<QSize> sizeOf(const QString &text)
         size.height() > 8192)
         return fail(
             code::badInput,
-            QStringLiteral("\"%1\" is not a size such as 1280x800 (320x240 to 8192x8192).")
+            QStringLiteral("Invalid size \"%1\"; expected WxH from 320x240 to 8192x8192.")
                 .arg(text));
     return size;
 }
@@ -77,7 +79,7 @@ Result<Options> readOptions(const QStringList &arguments)
         parser.showVersion();
     if (!parser.positionalArguments().isEmpty())
         return fail(
-            code::badInput, QStringLiteral("\"%1\" is not an option; --help lists them.")
+            code::badInput, QStringLiteral("Unexpected argument \"%1\". See --help.")
                                 .arg(parser.positionalArguments().constFirst()));
     for (const QString &name : parser.optionNames()) {
         if (parser.values(name).contains(QString()))
@@ -89,7 +91,9 @@ Result<Options> readOptions(const QStringList &arguments)
     };
     Options out;
     out.configFolder = text("config", session::configFolder());
-    out.profile = text("profile");
+    out.profiles = parser.values(QStringLiteral("profile"));
+    out.captures = parser.values(QStringLiteral("open"));
+    out.readOnly = parser.isSet(QStringLiteral("read-only"));
     out.local = parser.isSet(QStringLiteral("local"));
     out.localNodes = text("nodes").toInt();
     out.localDir = text("dir", QStringLiteral(".qd/local"));
@@ -102,21 +106,23 @@ Result<Options> readOptions(const QStringList &arguments)
     if (!out.demoKind.isEmpty() && !demo::DemoData::isKind(out.demoKind))
         return fail(
             code::badInput,
-            QStringLiteral("There is no demo \"%1\": normal, hostile, empty, loading, failing, a "
-                           "number of units, or keys: or fleet: and a number.")
+            QStringLiteral("Unknown demo \"%1\". Available: normal, hostile, empty, loading, "
+                           "failing, N, keys:N, fleet:N.")
                 .arg(out.demoKind));
     const QString theme = text("theme");
     if (!theme.isEmpty())
         out.dark = theme == QLatin1String("dark");
     if (!theme.isEmpty() && !*out.dark && theme != QLatin1String("light"))
         return fail(
-            code::badInput, QStringLiteral("There is no theme \"%1\": dark or light.").arg(theme));
+            code::badInput,
+            QStringLiteral("Unknown theme \"%1\". Available: dark, light.").arg(theme));
     if (parser.isSet(QStringLiteral("nodes")) && (out.localNodes < 1 || out.localNodes > 9))
-        return fail(code::badInput, QStringLiteral("A local cluster has 1 to 9 nodes."));
+        return fail(code::badInput, QStringLiteral("--nodes must be from 1 to 9."));
     const auto size = sizeOf(text("size", QStringLiteral("1280x800")));
     if (!size)
         return fail(size.error());
-    out.size = *size;
+    if (parser.isSet(QStringLiteral("size")))
+        out.size = *size;
     return out;
 }
 

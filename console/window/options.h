@@ -12,7 +12,9 @@ namespace qd::window {
 /// What the console's command line says.
 struct Options {
     QString configFolder;
-    QString profile;       ///< opened at once; empty = the connection screen
+    QStringList profiles; ///< connected on startup; the first is shown
+    QStringList captures; ///< files that are opened on startup
+    bool readOnly = false;
     QString demoKind;      ///< an invented cluster instead of a real one; empty = real
     QString screenshotDir; ///< pictures of every view, then the end
     QString sceneFilter;   ///< only the scenes whose name contains this
@@ -21,8 +23,8 @@ struct Options {
     int localNodes = 0;    ///< not said: as the nodes are, or three
     QString localDir;
     QString localBase;
-    std::optional<bool> dark; ///< no value: as the user left it
-    QSize size{1280, 800};
+    std::optional<bool> dark;  ///< no value: as the user left it
+    std::optional<QSize> size; ///< likewise
 };
 
 /// Whether the command line is valid and asks for --help or --version, which need no display.

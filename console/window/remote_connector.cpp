@@ -39,7 +39,7 @@ QList<models::ProfileEntry> RemoteConnector::profiles() const
 
 void RemoteConnector::prepare(const QString &profile, const Done &done)
 {
-    m_preparation = std::make_unique<QObject>();
+    const auto &preparation = m_preparations[profile] = std::make_unique<Preparation>();
     if (m_pairing) // closes its SSH session; it may be the caller
         m_pairing.release()->deleteLater();
     const auto chosen = m_profiles->choose(profile);
@@ -48,12 +48,11 @@ void RemoteConnector::prepare(const QString &profile, const Done &done)
     const auto route = session::Route::create(chosen->via, m_prompter);
     if (!route)
         return done(fail(route.error()));
-    m_route = *route;
+    preparation->route = *route;
     m_profiles->keys().unlock(
-        chosen->name,
-        [this, context = QPointer(m_preparation.get()), done](const Result<void> &unlocked) {
+        chosen->name, [context = QPointer(preparation.get()), done](const Result<void> &unlocked) {
             if (context && unlocked)
-                m_route.open(context, done);
+                context->route.open(context, done);
             else if (context)
                 done(unlocked);
         });
@@ -75,7 +74,8 @@ Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &pr
     session::RemoteClient::Setup setup;
     setup.addresses = chosen->addresses;
     setup.credentials = *credentials;
-    setup.tunnel = std::exchange(m_route, {}).tunnel();
+    if (const auto &preparation = m_preparations[profile])
+        setup.tunnel = std::exchange(preparation->route, {}).tunnel();
     auto client = std::make_unique<session::RemoteClient>(setup);
     QObject::connect(
         client.get(), &session::RemoteClient::addressesLearnt, client.get(),
@@ -117,7 +117,7 @@ void RemoteConnector::confirmPairing(
     const QString &profileName, std::function<void(const Result<QString> &)> done)
 {
     if (!m_pairing) {
-        done(fail(code::cancelled, QStringLiteral("The pairing was given up.")));
+        done(fail(code::cancelled, QStringLiteral("Pairing was cancelled.")));
         return;
     }
     if (const auto free = requireFree(profileName); !free) {
@@ -138,7 +138,7 @@ Result<void> RemoteConnector::requireFree(const QString &name) const
         return {};
     return fail(
         code::conflict,
-        QStringLiteral("\"%1\" is the name of another cluster here. Choose another one.")
+        QStringLiteral("Profile \"%1\" belongs to another cluster. Choose a different name.")
             .arg(name));
 }
 

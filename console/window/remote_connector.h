@@ -41,9 +41,12 @@ private:
     std::shared_ptr<session::UserProfiles> m_profiles;
     std::unique_ptr<session::Pairing> m_pairing;
     ssh::Prompter m_prompter;
-    session::Route m_route;                 ///< from prepare() until open()
-    std::unique_ptr<QObject> m_preparation; ///< the context of the latest prepare()
-    QByteArray m_fingerprint;               ///< of the authority that is being paired with
+    /// Lives from prepare() until the next one for its profile, and is the context of its steps.
+    struct Preparation : QObject {
+        session::Route route; ///< open() takes it
+    };
+    std::map<QString, std::unique_ptr<Preparation>> m_preparations;
+    QByteArray m_fingerprint; ///< of the authority that is being paired with
 };
 
 } // namespace qd::window

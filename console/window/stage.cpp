@@ -37,38 +37,39 @@ void Stage::prepare()
 }
 
 Stage::Stage(models::Connector &connector, const Clock &clock)
-    : m_session(connector, clock)
+    : m_clusters(connector, clock)
 {
+    m_clusters.install(m_engine);
     m_engine.addImportPath(QStringLiteral("qrc:/"));
 }
 
 // Pending calls must end before the QML engine destroys the feature models that wait for them.
 Stage::~Stage()
 {
-    m_session.disconnectFrom();
+    m_clusters.disconnectAll();
 }
 
 Result<void> Stage::open(bool dark, const QSize &size)
 {
     QStringList trouble;
     QObject::connect(
-        &m_engine, &QQmlEngine::warnings, &m_session, [&trouble](const QList<QQmlError> &errors) {
+        &m_engine, &QQmlEngine::warnings, &m_clusters, [&trouble](const QList<QQmlError> &errors) {
             for (const QQmlError &error : errors)
                 trouble.append(error.toString());
         });
     m_engine.setInitialProperties(
-        {{QStringLiteral("session"), QVariant::fromValue(&m_session)},
+        {{QStringLiteral("session"), QVariant::fromValue(&session())},
          {QStringLiteral("dark"), dark},
          {QStringLiteral("width"), size.width()},
          {QStringLiteral("height"), size.height()}});
     m_engine.load(QUrl(QStringLiteral("qrc:/Quarterdeck/Main.qml")));
-    QObject::disconnect(&m_engine, &QQmlEngine::warnings, &m_session, nullptr);
+    QObject::disconnect(&m_engine, &QQmlEngine::warnings, &m_clusters, nullptr);
     if (!m_engine.rootObjects().isEmpty())
         m_window = qobject_cast<QQuickWindow *>(m_engine.rootObjects().constFirst());
     if (!m_window)
         return fail(
             code::internal,
-            QStringLiteral("The window cannot be made: %1").arg(trouble.join(QLatin1Char('\n'))));
+            QStringLiteral("Cannot create the window: %1").arg(trouble.join(QLatin1Char('\n'))));
     return {};
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/models/console_session.h"
+#include "console/models/clusters/clusters.h"
 #include "console/terminal/shells.h"
 #include "shared/base/clock.h"
 
@@ -22,7 +22,9 @@ public:
     static void prepare();
     /// Makes the window. code::internal when the QML does not load.
     Result<void> open(bool dark, const QSize &size);
-    models::ConsoleSession &session() { return m_session; }
+    models::Clusters &clusters() { return m_clusters; }
+    /// The visible cluster.
+    models::ConsoleSession &session() { return *m_clusters.current(); }
     QQuickWindow *window() const { return m_window; }
     /// The item of this name, for driving it; null when there is none that can be seen.
     QObject *item(const QString &objectName) const;
@@ -33,7 +35,7 @@ public:
     terminal::Shells &shells();
 
 private:
-    models::ConsoleSession m_session;
+    models::Clusters m_clusters;
     QQmlApplicationEngine m_engine;   // goes before the session that its items show
     QQuickWindow *m_window = nullptr; // the engine's
 };

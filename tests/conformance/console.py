@@ -111,7 +111,7 @@ class OnThreeNodes(ConsoleCase):
             "await Destroy this unit?",
             f"type {name}",
             "key Return",
-            f"await {name} is destroyed",
+            f"await Destroyed {name}",
             f"gone row: inactive, {name}"])
         running = console.await_text("running")
         self.assertIn(name, running)

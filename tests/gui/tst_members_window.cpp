@@ -78,7 +78,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_T);
         QVERIFY(desk.says(QStringLiteral("Let this member lead?")));
         desk.click("askButton");
-        QVERIFY(desk.says(QStringLiteral("node-1 leads")));
+        QVERIFY(desk.says(QStringLiteral("node-1 is now the leader")));
         desk.session().raft()->flush();
         QVERIFY(desk.says(QStringLiteral("list item: node-1, leads")));
         QVERIFY(desk.says(QStringLiteral("list item: node-2, replicate")));
@@ -131,7 +131,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("Let this member lead?")));
         desk.session().raft()->setCurrentKey(other); // as a member's row at another place would
         desk.click("askButton");
-        QVERIFY(desk.says(QStringLiteral("node-1 leads")));
+        QVERIFY(desk.says(QStringLiteral("node-1 is now the leader")));
         QCOMPARE(desk.member(QStringLiteral("node-1"))->role, Node::Role::Leader);
 
         QVERIFY(desk.choose(2));
@@ -139,7 +139,7 @@ private Q_SLOTS:
         desk.session().raft()->setCurrentKey(asked);
         desk.type(QStringLiteral("node-3"));
         desk.click("confirmButton");
-        QVERIFY(desk.says(QStringLiteral("node-3 is removed from the cluster")));
+        QVERIFY(desk.says(QStringLiteral("Removed node-3 from the cluster")));
         QVERIFY(desk.member(QStringLiteral("node-1")) != nullptr);
         QVERIFY(desk.member(QStringLiteral("node-3")) == nullptr);
     }
@@ -197,7 +197,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("It is 12,345 entries behind.")));
         desk.press(Qt::Key_V);
         desk.click("askButton");
-        QVERIFY(desk.says(QStringLiteral("node-3 votes")));
+        QVERIFY(desk.says(QStringLiteral("Promoted node-3 to voter")));
         desk.session().raft()->flush();
         QVERIFY(!desk.isShown("promoteMember"));
     }
@@ -213,7 +213,7 @@ private Q_SLOTS:
         QVERIFY(!desk.item("confirmButton")->isEnabled());
         desk.type(QStringLiteral("node-3"));
         desk.click("confirmButton");
-        QVERIFY(desk.says(QStringLiteral("node-3 is removed from the cluster")));
+        QVERIFY(desk.says(QStringLiteral("Removed node-3 from the cluster")));
         QVERIFY(desk.client().calls().contains(QStringLiteral("node.remove")));
         desk.session().raft()->flush();
         QVERIFY(desk.says(QStringLiteral("2 of 2 members reachable")));

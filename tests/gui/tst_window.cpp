@@ -101,7 +101,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_1, Qt::ControlModifier);
         desk.session().nodes()->setCurrentKey(desk.client().data().nodes[1].id);
         desk.click("nodeCordon");
-        QVERIFY(desk.says(QStringLiteral("node-2 takes no new units")));
+        QVERIFY(desk.says(QStringLiteral("Cordoned node-2")));
         QVERIFY(desk.says(QStringLiteral("ready, cordoned")));
         desk.click("nodeDrain");
         QVERIFY(desk.says(QStringLiteral("Drain of node-2")));

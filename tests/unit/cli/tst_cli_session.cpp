@@ -106,7 +106,7 @@ private Q_SLOTS:
         const QString folder = dir.filePath(s("config"));
         const Ran none = qdctl(folder, {s("node"), s("list")});
         QCOMPARE(none.status, 1);
-        QVERIFY(none.err.contains("not paired with a cluster yet"));
+        QVERIFY(none.err.contains("Not paired with a cluster yet"));
         const Ran paired = qdctl(
             folder, {s("pair"), token(), s("--address"), agent.address(), s("--name"), s("a")});
         QCOMPARE(paired.err, QByteArray());
@@ -172,7 +172,7 @@ private Q_SLOTS:
         QCOMPARE(qdctl(dir.path(), {s("node"), s("list"), s("--profile"), s("two")}).status, 0);
         const Ran unknown = qdctl(dir.path(), {s("node"), s("list"), s("--profile=tree")});
         QCOMPARE(unknown.status, 1);
-        QVERIFY(unknown.err.contains("There is no profile \"tree\"; there is one, two."));
+        QVERIFY(unknown.err.contains("Unknown profile \"tree\". Available: one, two"));
         QCOMPARE(qdctl(dir.path(), {"profile", "use", "tree"}).status, 1);
         QCOMPARE(qdctl(dir.path(), {"profile", "use", ""}).status, 2);
         QCOMPARE(qdctl(dir.path(), {"profile", "use", "one"}).status, 0);

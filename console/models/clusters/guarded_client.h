@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/kube/transport.h"
+#include "console/session/client.h"
+
+namespace qd::models {
+
+/// Enforces read-only mode. Every model of a session reaches the cluster and its Kubernetes API
+/// through this client. A method that shared/api does not declare as a read counts as a change.
+class GuardedClient : public session::Client, public kubeclient::TransportProvider {
+    Q_OBJECT
+public:
+    explicit GuardedClient(std::unique_ptr<session::Client> inner);
+    ~GuardedClient() override;
+
+    const session::Client &inner() const { return *m_inner; }
+    bool isReadOnly() const { return m_readOnly; }
+    /// Turning it on also ends the open streams that it would refuse, such as shells.
+    void setReadOnly(bool readOnly);
+
+    State state() const override { return m_inner->state(); }
+    QCborMap welcome() const override { return m_inner->welcome(); }
+    QFuture<Result<QCborMap>> call(
+        const QString &method, const QCborMap &params,
+        const session::CallOptions &options = {}) override;
+    std::unique_ptr<session::Subscription>
+    subscribe(const QString &collection, const QCborMap &params = {}) override;
+    std::unique_ptr<session::ByteStream> open(
+        const QString &method, const QCborMap &params,
+        const session::CallOptions &options = {}) override;
+    std::shared_ptr<kubeclient::Transport> kubeTransport() override;
+
+Q_SIGNALS:
+    void becameReadOnly();
+
+private:
+    std::unique_ptr<session::Client> m_inner;
+    bool m_readOnly = false;
+};
+
+} // namespace qd::models
