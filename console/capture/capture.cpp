@@ -57,9 +57,9 @@ QString replyKey(const QString &method, const QCborMap &params)
 {
     QStringList fields;
     for (const auto &field : params) {
-        const QCborValue value = field.second;
-        if (!value.isString() || !value.toString().isEmpty())
-            fields.append(field.first.toString() + u'=' + value.toDiagnosticNotation());
+        const QString term = field.first.toString() + u'=' + field.second.toString();
+        if (!field.second.toString().isEmpty() && term != QLatin1String("kind=node"))
+            fields.append(term);
     }
     fields.sort();
     return method + u' ' + fields.join(u' ');

@@ -19,6 +19,7 @@ inline constexpr qsizetype kMaxExpandedBytes = 1 << 30;
 inline const QString kSessionSource = QStringLiteral("$session");
 /// The replies of calls, by replyKey().
 inline const QString kRepliesSource = QStringLiteral("$replies");
+/// Numbers, empty strings and the default kind of a metrics query are not part of the key.
 QString replyKey(const QString &method, const QCborMap &params);
 
 /// The history of some collections ("sources"), as compressed frames in time order. Copies are

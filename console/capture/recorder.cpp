@@ -23,7 +23,7 @@ constexpr const char *kRecordedCollections[] = {
     "nodes",        "units",          "raft",           "quorum",       "events",
     "fleetTasks",   "containers",     "images",         "overlayNodes", "subnetLeases",
     "nodeUpdates",  "releases",       "updateChannels", "updateGroups", "updateInstances",
-    "rebootQueues", "versionHistory", "nodeUsage",      "podStates"};
+    "rebootQueues", "versionHistory", "nodeUsage",      "podGroups"};
 constexpr kube::Kind kRecordedKinds[] = {
     kube::Kind::Namespace,  kube::Kind::Pod,        kube::Kind::Service,
     kube::Kind::Deployment, kube::Kind::ReplicaSet, kube::Kind::ReplicationController,
@@ -228,12 +228,8 @@ Task<> Recorder::recordReplies()
     m_worker.waitForDone();
     const QStringList nodes = m_capture.at("nodes", m_capture.end()).rows.keys();
     QList<std::pair<QString, QCborMap>> requests{{"metrics.cluster", {}}, {"metrics.nodes", {}}};
-    for (const QString &node : nodes.mid(0, kMaxNodeHistories)) {
-        QCborMap params{{QStringLiteral("node"), node}};
-        requests.emplaceBack("metrics.workloads", params);
-        params.insert(QStringLiteral("kind"), QStringLiteral("node"));
-        requests.emplaceBack("metrics.history", params);
-    }
+    for (const QString &node : nodes.mid(0, kMaxNodeHistories))
+        requests.emplaceBack("metrics.history", QCborMap{{QStringLiteral("node"), node}});
     QList<QFuture<Result<QCborMap>>> calls;
     for (const auto &request : requests)
         calls.append(m_client.call(request.first, request.second, {.deadlineMs = 3'000}));

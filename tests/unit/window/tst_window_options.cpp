@@ -19,7 +19,7 @@ void TestWindowOptions::readsWhatIsSaid()
     const auto plain = window::readOptions({QStringLiteral("quarterdeck")});
     QVERIFY(plain.has_value());
     QVERIFY(!plain->dark && !plain->local && plain->demoKind.isEmpty());
-    QCOMPARE(plain->size, QSize(1280, 800));
+    QVERIFY(!plain->size && !plain->readOnly);
 
     const auto full = window::readOptions(
         {QStringLiteral("quarterdeck"), QStringLiteral("--config"), QStringLiteral("/tmp/c"),
@@ -28,10 +28,17 @@ void TestWindowOptions::readsWhatIsSaid()
          QStringLiteral("--local"), QStringLiteral("--nodes"), QStringLiteral("5")});
     QVERIFY(full.has_value());
     QCOMPARE(full->configFolder, QStringLiteral("/tmp/c"));
-    QCOMPARE(full->profile, QStringLiteral("harbour"));
+    QCOMPARE(full->profiles, QStringList{"harbour"});
     QVERIFY(full->dark == false && full->local);
     QCOMPARE(full->localNodes, 5);
-    QCOMPARE(full->size, QSize(1920, 1080));
+    QCOMPARE(full->size.value_or(QSize()), QSize(1920, 1080));
+
+    const auto several = window::readOptions(
+        {"quarterdeck", "--profile", "a", "--open", "x", "--profile", "b", "--read-only"});
+    QVERIFY(several.has_value());
+    QCOMPARE(several->profiles, (QStringList{"a", "b"}));
+    QCOMPARE(several->captures, QStringList{"x"});
+    QVERIFY(several->readOnly);
 
     // Pictures are of an invented cluster, whatever else is said.
     const auto pictures = window::readOptions(
@@ -49,21 +56,21 @@ void TestWindowOptions::saysWhatIsWrong_data()
     };
     row("option", {QStringLiteral("--colour")}, "Unknown option 'colour'.");
     row("value", {QStringLiteral("--profile")}, "Missing value after '--profile'.");
-    row("word", {QStringLiteral("harbour")}, "\"harbour\" is not an option; --help lists them.");
+    row("word", {QStringLiteral("harbour")}, "Unexpected argument \"harbour\". See --help.");
     row("theme", {QStringLiteral("--theme"), QStringLiteral("pink")},
-        "There is no theme \"pink\": dark or light.");
+        "Unknown theme \"pink\". Available: dark, light.");
     row("demo", {QStringLiteral("--demo-kind"), QStringLiteral("bogus")},
-        "There is no demo \"bogus\": normal, hostile, empty, loading, failing, a number of units, "
-        "or keys: or fleet: and a number.");
+        "Unknown demo \"bogus\". Available: normal, hostile, empty, loading, failing, N, "
+        "keys:N, fleet:N.");
     row("number", {QStringLiteral("--demo-kind"), QStringLiteral("keys:many")},
-        "There is no demo \"keys:many\": normal, hostile, empty, loading, failing, a number of "
-        "units, or keys: or fleet: and a number.");
+        "Unknown demo \"keys:many\". Available: normal, hostile, empty, loading, failing, N, "
+        "keys:N, fleet:N.");
     row("size", {QStringLiteral("--size"), QStringLiteral("12")},
-        "\"12\" is not a size such as 1280x800 (320x240 to 8192x8192).");
+        "Invalid size \"12\"; expected WxH from 320x240 to 8192x8192.");
     row("huge", {QStringLiteral("--size"), QStringLiteral("99999x99999")},
-        "\"99999x99999\" is not a size such as 1280x800 (320x240 to 8192x8192).");
+        "Invalid size \"99999x99999\"; expected WxH from 320x240 to 8192x8192.");
     row("nodes", {QStringLiteral("--local"), QStringLiteral("--nodes"), QStringLiteral("0")},
-        "A local cluster has 1 to 9 nodes.");
+        "--nodes must be from 1 to 9.");
 }
 
 void TestWindowOptions::saysWhatIsWrong()
