@@ -3,4 +3,6 @@ qd_library(qd_models
 set(examples ${CMAKE_SOURCE_DIR}/resources/scripts/examples)
 file(GLOB scripts CONFIGURE_DEPENDS ${examples}/*.js)
 qt_add_resources(qd_models examples PREFIX /quarterdeck/examples BASE ${examples} FILES ${scripts})
+qt_add_resources(qd_models typings PREFIX /quarterdeck BASE ${CMAKE_SOURCE_DIR}/resources/scripts
+    FILES ${CMAKE_SOURCE_DIR}/resources/scripts/quarterdeck.d.ts)
 qd_qml_module(qd_models Models DEPENDENCIES QtQml)

@@ -43,6 +43,7 @@ ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject
     , m_services(clock)
     , m_engine(m_nodes)
 {
+    m_script.setReadOnlyCheck([this] { return !mayOperate(); });
     connect(this, &ConsoleSession::clientChanged, &m_undoStack, &UndoStack::clear);
     connect(&m_staleness, &StalenessModel::changed, this, &ConsoleSession::markStaleRows);
     connect(&m_engine, &NodeEngine::nodeChanged, this, &ConsoleSession::markStaleRows);

@@ -134,8 +134,14 @@
         });
     }
 
+    const UNIT_SUFFIX =
+        /\.(service|socket|target|device|mount|automount|swap|timer|path|slice|scope|snapshot)$/;
+
+    /** As in qdctl, a name without a unit type is a service. */
+    function unitName(name) { return UNIT_SUFFIX.test(name) ? name : name + ".service"; }
+
     global.__checks = {
         types: types, requestFields: requestFields, checkValue: checkValue, guard: guard,
-        encode: encode, reject: reject
+        encode: encode, reject: reject, unitName: unitName
     };
 })(this);

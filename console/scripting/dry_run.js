@@ -87,6 +87,10 @@
             announce("release.publish", Object.assign({ path }, JSON.parse(params)));
             return JSON.stringify({ dryRun: true });
         },
+        importImage(path, name) {
+            announce("image.import", { path, name });
+            return JSON.stringify({ names: [] });
+        },
         importStore(file, target, write) {
             const plan = host.importStore(file, target, false);
             if (write)
@@ -101,7 +105,8 @@
         }
     };
     ("print alert methods snapshot subscribe unsubscribe exportStore startup why checkEdit " +
-        "endStream sleep delay hold release fail stir exit").split(" ").forEach(function (name) {
+        "endStream sleep delay hold release fail stir exit post"
+    ).split(" ").forEach(function (name) {
         wrapper[name] = function (...values) { return host[name](...values); };
     });
     global.__host = wrapper;

@@ -1,1 +1,301 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+// Defines registerAction() and registerAlert(). The window's request selects what they do:
+//   none                  rules are evaluated and reported as alerts; actions are only checked
+//   {}                    rules are evaluated; {actions, rules, alerts} is posted on each change and
+//                         as a heartbeat, and {alert, firing} when an alert fires or resolves
+//   {action, selection}   that action runs, and the script exits
+(function (global) {
+    "use strict";
+
+    const checks = global.__checks;
+    const is = checks.types;
+    const optional = is.optional;
+    const request = JSON.parse(__host.extensionRequest() || "null");
+    const isAction = request !== null && request.action !== undefined;
+    const TICK_MS = 1000;
+    const HEARTBEAT_MS = 5000;
+    const MAX_REGISTRATIONS = 100;
+    const MAX_ALERTS_PER_RULE = 100;
+    const MAX_TEXT = 500;
+
+    // `collection` is subscribed to, `read` is polled. `link` is the object that an alert opens.
+    const SOURCES = {
+        nodes: {
+            collection: "nodes", key: row => row.id, name: row => row.name,
+            link: row => ["node", row.id]
+        },
+        units: { collection: "units", key: row => row.name, link: row => ["unit", row.name] },
+        events: {
+            collection: "events", key: row => row.id, name: row => row.subject,
+            link: row => ["events", row.subject]
+        },
+        pods: {
+            read: () => ({ items: cluster.kube.list("pods", { allNamespaces: true }) }),
+            key: podKey, link: row => ["kube", "pods/" + podKey(row)]
+        },
+        metrics: {
+            read: () => cluster.call("metrics.nodes"), key: row => row.node,
+            name: row => row.nodeName, link: row => ["node", row.node]
+        }
+    };
+
+    const actions = [];
+    const rules = [];
+    let clusterProblem = "";
+    let postedStatus = "";
+
+    function podKey(pod) { return pod.metadata.namespace + "/" + pod.metadata.name; }
+    function clip(value) { return String(value).slice(0, MAX_TEXT); }
+
+    function repeat(milliseconds, work) {
+        __host.delay(milliseconds, function () {
+            repeat(milliseconds, work);
+            work();
+        });
+    }
+
+    function postStatus(always) {
+        if (request === null)
+            return;
+        const status = JSON.stringify({
+            actions: actions.map(action => ({
+                title: action.title, workspace: action.workspace || "",
+                changes: Boolean(action.changes)
+            })),
+            rules: rules.map(rule => ({
+                title: rule.title, problem: rule.problem, known: rule.isKnown,
+                pending: rule.pending, firing: rule.firing
+            })),
+            alerts: rules.flatMap(rule => Array.from(rule.alerts.values()))
+        });
+        if (always || status !== postedStatus)
+            __host.post(status);
+        postedStatus = status;
+    }
+
+    function announce(alert, firing) {
+        if (request !== null)
+            __host.post(JSON.stringify({ alert, firing }));
+        else if (firing)
+            __host.alert(`firing (${alert.severity}): ${alert.title}: ${alert.text}`);
+        else
+            __host.alert(`resolved: ${alert.title}: ${alert.subject}`);
+    }
+
+    /** Subscriptions stay silent while the connection or the quorum is lost. */
+    function probeCluster() {
+        __host.begin("cluster.quorum", "{}", "", function (error, text) {
+            if (error)
+                clusterProblem = /unreachable|deadline/.test(error.code) ? error.message : "";
+            else
+                clusterProblem = JSON.parse(text).quorum ? "" : "The cluster has no quorum";
+        });
+    }
+
+    function customSource(read) {
+        return {
+            read: () => ({ items: Array.from(read()) }),
+            key: row => String(row.id ?? row.name ?? row.key ?? JSON.stringify(row)),
+            name: row => row.name ?? row.id ?? row.key ?? JSON.stringify(row),
+            link: () => ["", ""]
+        };
+    }
+
+    function poll(rule) {
+        rule.nextRead = Date.now() + (rule.intervalSeconds ?? 10) * 1000;
+        try {
+            const reply = rule.from.read();
+            rule.rows = new Map(reply.items.map(row => [rule.from.key(row), row]));
+            rule.readProblem = (reply.warnings || []).join("; ");
+        } catch (error) {
+            rule.readProblem = String(error);
+        }
+    }
+
+    function subscribe(rule) {
+        cluster.on(rule.from.collection, function (change) {
+            if (change.reset)
+                rule.rows = new Map();
+            change.rows.forEach(row => rule.rows.set(rule.from.key(row), row));
+            change.removed.forEach(key => rule.rows.delete(key));
+            rule.isDirty = true;
+        });
+    }
+
+    function makeAlert(rule, row, since) {
+        const subject = clip((rule.from.name || rule.from.key)(row));
+        const [kind, key] = rule.from.link(row);
+        const text = rule.message ? clip(rule.message(row)) : subject;
+        const severity = rule.severity || "warning";
+        return { title: rule.title, severity, subject, text, since, kind, key };
+    }
+
+    /** Returns the keys that match now, and those for which that is not known. */
+    function match(rule, now, errors) {
+        const oldest = rule.source === "events" ? now - (rule.windowSeconds ?? 300) * 1000 : 0;
+        const matching = new Set();
+        const unknown = new Set();
+        rule.rows.forEach(function (row, key) {
+            try {
+                if (rule.from.read && row.stale)
+                    unknown.add(key);
+                else if (!(oldest && row.time < oldest) && rule.when(row))
+                    matching.add(key);
+            } catch (error) {
+                unknown.add(key);
+                errors.push(String(error));
+            }
+        });
+        return { matching, unknown };
+    }
+
+    /** An alert fires after it has matched for the hold time. It resolves only on current data. */
+    function evaluate(rule, now) {
+        const errors = [];
+        const { matching, unknown } = match(rule, now, errors);
+        const isCurrent = !clusterProblem && !rule.readProblem;
+        Array.from(rule.since.keys()).forEach(function (key) {
+            if (matching.has(key) || unknown.has(key) || (!isCurrent && rule.alerts.has(key)))
+                return;
+            if (rule.alerts.has(key))
+                announce(rule.alerts.get(key), false);
+            rule.alerts.delete(key);
+            rule.since.delete(key);
+        });
+        let unlisted = 0;
+        matching.forEach(function (key) {
+            const since = rule.since.get(key) ?? now;
+            rule.since.set(key, since);
+            if (rule.alerts.has(key) || now - since < (rule.holdSeconds ?? 0) * 1000)
+                return;
+            if (rule.alerts.size >= MAX_ALERTS_PER_RULE) {
+                ++unlisted;
+                return;
+            }
+            try {
+                rule.alerts.set(key, makeAlert(rule, rule.rows.get(key), since));
+                announce(rule.alerts.get(key), true);
+            } catch (error) {
+                errors.push(String(error));
+            }
+        });
+        rule.firing = rule.alerts.size + unlisted;
+        rule.pending = rule.since.size - rule.firing;
+        if (unlisted > 0)
+            errors.push(`Only the first ${MAX_ALERTS_PER_RULE} alerts are listed`);
+        rule.error = errors[0] || (unknown.size > 0 ? "Some of the data is stale" : "");
+    }
+
+    function tick(rule) {
+        if (rule.from.read && Date.now() >= rule.nextRead) {
+            poll(rule);
+            rule.isDirty = true;
+        }
+        const now = Date.now();
+        // A condition may depend on the time, so it is also evaluated without a change.
+        if (rule.rows && (rule.isDirty || rule.pending || now - rule.evaluated >= HEARTBEAT_MS)) {
+            rule.isDirty = false;
+            rule.evaluated = now;
+            evaluate(rule, now);
+        }
+        const problem = clip(clusterProblem || rule.readProblem || rule.error || "");
+        if (problem && problem !== rule.problem && request === null)
+            __host.alert(`cannot evaluate ${rule.title}: ${problem}`);
+        rule.problem = problem;
+        rule.isKnown = Boolean(rule.rows);
+        postStatus(false);
+    }
+
+    function checkNew(call, list, title) {
+        if (list.length >= MAX_REGISTRATIONS)
+            checks.reject(`${call}: a script can register at most ${MAX_REGISTRATIONS}`);
+        if (list.some(other => other.title === title))
+            checks.reject(`${call}: the title "${title}" is already registered`);
+    }
+
+    global.registerAction = function (action) {
+        checkNew("registerAction", actions, action.title);
+        actions.push(Object.assign({}, action));
+    };
+
+    global.registerAlert = function (declared) {
+        checkNew("registerAlert", rules, declared.title);
+        const source = declared.source;
+        const rule = Object.assign({
+            from: typeof source === "function" ? customSource(source) : SOURCES[source],
+            since: new Map(), alerts: new Map(), nextRead: 0, evaluated: 0, problem: "",
+            isKnown: false, pending: 0, firing: 0
+        }, declared);
+        rules.push(rule);
+        if (isAction)
+            return;
+        if (rules.length === 1)
+            repeat(HEARTBEAT_MS, probeCluster);
+        if (rule.from.collection)
+            subscribe(rule);
+        repeat(TICK_MS, function () { tick(rule); });
+    };
+
+    function runAction() {
+        const action = actions.find(candidate => candidate.title === request.action);
+        new Promise(function (resolve) {
+            if (!action)
+                throw new Error(`The action "${request.action}" is not registered`);
+            const result = action.run(request.selection);
+            resolve(typeof result?.next === "function" ? task(() => result) : result);
+        }).then(function () { __host.exit(0); }, function (error) {
+            __host.fail(error);
+            __host.exit(1);
+        });
+    }
+
+    function oneOf(values) {
+        return { expected: "one of " + values.join(", "), accepts: v => values.includes(v) };
+    }
+    /** An object with these fields, of which those that are not optional must be present. */
+    function record(call, fields) {
+        return Object.assign({}, is.object, {
+            fields,
+            accepts(value) {
+                if (!is.object.accepts(value))
+                    return false;
+                Object.keys(fields).forEach(function (name) {
+                    checks.checkValue(call, name, fields[name], value[name]);
+                });
+                return true;
+            }
+        });
+    }
+    const title = {
+        expected: "a string of 1 to 100 characters",
+        accepts: value => typeof value === "string" && value.length > 0 && value.length <= 100
+    };
+    const seconds = optional({
+        expected: "a number that is not negative",
+        accepts: value => Number.isFinite(value) && value >= 0
+    });
+    checks.guard(global, "", {
+        registerAction: {
+            action: record("registerAction", {
+                title, run: is.callback, workspace: optional(is.string),
+                changes: optional(is.boolean)
+            })
+        },
+        registerAlert: {
+            rule: record("registerAlert", {
+                title, source: is.either(oneOf(Object.keys(SOURCES)), is.callback),
+                when: is.callback, message: optional(is.callback),
+                severity: optional(oneOf(["warning", "error"])),
+                holdSeconds: seconds, intervalSeconds: seconds, windowSeconds: seconds
+            })
+        }
+    });
+
+    // A delay ends only after the script's top level has run.
+    if (isAction) {
+        __host.delay(0, runAction);
+    } else if (request !== null) {
+        __host.delay(0, function () { postStatus(true); });
+        repeat(HEARTBEAT_MS, function () { postStatus(true); });
+    }
+})(this);

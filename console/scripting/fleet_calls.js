@@ -9,10 +9,10 @@ this.__fleetCalls = function (cluster, checks, freeze) {
 
     function tasks() { return freeze(JSON.parse(__host.snapshot("fleetTasks", "{}"))).items; }
 
-    function waitForEnd(started) {
+    function waitForEnd(started, untilCanary) {
         let task = started;
         let wasListed = false; // the connected node's copy can lag behind the reply
-        while (task.stage === "Running") {
+        while (task.stage === "Running" && !(task.awaitsPromotion && untilCanary)) {
             __host.sleep(POLL_MS);
             const current = tasks().find(function (row) {
                 return row.id === started.id && row.since >= started.since;
@@ -35,9 +35,10 @@ this.__fleetCalls = function (cluster, checks, freeze) {
         const started = cluster.call(method, fields);
         if (started.dryRun || options.wait === false)
             return started;
-        const task = waitForEnd(started);
+        const task = waitForEnd(started, method === "unit.canary");
         const failed = task.moves.filter(function (move) { return move.state === "Failed"; });
-        if (task.stage === "Done" && !task.goesBack && !failed.length)
+        const isExpected = method === "unit.rollback" ? task.goesBack : !task.goesBack;
+        if (task.stage === "Running" || (task.stage === "Done" && isExpected && !failed.length))
             return task;
         const reason = task.reason ||
             failed.map(function (move) { return move.unit + " is not running"; }).join(", ");
@@ -47,6 +48,8 @@ this.__fleetCalls = function (cluster, checks, freeze) {
     }
 
     function nodeRequest(name) { return { nodeId: cluster.node(name).id }; }
+
+    function unitRequest(name) { return { name: checks.unitName(name) }; }
 
     const number = optional(is.number);
     const flag = optional(is.boolean);
@@ -62,7 +65,16 @@ this.__fleetCalls = function (cluster, checks, freeze) {
             return runTask("node.drain", nodeRequest(node), options || {}, "The drain of " + node);
         },
         rollout(name, options) {
-            return runTask("unit.rollout", { name }, options || {}, "The rollout of " + name);
+            return runTask(options?.canary ? "unit.canary" : "unit.rollout", unitRequest(name),
+                options || {}, "The rollout of " + name);
+        },
+        promoteRollout(name, options) {
+            return runTask("unit.promote", unitRequest(name), options || {},
+                "The rollout of " + name);
+        },
+        rollBack(name, options) {
+            return runTask("unit.rollback", unitRequest(name), options || {},
+                "The rollback of " + name);
         },
         cancelTask(id) { return cluster.call("fleet.cancel", { id }); }
     }, "cluster.", {
@@ -72,8 +84,13 @@ this.__fleetCalls = function (cluster, checks, freeze) {
         drain: { node: is.string, options: taskOptions({ deadline: number }) },
         rollout: {
             name: is.string,
-            options: taskOptions({ pause: number, rollback: flag, text: optional(is.string) })
+            options: taskOptions({
+                pause: number, rollback: flag, text: optional(is.string), canary: number,
+                minHealthy: number
+            })
         },
+        promoteRollout: { name: is.string, options: is.options({ wait: flag }) },
+        rollBack: { name: is.string, options: is.options({ wait: flag }) },
         cancelTask: { id: is.string }
     });
 };

@@ -45,6 +45,10 @@ this.__kubeCalls = function (checks, freeze) {
         return Object.freeze({ stop: function () { __host.endStream(stream); } });
     }
 
+    function revisionOf(replicaSet) {
+        return Number(replicaSet.metadata.annotations?.["deployment.kubernetes.io/revision"] ?? 0);
+    }
+
     const kube = {
         get: function (kind, name, options) {
             return read({ verb: "get", kind, name, options }).objects[0];
@@ -66,6 +70,30 @@ this.__kubeCalls = function (checks, freeze) {
         remove: function (kind, name, options) { read({ verb: "remove", kind, name, options }); },
         scale: function (kind, name, replicas, options) {
             read({ verb: "scale", kind, name, replicas, options });
+        },
+        patch: function (kind, name, patch, options) {
+            const text = checks.encode("cluster.kube.patch", patch);
+            return read({ verb: "patch", kind, name, text, options }).objects[0];
+        },
+        restart: function (kind, name, options) {
+            const annotations = { "kubectl.kubernetes.io/restartedAt": formatTime(Date.now()) };
+            const patch = { spec: { template: { metadata: { annotations } } } };
+            return kube.patch(kind, name, patch, options);
+        },
+        rollBack: function (name, revision, options) {
+            const uid = kube.get("deployments", name, options).metadata.uid;
+            const versions = kube.list("replicasets", options).filter(function (set) {
+                return (set.metadata.ownerReferences || []).some(owner => owner.uid === uid);
+            }).sort(function (a, b) { return revisionOf(b) - revisionOf(a); });
+            const target = revision ? versions.find(set => revisionOf(set) === revision)
+                : versions[1];
+            if (!target)
+                throw Object.assign(new Error(`Cannot roll back ${name}: no such revision`),
+                    { code: "not_found" });
+            const value = JSON.parse(JSON.stringify(target.spec.template));
+            delete value.metadata.labels["pod-template-hash"];
+            const patch = [{ op: "replace", path: "/spec/template", value }];
+            return kube.patch("deployments", name, patch, options);
         },
         logs: function (name, options, onOutput) {
             const request = { verb: "logs", name, options, follow: Boolean(onOutput) };
@@ -90,6 +118,12 @@ this.__kubeCalls = function (checks, freeze) {
     return Object.freeze(checks.guard(kube, "cluster.kube.", {
         get: named,
         remove: named,
+        restart: named,
+        patch: {
+            kind: is.string, name: is.string, patch: is.either(is.object, is.list),
+            options: scoped()
+        },
+        rollBack: { deployment: is.string, revision: optional(count), options: scoped() },
         list: { kind: is.string, options: query },
         watch: { kind: is.string, onEvent: is.callback, options: query },
         apply: {

@@ -113,6 +113,14 @@ private:
                     send({{"object", object}});
             });
         }
+        if (verb == u"patch") {
+            const QByteArray body = kube::stringAt(m_request, "text").toUtf8();
+            const auto format =
+                body.startsWith('[') ? kube::PatchType::Json : kube::PatchType::Merge;
+            const auto patched = co_await m_client.patch(*type, m_namespace, m_name, format, body);
+            co_return patched.map(
+                [this](const kubeclient::Written &result) { sendWritten(result); });
+        }
         const int replicas = m_request.value(u"replicas").toInt(-1);
         auto change = verb == u"scale" ? m_client.scale(*type, m_namespace, m_name, replicas)
                                        : m_client.remove(*type, m_namespace, m_name);

@@ -85,7 +85,7 @@
 
     global.Promise = function Promise(executor) {
         if (!new.target)
-            throw new TypeError("Promise is made with new");
+            throw new TypeError("Promise must be called with new");
         return watched(new Native(executor));
     };
     global.Promise.prototype = Native.prototype;
@@ -103,43 +103,6 @@
             return watched(Native[how](list));
         };
     });
-
-    // --- printing -----------------------------------------------------------------------------
-
-    function show(value) {
-        if (typeof value === "string")
-            return value;
-        if (value instanceof Error)
-            return String(value);
-        const whole = typeof value === "object" && value !== null;
-        const text = whole ? JSON.stringify(value) : String(value);
-        return text === undefined ? String(value) : text;
-    }
-
-    global.print = function () {
-        __host.print(Array.prototype.map.call(arguments, show).join(" "));
-    };
-
-    global.table = function (rows, columns) {
-        if (!Array.isArray(rows))
-            throw new TypeError("table(rows, columns): rows must be an array");
-        const names = columns || (rows.length ? Object.keys(rows[0]) : []);
-        const cells = [names.map(function (name) { return String(name).toUpperCase(); })];
-        rows.forEach(function (row) {
-            cells.push(names.map(function (name) {
-                const value = row[name];
-                return value === undefined || value === null || value === "" ? "-" : show(value);
-            }));
-        });
-        const widths = names.map(function (_, column) {
-            return Math.max.apply(null, cells.map(function (line) { return line[column].length; }));
-        });
-        cells.forEach(function (line) {
-            global.print(line.map(function (cell, column) {
-                return column === names.length - 1 ? cell : cell.padEnd(widths[column]);
-            }).join("  "));
-        });
-    };
 
     // --- time and tasks -----------------------------------------------------------------------
 
@@ -159,7 +122,7 @@
             if (value)
                 return value;
             if (Date.now() > end)
-                throw new Error("not within " + limit + " s" + (what ? ": " + what : ""));
+                throw new Error("Timed out after " + limit + " s" + (what ? ": " + what : ""));
             global.sleep(100);
         }
     };
@@ -167,10 +130,10 @@
     /** Runs a generator function; what it yields is awaited when it is a promise. */
     global.task = function (body) {
         if (typeof body !== "function")
-            throw new TypeError("task(function* () { ... }) takes a generator function");
+            throw new TypeError("task: expected a generator function");
         const steps = body();
         if (!steps || typeof steps.next !== "function")
-            throw new TypeError("task(function* () { ... }) takes a generator: mind the star");
+            throw new TypeError("task: expected a generator function; write function* with *");
         const promise = new Promise(function (resolve, reject) {
             function advance(how, value) {
                 let step;
@@ -222,7 +185,7 @@
     /** Each line of a stream to a function, until its stop() is called. */
     function follow(method, params, onLine) {
         if (method === "image.import")
-            checks.reject("image.import: scripts cannot read files; use qdctl image import");
+            checks.reject("image.import: use cluster.importImage(path, name)");
         if (method === "release.publish")
             checks.reject("release.publish: use cluster.publishRelease(path, options)");
         const stream = __host.stream(method, encode(method, params), function (text) {
@@ -247,6 +210,10 @@
     function slotOf(machine, group) {
         const known = cluster.nodes().filter(function (node) { return node.name === machine; });
         return { holder: known.length ? known[0].id : machine || "", group: group || "" };
+    }
+
+    function notFound(kind, name) {
+        return Object.assign(new Error(`Unknown ${kind} "${name}"`), { code: "not_found" });
     }
 
     const linesOrCallback = optional(is.either(is.number, is.callback));
@@ -534,7 +501,7 @@
                 return node.name === name || node.id === name;
             });
             if (!found.length)
-                throw new Error("there is no node " + name);
+                throw notFound("node", name);
             return found[0];
         },
         /** A node's own unit engine, as systemctl sees it there. */
@@ -611,13 +578,13 @@
             return freeze(JSON.parse(__host.snapshot("units", "{}"))).items.map(unitObject);
         },
         unit: function (name) {
-            const found = call("unit.list", { names: [name] }).items;
+            const found = call("unit.list", { names: [checks.unitName(name)] }).items;
             if (!found.length)
-                throw new Error("there is no unit " + name);
+                throw notFound("unit", checks.unitName(name));
             return unitObject(found[0]);
         },
         submit: function (name, text, options) {
-            const params = Object.assign({ name: name, text: text }, options);
+            const params = Object.assign({ name: checks.unitName(name), text: text }, options);
             return unitObject(call("unit.submit", params).unit);
         },
         /** One log over any nodes and units, in order of time: the last lines (10), or, with a
@@ -765,6 +732,8 @@
     delete global.__kubeCalls;
     Object.assign(cluster, global.__fleetCalls(cluster, checks, freeze)); // fleet_calls.js
     delete global.__fleetCalls;
+    Object.assign(cluster, global.__adminCalls(cluster, checks, freeze)); // admin_calls.js
+    delete global.__adminCalls;
 
     guardCluster();
     guardRebootLock();
@@ -772,12 +741,12 @@
     global.cluster = Object.freeze(cluster);
 
     /** Tells a person: the console shows it as a notification. */
-    global.alert = function (text) { __host.alert(show(text)); };
+    global.alert = function (text) { __host.alert(global.__format.show(text)); };
     /** Ends the script with that exit status. */
     global.exit = function (status) {
         const number = status === undefined ? 0 : Number(status);
         if (!(number >= 0 && number <= 255 && number % 1 === 0))
-            throw new RangeError("exit(status) takes a whole number from 0 to 255, not " + status);
+            throw new RangeError("exit: status must be an integer from 0 to 255, not " + status);
         __host.exit(number);
     };
     global.console = Object.freeze({

@@ -11,9 +11,14 @@
             return Array.from(value).map(function (pair) { return pair.map(format).join(" => "); });
         if (value instanceof Set || Array.isArray(value) || value === global.args)
             return Array.from(value).map(format);
-        return Object.keys(value).map(function (key) {
+        // The methods of a unit or container would drown its fields.
+        const keys = Object.keys(value).filter(function (key) {
+            return !(typeof value.refresh === "function" && typeof value[key] === "function");
+        });
+        return keys.map(function (key) {
             const name = /^[A-Za-z_$][\w$]*$/.test(key) ? key : JSON.stringify(key);
-            return name + ": " + format(value[key]);
+            return name + ": " +
+                (__format.isTime(key, value[key]) ? formatTime(value[key]) : format(value[key]));
         });
     }
 

@@ -122,6 +122,27 @@ bool isChangeRequest(const QString &method, const QCborMap &params)
     return method != kLog;
 }
 
+QFuture<Result<api::ImageProgress>>
+uploadImage(session::Client &client, const QString &path, const QString &name)
+{
+    using session::ImageTransfer;
+    const auto promise = std::make_shared<QPromise<Result<api::ImageProgress>>>();
+    const auto finish = [promise](const Result<api::ImageProgress> &last) {
+        promise->addResult(last);
+        promise->finish();
+    };
+    promise->start();
+    if (auto started = ImageTransfer::importFile(client, path, name)) {
+        ImageTransfer *const transfer = started->release();
+        transfer->setParent(&client);
+        QObject::connect(transfer, &ImageTransfer::finished, transfer, finish);
+        QObject::connect(transfer, &ImageTransfer::finished, transfer, &QObject::deleteLater);
+    } else {
+        finish(fail(started.error()));
+    }
+    return promise->future();
+}
+
 Error interruptedError()
 {
     return Error{code::unreachable, QStringLiteral("Interrupted")};
@@ -451,6 +472,18 @@ QString ScriptBridge::publishRelease(const QString &path, const QString &params)
     const auto release = halt<Release>(
         [this, path, request] { return session::publishRelease(m_client, path, *request); });
     return release ? toScriptJson(codec::toCbor(*release)) : QString();
+}
+
+QString ScriptBridge::importImage(const QString &path, const QString &name)
+{
+    if (refuseChange(QStringLiteral("image.import")))
+        return {};
+    const auto last =
+        halt<api::ImageProgress>([this, path, name] { return uploadImage(m_client, path, name); });
+    return last ? toScriptJson(
+                      {{QStringLiteral("names"), QCborArray::fromStringList(last->names)},
+                       {QStringLiteral("warnings"), QCborArray::fromStringList(last->warnings)}})
+                : QString();
 }
 
 QString ScriptBridge::exportStore(const QString &key)

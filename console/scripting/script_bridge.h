@@ -45,6 +45,8 @@ public:
     Q_INVOKABLE QStringList readStream(const QString &method, const QString &params);
     /// Blocks until the release is published, and returns its row.
     Q_INVOKABLE QString publishRelease(const QString &path, const QString &params);
+    /// Blocks until the archive is imported, and returns the last progress line.
+    Q_INVOKABLE QString importImage(const QString &path, const QString &name);
     /// A subtree as a file of JSON.
     Q_INVOKABLE QString exportStore(const QString &key);
     /// What a file would change below `target` (empty: where it comes from), and, with `write`,

@@ -65,7 +65,7 @@ ScriptSupervisor::ScriptSupervisor(
 ScriptSupervisor::~ScriptSupervisor()
 {
     m_process.disconnect(this);
-    m_process.kill();
+    m_process.close(); // kills it
 }
 
 void ScriptSupervisor::start(const QString &fileName, const QStringList &arguments)

@@ -47,8 +47,8 @@ class ExampleScripts(QdctlCase):
         self.expect(DONE, "unit", "start", *INSTANCES)
         self.submit(SERVER.format(says="new"))
         status, lines, _ = self.script("health-rollout.js", "web@", FOLDER)
-        self.assertEqual((status, lines), (DONE, ["3 instances have another text",
-                                                  *[f"{n} of 3: web@{n}.service is well" for n in (1, 2, 3)]]))
+        self.assertEqual((status, lines), (DONE, ["3 instances are outdated",
+                                                  *[f"{n} of 3: web@{n}.service is healthy" for n in (1, 2, 3)]]))
         self.assertEqual(self.hashes(), {self.cluster.units()["web@.service"]["hash"]})
 
     @proves()
@@ -57,7 +57,7 @@ class ExampleScripts(QdctlCase):
         self.submit(BROKEN)
         status, _, alarms = self.script("health-rollout.js", "web@")
         self.assertEqual(status, 1)
-        self.assertEqual(alarms, ["alert: web@1.service was not well with the new text, and has its old one back"])
+        self.assertEqual(alarms, ["alert: web@1.service was unhealthy with the new version and was rolled back"])
         self.assertEqual(self.hashes(), before)
         wait_for(lambda: self.cluster.units()["web@1.service"]["activeState"] == "active", 20, "web@1.service to run")
 

@@ -22,12 +22,12 @@ Consensus
 3 members, one leader
 Store
 /tour/greeting = hello
-removed again
+key deleted
 Units
 tour.service is inactive
 tour.service is active
-its log says: the tour was here
-tour.service is gone
+log: the tour was here
+tour.service was destroyed
 """
 
 
@@ -293,7 +293,7 @@ class Units(QdctlCase):
         self.expect(DONE, "unit", "start", "frail.service")
         number = self.place("frail.service")
         watcher = Background(self.cluster, "run", os.path.join(EXAMPLES, "watcher.js"))
-        watcher.await_line("watching; stop me when you have seen enough")
+        watcher.await_line("Watching until the script is stopped")
         pid = self.cluster.in_node(number, "systemctl", "show", "-P", "MainPID", "frail.service").stdout.strip()
         self.cluster.in_node(number, "kill", "-KILL", pid)
         wait_for(lambda: f"alert: unit frail.service failed on node-{number}" in watcher.text(watcher.errors), 20,

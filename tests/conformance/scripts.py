@@ -43,8 +43,8 @@ class Scripts(ConsoleCase):
         with open(TOUR, encoding="utf-8") as file:
             tour = file.read()
         under_qdctl = self.cluster.ctl("run", TOUR).stdout.splitlines()
-        self.assertEqual(under_qdctl[-1], "tour.service is gone")
-        console = self.in_window(*typed(tour), "await list item: tour.service is gone",
+        self.assertEqual(under_qdctl[-1], "tour.service was destroyed")
+        console = self.in_window(*typed(tour), "await list item: tour.service was destroyed",
                                  "await text: done", "picture tour")
         console.finish()
         in_window = printed(console.text("tour"))

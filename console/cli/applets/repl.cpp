@@ -3,6 +3,7 @@
 #include "console/cli/applets/script_options.h"
 #include "console/scripting/line_reader.h"
 #include "console/scripting/repl_input.h"
+#include "console/session/user_profiles.h"
 #include "shared/base/text_file.h"
 
 #include <unistd.h>
@@ -15,7 +16,8 @@ class Repl {
 public:
     explicit Repl(Invocation &run)
         : m_run(run)
-        , m_supervisor(*makeScriptSupervisor(run))
+        , m_editor(makeEditor())
+        , m_supervisor(*makeScriptSupervisor(run, m_editor.get()))
         , m_reader(scripting::kMaxReplInputBytes, [this](const Line &line) { take(line); })
     {
         using scripting::ScriptSupervisor;
@@ -30,17 +32,31 @@ public:
 private:
     using Line = scripting::LineReader::Line;
 
+    std::unique_ptr<LineEditor> makeEditor()
+    {
+        if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
+            return nullptr;
+        const QString given = m_run.values().text(QStringLiteral("config"));
+        return std::make_unique<LineEditor>(
+            (given.isEmpty() ? session::configFolder() : given) + QStringLiteral("/repl-history"),
+            [this](const std::optional<QByteArray> &line) { take(line); });
+    }
+
     void prompt()
     {
-        if (m_isTerminal)
-            m_run.out().errorBytes(m_input.isEmpty() ? "> " : "... ");
+        const char *const text = m_input.isEmpty() ? "> " : "... ";
+        if (m_editor)
+            m_editor->request(text);
+        else if (m_isTerminal)
+            m_run.out().errorBytes(text);
     }
 
     void readNext()
     {
         m_isReading = true;
         prompt();
-        m_reader.request();
+        if (!m_editor)
+            m_reader.request();
     }
 
     void take(const Line &line)
@@ -95,6 +111,7 @@ private:
     }
 
     Invocation &m_run;
+    std::unique_ptr<LineEditor> m_editor; ///< null unless the user is at a terminal
     scripting::ScriptSupervisor &m_supervisor;
     scripting::LineReader m_reader;
     QByteArray m_input;

@@ -103,7 +103,7 @@ QList<Option> scriptOptions()
         {"read-only", {}, "make every call that would change something fail"}};
 }
 
-scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run)
+scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run, LineEditor *editor)
 {
     const Values &values = run.values();
     scripting::ScriptLimits limits;
@@ -115,7 +115,12 @@ scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run)
     supervisor->setReadOnly(values.has(QStringLiteral("read-only")));
     QObject::connect(
         supervisor, &scripting::ScriptSupervisor::output, &run,
-        [&run](const QString &line, scripting::OutputKind kind) { print(run, line, kind); });
+        [&run, editor](const QString &line, scripting::OutputKind kind) {
+            if (editor)
+                editor->printAbove([&] { print(run, line, kind); });
+            else
+                print(run, line, kind);
+        });
     return supervisor;
 }
 

@@ -1,30 +1,53 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "script_console.h"
 
-#include <QDir>
-#include <QFile>
+#include "script_documents.h"
+#include "script_extensions.h"
+#include "script_library.h"
+#include "script_repl.h"
 
 namespace qd::models {
 namespace {
 
-constexpr int kFrameMs = 16;
-const QString kExamples = QStringLiteral(":/quarterdeck/examples");
-const QString kOwnName = QStringLiteral("untitled.js");
-const QString kFirstText =
-    QStringLiteral("// The cluster's nodes, as a table. Ctrl+Return runs.\n"
-                   "table(cluster.nodes(), [\"name\", \"address\", \"state\", \"role\"]);\n");
+constexpr qsizetype kMaxErrorMarks = 100;
+
+/// Splits at spaces outside single and double quotes. Nothing if a quote is not closed.
+std::optional<QStringList> splitScriptArguments(const QString &text)
+{
+    QStringList words;
+    QChar quote;
+    bool inWord = false;
+    for (const QChar c : text) {
+        if (quote.isNull() && c.isSpace()) {
+            inWord = false;
+            continue;
+        }
+        if (!std::exchange(inWord, true))
+            words.append(QString());
+        if (quote.isNull() && (c == u'"' || c == u'\''))
+            quote = c;
+        else if (c == quote)
+            quote = {};
+        else
+            words.last().append(c);
+    }
+    return quote.isNull() ? std::optional(words) : std::nullopt;
+}
 
 } // namespace
 
 ScriptConsole::ScriptConsole(QObject *parent)
-    : QAbstractListModel(parent)
-    , m_text(kFirstText)
-    , m_fileName(kOwnName)
-    , m_ownText(kFirstText)
+    : ScriptOutput(parent)
+    , m_library(new ScriptLibrary(this))
+    , m_documents(new ScriptDocuments(this))
+    , m_repl(new ScriptRepl(*this))
+    , m_extensions(new ScriptExtensions(*this))
 {
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &ScriptConsole::flush);
+    connect(m_documents, &ScriptDocuments::textChanged, this, [this] {
+        clearMarks();
+        Q_EMIT textChanged();
+    });
+    connect(m_documents, &ScriptDocuments::saved, m_library, &ScriptLibrary::refresh);
 }
 
 void ScriptConsole::setRunner(std::unique_ptr<ScriptRunner> runner)
@@ -33,52 +56,25 @@ void ScriptConsole::setRunner(std::unique_ptr<ScriptRunner> runner)
     m_running = false;
     if (m_runner) {
         connect(m_runner.get(), &ScriptRunner::output, this, &ScriptConsole::take);
-        connect(m_runner.get(), &ScriptRunner::finished, this, [this](int status) {
-            flush();
-            m_running = false;
-            m_status = status;
-            Q_EMIT runningChanged();
-        });
+        connect(m_runner.get(), &ScriptRunner::finished, this, &ScriptConsole::finish);
     }
+    Q_EMIT runnerChanged();
     Q_EMIT runningChanged();
+}
+
+std::unique_ptr<ScriptRunner> ScriptConsole::newRunner() const
+{
+    return m_runner ? m_runner->clone() : nullptr;
+}
+
+QString ScriptConsole::text() const
+{
+    return m_documents->text();
 }
 
 void ScriptConsole::setText(const QString &text)
 {
-    if (m_text == text)
-        return;
-    m_text = text;
-    clearMarks();
-    Q_EMIT textChanged();
-}
-
-QStringList ScriptConsole::examples() const
-{
-    return QDir(kExamples).entryList({QStringLiteral("*.js")}, QDir::Files, QDir::Name);
-}
-
-void ScriptConsole::openExample(const QString &name)
-{
-    QFile file(kExamples + QLatin1Char('/') + name);
-    if (!file.open(QIODevice::ReadOnly))
-        return;
-    if (m_fileName == kOwnName)
-        m_ownText = m_text;
-    show(name, QString::fromUtf8(file.readAll()));
-}
-
-void ScriptConsole::openOwn()
-{
-    if (m_fileName != kOwnName)
-        show(kOwnName, m_ownText);
-}
-
-void ScriptConsole::show(const QString &fileName, const QString &text)
-{
-    m_fileName = fileName;
-    m_text = text;
-    clearMarks();
-    Q_EMIT textChanged();
+    m_documents->setText(text);
 }
 
 void ScriptConsole::clearMarks()
@@ -91,11 +87,13 @@ void ScriptConsole::clearMarks()
 
 int ScriptConsole::lineNamedIn(const QString &output) const
 {
-    const QString head = m_fileName + QLatin1Char(':');
-    if (!output.startsWith(head))
-        return 0;
-    const int line = output.mid(head.size()).section(QLatin1Char(':'), 0, 0).toInt();
-    return line > 0 && line <= m_text.count(QLatin1Char('\n')) + 1 ? line : 0;
+    for (const QString &name : {m_documents->name(), m_documents->path()}) {
+        if (name.isEmpty() || !output.startsWith(name + u':'))
+            continue;
+        const int line = output.mid(name.size() + 1).section(u':', 0, 0).toInt();
+        return line > 0 && line <= text().count(u'\n') + 1 ? line : 0;
+    }
+    return 0;
 }
 
 void ScriptConsole::run()
@@ -104,10 +102,26 @@ void ScriptConsole::run()
         return;
     clear();
     clearMarks();
+    m_runName = m_documents->name();
+    const bool isModule = m_runName.endsWith(u".mjs");
+    const auto arguments = splitScriptArguments(m_arguments);
+    if (!arguments || (isModule && m_documents->isModified())) {
+        append(
+            arguments ? tr("Save the module first: it is loaded from its file.")
+                      : tr("Invalid arguments: a quotation mark is not closed."),
+            ScriptRunner::Kind::Error);
+        return finish(1);
+    }
+    ScriptRunner::Options options;
+    options.arguments = *arguments;
+    options.dryRun = m_dryRun;
+    options.readOnly = isReadOnly();
+    options.modulePath = isModule ? m_documents->path() : QString();
+    m_runner->setOptions(options);
     m_running = true;
     m_status = -1;
     Q_EMIT runningChanged();
-    m_runner->start(m_text, m_fileName);
+    m_runner->start(text(), m_runName);
 }
 
 void ScriptConsole::stop()
@@ -116,77 +130,28 @@ void ScriptConsole::stop()
         m_runner->stop();
 }
 
-void ScriptConsole::clear()
+void ScriptConsole::finish(int status)
 {
-    beginResetModel();
-    m_pending.clear();
-    m_lines.clear();
-    m_dropped = 0;
-    endResetModel();
-    Q_EMIT countChanged();
+    flush();
+    m_running = false;
+    m_status = status;
+    Q_EMIT runningChanged();
 }
 
 void ScriptConsole::take(const QString &line, ScriptRunner::Kind kind)
 {
-    m_pending.push_back({line, kind});
-    if (m_pending.size() > size_t(kCapacity)) {
-        m_pending.pop_front();
-        ++m_dropped;
-    }
-    if (const int at = kind == ScriptRunner::Kind::Error ? lineNamedIn(line) : 0; at > 0) {
+    if (kind == ScriptRunner::Kind::Message)
+        return;
+    append(line, kind);
+    if (kind == ScriptRunner::Kind::Alert)
+        Q_EMIT alerted(m_runName, line);
+    if (kind != ScriptRunner::Kind::Error || m_marks.size() >= kMaxErrorMarks)
+        return;
+    if (const int at = lineNamedIn(line); at > 0) {
         m_marks.append(QVariantMap{
-            {QStringLiteral("line"), at},
-            {QStringLiteral("severity"), QStringLiteral("Error")},
-            {QStringLiteral("message"), line.section(QLatin1Char(':'), 2).trimmed()}});
+            {"line", at}, {"severity", "Error"}, {"message", line.section(u':', 2).trimmed()}});
         Q_EMIT marksChanged();
     }
-    if (!m_frame.isActive())
-        m_frame.start();
-}
-
-void ScriptConsole::flush()
-{
-    m_frame.stop();
-    if (m_pending.empty())
-        return;
-    const int over = count() + int(m_pending.size()) - kCapacity;
-    if (over > 0) {
-        beginRemoveRows({}, 0, over - 1);
-        m_lines.erase(m_lines.begin(), m_lines.begin() + over);
-        endRemoveRows();
-        m_dropped += over;
-    }
-    beginInsertRows({}, count(), count() + int(m_pending.size()) - 1);
-    m_lines.insert(m_lines.end(), m_pending.begin(), m_pending.end());
-    m_pending.clear();
-    endInsertRows();
-    Q_EMIT countChanged();
-}
-
-QString ScriptConsole::outputText() const
-{
-    QStringList out;
-    for (const Line &line : m_lines)
-        out.append(line.text);
-    return out.join(QLatin1Char('\n'));
-}
-
-int ScriptConsole::rowCount(const QModelIndex &parent) const
-{
-    return parent.isValid() ? 0 : count();
-}
-
-QVariant ScriptConsole::data(const QModelIndex &index, int role) const
-{
-    if (!index.isValid() || index.row() >= count())
-        return {};
-    const Line &line = m_lines[size_t(index.row())];
-    return role == KindRole ? QVariant(int(line.kind)) : QVariant(line.text);
-}
-
-QHash<int, QByteArray> ScriptConsole::roleNames() const
-{
-    return {{TextRole, "line"}, {KindRole, "kind"}};
 }
 
 } // namespace qd::models

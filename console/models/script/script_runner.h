@@ -3,6 +3,7 @@
 
 #include <QObject>
 #include <QStringList>
+#include <QTimer>
 #include <memory>
 
 namespace qd::models {
@@ -50,5 +51,18 @@ Q_SIGNALS:
 private:
     Options m_options;
 };
+
+/// Stops a runner, and deletes it once its process has ended. It may be emitting a signal.
+inline void retireRunner(std::unique_ptr<ScriptRunner> runner, QObject *owner)
+{
+    constexpr int kDeleteAfterMs = 3000;
+    if (!runner)
+        return;
+    runner->disconnect(owner);
+    runner->stop();
+    runner->setParent(owner);
+    ScriptRunner *const retired = runner.release();
+    QTimer::singleShot(kDeleteAfterMs, retired, &QObject::deleteLater);
+}
 
 } // namespace qd::models

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Moves a node's units to others and tells how far it is. The cluster goes on with it when this
-// script is stopped. Ends with status 1 when something could not leave, or does not run elsewhere.
+// Moves a node's units to other nodes and reports the progress. The drain continues if the script
+// is stopped. Exits with status 1 if a unit cannot move or does not run on its new node.
 //
 //   qdctl run drain.js node-2 [SECONDS]
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Gives the running instances of a template its newest text, one after the other. The next one
-// comes when the one before is well: it has run for some seconds, and, where a folder of the store
-// is named in which each machine's server is registered, its record has been renewed. One that is
-// not well gets its old text back, and nothing more is changed.
+// Updates a template's running instances one at a time, with a health check. An instance is healthy
+// once it has run for a few seconds and, if a store directory is given, its node's registration
+// there has been renewed. An unhealthy instance is rolled back, and the rollout stops.
 //
 //   qdctl unit submit web@.service
 //   qdctl run health-rollout.js web@ /services/web
@@ -11,7 +10,7 @@ const STEADY_MS = 3000;
 const PATIENCE_S = 60;
 
 if (!args[0]) {
-    print("usage: qdctl run health-rollout.js TEMPLATE@ [FOLDER]");
+    print("usage: qdctl run health-rollout.js TEMPLATE@ [DIRECTORY]");
     exit(2);
 }
 const prefix = args[0].slice(0, args[0].indexOf("@") + 1);
@@ -54,15 +53,15 @@ const old = cluster.units().filter(function (unit) {
     return unit.name.startsWith(prefix) && unit.name !== template.name
         && unit.desired === "Launched" && unit.hash !== template.hash;
 });
-print(old.length + " instances have another text");
+print(old.length + " instances are outdated");
 old.forEach(function (unit, number) {
     const before = unit.cat();
     cluster.submit(unit.name, text, { replace: true });
     if (recovers(unit.name, unit.invocationId)) {
-        print((number + 1) + " of " + old.length + ": " + unit.name + " is well");
+        print((number + 1) + " of " + old.length + ": " + unit.name + " is healthy");
         return;
     }
     cluster.submit(unit.name, before, { replace: true });
-    alert(unit.name + " was not well with the new text, and has its old one back");
+    alert(unit.name + " was unhealthy with the new version and was rolled back");
     exit(1);
 });

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Raises an alert when fewer servers than that are registered in a folder of the store for longer
-// than so many seconds, and when there are enough again. Sidekicks register them, see
-// resources/units/sidekick. Runs until it is stopped.
+// Raises an alert when too few servers are registered in a store directory for too long, and again
+// when enough are back. Sidekicks register them; see resources/units/sidekick. Runs until stopped.
 //
 //   qdctl run missing-servers.js /services/apache 2 40
 
@@ -9,7 +8,7 @@ const folder = args[0];
 const wanted = Number(args[1] || 1);
 const patience = Number(args[2] || 30);
 if (!folder) {
-    print("usage: qdctl run missing-servers.js FOLDER [COUNT] [SECONDS]");
+    print("usage: qdctl run missing-servers.js DIRECTORY [COUNT] [SECONDS]");
     exit(2);
 }
 const there = new Set();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Restarts the units whose names begin with the first argument, one after the other: the next only
-// when the one before is active again. Stops at the first that does not come back.
+// Restarts the units whose names start with a prefix, one at a time. Waits for each to become
+// active, and stops at the first that does not.
 //
 //   qdctl run rolling-restart.js web@
 

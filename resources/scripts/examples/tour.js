@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// A tour of the cluster API: looks around, writes a key, runs a unit, reads its log, tidies up.
-// Its output is the same wherever and whenever it runs on a healthy cluster.
+// A tour of the cluster API: lists nodes, writes a key, runs a unit, reads its log and cleans up.
+// The output is the same on every healthy cluster.
 
 print("Nodes");
 const nodes = cluster.nodes().slice().sort(function (a, b) { return a.name < b.name ? -1 : 1; });
@@ -20,7 +20,7 @@ cluster.store.rm("/tour", { recursive: true, dir: true });
 try {
     cluster.store.get("/tour/greeting");
 } catch (error) {
-    print("removed again");
+    print("key deleted");
 }
 
 print("Units");
@@ -42,10 +42,10 @@ waitUntil(function () {
         return line.message === "the tour was here";
     });
 }, 20, "the line in the journal");
-print("its log says: the tour was here");
+print("log: the tour was here");
 unit.stop();
 waitUntil(function () {
     return cluster.unit("tour.service").activeState !== "active";
 }, 30, "tour.service stopped");
 cluster.unit("tour.service").destroy();
-print("tour.service is gone");
+print("tour.service was destroyed");

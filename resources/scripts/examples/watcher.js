@@ -26,4 +26,4 @@ cluster.on("units", function (change) {
     change.removed.forEach(function (name) { delete unitStates[name]; });
 });
 
-print("watching; stop me when you have seen enough");
+print("Watching until the script is stopped");

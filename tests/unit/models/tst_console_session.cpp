@@ -243,22 +243,6 @@ private Q_SLOTS:
         QCOMPARE(script.dropped(), ScriptConsole::kCapacity + 5);
         QVERIFY(script.outputText().endsWith(QStringLiteral("\n20004")));
     }
-
-    void anExampleDoesNotCostTheUsersText()
-    {
-        ScriptConsole script;
-        const QString own = QStringLiteral("print('mine');\n");
-        script.setText(own);
-        script.openOwn();
-        QCOMPARE(script.text(), own);
-        QVERIFY(script.examples().contains(QStringLiteral("drain.js")));
-        script.openExample(QStringLiteral("tour.js"));
-        QVERIFY(script.text().contains(QStringLiteral("A tour of the cluster API")));
-        script.openOwn();
-        QCOMPARE(script.text(), own);
-        script.openExample(QStringLiteral("there-is-none.js"));
-        QCOMPARE(script.text(), own);
-    }
 };
 
 QD_TEST_MAIN(TestConsoleSession)

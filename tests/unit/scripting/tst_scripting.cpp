@@ -320,7 +320,7 @@ private Q_SLOTS:
             QCOMPARE(ran.status, 1);
             QVERIFY2(
                 ran.errors.value(0).startsWith(
-                    QStringLiteral("test.js:2: RangeError: exit(status) takes a whole number")),
+                    QStringLiteral("test.js:2: RangeError: exit: status must be an integer")),
                 qPrintable(ran.errors.value(0)));
         }
         QCOMPARE(run(QStringLiteral("exit(255);")).status, 255);
@@ -438,7 +438,7 @@ private Q_SLOTS:
     {
         const Ran ran = run(QStringLiteral("task(function () { return 1; });"));
         QCOMPARE(ran.status, 1);
-        QVERIFY(ran.errors.value(0).contains(QStringLiteral("mind the star")));
+        QVERIFY(ran.errors.value(0).contains(QStringLiteral("write function* with *")));
     }
     void anEndlessLoopInACallbackIsStoppedToo()
     {
@@ -483,7 +483,7 @@ private Q_SLOTS:
         QCOMPARE(ran.printed, QStringList({QStringLiteral("three")}));
         QVERIFY2(
             ran.errors.value(0).startsWith(
-                QStringLiteral("test.js:3: Error: not within 0.1 s: the cows")),
+                QStringLiteral("test.js:3: Error: Timed out after 0.1 s: the cows")),
             qPrintable(ran.errors.value(0)));
     }
     void tablesShowWhatIsMissing()
