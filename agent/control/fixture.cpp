@@ -3,6 +3,8 @@
 
 #include "shared/base/random.h"
 
+#include <QElapsedTimer>
+
 namespace qd::control {
 namespace {
 
@@ -32,14 +34,19 @@ QString hostileName(int i)
 Result<FixtureSource> FixtureSource::parse(const QString &text)
 {
     bool ok = false;
-    const int count = text.mid(6).toInt(&ok);
+    const QStringList parts = text.split(QLatin1String(",changes:"));
+    const int count = parts.first().mid(6).toInt(&ok);
+    const int changes = parts.size() == 2 ? parts.last().toInt() : 0;
+    ok = ok && (parts.size() == 1 || (count > 0 && changes > 0 && changes <= kMost));
     if (!text.startsWith(QLatin1String("units:")) || !ok || count < 0 || count > kMost)
         return fail(
             code::badInput,
             QStringLiteral("Invalid fixture \"%2\"; expected units:<number>, at most %1.")
                 .arg(kMost)
                 .arg(text));
-    return FixtureSource(count);
+    FixtureSource source(count);
+    source.m_changesPerSecond = changes;
+    return source;
 }
 
 Unit FixtureSource::unit(int i) const
@@ -75,6 +82,20 @@ void FixtureSource::fill(rpc::Collection<Unit> &units) const
     for (int i = 0; i < m_count; ++i)
         units.set(unit(i));
     units.flush();
+    if (m_changesPerSecond == 0)
+        return;
+    QElapsedTimer clock;
+    clock.start();
+    auto *const timer = new QTimer(&units);
+    timer->callOnTimeout([source = *this, &units, clock, done = qint64(0)]() mutable {
+        for (; done < clock.elapsed() * source.m_changesPerSecond / 1000; ++done) {
+            Unit changed = source.unit(int(done * 7919 % source.m_count));
+            changed.activeState = done % 2 ? QStringLiteral("active") : QStringLiteral("failed");
+            changed.since = QDateTime::currentDateTimeUtc();
+            units.set(changed);
+        }
+    });
+    timer->start(10);
 }
 
 } // namespace qd::control

@@ -12,10 +12,11 @@ namespace qd::control {
 /// scripts, with markup, and descriptions that are empty.
 class FixtureSource {
 public:
-    /// `text`: "units:<number>", at most a million. code::badInput.
+    /// `text`: "units:<number>[,changes:<per second>]", at most a million each. code::badInput.
     static Result<FixtureSource> parse(const QString &text);
     int count() const { return m_count; }
     Unit unit(int i) const;
+    /// Also keeps changing the rows, if the text asked for that.
     void fill(rpc::Collection<Unit> &units) const;
 
 private:
@@ -24,6 +25,7 @@ private:
     {
     }
     int m_count;
+    int m_changesPerSecond = 0;
 };
 
 } // namespace qd::control

@@ -64,7 +64,8 @@ Task<QJsonObject> fetchObject(TransportPointer transport, QString path)
     co_return response.map([](const Written &written) { return written.object; });
 }
 
-Task<Listing> fetchPages(TransportPointer transport, kube::Resource type, Query query)
+Task<Listing>
+fetchPages(TransportPointer transport, kube::Resource type, Query query, Client::PageHandler onPage)
 {
     Listing listing;
     QString next;
@@ -83,6 +84,8 @@ Task<Listing> fetchPages(TransportPointer transport, kube::Resource type, Query 
             item.insert("kind", type.kindName);
             listing.items.append(item);
         }
+        if (onPage)
+            onPage(std::exchange(listing.items, {}));
         if (next.isEmpty()) // a watch from the first page's version misses nothing
             listing.resourceVersion = kube::stringAt(page->object, "metadata.resourceVersion");
         next = kube::stringAt(page->object, "metadata.continue");
@@ -173,9 +176,10 @@ Client::get(const kube::Resource &type, const QString &ns, const QString &name) 
     return fetchObject(m_transport, objectPath(type, ns, name));
 }
 
-Task<Listing> Client::list(const kube::Resource &type, const Query &query) const
+Task<Listing>
+Client::list(const kube::Resource &type, const Query &query, const PageHandler &onPage) const
 {
-    return fetchPages(m_transport, type, query);
+    return fetchPages(m_transport, type, query, onPage);
 }
 
 Task<Written> Client::create(const QJsonObject &object, const WriteOptions &options) const

@@ -51,8 +51,10 @@ public:
     Transport &transport() const { return *m_transport; }
 
     Task<QJsonObject> get(const kube::Resource &type, const QString &ns, const QString &name) const;
-    /// Reads all pages.
-    Task<Listing> list(const kube::Resource &type, const Query &query) const;
+    using PageHandler = std::function<void(const QList<QJsonObject> &items)>;
+    /// Reads all pages. With `onPage`, the items go there and the listing has only the version.
+    Task<Listing>
+    list(const kube::Resource &type, const Query &query, const PageHandler &onPage = {}) const;
 
     /// These three take any kind that the server's discovery lists, and refuse unknown fields.
     Task<Written> create(const QJsonObject &object, const WriteOptions &options = {}) const;

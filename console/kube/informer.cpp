@@ -69,21 +69,32 @@ Informer::~Informer() = default;
 
 void Informer::list()
 {
-    m_client.list(m_type, m_query).spawn(this, [this](const Result<Listing> &listing) {
+    const QStringList keys = m_objects.keys();
+    m_unlisted = QSet<QString>(keys.begin(), keys.end());
+    const auto onPage = [this](const QList<QJsonObject> &items) { takePage(items); };
+    m_client.list(m_type, m_query, onPage).spawn(this, [this](const Result<Listing> &listing) {
         listing ? takeListing(*listing) : retry(listing.error());
     });
 }
 
+void Informer::takePage(const QList<QJsonObject> &items)
+{
+    Delta delta;
+    for (const QJsonObject &object : items) {
+        const QString key = keyOf(object);
+        delta.note(m_objects.value(key), object);
+        m_objects.insert(key, object);
+        m_unlisted.remove(key);
+    }
+    if (!delta.isEmpty())
+        Q_EMIT changed(delta.added, delta.modified, {});
+}
+
 void Informer::takeListing(const Listing &listing)
 {
-    auto previous = std::exchange(m_objects, {});
     Delta delta;
-    for (const QJsonObject &object : listing.items) {
-        const QString key = keyOf(object);
-        delta.note(previous.take(key), object);
-        m_objects.insert(key, object);
-    }
-    delta.removed = previous.values();
+    for (const QString &key : std::exchange(m_unlisted, {}))
+        delta.removed.append(m_objects.take(key));
     m_version = listing.resourceVersion;
     m_hasListing = true;
     watch();
@@ -177,6 +188,12 @@ void Informer::retry(const Error &error)
         return;
     }
     m_retryTimer.start(std::min(kMaxRetryMs, kMinRetryMs << std::min(m_failures++, 8)));
+    if (!m_hasListing && !m_objects.isEmpty()) { // a part of a listing is no state to show
+        const QPointer self(this);
+        Q_EMIT changed({}, {}, std::exchange(m_objects, {}).values());
+        if (!self)
+            return;
+    }
     setState(m_hasListing ? State::Stale : State::Failed, reason);
 }
 

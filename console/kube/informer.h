@@ -2,8 +2,9 @@
 #pragma once
 
 #include "console/kube/client.h"
+#include "console/kube/object_store.h"
 
-#include <QHash>
+#include <QSet>
 
 namespace qd::kubeclient {
 
@@ -28,11 +29,11 @@ public:
     bool isRetrying() const { return m_failures > 0; }
     const kube::Resource &type() const { return m_type; }
     /// By keyOf().
-    const QHash<QString, QJsonObject> &objects() const { return m_objects; }
+    const ObjectStore &objects() const { return m_objects; }
 
 Q_SIGNALS:
-    /// What a listing or a batch of events has changed; a new listing reports only differences.
-    /// `removed` has the last state of each deleted object.
+    /// What a page of a listing or a batch of events has changed; a new listing reports only
+    /// differences. `removed` has the last state of each deleted object.
     void changed(
         const QList<QJsonObject> &added, const QList<QJsonObject> &modified,
         const QList<QJsonObject> &removed);
@@ -40,6 +41,7 @@ Q_SIGNALS:
 
 private:
     void list();
+    void takePage(const QList<QJsonObject> &items);
     void takeListing(const Listing &listing);
     void watch();
     void takeEvents(const QByteArray &bytes);
@@ -49,8 +51,9 @@ private:
     Client m_client;
     kube::Resource m_type;
     Query m_query;
-    QHash<QString, QJsonObject> m_objects;
-    QString m_version; ///< where the watch resumes; empty: list first
+    ObjectStore m_objects;
+    QSet<QString> m_unlisted; ///< known keys that the listing in flight has not had yet
+    QString m_version;        ///< where the watch resumes; empty: list first
     std::unique_ptr<Stream> m_watch;
     QByteArray m_partialEvent;
     QTimer m_retryTimer;

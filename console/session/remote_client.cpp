@@ -206,8 +206,7 @@ void RemoteClient::routeFrame(const QCborMap &frame)
 
 void RemoteClient::start(RemoteSubscription &subscription)
 {
-    subscription.m_rows.clear();
-    subscription.m_removed.clear();
+    subscription.discardIncomplete();
     m_connection->call(
         QStringLiteral("subscribe"), subscription.request(), 10'000,
         [self = QPointer<RemoteClient>(this),

@@ -7,11 +7,6 @@
 #include <malloc.h>
 
 namespace qd::session {
-namespace {
-
-constexpr qsizetype kLarge = 10'000; ///< rows
-
-} // namespace
 
 RemoteSubscription::RemoteSubscription(
     RemoteClient &client, QString collection, const QCborMap &params)
@@ -36,7 +31,9 @@ RemoteSubscription::~RemoteSubscription()
 QCborMap RemoteSubscription::request() const
 {
     QCborMap out{
-        {QStringLiteral("collection"), m_collection}, {QStringLiteral("params"), m_params}};
+        {QStringLiteral("collection"), m_collection},
+        {QStringLiteral("params"), m_params},
+        {QStringLiteral("packed"), true}};
     if (m_revision >= 0) {
         out.insert(QStringLiteral("since"), m_revision);
         out.insert(QStringLiteral("epoch"), m_epoch);
@@ -44,19 +41,46 @@ QCborMap RemoteSubscription::request() const
     return out;
 }
 
+void RemoteSubscription::discardIncomplete()
+{
+    m_rows.clear();
+    m_removed.clear();
+    m_packedRows.clear();
+    m_isPaging = false;
+}
+
 void RemoteSubscription::take(const QCborMap &frame)
 {
     const bool page = frame.contains(QLatin1String("page"));
     const QCborArray rows =
         frame.value(page ? QLatin1String("page") : QLatin1String("rows")).toArray();
-    for (const QCborValue &row : rows)
-        m_rows.append(row.toMap());
+    for (const QCborValue &row : rows) {
+        if (row.isByteArray())
+            m_packedRows.append(row.toByteArray());
+        else
+            m_rows.append(row.toMap());
+    }
     for (const QCborValue &key : frame.value(QLatin1String("removed")).toArray())
         m_removed.append(key.toString());
-    if (!frame.value(QLatin1String("last")).toBool(true))
+    const bool isPaged =
+        page && m_isPagingEnabled && (m_isPaging || m_packedRows.size() > kMaxUnpagedRows);
+    if (!frame.value(QLatin1String("last")).toBool(true)) {
+        // A later snapshot is delivered whole, so that the last known state is never partial.
+        if (isPaged && m_revision < 0)
+            Q_EMIT pageReceived(
+                std::exchange(m_packedRows, {}), !std::exchange(m_isPaging, true), false);
         return;
+    }
     m_revision = frame.value(QLatin1String("revision")).toInteger();
     m_epoch = m_newEpoch;
+    if (isPaged) {
+        Q_EMIT pageReceived(
+            std::exchange(m_packedRows, {}), !std::exchange(m_isPaging, false), true);
+        malloc_trim(0);
+        return;
+    }
+    for (const QByteArray &row : std::exchange(m_packedRows, {}))
+        m_rows.append(QCborValue::fromCbor(row).toMap());
     auto whole = std::exchange(m_rows, {});
     const auto gone = std::exchange(m_removed, {});
     if (page)
@@ -67,7 +91,7 @@ void RemoteSubscription::take(const QCborMap &frame)
 
 void RemoteSubscription::start(QList<QCborMap> whole)
 {
-    const bool large = whole.size() >= kLarge;
+    const bool large = whole.size() >= kMaxUnpagedRows;
     Q_EMIT reset(whole);
     whole.clear();
     // 100,000 rows come as 150 MiB of small values, which the allocator would keep for good.

@@ -207,6 +207,7 @@ QCborMap ServerSession::watch(const QCborMap &params, const CollectionPtr &colle
 {
     Watch watch;
     watch.collection = collection;
+    watch.packed = params.value(QLatin1String("packed")).toBool();
     const bool sameRun = params.value(QLatin1String("epoch")).toString() == collection->epoch();
     if (sameRun && params.value(QLatin1String("since")).isInteger())
         watch.revision = params.value(QLatin1String("since")).toInteger();
@@ -235,7 +236,7 @@ bool ServerSession::sendPage(qint64 sub, Watch &watch)
     const auto &all = *watch.snapshot;
     auto it = watch.started ? all.upperBound(watch.position) : all.begin();
     for (; it != all.end() && fits(rows, bytes); ++it) {
-        rows.append(*it);
+        rows.append(watch.packed ? QCborValue(*it).toCbor() : *it);
         bytes += it->size();
         watch.position = it.key();
         watch.started = true;

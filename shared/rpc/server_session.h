@@ -29,6 +29,7 @@ private:
         std::optional<QMap<QString, QByteArray>> snapshot; ///< being sent
         QString position;                                  ///< the last key that was sent
         bool started = false;
+        bool packed = false; ///< each row of a page is wrapped in a byte string
     };
 
     bool incoming(const QCborMap &frame);

@@ -45,6 +45,7 @@ target_sources(qd_fuzz PRIVATE targets/update_conf.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_update_settings)
 # Without the rest of its library, which needs the script engine.
 target_sources(qd_fuzz PRIVATE targets/repl_input.cpp ${CMAKE_SOURCE_DIR}/console/scripting/repl_input.cpp)
+target_sources(qd_fuzz PRIVATE targets/table_rows.cpp ${CMAKE_SOURCE_DIR}/console/models/common/row_filter.cpp)
 set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 
 # Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
@@ -53,6 +54,7 @@ set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-re
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
 set(targets_base command-line user-text log-segment ssh-files repl-input)
+list(APPEND targets_base table-rows)
 list(APPEND targets_pods kube-values)
 list(APPEND targets_pods cluster-dns)
 list(APPEND targets_update reboot-ticket)

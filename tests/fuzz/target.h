@@ -29,6 +29,7 @@ std::vector<Target> targets();
 
 Target walTarget();
 Target replInputTarget();
+Target tableRowsTarget();
 Target releaseHeaderTarget();
 Target omahaTarget();
 Target updateRecordTarget();

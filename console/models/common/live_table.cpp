@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "live_table.h"
 
+#include "console/session/remote_subscription.h"
+
 #include <QDeadlineTimer>
 
 namespace qd::models {
@@ -48,6 +50,10 @@ void LiveTable::attach(std::unique_ptr<session::Subscription> source)
     setPhase(Loading);
     connect(m_source.get(), &session::Subscription::reset, this, &LiveTable::takeReset);
     connect(m_source.get(), &session::Subscription::changed, this, &LiveTable::queue);
+    if (auto *const remote = qobject_cast<session::RemoteSubscription *>(m_source.get())) {
+        remote->enablePaging();
+        connect(remote, &session::RemoteSubscription::pageReceived, this, &LiveTable::takePage);
+    }
     connect(m_source.get(), &session::Subscription::failed, this, [this](const Error &error) {
         setPhase(Failed, error.text());
     });
@@ -96,31 +102,57 @@ void LiveTable::setPhase(Phase phase, const QString &errorText)
 
 void LiveTable::takeReset(const QList<QCborMap> &rows)
 {
+    beginResetModel();
+    beginSnapshot();
+    reserveSlots(rows.size());
+    for (const QCborMap &row : rows)
+        addToSnapshot(put(row, m_sortColumn));
+    endSnapshot();
+}
+
+/// The rows are shown after the last page.
+void LiveTable::takePage(const QByteArrayList &rows, bool isFirst, bool isLast)
+{
+    beginResetModel();
+    if (isFirst)
+        beginSnapshot();
+    for (const QByteArray &row : rows)
+        addToSnapshot(putEncoded(row, m_sortColumn));
+    isLast ? endSnapshot() : endResetModel();
+}
+
+void LiveTable::beginSnapshot()
+{
     m_frame.stop();
     m_pendingRows.clear();
     m_pendingOrder.clear();
     m_pendingRemoved.clear();
-    QStringList selected;
     for (const Slot slot : std::exchange(m_selection, {}))
-        selected.append(keyOf(slot));
+        m_keysToReselect.append(keyOf(slot));
     m_shownSelection.clear();
-    beginResetModel();
     clearSlots();
-    reserveSlots(rows.size());
+    take({});
     m_sorted.clear();
     m_displaced.clear();
     m_isDisplaced.clear();
-    m_wider.clear();
     m_alive = 0;
-    for (const QCborMap &row : rows) {
-        const Put done = put(row, m_sortColumn);
-        m_alive += done.added ? 1 : 0;
-        if (done.added)
-            displace(done.slot);
-    }
+}
+
+void LiveTable::addToSnapshot(const Put &done)
+{
+    if (!done.added)
+        return;
+    ++m_alive;
+    displace(done.slot);
+}
+
+void LiveTable::endSnapshot()
+{
+    m_wider.clear();
     settle();
     take(picked(m_sorted));
-    for (const QString &key : std::as_const(selected)) {
+    const QStringList selected = std::exchange(m_keysToReselect, {});
+    for (const QString &key : selected) {
         if (const Slot slot = slotOf(key); slot >= 0)
             m_selection.insert(slot);
     }
@@ -299,7 +331,8 @@ QStringList LiveTable::matching(const QString &words, int limit) const
 
 void LiveTable::displace(Slot slot)
 {
-    m_isDisplaced.resize(size_t(slotCount()), false);
+    if (size_t(slot) >= m_isDisplaced.size())
+        m_isDisplaced.resize(size_t(slotCount()) * 2, false);
     if (m_isDisplaced[size_t(slot)])
         return;
     m_isDisplaced[size_t(slot)] = true;

@@ -146,6 +146,7 @@ protected:
     virtual void clearSlots() = 0;
     virtual void reserveSlots(qsizetype count) = 0;
     virtual Put put(const QCborMap &row, int sortColumn) = 0;
+    virtual Put putEncoded(const QByteArray &row, int sortColumn) = 0;
     virtual void drop(Slot slot) = 0;
     virtual Slot slotCount() const = 0;
     virtual bool isAlive(Slot slot) const = 0;
@@ -173,6 +174,10 @@ private:
         int property = -1;
     };
     void takeReset(const QList<QCborMap> &rows);
+    void takePage(const QByteArrayList &rows, bool isFirst, bool isLast);
+    void beginSnapshot();
+    void addToSnapshot(const Put &done);
+    void endSnapshot();
     void queue(const QList<QCborMap> &rows, const QStringList &removedKeys);
     void setPhase(Phase phase, const QString &errorText = {});
     bool accepts(Slot slot, const RowFilter &filter) const;
@@ -216,6 +221,7 @@ private:
     mutable QHash<QString, FieldSource> m_fieldSources; ///< caches findField()
     QSet<Slot> m_selection;
     Order m_shownSelection;
+    QStringList m_keysToReselect; ///< during a snapshot
     QString m_filter;
     int m_alive = 0;
     int m_sortColumn = 0;

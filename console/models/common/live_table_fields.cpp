@@ -55,8 +55,10 @@ QStringList labelsOfRecord(const QMetaObject &type, const void *record)
 {
     QStringList labels;
     for (const char *name : {"labels", "metadata"}) {
-        if (const int index = type.indexOfProperty(name); index >= 0)
-            labels += fieldTexts(type.property(index).readOnGadget(record));
+        if (const int index = type.indexOfProperty(name); index >= 0) {
+            for (const QString &lines : fieldTexts(type.property(index).readOnGadget(record)))
+                labels += lines.split(u'\n');
+        }
     }
     return labels;
 }

@@ -4,7 +4,7 @@
 #include "live_table.h"
 #include "search_texts.h"
 #include "shared/base/log.h"
-#include "shared/codec/codec.h"
+#include "shared/codec/row_decoder.h"
 
 #include <array>
 
@@ -77,25 +77,10 @@ protected:
         m_texts.reserve(size_t(count));
         m_slots.reserve(count);
     }
-    Put put(const QCborMap &map, int sortColumn) override
+    Put put(const QCborMap &map, int sortColumn) override { return store(map, sortColumn); }
+    Put putEncoded(const QByteArray &bytes, int sortColumn) override
     {
-        auto row = codec::fromCbor<G>(map);
-        if (!row) {
-            qCWarning(lcSession).noquote() << "A row is left out:" << row.error().text();
-            return {};
-        }
-        Put done{slotOf(*row.*m_key), false, false, true};
-        if (done.slot < 0) {
-            done.added = true;
-            done.slot = takeSlot();
-            m_slots.insert(*row.*m_key, done.slot);
-        } else {
-            done.sortFieldChanged = compare(m_rows[size_t(done.slot)], *row, sortColumn) != 0;
-        }
-        m_texts.set(size_t(done.slot), searchText(*row));
-        m_rows[size_t(done.slot)] = std::move(*row);
-        setTone(done.slot, toneOfRow(m_rows[size_t(done.slot)]));
-        return done;
+        return store(bytes, sortColumn);
     }
     void drop(Slot slot) override
     {
@@ -161,6 +146,28 @@ protected:
 private:
     static constexpr qint8 kDead = -1;
 
+    template <class Encoded>
+    Put store(const Encoded &encoded, int sortColumn)
+    {
+        G row;
+        if (const auto decoded = m_decoder.decode(&row, encoded); !decoded) {
+            qCWarning(lcSession).noquote() << "A row is left out:" << decoded.error().text();
+            return {};
+        }
+        Put done{slotOf(row.*m_key), false, false, true};
+        if (done.slot < 0) {
+            done.added = true;
+            done.slot = takeSlot();
+            m_slots.insert(row.*m_key, done.slot);
+        } else {
+            row.*m_key = keyOf(done.slot); // shares the memory of the key in m_slots
+            done.sortFieldChanged = compare(m_rows[size_t(done.slot)], row, sortColumn) != 0;
+        }
+        m_texts.set(size_t(done.slot), searchText(row));
+        m_rows[size_t(done.slot)] = std::move(row);
+        setTone(done.slot, toneOfRow(m_rows[size_t(done.slot)]));
+        return done;
+    }
     std::optional<qint64> ageOfRow(const G &row) const
     {
         return staleness().isAny() ? staleness().ageOf(reporterOf(row)) : std::nullopt;
@@ -194,7 +201,7 @@ private:
                 text.append(column.text(row)).append(u'\n');
         }
         text.chop(1);
-        return std::move(text).toCaseFolded().toUtf8();
+        return RowFilter::searchText(text);
     }
     int compare(const G &a, const G &b, int column) const
     {
@@ -220,6 +227,7 @@ private:
     std::vector<G> m_rows;
     std::vector<qint8> m_tones; ///< kDead = the slot is free
     std::array<int, Tone::Bad + 1> m_counts{};
+    codec::RowDecoder m_decoder{G::staticMetaObject};
     SearchTexts m_texts;
     QHash<QString, Slot> m_slots;
     std::vector<Slot> m_free;

@@ -150,7 +150,14 @@ Result<RowFilter> RowFilter::parse(const QString &text)
 
 QByteArray RowFilter::searchText(const QStringList &cells)
 {
-    return cells.join(u'\n').toCaseFolded().toUtf8();
+    return searchText(cells.join(u'\n'));
+}
+
+QByteArray RowFilter::searchText(const QString &lines)
+{
+    QByteArray bytes = lines.toUtf8();
+    const bool isAscii = bytes.size() == lines.size();
+    return isAscii ? std::move(bytes).toLower() : lines.toCaseFolded().toUtf8();
 }
 
 bool RowFilter::isPlain(const QString &text)

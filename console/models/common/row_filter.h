@@ -26,6 +26,7 @@ public:
     static Result<RowFilter> parse(const QString &text);
     /// The form in which matches() takes a row's text: case-folded UTF-8, one cell per line.
     static QByteArray searchText(const QStringList &cells);
+    static QByteArray searchText(const QString &lines);
     /// Whether `text` has only words. Appending to such a filter can only remove rows.
     static bool isPlain(const QString &text);
 

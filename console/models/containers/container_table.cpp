@@ -89,9 +89,9 @@ QString ContainerTable::summary() const
     return lastKnown == 0 ? text : tr("%1, %2 unknown").arg(text).arg(lastKnown);
 }
 
-QStringList ContainerTable::currentVerbs() const
+QStringList ContainerTable::verbsOf(const QString &id) const
 {
-    const Container *const row = find(currentKey());
+    const Container *const row = find(id);
     if (row == nullptr)
         return {};
     switch (row->state) {

@@ -21,7 +21,8 @@ public:
     explicit ContainerTable(QObject *parent = nullptr);
 
     QString summary() const;
-    QStringList currentVerbs() const;
+    QStringList currentVerbs() const { return verbsOf(currentKey()); }
+    Q_INVOKABLE QStringList verbsOf(const QString &id) const;
 
 protected:
     Tone::Value toneOfRow(const Container &row) const override;

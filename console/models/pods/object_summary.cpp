@@ -117,6 +117,10 @@ ObjectRow ObjectSummary::rowOf(const QJsonObject &object)
     row.kind = row.state = stringAt(object, "kind");
     row.ns = stringAt(object, "metadata.namespace");
     row.name = stringAt(object, "metadata.name");
+    const QJsonObject labels = kube::objectAt(object, "metadata.labels");
+    for (auto label = labels.begin(); label != labels.end(); ++label)
+        row.labels += label.key() + u'=' + label.value().toString() + u'\n';
+    row.labels.chop(1);
     if (const auto created = kube::parseTime(stringAt(object, "metadata.creationTimestamp")))
         row.created = QDateTime::fromMSecsSinceEpoch(*created, Qt::UTC);
     if (row.kind == QLatin1String("Pod")) {
@@ -193,10 +197,6 @@ Rollout ObjectSummary::rolloutOf(const QJsonObject &workload)
 QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
 {
     const ObjectRow row = rowOf(object);
-    QStringList labels;
-    const kube::StringMap labelMap = kube::stringMapAt(object, "metadata.labels");
-    for (auto label = labelMap.begin(); label != labelMap.end(); ++label)
-        labels.append(label.key() + u'=' + label.value());
     QStringList containers;
     const QJsonObject spec = podSpecOf(object);
     for (const QJsonObject &container :
@@ -212,7 +212,7 @@ QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
         gridField(tr("Restarts"), row.restarts > 0 ? QString::number(row.restarts) : QString()),
         gridField(tr("Type"), stringAt(object, "type")),
         gridField(tr("Selector"), selector ? selector->toString() : QString(), true),
-        gridField(tr("Labels"), labels.join(u'\n'), true),
+        gridField(tr("Labels"), row.labels, true),
         gridField(
             tr("Created"),
             QLocale::c().toString(row.created.toLocalTime(), "d MMM yyyy, HH:mm:ss"))};

@@ -23,6 +23,7 @@ struct ObjectRow {
     Q_PROPERTY(QString node MEMBER node)
     Q_PROPERTY(QString address MEMBER address)
     Q_PROPERTY(QString contents MEMBER contents)
+    Q_PROPERTY(QString labels MEMBER labels)
     Q_PROPERTY(QDateTime created MEMBER created)
 public:
     QString key;
@@ -36,6 +37,7 @@ public:
     QString node;
     QString address;
     QString contents; ///< a workload's images, a service's ports, or the keys of a map
+    QString labels;   ///< "key=value", one per line
     QDateTime created;
 };
 

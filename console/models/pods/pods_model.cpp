@@ -13,6 +13,7 @@ namespace {
 using kubeclient::Informer;
 
 constexpr int kRowSliceMs = 8;
+constexpr int kMaxSliceRows = 250;
 constexpr int kChangeThrottleMs = 150;
 
 const QMap<QString, QStringList> &sectionKinds()
@@ -227,17 +228,23 @@ void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objec
     }
     const bool isListed = m_rows && sectionKinds().value(m_section).contains(kind);
     const bool isPod = kind == QLatin1String("Pod");
+    QStringList removedKeys;
+    kube::StringMap previous;
     for (const QJsonObject &object : objects) {
         const QString key = kind + u'/' + kubeclient::keyOf(object);
-        if (isListed)
-            m_dirtyKeys.insert(key);
-        if (isPod && removed)
+        if (removed) {
+            removedKeys.append(key);
             m_podLabels.remove(key);
-        else if (isPod)
-            m_podLabels.insert(key, kube::stringMapAt(object, "metadata.labels"));
+        } else if (isPod) {
+            // Replicas are listed together, and share one map.
+            if (const auto labels = kube::stringMapAt(object, "metadata.labels");
+                labels != previous)
+                previous = labels;
+            m_podLabels.insert(key, previous);
+        }
     }
     if (isListed)
-        m_publishTimer.start(0);
+        sendRows(removed ? QList<QJsonObject>() : objects, removedKeys);
     if (!m_changeTimer.isActive())
         m_changeTimer.start();
 }
@@ -255,9 +262,8 @@ void PodsModel::refillTable()
         m_table.attach(std::move(rows));
         m_table.setCurrentKey(current);
         for (const QString &kind : sectionKinds().value(m_section)) {
-            const auto &objects = m_informers.at(kind)->objects();
-            for (auto key = objects.keyBegin(); key != objects.keyEnd(); ++key)
-                m_dirtyKeys.insert(kind + u'/' + *key);
+            for (const QString &key : m_informers.at(kind)->objects().keys())
+                m_dirtyKeys.insert(kind + u'/' + key);
         }
     }
     m_publishTimer.start(0);
@@ -271,28 +277,38 @@ void PodsModel::publishRows()
 {
     if (!m_rows)
         return;
-    QList<QCborMap> rows;
-    QStringList removed;
+    QList<QJsonObject> objects;
     QElapsedTimer slice;
     slice.start();
-    while (!m_dirtyKeys.empty() && slice.elapsed() < kRowSliceMs) {
-        const QString key = m_dirtyKeys.extract(m_dirtyKeys.begin()).value();
-        const QJsonObject object = find(key);
-        const bool isRevision = key.startsWith("ReplicaSet/") &&
-                                ObjectSummary::ownerKeyOf(object).startsWith("Deployment/");
-        if (object.isEmpty() || isRevision ||
-            (!m_selector.isEmpty() &&
-             !m_selector.matches(kube::stringMapAt(object, "metadata.labels"))))
-            removed.append(key);
-        else
+    while (!m_dirtyKeys.empty() && objects.size() < kMaxSliceRows && slice.elapsed() < kRowSliceMs)
+        objects.append(find(m_dirtyKeys.extract(m_dirtyKeys.begin()).value()));
+    objects.removeAll(QJsonObject());
+    sendRows(objects, {});
+    if (!m_dirtyKeys.empty())
+        m_publishTimer.start(0);
+}
+
+bool PodsModel::hasRow(const QJsonObject &object) const
+{
+    const bool isRevision = kube::stringAt(object, "kind") == QLatin1String("ReplicaSet") &&
+                            ObjectSummary::ownerKeyOf(object).startsWith("Deployment/");
+    return !isRevision && (m_selector.isEmpty() ||
+                           m_selector.matches(kube::stringMapAt(object, "metadata.labels")));
+}
+
+void PodsModel::sendRows(const QList<QJsonObject> &objects, QStringList removed)
+{
+    QList<QCborMap> rows;
+    for (const QJsonObject &object : objects) {
+        if (hasRow(object))
             rows.append(codec::toCbor(ObjectSummary::rowOf(object)));
+        else
+            removed.append(ObjectSummary::keyOf(object));
     }
     if (m_table.phase() == LiveTable::Ready)
         Q_EMIT m_rows->changed(rows, removed);
     else if (!rows.isEmpty() || (m_dirtyKeys.empty() && !m_loading))
         Q_EMIT m_rows->reset(rows);
-    if (!m_dirtyKeys.empty())
-        m_publishTimer.start(0);
 }
 
 void PodsModel::updateStatus()
@@ -399,12 +415,13 @@ QList<QJsonObject> PodsModel::servicesOf(const QJsonObject &pod) const
     if (!m_client)
         return {};
     const auto &services = m_informers.at("Service")->objects();
-    for (auto service = services.begin(); service != services.end(); ++service) {
-        if (!service.key().startsWith(prefix))
+    for (const QString &key : services.keys()) {
+        if (!key.startsWith(prefix))
             continue;
-        if (const auto selector = kube::podSelectorOf(*service);
+        const QJsonObject service = services.value(key);
+        if (const auto selector = kube::podSelectorOf(service);
             selector && selector->matches(labels))
-            found.insert(service.key(), *service);
+            found.insert(key, service);
     }
     return found.values();
 }

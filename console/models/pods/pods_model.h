@@ -102,6 +102,8 @@ private:
     void takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed);
     void refillTable();
     void publishRows();
+    bool hasRow(const QJsonObject &object) const;
+    void sendRows(const QList<QJsonObject> &objects, QStringList removed);
     void updateStatus();
     QStringList podsMatching(const QString &ns, const kube::Selector &selector) const;
     using Write = std::function<Task<kubeclient::Written>(

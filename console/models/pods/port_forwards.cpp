@@ -120,8 +120,9 @@ void PortForwards::choosePod(Forward &forward)
     };
     QJsonObject pod = pods.value(forward.ns + u'/' + forward.pod);
     if (!isUsable(pod)) {
-        const auto other = std::find_if(pods.begin(), pods.end(), isUsable);
-        pod = other == pods.end() ? QJsonObject() : *other;
+        const QList<QJsonObject> all = pods.values();
+        const auto other = std::find_if(all.begin(), all.end(), isUsable);
+        pod = other == all.end() ? QJsonObject() : *other;
         forward.error.clear();
     }
     forward.pod = kube::stringAt(pod, "metadata.name");

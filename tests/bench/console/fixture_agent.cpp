@@ -79,8 +79,7 @@ Result<void> FixtureAgent::start()
     m_agent.setStandardOutputFile(QProcess::nullDevice());
     m_agent.start(
         QCoreApplication::applicationDirPath() + QStringLiteral("/quarterdeckd"),
-        arguments(QStringLiteral("run"))
-            << QStringLiteral("--fixture") << QStringLiteral("units:%1").arg(m_units));
+        arguments(QStringLiteral("run")) << QStringLiteral("--fixture") << m_fixture);
     Result<QString> token = fail(code::deadline, QStringLiteral("The agent does not serve."));
     // It gives tokens as soon as it leads.
     const bool up = QTest::qWaitFor(

@@ -13,8 +13,8 @@ namespace qd::bench {
 /// for it; this console pairs with it and connects over TLS as any other.
 class FixtureAgent final : public models::Connector {
 public:
-    explicit FixtureAgent(int units)
-        : m_units(units)
+    explicit FixtureAgent(QString fixture)
+        : m_fixture(std::move(fixture))
     {
     }
     ~FixtureAgent() override;
@@ -39,7 +39,7 @@ private:
     Result<QString> run(const QStringList &arguments) const;
     Result<void> pair(const QString &token);
 
-    int m_units;
+    QString m_fixture;
     QTemporaryDir m_folder;
     QString m_address;
     QProcess m_agent;

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // qd-bench-console: the Units view over 100,000 units of a real agent, over TLS: what a frame of
 // scrolling costs, what a key of the filter costs, and how much memory it takes. Then the Journal
-// over a million lines of three invented nodes, read back page by page.
+// over a million lines of three invented nodes, read back page by page. scale.h has the other
+// parts.
 #include "console/demo/demo_connector.h"
 #include "console/window/stage.h"
 #include "fixture_agent.h"
 #include "frame_meter.h"
+#include "pod_server.h"
+#include "scale.h"
 
 #include <QCommandLineParser>
 #include <QElapsedTimer>
@@ -13,6 +16,7 @@
 #include <QGuiApplication>
 #include <QQuickItem>
 #include <QQuickWindow>
+#include <QTemporaryFile>
 #include <QTest>
 #include <cstdio>
 
@@ -177,6 +181,25 @@ int measure(window::Stage &stage, int units, int frames, bool check)
            judge("slowest key of the filter", cpuPercentile(keyCosts, 1), kKeyBound);
 }
 
+/// Runs each part in a process of its own, so that its memory is its own.
+int runParts(const QStringList &parts, int rows)
+{
+    int status = 0;
+    for (const QString &part : parts) {
+        QStringList arguments = QCoreApplication::arguments().mid(1) + QStringList{"--part", part};
+        std::optional<PodServer> server;
+        QTemporaryFile kubeconfig;
+        if (part == u"pods" && kubeconfig.open()) {
+            kubeconfig.write(server.emplace(rows).kubeconfig());
+            kubeconfig.flush();
+            arguments << QStringLiteral("--kubeconfig") << kubeconfig.fileName();
+        }
+        qputenv("QD_BENCH_STARTED", QByteArray::number(QDateTime::currentMSecsSinceEpoch()));
+        status |= QProcess::execute(QCoreApplication::applicationFilePath(), arguments);
+    }
+    return status == 0 ? 0 : 1;
+}
+
 } // namespace
 
 int main(int argc, char **argv)
@@ -190,7 +213,7 @@ int main(int argc, char **argv)
     QCommandLineParser parser;
     parser.addHelpOption();
     const QCommandLineOption units(
-        QStringLiteral("units"), QStringLiteral("Number of units (default: 100000)."),
+        QStringLiteral("units"), QStringLiteral("Number of units and of pods (default: 100000)."),
         QStringLiteral("n"), QStringLiteral("100000"));
     const QCommandLineOption frames(
         QStringLiteral("frames"), QStringLiteral("Number of frames to scroll (default: 600)."),
@@ -198,9 +221,27 @@ int main(int argc, char **argv)
     const QCommandLineOption check(
         QStringLiteral("check"), QStringLiteral("Fail if a frame (p99) takes more than 16 ms of "
                                                 "CPU time, or a key press more than 50 ms."));
-    parser.addOptions({units, frames, check});
+    const QCommandLineOption part(
+        QStringLiteral("part"), QStringLiteral("Run only start, units, pods or scrolling."),
+        QStringLiteral("name"));
+    QCommandLineOption kubeconfig(QStringLiteral("kubeconfig"), {}, QStringLiteral("file"));
+    kubeconfig.setFlags(QCommandLineOption::HiddenFromHelp);
+    parser.addOptions({units, frames, check, part, kubeconfig});
     parser.process(app);
-    FixtureAgent agent(parser.value(units).toInt());
+    const int rows = parser.value(units).toInt();
+    const QString name = parser.value(part);
+    if (name.isEmpty())
+        return runParts({"start", "units", "pods", "scrolling"}, rows);
+    if (name == u"start")
+        return measureStart();
+    if (name == u"units")
+        return measureChangingUnits(rows);
+    if (name == u"pods")
+        return parser.isSet(kubeconfig) ? measureChangingPods(rows, parser.value(kubeconfig))
+                                        : runParts({name}, rows);
+    if (name != u"scrolling")
+        parser.showHelp(2);
+    FixtureAgent agent(QStringLiteral("units:%1").arg(rows));
     if (const auto started = agent.start(); !started) {
         fprintf(stderr, "%s\n", qPrintable(started.error().text()));
         return 1;
@@ -212,6 +253,6 @@ int main(int argc, char **argv)
         return 1;
     }
     const int frameCount = parser.value(frames).toInt();
-    return measure(stage, parser.value(units).toInt(), frameCount, parser.isSet(check)) |
+    return measure(stage, rows, frameCount, parser.isSet(check)) |
            measureJournal(frameCount / 2, parser.isSet(check));
 }

@@ -24,7 +24,8 @@ std::vector<Target> targets()
             podStreamTarget(),        podSpecTarget(),
             kubeProtobufTarget(),     kubePatchTarget(),
             kubeYamlTarget(),         kubeconfigTarget(),
-            clusterDnsTarget(),       rebootTicketTarget()};
+            clusterDnsTarget(),       rebootTicketTarget(),
+            tableRowsTarget()};
 }
 
 } // namespace qd::fuzz
