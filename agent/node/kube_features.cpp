@@ -14,6 +14,7 @@
 #include "agent/kube/server/engine/node_name.h"
 #include "agent/kube/server/server.h"
 #include "agent/kube/streams/start.h"
+#include "agent/metrics/service.h"
 #include "agent/node/http_access.h"
 #include "shared/base/log.h"
 #include "shared/base/text_file.h"
@@ -81,7 +82,7 @@ void saveNodeNameWhenActive(kube::Cache &cache, const QString &path, const QStri
 
 control::Feature startKubernetes(
     const control::FeatureContext &agent, const CoreServices &core,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images)
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics)
 {
     const Config &config = core.config;
     const QString namePath = config.paths.state + "/kube_node_name";
@@ -102,6 +103,7 @@ control::Feature startKubernetes(
         all->streams = kube::streams::start(context, agent, *all->kubelet);
     all->proxy = kube::proxy::start(context, agent);
     all->dns = kube::dns::start(context, agent);
+    metrics.followPods(context);
 
     const kube::server::Server::Setup setup{
         core.address,

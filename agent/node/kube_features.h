@@ -6,6 +6,9 @@
 namespace qd::images {
 class ImageService;
 }
+namespace qd::metrics {
+class Service;
+}
 namespace qd::nativeruntime {
 class NativeRuntime;
 }
@@ -15,6 +18,6 @@ namespace qd::node {
 /// Starts the Kubernetes components. The runtime and the image store must outlive the result.
 control::Feature startKubernetes(
     const control::FeatureContext &agent, const CoreServices &core,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images);
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics);
 
 } // namespace qd::node

@@ -5,6 +5,7 @@
 #include "agent/docker/engine.h"
 #include "agent/images/image_service.h"
 #include "agent/membership/identity.h"
+#include "agent/metrics/service.h"
 #include "agent/nativeruntime/native_runtime.h"
 #include "agent/network/service.h"
 #include "agent/node/kube_features.h"
@@ -37,6 +38,8 @@ struct Workloads : QObject {
     std::unique_ptr<nativeruntime::NativeRuntime> native;
 
     control::Feature containers;
+
+    std::unique_ptr<metrics::Service> metrics;
 
     control::Feature kubernetes;
 };
@@ -72,7 +75,9 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     all->containers = std::make_unique<containers::Service>(context, runtimes);
 
-    all->kubernetes = startKubernetes(context, core, *all->native, *all->images);
+    all->metrics = std::make_unique<metrics::Service>(context, runtimes);
+
+    all->kubernetes = startKubernetes(context, core, *all->native, *all->images, *all->metrics);
 
     return all;
 }

@@ -10,7 +10,8 @@ const QList<Applet> &applets()
     static const QList<Applet> all = withListOptions(
         QList<Applet>{
             pairApplet(), profileListApplet(), profileUseApplet(), profileRemoveApplet(),
-            clusterHealthApplet(), clusterTokenApplet(), nodeListApplet(), nodeRemoveApplet()} +
+            clusterHealthApplet(), clusterTokenApplet(), nodeListApplet(), nodeTopApplet(),
+            nodeRemoveApplet()} +
         nodeTaskApplets() + accessApplets() +
         QList<Applet>{
             raftStatusApplet(), raftAlarmsApplet(), raftPromoteApplet(), raftTransferApplet(),

@@ -15,6 +15,7 @@ Applet profileRemoveApplet();
 Applet clusterHealthApplet();
 Applet clusterTokenApplet();
 Applet nodeListApplet();
+Applet nodeTopApplet();
 Applet nodeRemoveApplet();
 /// What is asked of the machines that run units: cordon, uncordon, drain, rebalance.
 QList<Applet> nodeTaskApplets();

@@ -1,0 +1,1 @@
+qd_library(qd_metrics LINKS qd_control qd_containers qd_kube_core qd_kube_kubelet)
