@@ -86,14 +86,14 @@ class OnThreeNodes(ConsoleCase):
             "key Ctrl+2",
             "await field: Filter units",
             "click button New unit",
-            "await field: Name of the unit",
+            "await field: Unit name",
             f"type {name}",
             "key Return",
             "key Ctrl+A",
             "type [Service]",
             "key Return",
             f"type ExecStart=/bin/sh -c 'echo said by {word}; exec sleep 1000'",
-            "await No remarks",
+            "await No problems",
             "picture written",
             "click button Submit and start",
             f"await Details of {name}",
@@ -117,7 +117,7 @@ class OnThreeNodes(ConsoleCase):
         self.assertIn(name, running)
         self.assertRegex(running, rf"row: active, {name}, running, launched, node-\d")
         self.assertRegex(running, rf"list item: [\d:.]+ said by {word}")
-        self.assertRegex(running, r"Process: PID \d+")
+        self.assertRegex(running, r"Main PID: \d+")
         console.await_text("stopped")
         console.finish()
         stopped = console.text("stopped")
@@ -135,7 +135,7 @@ class OnThreeNodes(ConsoleCase):
             "key Ctrl+2",
             "await field: Filter units",
             "key N",
-            "await field: Name of the unit",
+            "await field: Unit name",
             "type wrong.service",
             "key Return",
             "key Ctrl+A",

@@ -20,12 +20,12 @@ QT_TIMER_WARNING = "QUnifiedTimer::stopAnimationDriver: driver is not running\n"
 # What each workspace says of itself in each state.
 STATES = {
     "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "The nodes cannot be read",
-    "units-empty": "No units", "units-loading": "Loading units", "units-error": "The units cannot be read",
-    "units-of-node-old": "does not support this request", "units-of-node-lost": "The units cannot be read",
+    "units-empty": "No units", "units-loading": "Loading units", "units-error": "Cannot load units",
+    "units-of-node-old": "does not support this request", "units-of-node-lost": "Cannot load units",
     "raft-empty": "No member reports", "raft-loading": "Asking the members", "raft-error": "The members cannot be read",
     "store-empty": "The store is empty", "store-loading": "Reading the store",
     "store-error": "The store cannot be read",
-    "fleet-empty": "No nodes", "fleet-loading": "Loading the fleet", "fleet-error": "The fleet cannot be read",
+    "fleet-empty": "No nodes", "fleet-loading": "Loading the fleet", "fleet-error": "Cannot load the fleet",
     "script": "Nothing has run yet", "script-running": "text: running", "script-error": "text: failed",
 }
 HOSTILE = ("nodes-hostile", "units-hostile", "units-of-node-hostile", "units-of-node-graph-hostile",

@@ -2,10 +2,12 @@
 """A node of three is drained and takes units again; then they are spread anew, and get another text. What fails
 goes elsewhere when it is to, and a job runs once."""
 import os
+import pty
+import subprocess
 
 from local_cluster import LocalCluster
 from qdctl_case import DONE, FAILED, QdctlCase
-from qdtest import main, proves, wait_for
+from qdtest import main, program, proves, time_bound, wait_for
 
 SERVICE = "[Service]\nExecStart=/bin/sleep 600\n"
 BROKEN = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/false\n"
@@ -104,7 +106,8 @@ class Drain(QdctlCase):
         names = [f"more@{n}.service" for n in range(1, 5)]
         before = self.cluster.units()
         self.submit("more@.service", "Conflicts=nobody.service\n")
-        told = self.expect(DONE, "unit", "rollout", "more@", "--at-once", "2").stdout.splitlines()
+        told = self.expect(DONE, "unit", "rollout", "more@", "--at-once", "2",
+                           "--min-healthy", "0").stdout.splitlines()
         replaced = [line.split()[0] for line in told if line.endswith(" is replaced")]
         self.assertEqual([sorted(replaced[:2]), sorted(replaced[2:])], [names[:2], names[2:]])  # two steps of two
         after = self.cluster.units()
@@ -135,13 +138,39 @@ class Drain(QdctlCase):
         self.assertEqual(self.cluster.units()["more@1.service"]["hash"], before)
 
     @proves()
+    def test_5c_a_version_that_dies_after_two_seconds_reaches_one_instance(self):
+        before = self.cluster.units()
+        self.submit("more@.service", service="[Service]\nExecStart=/bin/sh -c 'sleep 2; exit 1'\n")
+        self.assertTrue(self.cluster.units()["more@2.service"]["outdated"])
+        self.expect(FAILED, "unit", "rollout", "more@")
+        with time_bound():
+            self.assertEqual(self.cluster.units()["more@2.service"]["invocationId"],
+                             before["more@2.service"]["invocationId"])
+
+    @proves()
+    def test_5d_canaries_are_rolled_back_or_promoted(self):
+        def outdated():
+            return sum(unit["outdated"] for name, unit in self.cluster.units().items() if name.startswith("more@"))
+
+        self.submit("more@.service", service=SERVICE.replace("600", "602"))
+        canary = ("unit", "rollout", "more@", "--canary", "1", "--at-once", "3", "--min-healthy", "0")
+        self.assertIn("the canaries are healthy", self.expect(DONE, *canary).stdout)
+        self.assertEqual(outdated(), 3)
+        self.assertIn("was rolled back", self.expect(DONE, "unit", "rollout", "more@", "--rollback").stdout)
+        self.assertEqual(outdated(), 4)
+        self.assertIn("no canary rollout", self.expect(FAILED, "unit", "rollout", "more@", "--promote").stderr)
+        self.expect(DONE, *canary)
+        self.assertIn("are up to date", self.expect(DONE, "unit", "rollout", "more@", "--promote").stdout)
+        self.assertEqual(outdated(), 0)
+
+    @proves()
     def test_6_a_global_unit_is_replaced_node_by_node(self):
         nodes = ("node-1", "node-2", "node-3")
         text = self.write("everywhere.service", "Global=true\n", SERVICE.replace("600", "601"))
         planned = self.expect(DONE, "unit", "rollout", "everywhere.service", "--file", text, "--dry-run").stdout
         self.assertEqual(planned.splitlines(),
                          [f"everywhere.service on {node} would be replaced" for node in self.by_id(nodes)])
-        told = self.expect(DONE, "unit", "rollout", "everywhere.service", "--file", text).stdout
+        told = self.expect(DONE, "unit", "rollout", "everywhere.service", "--file", text, "--min-healthy", "0").stdout
         self.assertEqual([line for line in told.splitlines() if line.endswith(" is replaced")],
                          [f"everywhere.service on {node} is replaced" for node in self.by_id(nodes)])
         self.assertIn("ExecStart=/bin/sleep 601", self.expect(DONE, "unit", "cat", "everywhere.service").stdout)
@@ -158,7 +187,7 @@ class Drain(QdctlCase):
         self.ctl("unit", "start", "ill.service")
         reason = lambda: self.cluster.units()["ill.service"]["reason"]
         wait_for(lambda: "MovesOnFailure=1 is reached" in reason(), 30, "it has failed on a second node")
-        self.assertIn("where ill.service has failed (move 1 of 1)", reason())
+        self.assertIn("where ill.service failed (move 1 of 1)", reason())
 
     @proves()
     def test_8_a_job_runs_once(self):
@@ -167,6 +196,39 @@ class Drain(QdctlCase):
         self.expect(DONE, "unit", "start", "job.service")
         wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Completed on "), 10,
                  "its result is kept")
+
+    @proves()
+    def test_9_a_crash_loop_is_reported_until_the_unit_is_replaced(self):
+        self.submit("loop.service", service="[Unit]\nStartLimitIntervalSec=0\n[Service]\n"
+                    "ExecStart=/bin/sh -c 'sleep 0.3; exit 3'\nRestart=always\n")
+        self.ctl("unit", "start", "loop.service", "--no-block")
+        wait_for(lambda: self.cluster.units()["loop.service"]["crashLooping"], 30, "the crash loop")
+        status = self.expect(DONE, "unit", "status", "loop.service").stdout
+        self.assertIn("Failure: exit-code (status 3)", status)
+        self.assertRegex(status, r"Restarts: \d+ \(crash loop\)")
+        self.assertIn("loop.service is in a crash loop", self.expect(DONE, "unit", "list").stderr)
+        self.expect(DONE, "unit", "submit", "--replace", self.write("loop.service"))
+
+        def is_healthy():
+            unit = self.cluster.units()["loop.service"]
+            return (unit["activeState"], unit["crashLooping"], unit["restarts"]) == ("active", False, 0)
+
+        wait_for(is_healthy, 30, "the new version to run")
+
+    @proves()
+    def test_9b_destroy_confirms_on_a_terminal(self):
+        for name, answer, options, status in (("a", b"\n", [], FAILED), ("b", b"y\n", [], DONE),
+                                              ("c", b"n\n", ["--yes"], DONE)):
+            self.submit(name + ".service")
+            keyboard, terminal = pty.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, terminal)
+            os.write(keyboard, answer)
+            run = subprocess.run([program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), "unit",
+                                  "destroy", name, *options],
+                                 stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, timeout=60)
+            self.assertEqual(run.returncode, status)
+            self.assertEqual(name + ".service" in self.cluster.units(), status == FAILED)
 
     def by_id(self, names):
         """The order in which the engine goes through the nodes."""

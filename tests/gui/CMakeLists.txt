@@ -10,6 +10,7 @@ qd_test(tst_members_window SOURCES tst_members_window.cpp desk.h LINKS ${window}
 qd_test(tst_node_units_window SOURCES tst_node_units_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_journal_window SOURCES tst_journal_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_events_window SOURCES tst_events_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_units_window SOURCES tst_units_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_fleet_window SOURCES tst_fleet_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_terminal_window SOURCES tst_terminal_window.cpp desk.h ssh_server.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_access_window SOURCES tst_access_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

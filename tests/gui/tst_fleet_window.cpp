@@ -38,10 +38,10 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("node-2, ready, 7 units, 1 failed")));
         QVERIFY(desk.says(QStringLiteral("billing-worker.service, failed")));
         QVERIFY(desk.says(QStringLiteral("zone=b")));
-        QVERIFY(desk.says(QStringLiteral("Not placed")));
-        QVERIFY(desk.says(QStringLiteral("placed by the engine on node-2")));
-        QVERIFY(desk.says(QStringLiteral("Its engine places the units; lease: 9 s")));
-        QVERIFY(desk.says(QStringLiteral("Counts as there for 29 s more")));
+        QVERIFY(desk.says(QStringLiteral("Not scheduled")));
+        QVERIFY(desk.says(QStringLiteral("scheduler on node-2")));
+        QVERIFY(desk.says(QStringLiteral("Holds the scheduler lease for 9 s")));
+        QVERIFY(desk.says(QStringLiteral("Presence expires in 29 s")));
     }
 
     void cardsAreChosenByKeys()
@@ -50,14 +50,14 @@ private Q_SLOTS:
         QVERIFY(desk.opened());
         QTRY_VERIFY(desk.item("boardCards")->hasActiveFocus());
         desk.press(Qt::Key_Right);
-        QCOMPARE(desk.titleOf(desk.board().currentKey()), QStringLiteral("Not placed"));
+        QCOMPARE(desk.titleOf(desk.board().currentKey()), QStringLiteral("Not scheduled"));
         QVERIFY(desk.item("boardCard") != nullptr);
         desk.press(Qt::Key_End);
         QCOMPARE(desk.titleOf(desk.board().currentKey()), QStringLiteral("node-3"));
         QVERIFY(desk.item("boardNode") != nullptr);
         desk.press(Qt::Key_Escape);
         QTRY_VERIFY(!desk.isShown("boardNode"));
-        desk.press(Qt::Key_G);
+        desk.press(Qt::Key_G, Qt::ShiftModifier);
         QVERIFY(desk.says(QStringLiteral("api@.service, 2 of 3 active, 3 units")));
     }
 
@@ -84,7 +84,7 @@ private Q_SLOTS:
         desk.session().units()->setCurrentKey(QStringLiteral("web@2.service"));
         desk.click("unitPlacement");
         QVERIFY(desk.says(QStringLiteral("2 of 3 eligible")));
-        QVERIFY(desk.says(QStringLiteral("node-2, The best one, 9 units")));
+        QVERIFY(desk.says(QStringLiteral("node-2, Best fit, 9 units")));
         QVERIFY(desk.says(
             QStringLiteral("node-1, found conflict with locally-scheduled Unit(web@1.service)")));
         desk.click("placementUnit");
@@ -101,12 +101,14 @@ private Q_SLOTS:
         desk.click("boardUnit"); // the first one there is: it is nowhere
         QVERIFY(desk.says(QStringLiteral("Details of gpu-train.service")));
         QVERIFY(desk.says(QStringLiteral("0 of 3 eligible")));
+        QVERIFY(desk.says(QStringLiteral("(needs gpu=yes)")));
+        QVERIFY(!desk.accessible().contains(QStringLiteral("Placed because")));
         QVERIFY(desk.board().currentKey().isEmpty());
         desk.client().failNext(
             QStringLiteral("unit.explain"),
             Error{code::notFound, QStringLiteral("There is no unit."), {}, nullptr});
         desk.click("placementAgain");
-        QVERIFY(desk.says(QStringLiteral("The placement cannot be told")));
+        QVERIFY(desk.says(QStringLiteral("Cannot explain the placement")));
     }
 
     void aDrainIsPlannedBegunAndFollowed()
@@ -116,22 +118,23 @@ private Q_SLOTS:
         const QString node = desk.client().data().nodes.at(1).id;
         desk.board().setCurrentKey(node);
         desk.click("nodeDrain");
-        QVERIFY(desk.says(QStringLiteral("7 units would move")));
-        QVERIFY(desk.says(QStringLiteral("hello.service, Is to go, node-2 → node-1")));
+        QVERIFY(desk.says(QStringLiteral("Units to move: 7")));
+        QVERIFY(desk.says(QStringLiteral("hello.service, Will move, node-2 → node-1")));
         QVERIFY(!desk.client().calls().contains(QStringLiteral("node.drain")));
         desk.click("planSpan");
         desk.type(QStringLiteral("10"));
         desk.click("planBegin");
         QTRY_VERIFY(desk.isShown("taskPane"));
         QVERIFY(desk.says(QStringLiteral("Drain of node-2, running, 0 of 7")));
-        QVERIFY(desk.says(QStringLiteral("Ends at: 14 May 2024")));
+        QVERIFY(desk.says(QStringLiteral("Deadline: 14 May 2024")));
         desk.client().workOn(node);
         desk.client().workOn(node);
         QVERIFY(desk.says(QStringLiteral("1 of 7 done")));
-        QVERIFY(desk.says(QStringLiteral("On its way")));
+        QVERIFY(desk.says(QStringLiteral("Moving")));
         for (int step = 0; step < 6; ++step)
             desk.client().workOn(node);
-        QVERIFY(desk.says(QStringLiteral("Drain of node-2, done, 7 of 7")));
+        QVERIFY(desk.says(QStringLiteral("Drain of node-2, done with failures, 6 of 7")));
+        QVERIFY(desk.says(QStringLiteral("billing-worker.service, Failed, node-2 → ")));
         desk.click("taskCancel"); // it is to take units again
         QVERIFY(desk.says(QStringLiteral("Drain of node-2, cancelled")));
         QCOMPARE(desk.client().data().nodes.at(1).cordon, Node::Cordon::None);
@@ -142,12 +145,12 @@ private Q_SLOTS:
         FleetDesk desk;
         QVERIFY(desk.opened());
         desk.press(Qt::Key_B);
-        QVERIFY(desk.says(QStringLiteral("2 units would move")));
+        QVERIFY(desk.says(QStringLiteral("Units to move: 2")));
         desk.press(Qt::Key_Escape);
         desk.board().setGrouping(FleetBoard::ByTemplate);
         desk.board().setCurrentKey(QStringLiteral("api@.service"));
         desk.click("cardRollout");
-        QVERIFY(desk.says(QStringLiteral("3 units would be restarted with the new text")));
+        QVERIFY(desk.says(QStringLiteral("Instances to update: 3")));
         desk.client().failNext(
             QStringLiteral("unit.rollout"),
             Error{code::noLeader, QStringLiteral("Nobody leads now."), {}, nullptr});
@@ -169,13 +172,13 @@ private Q_SLOTS:
         desk.press(Qt::Key_S, Qt::ControlModifier);
         QTRY_VERIFY(desk.item("reviewRollout")->hasActiveFocus()); // not what restarts it on all
         desk.press(Qt::Key_Return);
-        QVERIFY(desk.says(QStringLiteral("3 nodes would restart it with the new text")));
-        QVERIFY(desk.says(QStringLiteral("node-2, Would restart with the new text")));
+        QVERIFY(desk.says(QStringLiteral("Nodes to update: 3")));
+        QVERIFY(desk.says(QStringLiteral("node-2, Will be updated")));
         desk.click("planBegin");
         QVERIFY(desk.says(QStringLiteral("Rollout of log-shipper.service, running, 0 of 3")));
         for (int step = 0; step < 2; ++step)
             desk.client().workOn(unit);
-        QVERIFY(desk.says(QStringLiteral("node-1, Runs with the new text")));
+        QVERIFY(desk.says(QStringLiteral("node-1, Updated")));
         for (int step = 0; step < 2; ++step)
             desk.client().workOn(unit);
         QVERIFY(desk.says(QStringLiteral("Rollout of log-shipper.service, done, 3 of 3")));

@@ -61,7 +61,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("Units of: Node node-1")));
         QVERIFY(desk.says(QStringLiteral("47, 1 failed")));
         QVERIFY(desk.says(QStringLiteral("1 running, 2 waiting")));
-        QVERIFY(desk.says(QStringLiteral("list item: apt-daily.service, start, waits for "
+        QVERIFY(desk.says(QStringLiteral("list item: apt-daily.service, start, waiting for "
                                          "postgresql@15-main.service")));
         desk.press(Qt::Key_C);
         QVERIFY(desk.says(QStringLiteral("list item: Cluster")));
@@ -83,7 +83,7 @@ private Q_SLOTS:
         QVERIFY(!desk.client().calls().contains(QStringLiteral("nodeunit.act ssh.service")));
         desk.click("askButton");
         QTRY_VERIFY(desk.client().calls().contains(QStringLiteral("nodeunit.act ssh.service")));
-        QVERIFY(desk.says(QStringLiteral("ssh.service: stop asked for")));
+        QVERIFY(desk.says(QStringLiteral("ssh.service: stop requested")));
         desk.engine().units()->flush();
         QVERIFY(desk.item("nodeUnitStart") != nullptr);
     }
@@ -140,19 +140,19 @@ private Q_SLOTS:
         desk.press(Qt::Key_P);
         QTRY_COMPARE(desk.engine().activity()->processes()->count(), 6);
         desk.client().measure(5);
-        QVERIFY(desk.says(QStringLiteral("measured by the control group")));
+        QVERIFY(desk.says(QStringLiteral("usage from the cgroup")));
         QVERIFY(desk.says(QStringLiteral("operator@pts/0, operator")));
         // A signal to one process: chosen, asked, and only then sent.
         desk.press(Qt::Key_Down);
         desk.press(Qt::Key_Down);
         desk.press(Qt::Key_K);
-        QVERIFY(desk.says(QStringLiteral("SIGTERM asks it to end.")));
+        QVERIFY(desk.says(QStringLiteral("SIGTERM: Requests termination.")));
         desk.press(Qt::Key_Right);
-        QVERIFY(desk.says(QStringLiteral("SIGHUP asks most services")));
+        QVERIFY(desk.says(QStringLiteral("SIGHUP: Makes most services")));
         QVERIFY(!desk.client().calls().contains(QStringLiteral("nodeunit.kill ssh.service")));
         desk.click("killButton");
         QTRY_VERIFY(desk.client().calls().contains(QStringLiteral("nodeunit.kill ssh.service")));
-        QVERIFY(desk.says(QStringLiteral("SIGHUP sent to process")));
+        QVERIFY(desk.says(QStringLiteral("Sent SIGHUP to process")));
         QTRY_VERIFY(!desk.isShown("killButton"));
         desk.press(Qt::Key_P);
         QTRY_VERIFY(desk.engine().activity()->unit().isEmpty());
@@ -194,8 +194,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_N);
         QTRY_VERIFY(desk.item("editorName")->hasActiveFocus());
         desk.type(QStringLiteral("web.service"));
-        QVERIFY(desk.says(
-            QStringLiteral("It runs on node-1 only, and nowhere while that node is down.")));
+        QVERIFY(desk.says(QStringLiteral("This unit runs only on node-1 and does not fail over.")));
         desk.click("draftToCluster");
         QTRY_VERIFY(!desk.isShown("draftToCluster"));
         QVERIFY(desk.session().draft()->text().contains(QStringLiteral("[X-Fleet]")));
@@ -241,16 +240,18 @@ private Q_SLOTS:
         QVERIFY(desk.ready());
         for (int i = 0; i < 5; ++i)
             desk.press(Qt::Key_V);
-        QVERIFY(desk.says(QStringLiteral("default.target after 2.375 s, 40 units; 1 more began")));
-        QVERIFY(desk.says(QStringLiteral("Start-up of node-1, 40 units")));
+        QVERIFY(desk.says(
+            QStringLiteral("default.target reached after 2.375 s, 40 units; 1 more started")));
+        QVERIFY(desk.says(QStringLiteral("Startup of node-1, 40 units")));
         desk.press(Qt::Key_End);
-        QVERIFY(desk.says(QStringLiteral("default.target began after 2.375 s, took 0 ms; it waited "
-                                         "for multi-user.target")));
+        QVERIFY(desk.says(
+            QStringLiteral("default.target started after 2.375 s and took 0 ms; it started "
+                           "0 ms after multi-user.target")));
         desk.press(Qt::Key_W);
         QTRY_COMPARE(desk.engine().units()->currentKey(), QStringLiteral("multi-user.target"));
         // Another node is shown without being asked for again.
         desk.engine().setNodeId(desk.session().nodes()->keyAt(1));
-        QVERIFY(desk.says(QStringLiteral("Start-up of node-2, 40 units")));
+        QVERIFY(desk.says(QStringLiteral("Startup of node-2, 40 units")));
     }
 
     void aViewerOnlyLooks()
@@ -274,7 +275,7 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         desk.press(Qt::Key_2, Qt::ControlModifier);
         desk.engine().setNodeId(desk.client().data().nodes.at(2).id);
-        QVERIFY(desk.says(QStringLiteral("The units cannot be read")));
+        QVERIFY(desk.says(QStringLiteral("Cannot load units")));
         QVERIFY(desk.says(QStringLiteral("Cannot reach the node.")));
     }
 };

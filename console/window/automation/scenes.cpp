@@ -72,7 +72,7 @@ Scene refused(const char *name)
 
 const QStringList kWrongUnit{
     QStringLiteral("key N"),
-    QStringLiteral("await field: Name of the unit"),
+    QStringLiteral("await field: Unit name"),
     QStringLiteral("type mail.service"),
     QStringLiteral("key Return"),
     QStringLiteral("key Ctrl+A"),
@@ -266,7 +266,7 @@ Scene ofNode(const char *name, const char *kind, int node, int row, const QStrin
 /// A drop-in being written, at an option's name.
 const QStringList kDropIn{
     QStringLiteral("key F"),
-    QStringLiteral("await As it is now"),
+    QStringLiteral("await Current files"),
     QStringLiteral("key Ctrl+End"),
     QStringLiteral("type Environment=LANG=C"),
     QStringLiteral("key Return"),
@@ -297,7 +297,7 @@ Scene busy(const char *name, const char *kind, const QStringList &acts)
                         });
                 });
         },
-        QStringList{QStringLiteral("key P"), QStringLiteral("await measured by")} + acts};
+        QStringList{QStringLiteral("key P"), QStringLiteral("await usage from")} + acts};
 }
 
 /// A drop-in that somebody else has written meanwhile.
@@ -307,7 +307,7 @@ Scene overtaken(const char *name)
         name, "normal", 0, 29,
         kDropIn + QStringList{
                       QStringLiteral("key Esc"), QStringLiteral("key Ctrl+S"),
-                      QStringLiteral("await has been changed")});
+                      QStringLiteral("await changed while")});
     const auto arrange = out.arrange;
     out.arrange = [arrange](Stage &stage, demo::DemoConnector &connector) {
         arrange(stage, connector);
@@ -339,7 +339,7 @@ Scene tooOld(const char *name)
                     nullptr});
             stage.session().engine()->setNodeId(stage.session().nodes()->keyAt(1));
         },
-        {QStringLiteral("await too old")}};
+        {QStringLiteral("await does not support")}};
 }
 
 QList<Scene> nodeUnitScenes()
@@ -359,25 +359,27 @@ QList<Scene> nodeUnitScenes()
         ofNode(
             "units-of-node-graph", "normal", 0, 29,
             {QStringLiteral("key V"), QStringLiteral("key V"), QStringLiteral("key V"),
-             QStringLiteral("key V"), QStringLiteral("await Why")}),
+             QStringLiteral("key V"), QStringLiteral("await Pulled in by")}),
         ofNode(
             "units-of-node-graph-wide", "normal", 0, -1,
             {QStringLiteral("key V"), QStringLiteral("key V"), QStringLiteral("key V"),
-             QStringLiteral("key V"), QStringLiteral("await Why"), QStringLiteral("key 4")}),
+             QStringLiteral("key V"), QStringLiteral("await Pulled in by"),
+             QStringLiteral("key 4")}),
         ofNode(
             "units-of-node-graph-hostile", "hostile", 0, 40,
             {QStringLiteral("key V"), QStringLiteral("key V"), QStringLiteral("key V"),
-             QStringLiteral("key V"), QStringLiteral("await Why")}),
+             QStringLiteral("key V"), QStringLiteral("await Pulled in by")}),
         ofNode(
             "units-of-node-startup", "normal", 0, -1,
             {QStringLiteral("key V"), QStringLiteral("key V"), QStringLiteral("key V"),
              QStringLiteral("key V"), QStringLiteral("key V"),
-             QStringLiteral("await began later")}),
+             QStringLiteral("await started later")}),
         ofNode(
             "units-of-node-startup-hostile", "hostile", 0, 40,
             {QStringLiteral("key V"), QStringLiteral("key V"), QStringLiteral("key V"),
-             QStringLiteral("key V"), QStringLiteral("key V"), QStringLiteral("await began later"),
-             QStringLiteral("key End"), QStringLiteral("key W")}),
+             QStringLiteral("key V"), QStringLiteral("key V"),
+             QStringLiteral("await started later"), QStringLiteral("key End"),
+             QStringLiteral("key W")}),
         ofNode(
             "units-of-node-sockets", "normal", 0, -1,
             {QStringLiteral("key V"), QStringLiteral("key V"),
@@ -391,18 +393,18 @@ QList<Scene> nodeUnitScenes()
         busy(
             "units-of-node-kill", "normal",
             {QStringLiteral("key Down"), QStringLiteral("key K"),
-             QStringLiteral("await asks it to end")}),
+             QStringLiteral("await Requests termination")}),
         ofNode("units-of-node-edit", "normal", 0, 29, kDropIn),
         ofNode(
             "units-of-node-review", "normal", 0, 29,
             kDropIn +
                 QStringList{
                     QStringLiteral("key Esc"), QStringLiteral("key Ctrl+S"),
-                    QStringLiteral("await This is what changes")}),
+                    QStringLiteral("await Review your changes")}),
         overtaken("units-of-node-conflict"),
         ofNode(
             "units-of-node-new", "normal", 0, -1,
-            {QStringLiteral("key N"), QStringLiteral("await field: Name of the unit"),
+            {QStringLiteral("key N"), QStringLiteral("await field: Unit name"),
              QStringLiteral("type web.service")}),
         at("units-of-node-pick", "normal", "units", {QStringLiteral("key C")}),
     };

@@ -454,7 +454,11 @@ private Q_SLOTS:
         QCborMap request = named(model);
         request.insert(QStringLiteral("text"), text);
         QVERIFY(ask(*two, QStringLiteral("unit.submit"), request).has_value());
-        QVERIFY(taskOf(ask(*two, QStringLiteral("unit.rollout"), named(model))).has_value());
+        QCOMPARE(ask(*two, "unit.promote", named(model)).error().code, code::notFound);
+        QCOMPARE(ask(*two, "unit.canary", named(model)).error().code, code::badInput);
+        QCborMap quick = named(model);
+        quick.insert(QStringLiteral("minHealthy"), 0);
+        QVERIFY(taskOf(ask(*two, QStringLiteral("unit.rollout"), quick)).has_value());
         QTRY_COMPARE(
             m_two->tasks->tasks().value(model).value_or(FleetTask{}).stage, FleetTask::Stage::Done);
         QCOMPARE(m_one->node.machine.units.value(instances[0]).text, text.toUtf8());
@@ -486,6 +490,7 @@ private Q_SLOTS:
         const auto rollout = [&](const QString &text) {
             QCborMap params = named(log);
             params.insert(QStringLiteral("text"), text);
+            params.insert(QStringLiteral("minHealthy"), 0);
             return taskOf(ask(*two, QStringLiteral("unit.rollout"), params));
         };
         const auto foretold = [&](const QString &text) {

@@ -61,11 +61,10 @@ private Q_SLOTS:
         desk.board.regroup();
         QCOMPARE(
             desk.titles(),
-            (QStringList{"Not placed", "On every node", "node-1", "node-2", "node-3"}));
-        QCOMPARE(desk.unitsOn(QStringLiteral("Not placed")), QStringList{"gpu-train"});
+            (QStringList{"Not scheduled", "On all nodes", "node-1", "node-2", "node-3"}));
+        QCOMPARE(desk.unitsOn(QStringLiteral("Not scheduled")), QStringList{"gpu-train"});
         QCOMPARE(
-            desk.unitsOn(QStringLiteral("On every node")),
-            (QStringList{"cadvisor", "log-shipper"}));
+            desk.unitsOn(QStringLiteral("On all nodes")), (QStringList{"cadvisor", "log-shipper"}));
         // What has failed comes first, and is never among those that are only counted.
         QCOMPARE(
             desk.unitsOn(QStringLiteral("node-2"), 2), (QStringList{"billing-worker", "api@2"}));
@@ -101,7 +100,7 @@ private Q_SLOTS:
         job.machineName.clear();
         desk.client().setUnit(job);
         QTRY_VERIFY(!desk.unitsOn(QStringLiteral("node-2")).contains(QStringLiteral("hello")));
-        QCOMPARE(desk.unitsOn(QStringLiteral("Not placed")), QStringList{"gpu-train"});
+        QCOMPARE(desk.unitsOn(QStringLiteral("Not scheduled")), QStringList{"gpu-train"});
         QVERIFY(toneOf(job) == Tone::Neutral);
     }
 
@@ -129,8 +128,7 @@ private Q_SLOTS:
         Desk desk;
         QVERIFY(desk.opened());
         desk.board.setGrouping(FleetBoard::ByTemplate);
-        QCOMPARE(
-            desk.titles(), (QStringList{"api@.service", "web@.service", "Without a template"}));
+        QCOMPARE(desk.titles(), (QStringList{"api@.service", "web@.service", "Standalone units"}));
         QCOMPARE(
             desk.unitsOn(QStringLiteral("web@.service")),
             (QStringList{"1 · node-1", "2 · node-2"}));
