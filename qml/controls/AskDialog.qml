@@ -66,7 +66,7 @@ UiDialog {
             UiButton {
                 id: cancelButton
 
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: ask.close()
             }
             UiButton {

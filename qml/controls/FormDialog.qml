@@ -63,6 +63,7 @@ UiDialog {
             }
             UiButton {
                 objectName: "submitButton"
+                visible: text !== ""
                 primary: true
                 text: dialog.actText
                 enabled: dialog.allowed

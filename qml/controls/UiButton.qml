@@ -32,6 +32,7 @@ Button {
     font.pixelSize: Theme.body
     Accessible.role: Accessible.Button
     Accessible.name: button.text || button.hint
+    Accessible.description: button.text ? button.hint : ""
     Keys.onReturnPressed: button.clicked()
     Keys.onEnterPressed: button.clicked()
 

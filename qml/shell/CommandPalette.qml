@@ -1,95 +1,104 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Controls.Basic
+import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
-// Ctrl+K: go anywhere and do anything by typing.
+// Ctrl+K: finds any object or action by name.
 UiDialog {
-    id: commands
+    id: dialog
 
-    required property ConsoleSession session
-    required property var workspaces
-    readonly property var wanted: {
-        const words = query.text.toLowerCase().split(" ").filter(word => word !== "");
-        const fits = one => words.every(word => one.text.toLowerCase().includes(word));
-        return commands.all().filter(fits).slice(0, 12);
-    }
-
-    readonly property var glyphs: ({
-            "start": "play",
-            "stop": "stop",
-            "restart": "refresh",
-            "load": "download",
-            "unload": "eject"
-        })
-
-    signal workspaceChosen(string name)
-    signal unitChosen(string name)
-
-    title: "Commands"
-    width: 560
-    padding: Theme.sm
-    y: 90
-    anchors.centerIn: undefined
-    x: parent ? (parent.width - width) / 2 : 0
+    required property ActionCatalog catalog
+    readonly property WorkspaceStack stack: dialog.catalog.stack
+    readonly property int rowHeight: Theme.rowHeight + Theme.xs
+    property var results: []
+    property int current: 0
+    // The user has moved the selection, so results that arrive later must not take it away.
+    property bool moved: false
 
     function show(): void {
         query.clear();
-        commands.open();
+        dialog.open();
+        dialog.restart();
         query.forceActiveFocus();
     }
-    function all(): list<var> {
-        const out = commands.workspaces.map(workspace => ({
-                    "text": "Go to " + workspace.title,
-                    "note": workspace.shortcut,
-                    "glyph": workspace.glyph,
-                    "run": () => commands.workspaceChosen(workspace.name)
-                }));
-        return out.concat(commands.unitActs(), commands.windowActs(), commands.units());
+    function restart(): void {
+        dialog.moved = false;
+        dialog.refresh();
     }
-    function unitActs(): list<var> {
-        const unit = commands.session.units.current;
-        const may = verb => commands.session.mayOperate
-            && commands.session.units.allows(unit, verb);
-        return ["start", "stop", "restart", "load", "unload"].filter(may).map(verb => ({
-                    "text": verb[0].toUpperCase() + verb.slice(1) + " " + unit.name,
-                    "note": "unit",
-                    "glyph": commands.glyphs[verb],
-                    "run": () => commands.session.act(verb, unit.name)
-                }));
+    function refresh(): void {
+        if (!dialog.visible)
+            return;
+        const id = dialog.moved ? dialog.results[dialog.current]?.id : "";
+        dialog.results = search.find(query.text);
+        dialog.select(dialog.results.findIndex(result => result.id === id));
     }
-    function windowActs(): list<var> {
-        return [
-            {
-                "text": Theme.dark ? "Light theme" : "Dark theme",
-                "note": "Ctrl Shift T",
-                "glyph": Theme.dark ? "sun" : "moon",
-                "run": () => Theme.dark = !Theme.dark
-            },
-            {
-                "text": "Disconnect from " + commands.session.clusterName,
-                "note": "",
-                "glyph": "exit",
-                "run": () => commands.session.disconnectFrom()
-            }
-        ];
+    function select(row: int): void {
+        dialog.current = Math.max(0, Math.min(dialog.results.length - 1, row));
+        list.positionViewAtIndex(dialog.current, ListView.Contain);
     }
-    function units(): list<var> {
-        const out = [];
-        for (const name of commands.session.units.matching(query.text, 10))
-            out.push({
-                "text": "Open " + name,
-                "note": "unit",
-                "glyph": "units",
-                "run": () => commands.unitChosen(name)
-            });
-        return out;
+    function move(rows: int): void {
+        dialog.moved = true;
+        dialog.select(dialog.current + rows);
     }
-    function runCurrent(): void {
-        const chosen = commands.wanted[list.currentIndex];
-        commands.close();
-        if (chosen)
-            chosen.run();
+    function run(row: int): void {
+        const result = dialog.results[row];
+        if (!result)
+            return;
+        search.remember(result);
+        dialog.close();
+        result.run();
+    }
+
+    title: qsTr("Command palette")
+    width: 640
+    padding: Theme.sm
+    anchors.centerIn: undefined
+    x: parent ? Math.round((parent.width - width) / 2) : 0
+    y: 72
+    closePolicy: Popup.CloseOnEscape | Popup.CloseOnPressOutside
+
+    ObjectIndex {
+        id: objects
+
+        session: dialog.stack.session
+        active: dialog.visible && dialog.stack.online
+        onChanged: throttle.start()
+    }
+    PaletteSearch {
+        id: search
+
+        catalog: dialog.catalog
+        index: objects
+        onActionRequested: (object, action) => pending.start(object, action)
+    }
+    PendingAction {
+        id: pending
+
+        stack: dialog.stack
+    }
+    Timer {
+        id: throttle
+
+        interval: 80
+        onTriggered: dialog.refresh()
+    }
+    // A workspace declares its own actions, so the unvisited ones are created, hidden and one at a
+    // time.
+    Timer {
+        id: preloader
+
+        readonly property WorkspaceEntry next: dialog.stack.all.find(
+            entry => entry.status === Loader.Null) ?? null
+
+        running: dialog.visible && dialog.stack.online && preloader.next !== null
+        repeat: true
+        interval: 15
+        onTriggered: {
+            preloader.next?.load(dialog.stack.session);
+            throttle.start();
+        }
     }
 
     contentItem: Column {
@@ -101,38 +110,60 @@ UiDialog {
             objectName: "paletteField"
             width: parent.width
             implicitHeight: 38
-            label: "Command"
-            placeholderText: "Type a command, a workspace or a unit"
-            onTextChanged: list.currentIndex = 0
-            onAccepted: commands.runCurrent()
-            Keys.onDownPressed: list.incrementCurrentIndex()
-            Keys.onUpPressed: list.decrementCurrentIndex()
+            maximumLength: 256
+            label: qsTr("Search")
+            placeholderText: qsTr("Search objects and actions")
+            onTextChanged: dialog.restart()
+            onAccepted: dialog.run(dialog.current)
+            Keys.onDownPressed: dialog.move(1)
+            Keys.onUpPressed: dialog.move(-1)
+            Keys.onPressed: event => {
+                if (event.key === Qt.Key_PageDown || event.key === Qt.Key_PageUp)
+                    dialog.move(event.key === Qt.Key_PageDown ? 10 : -10);
+            }
         }
         ListView {
             id: list
 
             width: parent.width
-            height: Math.max(1, count) * 34
-            model: commands.wanted
-            interactive: false
+            height: Math.min(Math.max(1, dialog.results.length), 11) * dialog.rowHeight
+            model: dialog.results.length
+            clip: true
+            reuseItems: true
+            cacheBuffer: 0
+            boundsBehavior: Flickable.StopAtBounds
             Accessible.role: Accessible.List
-            Accessible.name: "Matching commands"
+            Accessible.name: qsTr("Results")
+
+            ScrollBar.vertical: UiScrollBar {}
 
             delegate: PaletteRow {
+                required property int index
+
                 width: list.width
-                current: ListView.isCurrentItem
-                onChosen: {
-                    list.currentIndex = index;
-                    commands.runCurrent();
-                }
+                height: dialog.rowHeight
+                result: dialog.results[index] ?? ({})
+                current: index === dialog.current
+                onChosen: dialog.run(index)
             }
 
             UiText {
                 anchors.centerIn: parent
-                visible: list.count === 0
-                text: "Nothing matches"
+                visible: dialog.results.length === 0
+                text: objects.loading || preloader.running ? qsTr("Searching…") : qsTr("No matches")
                 color: Theme.textMuted
             }
+        }
+        UiText {
+            x: Theme.md
+            width: parent.width - Theme.xl
+            height: 20
+            text: objects.incomplete.length > 0
+                  ? qsTr("Results may be incomplete for: %1").arg(
+                        Array.from(objects.incomplete).map(search.typeName).join(", "))
+                  : qsTr("Examples: node-1 · drain node-1 · restart web · units !web · /config")
+            color: objects.incomplete.length > 0 ? Theme.warn : Theme.textMuted
+            font.pixelSize: Theme.caption
         }
     }
 }

@@ -9,8 +9,10 @@ Item {
 
     // "file", "edit", "view", "go", "tools" or "help".
     required property string menu
-    // If set, the commands form a submenu, and the palette prefixes them with this title.
+    // If set, the commands get this heading in the menu and this prefix in the palette.
     property string title
+    // The commands go at the end of their menu.
+    property bool last: false
     default property list<Command> commands
     // More commands, from a binding: Command objects, or plain objects with `text`, a function
     // `triggered` and any other property of Command.

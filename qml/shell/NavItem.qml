@@ -15,6 +15,7 @@ AbstractButton {
 
     implicitHeight: 32
     hoverEnabled: true
+    focusPolicy: Qt.TabFocus
     Accessible.role: Accessible.PageTab
     Accessible.name: item.alerts > 0 ? qsTr("%1, problems: %2").arg(item.text).arg(item.alerts)
                                      : item.text

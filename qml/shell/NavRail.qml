@@ -83,7 +83,7 @@ Rectangle {
                         compact: rail.collapsed
                         text: row.modelData.title
                         glyph: row.modelData.glyph
-                        keys: row.modelData.letter ? "G " + row.modelData.letter.toUpperCase() : ""
+                        keys: row.modelData.keys
                         alerts: row.modelData.badge
                         chosen: row.modelData.current
                         onClicked: rail.stack.go(row.modelData.name)

@@ -2,21 +2,19 @@
 import QtQuick
 import Quarterdeck
 
-// A command that matches.
+// One result of PaletteSearch.
 Rectangle {
     id: row
 
-    required property int index
-    required property var modelData
+    required property var result
     property bool current: false
 
     signal chosen
 
-    height: 34
     radius: Theme.radius
     color: row.current ? Theme.selected : pointer.hovered ? Theme.hover : "transparent"
     Accessible.role: Accessible.ListItem
-    Accessible.name: row.modelData.text
+    Accessible.name: note.text ? label.text + ", " + note.text : label.text
     Accessible.selected: row.current
 
     HoverHandler {
@@ -28,24 +26,41 @@ Rectangle {
     Icon {
         x: Theme.md
         anchors.verticalCenter: parent.verticalCenter
-        name: row.modelData.glyph
+        name: row.result.glyph ?? ""
+        color: row.result.danger ? Theme.bad : Theme.textMuted
     }
     UiText {
+        id: label
+
         x: 38
-        width: parent.width - x - note.width - Theme.xl
-        anchors.verticalCenter: parent.verticalCenter
-        text: row.modelData.text
+        width: trailer.x - x - Theme.md
+        height: parent.height
+        text: Format.oneLine(row.result.text ?? "")
+        elide: Text.ElideMiddle
         Accessible.ignored: true
     }
-    UiText {
-        id: note
+    Row {
+        id: trailer
 
         anchors.right: parent.right
         anchors.rightMargin: Theme.md
-        anchors.verticalCenter: parent.verticalCenter
-        text: row.modelData.note
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
-        Accessible.ignored: true
+        height: parent.height
+        spacing: Theme.sm
+
+        UiText {
+            id: note
+
+            width: Math.min(implicitWidth, row.width * 0.4)
+            height: parent.height
+            text: Format.oneLine(row.result.note ?? "")
+            color: Theme.textMuted
+            font.pixelSize: Theme.small
+            Accessible.ignored: true
+        }
+        KeyCap {
+            anchors.verticalCenter: parent.verticalCenter
+            visible: text !== ""
+            text: row.result.keys ?? ""
+        }
     }
 }

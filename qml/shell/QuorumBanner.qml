@@ -15,8 +15,8 @@ Column {
         objectName: "quorumBanner"
         width: parent.width
         visible: banner.connected && banner.session.staleness.noQuorum
-        headline: "No quorum"
-        detail: banner.session.staleness.noQuorumDetail + " Changes cannot be made."
+        headline: qsTr("No quorum")
+        detail: qsTr("%1 Changes cannot be made.").arg(banner.session.staleness.noQuorumDetail)
     }
     BannerLine {
         objectName: "alarmBanner"
@@ -24,13 +24,14 @@ Column {
         visible: banner.connected && banner.alarms.length > 0
         headline: {
             if (banner.alarms.some(alarm => alarm.kind === "NoSpace"))
-                return "Disk full";
-            return "Store alarm";
+                return qsTr("Disk full");
+            return qsTr("Store alarm");
         }
         detail: {
             const first = banner.alarms.find(alarm => alarm.kind === "NoSpace") ?? banner.alarms[0];
             const more = banner.alarms.length - 1;
-            return (first?.text ?? "") + (more > 0 ? ` (and ${more} more in the Raft view)` : "");
+            const text = first?.text ?? "";
+            return more > 0 ? qsTr("%1 (and %2 more in the Raft view)").arg(text).arg(more) : text;
         }
     }
 }

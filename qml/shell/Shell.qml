@@ -3,21 +3,28 @@ import QtQuick
 import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
-import Quarterdeck.Terminal
 
-// The frame around the workspaces: rail, top bar, banner of a lost connection, palette, notices.
+// One cluster's frame: menu bar, sidebar, top bar, banners, workspaces, palette and toasts.
 FocusScope {
     id: shell
 
     required property ConsoleSession session
     readonly property bool connected: shell.session.link !== ConsoleSession.Offline
-    readonly property Workspace workspace: stack.workspace
-    readonly property list<string> workspaceNames: stack.names
+    readonly property Workspace workspace: workspaces.workspace
+    readonly property list<string> workspaceNames: workspaces.names
     // The GlobalCommands items inside the shell, which register themselves.
     property var commandSets: []
 
     function go(name: string): void {
-        stack.go(name);
+        workspaces.go(name);
+    }
+
+    // G reaches the shell only if no field or terminal has taken it.
+    Keys.onPressed: event => {
+        event.accepted = shell.connected && event.key === Qt.Key_G
+                && event.modifiers === Qt.NoModifier;
+        if (event.accepted)
+            goTo.get().open();
     }
 
     Binding {
@@ -29,38 +36,59 @@ FocusScope {
         anchors.fill: parent
         color: Theme.ground
     }
-    ConnectScreen {
-        objectName: "connect"
+    AppMenuBar {
+        id: menuBar
+
+        width: parent.width
+        catalog: actions
+        onPaletteRequested: commandPalette.get().show()
+    }
+    Loader {
         anchors.fill: parent
+        anchors.topMargin: menuBar.height
+        active: !shell.connected
         visible: !shell.connected && !kubernetes.active
         enabled: visible
         focus: visible
-        session: shell.session
-        onKubeconfigWanted: kubernetes.active = true
+        sourceComponent: ConnectScreen {
+            objectName: "connect"
+            focus: true
+            session: shell.session
+            onKubeconfigWanted: kubernetes.open()
+        }
     }
     // The Pods workspace alone, for a Kubernetes cluster that is not ours.
     Loader {
         id: kubernetes
 
+        // By URL, so that the view is not compiled before it is needed.
+        function open(): void {
+            kubernetes.setSource(Qt.resolvedUrl("PodsView.qml"), {
+                "session": shell.session,
+                "standalone": true,
+                "focus": true
+            });
+            kubernetes.active = true;
+        }
+
         anchors.fill: parent
+        anchors.topMargin: menuBar.height
         active: false
         visible: !shell.connected
         focus: kubernetes.active && visible
-        sourceComponent: PodsView {
-            session: shell.session
-            standalone: true
-            focus: true
-            onCloseWanted: kubernetes.active = false
-        }
+        onLoaded: kubernetes.item.closeWanted.connect(() => kubernetes.active = false)
     }
     RowLayout {
         anchors.fill: parent
+        anchors.topMargin: menuBar.height
         visible: shell.connected
         spacing: 0
 
         NavRail {
+            id: rail
+
             Layout.fillHeight: true
-            stack: stack
+            stack: workspaces
         }
         ColumnLayout {
             spacing: 0
@@ -68,8 +96,6 @@ FocusScope {
             TopBar {
                 Layout.fillWidth: true
                 session: shell.session
-                onPaletteWanted: commandPalette.show()
-                onHelpWanted: keyHelp.show()
             }
             LostBanner {
                 Layout.fillWidth: true
@@ -80,14 +106,15 @@ FocusScope {
                 session: shell.session
             }
             Workspaces {
-                id: stack
+                id: workspaces
 
                 objectName: "workspaces"
                 Layout.fillWidth: true
                 Layout.fillHeight: true
                 session: shell.session
-                // What is shown while the connection is lost is old: it looks so.
+                // The last known state is dimmed while the connection is lost.
                 opacity: shell.session.link === ConsoleSession.Live ? 1 : 0.55
+                onEntryChanged: toasts.leaveView()
             }
         }
     }
@@ -95,51 +122,58 @@ FocusScope {
     Toasts {
         id: toasts
 
-        anchors.right: parent.right
-        anchors.bottom: parent.bottom
-        anchors.margins: Theme.lg
+        x: shell.width - width - 232
+        y: 6
+        session: shell.session
     }
-    CommandPalette {
+    ActionCatalog {
+        id: actions
+
+        stack: workspaces
+        sets: shell.commandSets
+    }
+    ShellCommands {
+        session: shell.session
+        stack: workspaces
+        sidebar: rail
+        onPaletteRequested: commandPalette.get().show()
+        onHelpRequested: keyHelp.get().show()
+    }
+    OnDemand {
         id: commandPalette
 
-        session: shell.session
-        workspaces: stack.all
-        onWorkspaceChosen: name => shell.go(name)
-        onUnitChosen: name => shell.session.showObject("unit", name, "")
+        sourceComponent: CommandPalette {
+            parent: shell
+            catalog: actions
+        }
     }
-    KeyHelp {
+    OnDemand {
         id: keyHelp
 
-        workspace: shell.workspace
-        workspaces: stack.all
+        sourceComponent: KeyHelp {
+            catalog: actions
+        }
     }
-    Connections {
-        target: shell.session
+    OnDemand {
+        id: goTo
 
-        function onDone(what: string): void {
-            toasts.show(Tone.Good, what, "");
+        sourceComponent: GoToMenu {
+            stack: workspaces
         }
-        function onFailed(what: string, why: string): void {
-            toasts.show(Tone.Bad, what, why);
-        }
+    }
+    FocusKeeper {
+        stack: workspaces
     }
     Connections {
         target: shell.session.fleet.plan
 
-        // How it goes on is told there.
+        // Fleet shows the task's progress.
         function onBegun(): void {
             shell.go("fleet");
         }
     }
-    Connections {
-        target: Shells
-
-        function onOpened(): void {
-            shell.go("terminal");
-        }
-    }
     Repeater {
-        model: stack.all
+        model: workspaces.all
 
         Item {
             id: key
@@ -158,26 +192,12 @@ FocusScope {
                   ? Array.from(shell.workspace.commands) : []
     }
     CommandShortcuts {
-        commands: shell.visible ? shell.commandSets.reduce((all, set) => all.concat(set.all), []) : []
+        commands: shell.visible ? shell.commandSets.reduce((all, set) => all.concat(set.all), [])
+                                : []
     }
     Shortcut {
-        sequence: "Ctrl+K"
-        enabled: shell.visible && shell.connected
-        onActivated: commandPalette.show()
-    }
-    Shortcut {
-        sequence: "/"
-        enabled: shell.visible && shell.connected
-        onActivated: shell.workspace.focusFilter()
-    }
-    Shortcut {
-        sequence: "?"
-        enabled: shell.visible && shell.connected
-        onActivated: keyHelp.show()
-    }
-    Shortcut {
-        sequence: "Ctrl+Shift+T"
+        sequence: "F1"
         enabled: shell.visible
-        onActivated: Theme.dark = !Theme.dark
+        onActivated: keyHelp.get().show()
     }
 }

@@ -25,6 +25,8 @@ Loader {
     // The number of problems, for the sidebar. Bind it to a model that exists without the workspace.
     property int badge: 0
     property bool current: false
+    // The keys to show for it.
+    readonly property string keys: entry.letter ? "G " + entry.letter.toUpperCase() : entry.shortcut
     readonly property Workspace workspace: entry.item as Workspace
 
     function load(session: ConsoleSession): void {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -17,6 +18,10 @@ FocusScope {
     readonly property string current: stack.entry?.name ?? ""
     readonly property Workspace workspace: stack.entry?.workspace ?? null
     readonly property bool online: stack.session.link !== ConsoleSession.Offline
+    // The names of the visited workspaces, and the index of the current one among them.
+    property var history: []
+    property int position: -1
+    readonly property int maxHistory: 50
 
     function find(name: string): WorkspaceEntry {
         return stack.all.find(entry => entry.name === name) ?? null;
@@ -41,7 +46,32 @@ FocusScope {
             stack.entry = next;
             Preferences.setValue("layout/workspace", name);
         }
-        next.workspace?.forceActiveFocus();
+        if (stack.history[stack.position] !== name) {
+            stack.history = stack.history.slice(0, stack.position + 1).concat([name])
+                .slice(-stack.maxHistory);
+            stack.position = stack.history.length - 1;
+        }
+        if (stack.visible)
+            next.workspace?.forceActiveFocus();
+        else
+            stack.focus = true;
+    }
+    // Goes back (-1) or forward (1).
+    function step(by: int): void {
+        stack.position += by;
+        stack.go(stack.history[stack.position]);
+    }
+    // Opens a workspace and enters `text` in its filter.
+    function filter(name: string, text: string): void {
+        stack.go(name);
+        const field = stack.workspace?.focusFilter() ? stack.Window.activeFocusItem : null;
+        if (field instanceof TextInput) {
+            field.text = text;
+            field.textEdited();
+        } else {
+            stack.session.failed(qsTr("Cannot filter %1").arg(stack.entry.title),
+                                 qsTr("This view has no filter."));
+        }
     }
     function showObject(kind: string, key: string, node: string): void {
         const target = stack.entryOf(kind);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma Singleton
 import QtQuick
+import Quarterdeck.Models
 
 // The tokens of the look: colours (dark and light), space, type, sizes. Nothing else in qml/ names
 // a colour or a font size. Text on any surface has a contrast of at least 4.5 (tests/gui).
@@ -10,8 +11,34 @@ QtObject {
     property bool dark: true
     // Set by the shell while there is no quorum or no connection: `good` then turns grey.
     property bool stale: false
+    property bool followsSystem: Preferences.value("themeFollowsSystem", false)
+    // "system", "dark" or "light".
+    readonly property string mode: theme.followsSystem ? "system" : theme.dark ? "dark" : "light"
+    // Qt 6.4 reports no colour scheme, so it is inferred from the desktop's palette.
+    readonly property SystemPalette desktop: SystemPalette {}
+    readonly property bool systemDark: theme.desktop.window.hslLightness < 0.5
+    // Pixels added to every font size.
+    property int textStep: Math.max(theme.minTextStep, Math.min(
+                                        theme.maxTextStep, Preferences.value("layout/textStep", 0)))
+    readonly property int minTextStep: -1
+    readonly property int maxTextStep: 3
+
+    function choose(mode: string): void {
+        theme.followsSystem = mode === "system";
+        theme.dark = theme.followsSystem ? theme.systemDark : mode === "dark";
+        Preferences.setValue("themeFollowsSystem", theme.followsSystem);
+    }
+    function setTextStep(step: int): void {
+        theme.textStep = step;
+        Preferences.setValue("layout/textStep", step);
+    }
     function pick(darkColor: color, lightColor: color): color {
         return theme.dark ? darkColor : lightColor;
+    }
+
+    onSystemDarkChanged: {
+        if (theme.followsSystem)
+            theme.dark = theme.systemDark;
     }
 
     // Surfaces, from the window's ground upwards.
@@ -100,12 +127,12 @@ QtObject {
     // Type.
     readonly property string fontFamily: "Inter"
     readonly property string monoFamily: "Noto Sans Mono"
-    readonly property int caption: 11
-    readonly property int small: 12
-    readonly property int body: 13
-    readonly property int heading: 15
-    readonly property int title: 20
-    readonly property int figure: 26
+    readonly property int caption: 11 + textStep
+    readonly property int small: 12 + textStep
+    readonly property int body: 13 + textStep
+    readonly property int heading: 15 + textStep
+    readonly property int title: 20 + textStep
+    readonly property int figure: 26 + textStep
 
     readonly property int quick: 90
 }

@@ -204,7 +204,7 @@ class OnThreeNodes(ConsoleCase):
             for pid in others:
                 os.kill(pid, signal.SIGCONT)
         console.finish()
-        self.assertIn("The connection is lost. What you see is what was known.", lost)
+        self.assertIn("Connection lost. Showing the last known state.", lost)
         for number in (1, 2, 3):
             self.assertIn(f"row: ready, node-{number}", lost)
         self.assertNotIn(f"text: on node-{node}", console.text("after"))

@@ -18,11 +18,11 @@ namespace qd::test {
 /// A window over an invented cluster, and the hands that drive it.
 class Desk {
 public:
-    explicit Desk(const QString &kind = QStringLiteral("normal"), const QSize &size = {1280, 800})
+    explicit Desk(const QString &kind = QStringLiteral("normal"), const QSize &size = {1280, 800}, const QString &preferencesDirectory = {})
         : connector(kind)
         , stage(connector, connector.clock())
     {
-        models::Preferences::instance().setDirectory({}); // forgets the previous window's layout
+        models::Preferences::instance().setDirectory(preferencesDirectory);
         const auto opened = stage.open(true, size);
         if (!opened)
             qWarning("%s", qPrintable(opened.error().text()));

@@ -266,7 +266,7 @@ private Q_SLOTS:
         const int rows = desk.session().units()->count();
         desk.client().loseConnection(QStringLiteral("The node does not answer."));
         QVERIFY(
-            desk.says(QStringLiteral("The connection is lost. What you see is what was known.")));
+            desk.says(QStringLiteral("Connection lost. Showing the last known state.")));
         QVERIFY(desk.says(QStringLiteral("The node does not answer.")));
         QCOMPARE(desk.session().units()->count(), rows);
         desk.session().units()->setCurrentKey(QStringLiteral("hello.service"));

@@ -4,6 +4,7 @@
 #include "desk.h"
 
 #include <QQmlComponent>
+#include <QTemporaryDir>
 
 using namespace qd;
 using qd::test::Desk;
@@ -39,34 +40,53 @@ private:
 class TestWorkspaceRegistry : public QObject {
     Q_OBJECT
 
-    /// Has the same effect as one more entry in Workspaces.qml. Returns the workspace's model.
-    static ProbeModel *addProbeWorkspace(Desk &desk)
+    /// Has the same effect as one more entry in Workspaces.qml. Returns the entry.
+    QQuickItem *addProbeWorkspace(Desk &desk) const
     {
         auto *registry = desk.window()->findChild<QQuickItem *>(QStringLiteral("workspaces"));
         QQmlComponent component(qmlEngine(registry));
         component.setData(
             R"(import Quarterdeck
-               import Probe
-               Workspace {
-                   id: workspace
-                   name: "probe"; title: "Probe"; glyph: "M2 2 h12"; shortcut: "Ctrl+Shift+J"
-                   ProbeModel { id: probe; session: workspace.session }
-                   UiText { text: probe.count + " probed" }
+               WorkspaceEntry {
+                   name: "probe"; title: "Probe"; group: "tools"; glyph: "M2 2 h12"
+                   shortcut: "Ctrl+Shift+J"; letter: "z"; kinds: ["probe"]; badge: 7
                })",
-            QUrl(QStringLiteral("qrc:/ProbeWorkspace.qml")));
-        auto *workspace = qobject_cast<QQuickItem *>(component.createWithInitialProperties(
-            {{QStringLiteral("session"), QVariant::fromValue(&desk.session())}}));
-        if (!workspace) {
+            QUrl(QStringLiteral("qrc:/ProbeEntry.qml")));
+        auto *entry = qobject_cast<QQuickItem *>(component.createWithInitialProperties(
+            {{QStringLiteral("file"), QUrl::fromLocalFile(probeFile()).toString()}}));
+        if (!entry) {
             qWarning("%s", qPrintable(component.errorString()));
             return nullptr;
         }
-        workspace->setParent(registry);
-        workspace->setParentItem(registry);
-        return workspace->findChild<ProbeModel *>();
+        entry->setParent(registry);
+        entry->setParentItem(registry);
+        return entry;
     }
+    QString probeFile() const { return m_directory.filePath(QStringLiteral("Probe.qml")); }
+
+    QTemporaryDir m_directory;
 
 private Q_SLOTS:
-    void initTestCase() { qmlRegisterType<ProbeModel>("Probe", 1, 0, "ProbeModel"); }
+    void initTestCase()
+    {
+        qmlRegisterType<ProbeModel>("Probe", 1, 0, "ProbeModel");
+        QFile file(probeFile());
+        QVERIFY(file.open(QIODevice::WriteOnly));
+        file.write(R"(import Quarterdeck
+            import Probe
+            Workspace {
+                id: workspace
+                property int pings: 0
+                property string revealed
+                function reveal(kind: string, key: string, node: string): void { revealed = key }
+                title: "Probe"
+                commands: Command {
+                    text: "Send a ping"; shortcut: "Shift+Y"; onTriggered: ++workspace.pings
+                }
+                ProbeModel { id: probe; session: workspace.session }
+                UiText { text: `${probe.count} probed, ${pings} pings, showing ${revealed}` }
+            })");
+    }
     void init() { QTest::failOnWarning(QRegularExpression(QStringLiteral("qrc:.*"))); }
 
     void namesAndReleasedShortcutsOpenWorkspaces()
@@ -94,12 +114,23 @@ private Q_SLOTS:
         Desk desk;
         QVERIFY(desk.connected());
         QVERIFY(!desk.accessible().contains(QLatin1String("Probe")));
-        QVERIFY(addProbeWorkspace(desk));
-        QVERIFY(desk.says(QStringLiteral("Probe"))); // in the sidebar
-        QVERIFY(!desk.isShown("probe"));
+        const QQuickItem *entry = addProbeWorkspace(desk);
+        QVERIFY(entry);
+        QVERIFY(desk.says(QStringLiteral("tab: Probe, problems: 7")));
+        QVERIFY(!entry->findChild<ProbeModel *>()); // not before the first visit
 
         desk.press(Qt::Key_J, Qt::ControlModifier | Qt::ShiftModifier);
         QVERIFY(desk.says(QStringLiteral("3 probed")));
+        const ProbeModel *model = entry->findChild<ProbeModel *>();
+
+        desk.stage.go(QStringLiteral("nodes"));
+        desk.type(QStringLiteral("gz"));
+        QTRY_VERIFY(desk.isShown("probe"));
+        QCOMPARE(entry->findChild<ProbeModel *>(), model);
+
+        desk.stage.go(QStringLiteral("nodes"));
+        Q_EMIT desk.session().showObject("probe", "beta", "");
+        QVERIFY(desk.says(QStringLiteral("showing beta")));
 
         desk.stage.go(QStringLiteral("nodes"));
         desk.press(Qt::Key_K, Qt::ControlModifier);
@@ -113,16 +144,47 @@ private Q_SLOTS:
         QCOMPARE(scene.name, QStringLiteral("probe"));
         scene.arrange(desk.stage, desk.connector);
         QVERIFY(desk.isShown("probe"));
+    }
+
+    void aCommandIsInThePaletteTheMenuAndTheHelp()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        QVERIFY(addProbeWorkspace(desk));
+        desk.press(Qt::Key_K, Qt::ControlModifier);
+        desk.type(QStringLiteral("send ping"));
+        QVERIFY(desk.says(QStringLiteral("Send a ping, Probe [selected]"))); // never visited
+        desk.press(Qt::Key_Return);
+        QVERIFY(desk.says(QStringLiteral("1 pings")));
+
+        desk.press(Qt::Key_Y, Qt::ShiftModifier);
+        QVERIFY(desk.says(QStringLiteral("2 pings")));
+
+        desk.press(Qt::Key_F10);
+        for (int i = 0; i < 4; ++i)
+            desk.press(Qt::Key_Right);
+        QVERIFY(desk.says(QStringLiteral("menu item: Send a ping [selected]")));
+        desk.press(Qt::Key_Return);
+        QVERIFY(desk.says(QStringLiteral("3 pings")));
 
         desk.press(Qt::Key_Question);
-        QVERIFY(desk.says(QStringLiteral("Keys of Probe")));
-        QVERIFY(desk.says(QStringLiteral("Go to Probe")));
+        QVERIFY(desk.says(QStringLiteral("text: Shift+Y")));
+        QVERIFY(desk.says(QStringLiteral("text: G Z")));
+        desk.press(Qt::Key_Escape);
+
+        desk.stage.go(QStringLiteral("nodes"));
+        desk.press(Qt::Key_Y, Qt::ShiftModifier); // bound only while its workspace is visible
+        desk.press(Qt::Key_Left, Qt::AltModifier);
+        QVERIFY(desk.says(QStringLiteral("3 pings")));
     }
 
     void aFeatureModelFollowsTheSession()
     {
         Desk desk;
-        ProbeModel *model = addProbeWorkspace(desk);
+        const QQuickItem *entry = addProbeWorkspace(desk);
+        QVERIFY(entry);
+        QVERIFY(desk.connected("probe"));
+        auto *model = entry->findChild<ProbeModel *>();
         QVERIFY(model);
         for (int round = 0; round < 2; ++round) {
             desk.session().disconnectFrom();

@@ -437,11 +437,11 @@ private Q_SLOTS:
         desk.press(Qt::Key_4, Qt::ControlModifier);
         QVERIFY(desk.says(QStringLiteral("motd")));
         desk.client().loseConnection(QStringLiteral("node-1 is gone"));
-        QVERIFY(desk.says(QStringLiteral("The connection is lost.")));
+        QVERIFY(desk.says(QStringLiteral("Connection lost.")));
         QVERIFY(desk.says(QStringLiteral("not live")));
         QVERIFY(desk.says(QStringLiteral("motd")));
         desk.client().connectAgain(QStringLiteral("node-3"));
-        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("The connection is lost.")));
+        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("Connection lost.")));
         QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("not live")));
         QVERIFY(desk.says(QStringLiteral("on node-3")));
     }

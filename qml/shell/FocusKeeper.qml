@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Window
+import Quarterdeck
+
+// Returns the focus to the workspace when the focused item is hidden, disabled or destroyed.
+Item {
+    id: keeper
+
+    required property WorkspaceStack stack
+    readonly property Item focused: keeper.Window.activeFocusItem
+    readonly property bool lost: keeper.stack.visible && keeper.focused !== null
+        && (!keeper.focused.visible || keeper.focused === keeper.Window.contentItem
+            || keeper.focused === keeper.parent || keeper.focused === keeper.stack
+            || keeper.focused === keeper.stack.workspace)
+
+    function recover(): void {
+        const workspace = keeper.stack.workspace;
+        if (!keeper.lost || !workspace)
+            return;
+        if (workspace.mainTable?.visible) {
+            workspace.mainTable.forceActiveFocus();
+            return;
+        }
+        if (!keeper.focused.visible)
+            keeper.focused.focus = false;
+        workspace.forceActiveFocus();
+    }
+
+    onLostChanged: Qt.callLater(keeper.recover)
+    onFocusedChanged: Qt.callLater(keeper.recover)
+}
