@@ -6,7 +6,7 @@ import Quarterdeck
 
 // A menu of ActionCatalog entries. It scrolls in a low window.
 Popup {
-    id: menu
+    id: popup
 
     property string title
     property var entries: []
@@ -16,40 +16,40 @@ Popup {
     signal stepped(int by)
 
     function show(title: string, entries: var, x: real, byKeyboard: bool): void {
-        menu.title = title;
-        menu.entries = entries;
-        menu.x = x;
-        menu.current = -1;
+        popup.title = title;
+        popup.entries = entries;
+        popup.x = x;
+        popup.current = -1;
         body.contentY = 0;
-        menu.open();
+        popup.open();
         if (byKeyboard)
-            menu.move(1, "");
+            popup.move(1, "");
     }
     // Goes to the next enabled entry that starts with `prefix`.
     function move(by: int, prefix: string): void {
-        const count = menu.entries.length;
-        const from = menu.current < 0 && by < 0 ? 0 : menu.current;
+        const count = popup.entries.length;
+        const from = popup.current < 0 && by < 0 ? 0 : popup.current;
         for (let i = 1; i <= count; ++i) {
             const index = (from + by * i + count) % count;
-            const entry = menu.entries[index];
+            const entry = popup.entries[index];
             if (entry.enabled && entry.text.toLowerCase().startsWith(prefix)) {
-                menu.current = index;
+                popup.current = index;
                 body.show(rows.itemAt(index));
                 return;
             }
         }
     }
     function run(index: int): void {
-        const entry = menu.entries[index];
+        const entry = popup.entries[index];
         if (!entry?.enabled)
             return;
-        menu.close();
+        popup.close();
         entry.run();
     }
 
     width: 320
     height: Math.min(column.height + Theme.xs * 2,
-                     (menu.parent?.Window.height ?? 0) - menu.y - Theme.sm)
+                     (popup.parent?.Window.height ?? 0) - popup.y - Theme.sm)
     padding: Theme.xs
     modal: true
     dim: false
@@ -68,17 +68,17 @@ Popup {
         least: column.height
         focus: true
         Accessible.role: Accessible.PopupMenu
-        Accessible.name: menu.title
-        Keys.onUpPressed: menu.move(-1, "")
-        Keys.onDownPressed: menu.move(1, "")
-        Keys.onLeftPressed: menu.stepped(-1)
-        Keys.onRightPressed: menu.stepped(1)
-        Keys.onReturnPressed: menu.run(menu.current)
-        Keys.onEnterPressed: menu.run(menu.current)
-        Keys.onSpacePressed: menu.run(menu.current)
+        Accessible.name: popup.title
+        Keys.onUpPressed: popup.move(-1, "")
+        Keys.onDownPressed: popup.move(1, "")
+        Keys.onLeftPressed: popup.stepped(-1)
+        Keys.onRightPressed: popup.stepped(1)
+        Keys.onReturnPressed: popup.run(popup.current)
+        Keys.onEnterPressed: popup.run(popup.current)
+        Keys.onSpacePressed: popup.run(popup.current)
         Keys.onPressed: event => {
             if (event.text > " ")
-                menu.move(1, event.text.toLowerCase());
+                popup.move(1, event.text.toLowerCase());
         }
 
         Column {
@@ -89,14 +89,14 @@ Popup {
             Repeater {
                 id: rows
 
-                model: menu.entries.length
+                model: popup.entries.length
 
                 Column {
                     id: row
 
                     required property int index
-                    readonly property var entry: menu.entries[row.index] ?? ({})
-                    readonly property bool first: menu.entries[row.index - 1]?.group
+                    readonly property var entry: popup.entries[row.index] ?? ({})
+                    readonly property bool first: popup.entries[row.index - 1]?.group
                                                   !== row.entry.group
 
                     UiMenuSeparator {
@@ -122,15 +122,15 @@ Popup {
                         keys: row.entry.shortcut ?? ""
                         danger: row.entry.danger === true
                         enabled: row.entry.enabled === true
-                        highlighted: menu.current === row.index
+                        highlighted: popup.current === row.index
                         Accessible.name: text
                         Accessible.selected: highlighted
                         Accessible.checked: row.entry.checked === true
                         onHoveredChanged: {
                             if (hovered)
-                                menu.current = row.index;
+                                popup.current = row.index;
                         }
-                        onClicked: menu.run(row.index)
+                        onClicked: popup.run(row.index)
                     }
                 }
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Models
 
 // The registry of workspaces, in sidebar order. The sidebar, the menus, the shortcuts, the command
 // palette, the keyboard help and the default screenshot scenes are derived from these entries.
@@ -48,6 +49,14 @@ WorkspaceStack {
         glyph: "update"
         letter: "d"
         kinds: ["channel", "release", "updateGroup", "nodeUpdate"]
+        badge: stack.session.staleness.stale
+               ? 0 : rollouts.groups.filter(group => group.state === "Halted").length
+
+        UpdatesModel {
+            id: rollouts
+
+            session: stack.session
+        }
     }
     WorkspaceEntry {
         name: "network"

@@ -32,7 +32,6 @@ Workspace {
     }
 
     title: qsTr("Updates")
-    alerts: Theme.stale ? 0 : updateActions.groups.filter(group => group.state === "Halted").length
     keyHelp: [
         { "keys": "1 … 5", "what": qsTr("Go to a page") },
         { "keys": "P", "what": qsTr("Publish a release") },
