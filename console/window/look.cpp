@@ -3,6 +3,7 @@
 
 #include <QGuiApplication>
 #include <QMetaProperty>
+#include <QPalette>
 #include <QQuickWindow>
 #include <QScreen>
 #include <QSettings>
@@ -33,7 +34,10 @@ Look::Look(const QString &configFolder, QObject *parent)
 
 bool Look::dark() const
 {
-    return QSettings(m_file, QSettings::IniFormat).value(kTheme).toString() != kLight;
+    const QSettings settings(m_file, QSettings::IniFormat);
+    if (settings.value(QStringLiteral("themeFollowsSystem")).toBool())
+        return QGuiApplication::palette().window().color().lightnessF() < 0.5F;
+    return settings.value(kTheme).toString() != kLight;
 }
 
 void Look::follow(QQuickWindow *window)

@@ -168,7 +168,7 @@ class OnThreeNodes(ConsoleCase):
             "key Return",
             "await Fingerprint",
             "picture fingerprint",
-            "click field Name of this cluster here",
+            "click field Profile name",
             "type harbour",
             "key Return",
             "await text: live",

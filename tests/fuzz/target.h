@@ -37,6 +37,7 @@ Target updateConfTarget();
 Target sshFilesTarget();
 Target imageNameTarget();
 Target imageDocumentTarget();
+Target captureTarget();
 Target walSnapshotTarget();
 Target rebootTicketTarget();
 Target peerFrameTarget();

@@ -5,6 +5,7 @@ qd_test(tst_workspaces SOURCES tst_workspaces.cpp desk.h LINKS ${window} LABEL g
 qd_test(tst_workspace_registry SOURCES tst_workspace_registry.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_shell_window SOURCES tst_shell_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_stale_state_window SOURCES tst_stale_state_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_clusters_window SOURCES tst_clusters_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_plain_text_window SOURCES tst_plain_text_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_store_window SOURCES tst_store_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_members_window SOURCES tst_members_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

@@ -16,5 +16,6 @@ QList<Scene> serviceScenes();
 QList<Scene> terminalScenes();
 QList<Scene> containerScenes();
 QList<Scene> updateScenes();
+QList<Scene> clusterScenes();
 
 } // namespace qd::window

@@ -416,7 +416,7 @@ QList<Scene> firstScenes()
         {QStringLiteral("hosting"),
          QStringLiteral("offline"),
          [](Stage &stage, demo::DemoConnector &) {
-             stage.session().setNotice(QStringLiteral("Starting 3 nodes on this machine …"));
+             stage.session().setNotice(QStringLiteral("Starting a local cluster…"));
          },
          {}},
         connecting("connect", {}),
@@ -616,7 +616,7 @@ QList<Scene> allScenes(const QStringList &workspaces)
 {
     QList<Scene> scenes = firstScenes() + nodeUnitScenes() + raftScenes() + storeScenes() +
                           scriptScenes() + journalScenes() + fleetScenes() + serviceScenes() +
-                          terminalScenes() + containerScenes() + updateScenes();
+                          terminalScenes() + containerScenes() + clusterScenes() + updateScenes();
     for (const QString &name : workspaces) {
         const auto hasName = [&name](const Scene &scene) { return scene.name == name; };
         if (std::none_of(scenes.cbegin(), scenes.cend(), hasName))

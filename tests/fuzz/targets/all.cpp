@@ -5,27 +5,20 @@ namespace qd::fuzz {
 
 std::vector<Target> targets()
 {
-    return {releaseHeaderTarget(),    replInputTarget(),
-            updateConfTarget(),       omahaTarget(),
-            updateRecordTarget(),     walTarget(),
-            walSnapshotTarget(),      peerFrameTarget(),
-            snapshotShipTarget(),     raftMessageTarget(),
-            httpRequestTarget(),      formTarget(),
-            storeCommandTarget(),     keyspaceTarget(),
-            rpcFrameTarget(),         unitFileTarget(),
-            cloudConfigTarget(),      logMessageTarget(),
-            notificationTarget(),     busCallTarget(),
-            commandLineTarget(),      userTextTarget(),
-            logSegmentTarget(),       sshFilesTarget(),
-            containerRequestTarget(), nativeContainerTarget(),
-            imageNameTarget(),        imageDocumentTarget(),
-            overlayValuesTarget(),    dockerApiTarget(),
-            kubeRequestTarget(),      kubeValuesTarget(),
-            podStreamTarget(),        podSpecTarget(),
-            kubeProtobufTarget(),     kubePatchTarget(),
-            kubeYamlTarget(),         kubeconfigTarget(),
-            clusterDnsTarget(),       rebootTicketTarget(),
-            tableRowsTarget()};
+    return {releaseHeaderTarget(), replInputTarget(),        updateConfTarget(),
+            omahaTarget(),         updateRecordTarget(),     walTarget(),
+            captureTarget(),       walSnapshotTarget(),      peerFrameTarget(),
+            snapshotShipTarget(),  raftMessageTarget(),      httpRequestTarget(),
+            formTarget(),          storeCommandTarget(),     keyspaceTarget(),
+            rpcFrameTarget(),      unitFileTarget(),         cloudConfigTarget(),
+            logMessageTarget(),    notificationTarget(),     busCallTarget(),
+            commandLineTarget(),   userTextTarget(),         logSegmentTarget(),
+            sshFilesTarget(),      containerRequestTarget(), nativeContainerTarget(),
+            imageNameTarget(),     imageDocumentTarget(),    overlayValuesTarget(),
+            dockerApiTarget(),     kubeRequestTarget(),      kubeValuesTarget(),
+            podStreamTarget(),     podSpecTarget(),          kubeProtobufTarget(),
+            kubePatchTarget(),     kubeYamlTarget(),         kubeconfigTarget(),
+            clusterDnsTarget(),    rebootTicketTarget(),     tableRowsTarget()};
 }
 
 } // namespace qd::fuzz

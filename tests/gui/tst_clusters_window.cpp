@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Several clusters in one window, read-only mode and recordings.
+#include "console/capture/recorder.h"
+#include "console/models/clusters/all_clusters.h"
+#include "console/models/shell/preferences.h"
+#include "console/window/look.h"
+#include "tests/gui/desk.h"
+
+#include <QMimeData>
+#include <QSignalSpy>
+#include <QTemporaryDir>
+
+using namespace qd;
+using namespace qd::models;
+using qd::test::Desk;
+
+class TestClustersWindow : public QObject {
+    Q_OBJECT
+
+    static bool openStaging(Desk &desk)
+    {
+        desk.stage.clusters().open("staging");
+        return test::waitFor([&] { return desk.session().units()->total() > 0; });
+    }
+    static LiveTable *tableOf(Desk &desk)
+    {
+        QQuickItem *const table = desk.item("allTable");
+        return table ? table->property("model").value<LiveTable *>() : nullptr;
+    }
+
+private Q_SLOTS:
+    void init() { Preferences::instance().setDirectory({}); }
+
+    void aSecondClusterOpensBesideTheFirst()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        ConsoleSession &harbour = desk.session();
+        desk.click("addCluster");
+        QVERIFY(desk.item("profileList") != nullptr);
+        QTRY_VERIFY(desk.item("profileList")->hasActiveFocus());
+        desk.press(Qt::Key_Down);
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(desk.session().profile(), "staging");
+        ConsoleSession &staging = desk.session();
+        QCOMPARE(harbour.link(), ConsoleSession::Live);
+        QVERIFY(staging.colorIndex() != harbour.colorIndex());
+        QTRY_COMPARE(desk.window()->title(), "staging – Quarterdeck");
+
+        desk.press(Qt::Key_2, Qt::ControlModifier);
+        QTRY_VERIFY(desk.isShown("units"));
+        desk.press(Qt::Key_1, Qt::AltModifier);
+        QCOMPARE(&desk.session(), &harbour);
+        QVERIFY(desk.isShown("nodes") && !desk.isShown("units"));
+
+        desk.connector.client("staging")->loseConnection("gone");
+        QVERIFY(desk.says("staging, Connection lost"));
+        QVERIFY(desk.says("harbour, Nodes and units with problems: 1"));
+        QSignalSpy reported(&harbour, &ConsoleSession::failed);
+        Q_EMIT staging.failed("Cannot stop a", "why");
+        QCOMPARE(reported.value(0).value(0), "Cluster staging: Cannot stop a");
+
+        desk.press(Qt::Key_PageDown, Qt::ControlModifier);
+        QCOMPARE(&desk.session(), &staging);
+        staging.setColorIndex(6);
+        desk.click("disconnect");
+        QTRY_COMPARE(&desk.session(), &harbour);
+        QCOMPARE(desk.stage.clusters().sessions().size(), 1);
+        QVERIFY(openStaging(desk));
+        QCOMPARE(desk.session().colorIndex(), 6);
+        desk.stage.clusters().open("harbour");
+        QCOMPARE(&desk.session(), &harbour);
+    }
+
+    void readOnlyIsPerClusterAndRemembered()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        desk.click("readOnlyToggle");
+        QVERIFY(desk.says("text: read-only"));
+        QVERIFY(!desk.session().mayOperate() && !desk.session().mayAdminister());
+        QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
+        desk.session().act("stop", "hello.service");
+        QTRY_COMPARE(failed.size(), 1);
+        QVERIFY(failed[0][1].toString().contains("read-only mode"));
+        QVERIFY(!desk.client().calls().contains("unit.stop hello.service"));
+        QVERIFY(desk.connected());
+        QVERIFY(desk.session().isReadOnly());
+
+        QVERIFY(openStaging(desk));
+        QVERIFY(desk.session().mayAdminister());
+        desk.stage.clusters().lockReadOnly();
+        desk.session().connectTo("staging");
+        desk.session().setReadOnly(false);
+        QVERIFY(desk.session().isReadOnly());
+    }
+
+    void oneListCoversAllClusters()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        ConsoleSession &harbour = desk.session();
+        QVERIFY(openStaging(desk));
+        ConsoleSession &staging = desk.session();
+        desk.stage.clusters().setCurrent(&harbour);
+        desk.stage.go("clusters");
+        LiveTable *const rows = tableOf(desk);
+        QVERIFY(rows != nullptr);
+        QTRY_COMPARE(rows->total(), 3 + staging.nodes()->total());
+        desk.press(Qt::Key_3);
+        QTRY_VERIFY(rows->keyAt(0).count(u'/') == 2);
+        desk.press(Qt::Key_2);
+        QTRY_COMPARE(rows->total(), harbour.units()->total() + staging.units()->total());
+        desk.connector.client("harbour")->removeUnit("hello.service");
+        QTRY_COMPARE(rows->rowOf("harbour/hello.service"), -1);
+
+        desk.connector.client("staging")->loseConnection("gone");
+        QTRY_VERIFY(rows->hasStaleRows());
+        for (int row = 0; row < rows->count(); ++row)
+            QCOMPARE(
+                rows->cellAt(row, rows->ageColumn()).startsWith("last known"),
+                rows->keyAt(row).startsWith("staging/"));
+
+        rows->setFilter("cluster:staging");
+        QCOMPARE(rows->count(), staging.units()->total());
+        const QString key = rows->keyAt(0);
+        QSignalSpy shown(&staging, &ConsoleSession::showObject);
+        rows->setCurrentKey(key);
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(&desk.session(), &staging);
+        QCOMPARE("staging/" + shown.value(0).value(1).toString(), key);
+        QCOMPARE(rows->total(), 0); // hidden, so unsubscribed
+    }
+
+    void aDroppedCaptureGoesBackInTime()
+    {
+        Desk desk;
+        desk.stage.clusters().setRecording(true);
+        QVERIFY(desk.connected());
+        ConsoleSession &live = desk.session();
+        const QTemporaryDir directory;
+        const QUrl file = QUrl::fromLocalFile(directory.filePath("incident.qdcapture"));
+        QSignalSpy saved(&live, &ConsoleSession::done);
+        desk.stage.clusters().saveCapture(file);
+        QTRY_COMPARE(saved.size(), 1);
+
+        desk.connector.clock().advanceWall(60'000);
+        desk.client().removeUnit("hello.service");
+        desk.client().publish("events", {{{"id", "new"}, {"message", "hello is gone"}}}, {});
+        desk.connector.clock().advanceWall(60'000);
+        desk.client().loseConnection("gone");
+        desk.stage.clusters().saveCapture(file);
+        QTRY_COMPARE(saved.size(), 2);
+
+        QMimeData data;
+        data.setUrls({file});
+        QDragEnterEvent enter({600, 400}, Qt::CopyAction, &data, Qt::LeftButton, {});
+        QDropEvent drop({600, 400}, Qt::CopyAction, &data, Qt::LeftButton, {});
+        QCoreApplication::sendEvent(desk.window(), &enter);
+        QCoreApplication::sendEvent(desk.window(), &drop);
+        QTRY_VERIFY(desk.session().isRecorded());
+        ConsoleSession &recording = desk.session();
+        QVERIFY(desk.says("incident (recording)") && desk.says("Recording, not live"));
+        QVERIFY(recording.isReadOnlyLocked() && !recording.mayOperate());
+        QCOMPARE(recording.link(), ConsoleSession::Lost);
+        QTRY_COMPARE(recording.units()->total(), live.units()->total());
+
+        desk.click("previousEvent");
+        QTRY_COMPARE(desk.textOf("playbackEvent"), "Last event: hello is gone");
+        QTRY_VERIFY(!recording.staleness()->isStale());
+        QVERIFY(!recording.units()->find("hello.service"));
+        desk.press(Qt::Key_Comma, Qt::ControlModifier);
+        QTRY_VERIFY(recording.units()->find("hello.service"));
+        desk.item("recordingBar")->setProperty("speed", 600);
+        desk.click("playButton");
+        QTRY_VERIFY(!recording.units()->find("hello.service"));
+        desk.stage.go("store");
+        QVERIFY(desk.says("Not recorded in this capture"));
+
+        QSignalSpy failed(&recording, &ConsoleSession::failed);
+        desk.stage.clusters().openCapture(
+            QUrl::fromLocalFile(qEnvironmentVariable("QD_SOURCE_DIR") + "/README.md"));
+        QVERIFY(failed.value(0).value(1).toString().endsWith("not a Quarterdeck capture"));
+    }
+
+    void theWindowRemembersItsGeometry()
+    {
+        const QTemporaryDir directory;
+        const QRect geometry(20, 30, 960, 640);
+        for (const bool isFirst : {true, false}) {
+            window::Look look(directory.path());
+            QQuickWindow window;
+            window.resize(look.size());
+            window.show();
+            look.followGeometry(&window);
+            if (isFirst)
+                window.setGeometry(geometry);
+            QTRY_COMPARE(window.geometry(), geometry);
+            window.close();
+        }
+    }
+};
+
+QD_GUI_TEST_MAIN(TestClustersWindow)
+#include "tst_clusters_window.moc"
