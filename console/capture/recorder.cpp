@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/capture/recorder.h"
 
+#include "console/session/remote_subscription.h"
 #include "shared/api/catalog.h"
 #include "shared/kube/json.h"
 
@@ -153,6 +154,13 @@ void Recorder::tap(const QString &collection, session::Subscription &subscriptio
     connect(&subscription, &Subscription::failed, this, [=, this] {
         record(collection, Kind::Missing);
     });
+    if (auto *const remote = qobject_cast<session::RemoteSubscription *>(&subscription)) {
+        connect(remote, &session::RemoteSubscription::pageReceived, this, [=, this] {
+            remote->disconnect(this);
+            m_oversized.insert(collection);
+            record(collection, Kind::Missing);
+        });
+    }
 }
 
 void Recorder::start()
@@ -253,10 +261,20 @@ Task<Capture> Recorder::snapshot()
     const auto isConnected = [this] {
         return m_client.state() == session::Client::State::Connected;
     };
-    const QDeadlineTimer deadline(kMaxSnapshotWait);
-    while (!m_awaited.isEmpty() && isConnected() && !deadline.hasExpired())
-        co_await sleepFor(20ms);
     QStringList listed;
+    std::vector<std::unique_ptr<session::Subscription>> temporary;
+    const QDeadlineTimer deadline(kMaxSnapshotWait);
+    while (isConnected() && !deadline.hasExpired()) {
+        for (const QString &collection : m_oversized.values()) {
+            if (listed.contains(collection))
+                continue;
+            listed.append(collection);
+            tap(collection, *temporary.emplace_back(m_client.subscribe(collection)));
+        }
+        if (m_awaited.isEmpty())
+            break;
+        co_await sleepFor(20ms);
+    }
     const kubeclient::Query everything;
     for (const kube::Kind kind : kRecordedKinds) {
         const kube::Resource type = kube::resourceOf(kind);

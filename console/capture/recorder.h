@@ -49,7 +49,8 @@ private:
     kubeclient::Client m_kube;
     bool m_started = false;
     QSet<QString> m_tapped;
-    QSet<QString> m_awaited; ///< sources that have not reported yet
+    QSet<QString> m_oversized; ///< too large to keep; read when a capture is saved
+    QSet<QString> m_awaited;   ///< sources that have not reported yet
     std::vector<std::unique_ptr<session::Subscription>> m_subscriptions;
     std::map<QString, std::unique_ptr<kubeclient::Informer>> m_informers;
     Capture m_capture; ///< the worker's, unless it is idle

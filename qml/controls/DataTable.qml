@@ -212,7 +212,12 @@ FocusScope {
         table.selectedKeys = [];
         Qt.callLater(table.adoptModel);
     }
-    onVisibleChanged: Qt.callLater(table.measure)
+    onVisibleChanged: {
+        // The shell takes the focus from hidden items, as while the rows are loading.
+        if (table.visible)
+            list.focus = true;
+        Qt.callLater(table.measure);
+    }
     onSettingsKeyChanged: Qt.callLater(table.restoreSort)
     Component.onCompleted: {
         table.restoreSort();

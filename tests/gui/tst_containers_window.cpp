@@ -130,6 +130,99 @@ private Q_SLOTS:
         QVERIFY(desk.says("Resumed load-test"));
     }
 
+    void aBulkActionOmitsHiddenRowsAndNeedsTheCount()
+    {
+        WorkloadDesk desk;
+        QVERIFY(desk.open("containers", "5 of 8 running"));
+        desk.select("containerTable", "web-1");
+        desk.press(Qt::Key_A, Qt::ControlModifier);
+        QVERIFY(desk.says("8 selected"));
+        desk.table("containerTable").setFilter("name:/^web-[12]$/");
+        QVERIFY(desk.says("2 selected"));
+        desk.click("bulk-remove");
+        QVERIFY(desk.says("Remove 2 containers?"));
+        desk.type("8\n");
+        QVERIFY(desk.client().lastRequest("container.act").isEmpty());
+        desk.press(Qt::Key_Backspace);
+        desk.type("2\n");
+        QTRY_COMPARE(desk.table("containerTable").count(), 0);
+        QCOMPARE(desk.table("containerTable").total(), 6);
+    }
+
+    void rowsAreSelectedAndCopiedWithMouseAndKeyboard()
+    {
+        WorkloadDesk desk;
+        QVERIFY(desk.open("containers", "5 of 8 running"));
+        models::LiveTable &rows = desk.table("containerTable");
+        const auto click = [&desk](int row, Qt::MouseButton button, Qt::KeyboardModifier key) {
+            const QPointF at = desk.item("containerTable")->mapToScene({170, 45.0 + row * 30});
+            QTest::mouseClick(desk.window(), button, key, at.toPoint());
+        };
+        click(1, Qt::LeftButton, Qt::NoModifier);
+        click(3, Qt::LeftButton, Qt::ShiftModifier);
+        click(2, Qt::LeftButton, Qt::ControlModifier);
+        QCOMPARE(rows.selectedKeys(), QStringList({rows.keyAt(1), rows.keyAt(3)}));
+        desk.press(Qt::Key_C, Qt::ControlModifier);
+        QVERIFY(QGuiApplication::clipboard()->text().startsWith("State\tName\t"));
+        QCOMPARE(QGuiApplication::clipboard()->text().count(u'\n'), 2);
+        desk.press(Qt::Key_Escape);
+        desk.press(Qt::Key_Down, Qt::ShiftModifier);
+        desk.press(Qt::Key_Home);
+        desk.press(Qt::Key_Space);
+        QCOMPARE(rows.selectedKeys(), QStringList({rows.keyAt(0), rows.keyAt(2), rows.keyAt(3)}));
+        click(5, Qt::RightButton, Qt::NoModifier);
+        desk.click("copyJson");
+        QVERIFY(QGuiApplication::clipboard()->text().startsWith("{"));
+        QVERIFY(QGuiApplication::clipboard()->text().contains(rows.keyAt(5)));
+
+        QQuickItem *const edge = desk.item("columnEdge");
+        const QPoint grip = edge->mapToScene({6, 15}).toPoint();
+        const int width = int(edge->parentItem()->width());
+        QTest::mousePress(desk.window(), Qt::LeftButton, {}, grip);
+        QTest::mouseMove(desk.window(), grip - QPoint(30, 0));
+        QTest::mouseRelease(desk.window(), Qt::LeftButton, {}, grip - QPoint(30, 0));
+        const auto saved =
+            models::Preferences::instance().value("tables/containerTable/widths", "");
+        QCOMPARE(saved.toString(), QString("0-state=%1").arg(width - 30));
+    }
+
+    void theFilterCompletesSavesAndExplains()
+    {
+        WorkloadDesk desk;
+        QVERIFY(desk.open("containers", "5 of 8 running"));
+        desk.press(Qt::Key_Slash);
+        for (const char *start : {"runt", "dock"}) {
+            desk.type(start);
+            desk.press(Qt::Key_Tab);
+        }
+        QCOMPARE(desk.textOf("containerFilter"), "runtime:docker");
+        desk.press(Qt::Key_D, Qt::ControlModifier);
+        desk.type(" /(/");
+        QVERIFY(desk.textOf("filterError").contains("missing closing parenthesis"));
+        desk.table("containerTable").setFilter({});
+        desk.click("filterSuggestion");
+        QCOMPARE(desk.table("containerTable").filter(), "runtime:docker");
+    }
+
+    void aFailedContainerShowsItsExitCodeAndLogFirst()
+    {
+        WorkloadDesk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("container", "billing-worker", {});
+        QVERIFY(desk.says("Exit code: 1"));
+        QTRY_VERIFY(desk.client().stream("container.logs"));
+        desk.send("container.logs", api::ContainerOutput{{}, "no such table\n", {}});
+        QVERIFY(desk.says("no such table"));
+        desk.click("openFailureLog");
+        QTRY_VERIFY(desk.item("copyContainerLog")->isEnabled());
+        desk.click("logLines");
+        desk.press(Qt::Key_A, Qt::ControlModifier);
+        desk.press(Qt::Key_C, Qt::ControlModifier);
+        const QString selected = QGuiApplication::clipboard()->text();
+        desk.click("copyContainerLog");
+        QCOMPARE(selected + u'\n', QGuiApplication::clipboard()->text());
+    }
+
     void theRunDialogStaysOpenAfterAFailure()
     {
         WorkloadDesk desk;
