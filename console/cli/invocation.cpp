@@ -31,7 +31,7 @@ Invocation::Invocation(const CommandLine &line, Output &out, session::Client *cl
 
 Invocation::~Invocation() = default;
 
-bool Invocation::showProgress(const Progress &progress)
+bool Invocation::showProgress(const ProgressReport &progress)
 {
     if (m_over || !m_out.progressBar() || json() || values().has(QStringLiteral("quiet")))
         return false;

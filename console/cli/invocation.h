@@ -58,7 +58,7 @@ public:
 
     /// Shows or updates the progress bar, which is erased when the run ends. Returns false if there
     /// is none: without a terminal, or with --json or --quiet.
-    bool showProgress(const Progress &progress);
+    bool showProgress(const ProgressReport &progress);
 
     void finish(int status = exit_status::done);
     void fail(const Error &error);

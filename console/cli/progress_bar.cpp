@@ -12,7 +12,7 @@ constexpr int kBarCells = 20;
 constexpr int kMinBarColumns = 60;
 constexpr int kBarTickMs = 200;
 
-QString barCells(const Progress &progress, double fraction, qint64 elapsedMs)
+QString barCells(const ProgressReport &progress, double fraction, qint64 elapsedMs)
 {
     if (progress.total > 0) {
         const QString filled(qsizetype(fraction * kBarCells), u'=');
@@ -26,7 +26,7 @@ QString barCells(const Progress &progress, double fraction, qint64 elapsedMs)
 
 } // namespace
 
-QByteArray progressLine(const Progress &progress, qint64 elapsedMs, int columns)
+QByteArray progressLine(const ProgressReport &progress, qint64 elapsedMs, int columns)
 {
     const auto amount = [&progress](qint64 count) {
         return progress.isBytes ? bytesText(double(count)) : QString::number(count);
@@ -60,7 +60,7 @@ ProgressBar::ProgressBar(Sink terminal, std::function<int()> columns)
     m_tick.callOnTimeout([this] { draw(); });
 }
 
-void ProgressBar::show(const Progress &progress)
+void ProgressBar::show(const ProgressReport &progress)
 {
     if (!m_progress) {
         m_elapsed.start();

@@ -9,7 +9,7 @@
 namespace qd::cli {
 
 /// The state of a long operation.
-struct Progress {
+struct ProgressReport {
     QString label;
     qint64 done = 0;
     qint64 total = 0; ///< 0: unknown
@@ -17,7 +17,7 @@ struct Progress {
 };
 
 /// "label [=====>    ]  50%  2/4  0:07" in ASCII, shorter than `columns` so that it never wraps.
-QByteArray progressLine(const Progress &progress, qint64 elapsedMs, int columns);
+QByteArray progressLine(const ProgressReport &progress, qint64 elapsedMs, int columns);
 
 /// Keeps one progress line below all other output on a terminal.
 class ProgressBar {
@@ -26,7 +26,7 @@ public:
     /// `terminal` is not filtered. `columns` is called for each redraw, to follow resizes.
     ProgressBar(Sink terminal, std::function<int()> columns);
 
-    void show(const Progress &progress);
+    void show(const ProgressReport &progress);
     void hide();
     /// Erases the bar, passes `bytes` to `sink`, and redraws the bar once the line is complete.
     void writeAbove(const Sink &sink, const QByteArray &bytes);
@@ -37,7 +37,7 @@ private:
 
     Sink m_terminal;
     std::function<int()> m_columns;
-    std::optional<Progress> m_progress;
+    std::optional<ProgressReport> m_progress;
     QByteArray m_drawn;
     bool m_isMidLine = false;
     QElapsedTimer m_elapsed;

@@ -123,7 +123,7 @@ Names namesOf(const QList<Node> &nodes)
     return out;
 }
 
-Progress progressOf(const FleetTask &task, const Names &names)
+ProgressReport progressOf(const FleetTask &task, const Names &names)
 {
     QString label = QStringLiteral("Rebalancing");
     if (task.isCordon())

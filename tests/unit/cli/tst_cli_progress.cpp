@@ -26,7 +26,7 @@ private Q_SLOTS:
 
     void theLineNeitherWrapsNorControlsTheTerminal()
     {
-        const cli::Progress progress{QString::fromUtf8("\x1b[2J\r\u4e16").repeated(50), 1, 3};
+        const cli::ProgressReport progress{QString::fromUtf8("\x1b[2J\r\u4e16").repeated(50), 1, 3};
         for (int columns = 1; columns < 200; ++columns) {
             const QByteArray line = cli::progressLine(progress, 0, columns);
             QCOMPARE(line.size(), columns - 1);
