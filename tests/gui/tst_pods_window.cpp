@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "desk.h"
 
+#include <QSignalSpy>
+
 using namespace qd;
 using qd::test::Desk;
 
@@ -76,6 +78,51 @@ private Q_SLOTS:
         desk.client().loseConnection("The cable is out.");
         QVERIFY(desk.says("State last known"));
         QVERIFY(!desk.item("deleteObject")->isEnabled());
+    }
+
+    void deletedObjectsCanBeRestored()
+    {
+        PodsDesk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("kube", "configmaps/shop/api-settings", {});
+        QVERIFY(desk.says("Details of api-settings"));
+        const int count =
+            desk.item("objectTable")->property("model").value<models::LiveTable *>()->count();
+        QVERIFY(count > 1);
+        desk.client().dataSet() = demo::DataSet("normal");
+        QVERIFY(desk.client().dataSet().add(R"({"replies": {
+            "kube.delete": [{"reply": {"text": "{}"}}], "kube.post": [{"reply": {"text": "{}"}}]}})"));
+        desk.press(Qt::Key_A, Qt::ControlModifier);
+        desk.press(Qt::Key_Delete);
+        QVERIFY(desk.says("Delete these objects?"));
+        desk.type(QString::number(count) + u'\n');
+        QTRY_COMPARE(desk.session().undoStack()->label(), QString("Deleted %1 objects").arg(count));
+        QSignalSpy done(&desk.session(), &models::ConsoleSession::done);
+        desk.session().undoStack()->undo();
+        QTRY_COMPARE(done.size(), 1);
+        QVERIFY(done.first().first().toString().contains("api-settings"));
+        QVERIFY(desk.sent("kube.post", "body").contains("\"data\""));
+        QVERIFY(!desk.sent("kube.post", "body").contains("uid"));
+    }
+
+    void aForwardIsRememberedButNotReopened()
+    {
+        PodsDesk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("kube", "deployments/shop/web", {});
+        QVERIFY(desk.says("Details of web"));
+        desk.click("forwardObject");
+        desk.type("80\n");
+        QVERIFY(desk.says("Stop forwarding"));
+        desk.session().disconnectFrom();
+        QVERIFY(desk.connected("pods"));
+        QVERIFY(desk.says("billing"));
+        QVERIFY(desk.says("Deployment/shop/web:80"));
+        QVERIFY(!desk.accessible().contains("Stop forwarding"));
+        desk.click("resumeForward");
+        QVERIFY(desk.says("Stop forwarding"));
+        desk.click("removeForward");
+        QTRY_VERIFY(!desk.isShown("removeForward"));
     }
 
     void aSecretIsMaskedUntilItIsRevealed()
