@@ -74,6 +74,14 @@ double EventTimeline::earliest() const
     return double(time);
 }
 
+double EventTimeline::latest() const
+{
+    qint64 time = 0;
+    for (const EventLane &lane : lanes())
+        time = std::max(time, lane.marks.empty() ? 0 : lane.marks.back().timeMs);
+    return double(time);
+}
+
 double EventTimeline::xOf(double time) const
 {
     const double plot = std::max(1.0, width() - m_labelWidth - 2 * kTimelineInset);

@@ -22,6 +22,7 @@ class EventTimeline : public qd::charts::ChartBase {
     Q_PROPERTY(QObject *model READ model WRITE setModel NOTIFY lanesChanged)
     Q_PROPERTY(int laneCount READ laneCount NOTIFY lanesChanged)
     Q_PROPERTY(double earliest READ earliest NOTIFY lanesChanged)
+    Q_PROPERTY(double latest READ latest NOTIFY lanesChanged)
     Q_PROPERTY(double from MEMBER m_from NOTIFY styleChanged)
     Q_PROPERTY(double to MEMBER m_to NOTIFY styleChanged)
     Q_PROPERTY(double now MEMBER m_now NOTIFY styleChanged)
@@ -43,8 +44,9 @@ public:
     QObject *model() const { return m_model; }
     void setModel(QObject *model);
     int laneCount() const;
-    /// The time of the oldest mark; 0 if there is none.
+    /// The time of the oldest or newest mark; 0 if there is none.
     double earliest() const;
+    double latest() const;
 
     Q_INVOKABLE double xOf(double time) const;
     Q_INVOKABLE double timeAt(double x) const;

@@ -23,8 +23,8 @@ STATES = {
     "units-empty": "No units", "units-loading": "Loading units", "units-error": "Cannot load units",
     "units-of-node-old": "does not support this request", "units-of-node-lost": "Cannot load units",
     "raft-empty": "No member reports", "raft-loading": "Asking the members", "raft-error": "The members cannot be read",
-    "store-empty": "The store is empty", "store-loading": "Reading the store",
-    "store-error": "The store cannot be read",
+    "store-empty": "The store is empty", "store-loading": "Loading the store",
+    "store-error": "Cannot read the store",
     "fleet-empty": "No nodes", "fleet-loading": "Loading the fleet", "fleet-error": "Cannot load the fleet",
     "script": "Nothing has run yet", "script-running": "text: running", "script-error": "text: failed",
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/charts/event_timeline.h"
 #include "desk.h"
+
+#include <QSignalSpy>
 
 using namespace qd;
 using qd::test::Desk;
@@ -18,16 +21,18 @@ class TestEventsWindow : public QObject {
         QTRY_VERIFY(desk.session().client() != nullptr);
         QTRY_VERIFY((desk.stage.go(QStringLiteral("events")), desk.isShown("events")));
     }
-    static void showAudit(Desk &desk)
+    static void showAudit(Desk &desk) { desk.stage.go(QStringLiteral("audit")); }
+    /// The window position of a time in a lane.
+    static QPoint pointAt(const charts::EventTimeline &chart, double time, int lane)
     {
-        desk.item("eventTabs")->forceActiveFocus();
-        desk.press(Qt::Key_Right);
+        const double y = (lane + 0.5) * chart.property("laneHeight").toDouble();
+        return chart.mapToScene({chart.xOf(time), y}).toPoint();
     }
 
 private Q_SLOTS:
     void init() { QTest::failOnWarning(QRegularExpression(QStringLiteral("qrc:.*"))); }
 
-    void theNewestComesFirstAndTheFilterAppliesToBothTabs()
+    void theNewestComesFirstAndTheFilterApplies()
     {
         Desk desk;
         open(desk);
@@ -40,13 +45,80 @@ private Q_SLOTS:
         desk.press(Qt::Key_Slash);
         desk.type("web@1");
         QTRY_COMPARE(events->count(), 1);
-        showAudit(desk);
+    }
+
+    void theTimelineSelectsFiltersAndLinks()
+    {
+        constexpr double kLostMs = 1715677261300;
+        Desk desk;
+        open(desk);
+        const auto *const chart = qobject_cast<charts::EventTimeline *>(desk.item("eventTimeline"));
+        QVERIFY(chart);
+        QTRY_COMPARE(chart->laneCount(), 4);
+        models::LiveTable *const events = tableOf(desk, "eventLog");
+        const QPoint from = pointAt(*chart, kLostMs - 200'000, 0);
+        const QPoint to = pointAt(*chart, kLostMs + 300'000, 0);
+        QTest::mousePress(desk.window(), Qt::LeftButton, {}, from);
+        QTest::mouseMove(desk.window(), to);
+        QTest::mouseRelease(desk.window(), Qt::LeftButton, {}, to);
+        QTRY_COMPARE(events->count(), 3);
+        desk.press(Qt::Key_Escape);
+        QTRY_COMPARE(events->count(), 12);
+
+        desk.press(Qt::Key_Left);
+        QTRY_COMPARE(events->currentKey(), "demo-11");
+        desk.press(Qt::Key_Left);
+        QTRY_COMPARE(events->currentKey(), "demo-10");
+        desk.press(Qt::Key_Up);
+        QTRY_COMPARE(events->currentKey(), "demo-04");
+        const double before = chart->property("from").toDouble();
+        desk.press(Qt::Key_Plus);
+        QTRY_VERIFY(chart->property("from").toDouble() > before);
+        desk.press(Qt::Key_P);
+        QTRY_COMPARE(events->count(), 4);
+        QSignalSpy shown(&desk.session(), &models::ConsoleSession::showObject);
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(shown.count(), 1);
+        QCOMPARE(shown[0], QVariantList({"unit", "web@2.service", "node-2"}));
+    }
+
+    void theAuditLogFiltersByFieldAndTime()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("audit"));
         models::LiveTable *const audit = tableOf(desk, "auditLog");
         QVERIFY(audit);
+        QTRY_VERIFY(audit->count() > 2);
+        const int all = audit->count();
+        desk.press(Qt::Key_Slash);
+        desk.type("web@1");
         QTRY_COMPARE(audit->count(), 2);
+        QMetaObject::invokeMethod(desk.item("audit-result"), "chosen", Q_ARG(QString, "Refused"));
+        QTRY_COMPARE(audit->count(), 1);
         QCOMPARE(audit->cellAt(0, 1), "refused");
-        QCOMPARE(desk.textOf("eventFilter"), "web@1");
-        QVERIFY(!desk.isShown("eventLog"));
+        desk.press(Qt::Key_Escape);
+        desk.click("auditClear");
+        QTRY_COMPARE(audit->count(), all);
+        QMetaObject::invokeMethod(desk.item("auditSince"), "edit");
+        desk.type("soon\n");
+        QVERIFY(desk.says("Invalid time"));
+        desk.press(Qt::Key_A, Qt::ControlModifier);
+        desk.type("-1s\n");
+        QVERIFY(desk.says("No matching audit records"));
+    }
+
+    void theBellCountsUnreadNotificationsAndLinks()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().notify(models::Tone::Bad, "<b>motd</b>", {}, "key", "/motd", {});
+        QVERIFY(desk.says("Notifications, 1 unread"));
+        desk.click("notificationBell");
+        QVERIFY(desk.says("Unread: <b>motd</b>"));
+        QTRY_VERIFY(desk.item("notificationList")->hasActiveFocus());
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(desk.session().store()->currentKey(), "/motd");
+        QTRY_VERIFY(!desk.accessible().contains("1 unread"));
     }
 
     void theDetailsShowMarkupAsText()
@@ -72,8 +144,8 @@ private Q_SLOTS:
                                  << "Loading events"
                                  << "Loading audit records";
         QTest::newRow("failing") << "failing"
-                                 << "events cannot be read"
-                                 << "audit records cannot be read";
+                                 << "Cannot load events"
+                                 << "Cannot load the audit log";
     }
     void statesWithoutRows()
     {

@@ -67,6 +67,23 @@ struct JournalDesk : Desk {
 class TestJournalWindow : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void revealFiltersByUnitAndNode()
+    {
+        qd::test::Desk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("journal", "dns.service", "node-2");
+        const qd::models::JournalModel &log = *desk.session().journal();
+        const auto isFiltered = [&log] {
+            for (int row = 0; row < log.count(); ++row) {
+                if (log.originOf(row).value("unit") != "dns.service" ||
+                    !log.textOf(row, row).contains(" node-2 "))
+                    return false;
+            }
+            return log.count() > 0;
+        };
+        QTRY_VERIFY(isFiltered());
+    }
+
     void itFollowsUntilSomebodyScrollsUp()
     {
         JournalDesk desk;
@@ -141,7 +158,7 @@ private Q_SLOTS:
         filter.addMatch(QStringLiteral("_SYSTEMD_UNIT"), QStringLiteral("dns.service"));
         QTRY_COMPARE(desk.log.phase(), JournalModel::Ready);
         QCOMPARE(desk.log.count(), 60);
-        QVERIFY(desk.says(QStringLiteral("Without the condition _SYSTEMD_UNIT=dns.service")));
+        QVERIFY(desk.says(QStringLiteral("Remove the filter _SYSTEMD_UNIT=dns.service")));
         desk.press(Qt::Key_Escape);
         QTRY_VERIFY(!desk.isShown("journalDetails"));
     }
@@ -158,16 +175,16 @@ private Q_SLOTS:
         desk.log.filter()->clear();
         QTRY_COMPARE(desk.log.phase(), JournalModel::Ready);
         desk.client().loseConnection(QStringLiteral("gone"));
-        QVERIFY(desk.says(name + QStringLiteral(", does not answer")));
+        QVERIFY(desk.says(name + QStringLiteral(", unreachable")));
         QVERIFY(desk.log.count() > 0);
         desk.client().connectAgain(QStringLiteral("node-2"));
-        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("does not answer")));
+        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral(", unreachable")));
     }
 
     void aTimeIsGoneTo()
     {
         JournalDesk desk(kMillion);
-        desk.press(Qt::Key_G);
+        desk.press(Qt::Key_G, Qt::ShiftModifier);
         QTRY_VERIFY(desk.item("journalTime")->hasActiveFocus());
         desk.type(QStringLiteral("noonish\n"));
         QVERIFY(desk.says(QStringLiteral("Invalid time")));

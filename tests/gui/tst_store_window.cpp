@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "desk.h"
 
+#include "console/models/store/store_actions.h"
+
+#include <QClipboard>
+#include <QSignalSpy>
 #include <QTemporaryDir>
 
 using namespace qd;
@@ -76,14 +80,14 @@ private Q_SLOTS:
         StoreDesk desk;
         QVERIFY(desk.at(kMotd));
         QVERIFY(desk.clash());
-        QVERIFY(desk.says(QStringLiteral("The key was changed while you wrote.")));
+        QVERIFY(desk.says(QStringLiteral("The key changed while you were editing.")));
         QCOMPARE(desk.item("mineValue")->property("text"), QStringLiteral("mine"));
         QCOMPARE(desk.item("theirsValue")->property("text"), QStringLiteral("theirs"));
         QVERIFY(desk.hasFocus("conflictKeep")); // the harmless one
         desk.press(Qt::Key_Escape);
         QVERIFY(desk.hasFocus("draftText"));
         QCOMPARE(desk.textOf("draftText"), QStringLiteral("mine"));
-        QVERIFY(desk.says(QStringLiteral("saving will show both values")));
+        QVERIFY(desk.says(QStringLiteral("Saving will show both values")));
         QCOMPARE(desk.valueOf(kMotd), QByteArray("theirs"));
     }
 
@@ -112,7 +116,7 @@ private Q_SLOTS:
         QVERIFY(desk.hasFocus("draftText"));
         desk.type(QStringLiteral("x"));
         desk.press(Qt::Key_Escape);
-        QVERIFY(desk.says(QStringLiteral("Discard what you have written?")));
+        QVERIFY(desk.says(QStringLiteral("Discard your changes?")));
         desk.press(Qt::Key_Escape);
         QVERIFY(desk.hasFocus("draftText"));
         desk.press(Qt::Key_Escape);
@@ -169,6 +173,111 @@ private Q_SLOTS:
         QTRY_VERIFY(!desk.client().data().store.contains(QStringLiteral("/locks")));
     }
 
+    void undoRestoresADirectoryAndKeepsNewerKeys()
+    {
+        StoreDesk desk;
+        QVERIFY(desk.at("/services"));
+        desk.client().setKey("/services/deep/lease", "held", 90);
+        desk.press(Qt::Key_Delete);
+        QVERIFY(desk.hasFocus("confirmField"));
+        QVERIFY(desk.says("You can undo this"));
+        desk.type("/services\n");
+        QTRY_COMPARE(desk.session().undoStack()->label(), "Deleted /services");
+        QVERIFY(desk.valueOf("/services/deep/lease").isEmpty());
+        desk.client().setKey("/services/queue", "newer");
+        QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
+        desk.session().undoStack()->undo();
+        QTRY_COMPARE(failed.count(), 1);
+        QVERIFY(failed[0][1].toString().contains("Skipped: 1."));
+        QCOMPARE(desk.valueOf("/services/queue"), "newer");
+        QCOMPARE(desk.valueOf("/services/deep/lease"), "held");
+        QCOMPARE(desk.client().data().store.value("/services/deep/lease").ttl, 90);
+    }
+
+    void aDeletionIsGuardedAndSaysWhenItCannotBeUndone()
+    {
+        StoreDesk desk;
+        QVERIFY(desk.at(kMotd));
+        QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
+        desk.press(Qt::Key_Delete);
+        QVERIFY(desk.says("You can undo this"));
+        desk.client().setKey(kMotd, QByteArray(StoreActions::kMaxUndoBytes / 2, 'x'));
+        desk.click("askButton");
+        QTRY_COMPARE(failed.count(), 1);
+        QVERIFY(failed[0][1].toString().contains("changed"));
+        QVERIFY(desk.client().data().store.contains(kMotd));
+
+        desk.session().store()->setCurrentKey("/locks");
+        desk.client().data().store["/locks/backup"].value.fill('x', StoreActions::kMaxUndoBytes);
+        QVERIFY(desk.hasFocus("storeTree"));
+        desk.press(Qt::Key_Delete);
+        QVERIFY(desk.says("too large to undo"));
+        desk.type("/locks\n");
+        QTRY_VERIFY(!desk.client().data().store.contains("/locks/backup"));
+        QVERIFY(!desk.session().undoStack()->available());
+    }
+
+    void brokenJsonAsksFirstAndAnEditIsUndone()
+    {
+        const QString key = "/config/api/limits";
+        StoreDesk desk;
+        QVERIFY(desk.at(key));
+        const QByteArray original = desk.valueOf(key);
+        UndoStack &undo = *desk.session().undoStack();
+        const auto breakIt = [&] {
+            desk.press(Qt::Key_E);
+            QVERIFY(desk.hasFocus("draftText"));
+            desk.draft().setText("{");
+            desk.press(Qt::Key_S, Qt::ControlModifier);
+            QVERIFY(desk.says("Save invalid JSON?"));
+            QCOMPARE(desk.valueOf(key), original);
+            desk.click("askButton");
+            QTRY_VERIFY(undo.available());
+            QCOMPARE(desk.valueOf(key), "{");
+        };
+        breakIt();
+        undo.undo();
+        QTRY_COMPARE(desk.valueOf(key), original);
+        QVERIFY(desk.hasFocus("storeTree"));
+        breakIt();
+        desk.client().setKey(key, "newer");
+        QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
+        undo.undo();
+        QTRY_COMPARE(failed.count(), 1);
+        QCOMPARE(desk.valueOf(key), "newer");
+    }
+
+    void historyOutlastsTheStoresAndRestores()
+    {
+        StoreDesk desk;
+        QVERIFY(desk.at(kMotd));
+        desk.client().setKey(kMotd, "one");
+        desk.client().setKey(kMotd, "two");
+        for (int i = 0; i < 1'100; ++i)
+            desk.client().setKey("/busy", QByteArray::number(i));
+        desk.press(Qt::Key_H);
+        QVERIFY(desk.says("set, /motd, one → two"));
+        desk.click("restoreOld");
+        QTRY_COMPARE(desk.valueOf(kMotd), "one");
+        QTRY_COMPARE(desk.session().undoStack()->label(), "Restored /motd");
+    }
+
+    void revealsFiltersAndCopiesKeys()
+    {
+        StoreDesk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("key", "/services/queue", {});
+        StoreTree &tree = *desk.session().store();
+        QTRY_COMPARE(tree.currentKey(), "/services/queue");
+        QVERIFY(desk.hasFocus("storeTree"));
+        desk.press(Qt::Key_Menu);
+        desk.click("menu-copyKey");
+        QTRY_COMPARE(QGuiApplication::clipboard()->text(), "/services/queue");
+        tree.setFilter("services !postgres value:5672");
+        QCOMPARE(tree.count(), 2);
+        QCOMPARE(tree.keyAt(1), "/services/queue");
+    }
+
     void aViewerWritesNothing()
     {
         StoreDesk desk;
@@ -193,7 +302,7 @@ private Q_SLOTS:
         desk.client().setKey(kMotd, "two");
         desk.press(Qt::Key_H);
         QVERIFY(desk.says(QStringLiteral("set, /motd, one → two")));
-        QVERIFY(desk.textOf("historyNote").startsWith(QStringLiteral("The store knows of index")));
+        QVERIFY(desk.textOf("historyNote").startsWith(QStringLiteral("Index ")));
         QTRY_COMPARE(desk.item("newValue")->property("text"), QStringLiteral("two"));
         QCOMPARE(desk.item("oldValue")->property("text"), QStringLiteral("one"));
         desk.item("eventRows")->forceActiveFocus();
@@ -209,7 +318,7 @@ private Q_SLOTS:
         StoreDesk desk;
         QVERIFY(desk.at(QStringLiteral("/services")));
         desk.press(Qt::Key_W);
-        QVERIFY(desk.says(QStringLiteral("Nothing has changed yet")));
+        QVERIFY(desk.says(QStringLiteral("No changes yet")));
         desk.client().setKey(QStringLiteral("/services/mail"), "127.0.0.13:25");
         QVERIFY(desk.says(QStringLiteral("set, /services/mail, 127.0.0.13:25")));
         QTRY_COMPARE(desk.textOf("watchState"), QStringLiteral("1 event"));
@@ -246,7 +355,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_Return); // compares, and writes nothing
         QTRY_COMPARE(
             desk.textOf("transferSummary"),
-            QStringLiteral("1 new, 1 changed, 0 the same below /services"));
+            QStringLiteral("1 new, 1 changed, 0 unchanged in /services"));
         QVERIFY(desk.says(QStringLiteral("list item: /services/queue, changed")));
         QCOMPARE(desk.valueOf(QStringLiteral("/services/queue")), QByteArray("changed"));
         QCOMPARE(desk.textOf("transferAct"), QStringLiteral("Write 2 keys"));

@@ -257,13 +257,13 @@ private Q_SLOTS:
         row("raft loading", "loading", "raft", "Asking the members");
         row("raft failing", "failing", "raft", "The members cannot be read");
         row("raft empty", "empty", "raft", "No member reports");
-        row("store loading", "loading", "store", "Reading the store");
-        row("store failing", "failing", "store", "The store cannot be read");
+        row("store loading", "loading", "store", "Loading the store");
+        row("store failing", "failing", "store", "Cannot read the store");
         row("store empty", "empty", "store", "The store is empty");
         row("script", "empty", "script", "Nothing has run yet");
-        row("services loading", "loading", "services", "Reading the store");
-        row("services failing", "failing", "services", "The registrations cannot be read");
-        row("services empty", "empty", "services", "Nothing is registered");
+        row("services loading", "loading", "services", "Loading the store");
+        row("services failing", "failing", "services", "Cannot read the registrations");
+        row("services empty", "empty", "services", "No registrations");
         row("services", "normal", "services", "2 of 2 registered");
     }
     void statesOfAViewAreSaid()
@@ -333,7 +333,7 @@ private Q_SLOTS:
         QTRY_VERIFY(desk.item("storeFilter")->hasActiveFocus());
         desk.type(QStringLiteral("/not/there"));
         desk.press(Qt::Key_Return);
-        QVERIFY(desk.says(QStringLiteral("There is no key /not/there")));
+        QVERIFY(desk.says(QStringLiteral("Key not found: /not/there")));
     }
 
     void aScriptIsWrittenRunAndStopped()
@@ -438,11 +438,11 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("motd")));
         desk.client().loseConnection(QStringLiteral("node-1 is gone"));
         QVERIFY(desk.says(QStringLiteral("Connection lost.")));
-        QVERIFY(desk.says(QStringLiteral("not live")));
+        QVERIFY(desk.says(QStringLiteral("Not live")));
         QVERIFY(desk.says(QStringLiteral("motd")));
         desk.client().connectAgain(QStringLiteral("node-3"));
         QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("Connection lost.")));
-        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("not live")));
+        QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("Not live")));
         QVERIFY(desk.says(QStringLiteral("on node-3")));
     }
 

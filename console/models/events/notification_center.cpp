@@ -131,7 +131,7 @@ void NotificationCenter::subscribe()
 
 void NotificationCenter::checkHealth()
 {
-    if (m_client == nullptr)
+    if (m_client == nullptr || session()->isRecorded())
         return;
     if (m_profile != session()->profile()) {
         m_profile = session()->profile();

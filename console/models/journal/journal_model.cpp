@@ -459,6 +459,13 @@ QString JournalModel::textOf(int first, int last) const
     return out;
 }
 
+QVariantMap JournalModel::originOf(int row) const
+{
+    if (row < 0 || row >= count())
+        return {};
+    return {{"unit", m_pages.at(row).unit}, {"node", m_pages.at(row).nodeId}};
+}
+
 int JournalModel::rowCount(const QModelIndex &parent) const
 {
     return parent.isValid() ? 0 : count();

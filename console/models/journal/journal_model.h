@@ -87,6 +87,9 @@ public:
     /// Lines as journalctl prints them, for the clipboard.
     Q_INVOKABLE QString textOf(int first, int last) const;
 
+    /// {unit, node} of a row; empty if there is no such row.
+    Q_INVOKABLE QVariantMap originOf(int row) const;
+
     int rowCount(const QModelIndex &parent = {}) const override;
     QVariant data(const QModelIndex &index, int role) const override;
     QHash<int, QByteArray> roleNames() const override;

@@ -175,7 +175,7 @@ Scene conflict(const char *name, const char *kind, const QString &key, const QBy
                 });
             draft->edit(key);
         },
-        {QStringLiteral("await conflict")}};
+        {QStringLiteral("await Conflict")}};
 }
 
 /// A key that has been written some times, and what is done then.
@@ -536,10 +536,11 @@ QList<Scene> storeScenes()
             QByteArray(20'000, 't')),
         written(
             "store-history", "normal", QStringLiteral("/motd"),
-            {QStringLiteral("key H"), QStringLiteral("await The store knows")}),
+            {QStringLiteral("key H"), QStringLiteral("await changes seen")}),
         written(
             "store-history-empty", "normal", QStringLiteral("/motd"),
-            {QStringLiteral("key Home"), QStringLiteral("key H"), QStringLiteral("await of late")}),
+            {QStringLiteral("key Home"), QStringLiteral("key H"),
+             QStringLiteral("await No recent changes")}),
         watching("store-watch", "normal", "/services"),
         at("store-watch-idle", "normal", "store",
            {QStringLiteral("key Down"), QStringLiteral("click button Watch")}),
@@ -578,7 +579,7 @@ Scene journalWithoutNode(const char *name)
             connector.client()->setNode(node);
             stage.go(QStringLiteral("journal"));
         },
-        {QStringLiteral("await does not answer")}};
+        {QStringLiteral("await , unreachable")}};
 }
 
 QList<Scene> journalScenes()
@@ -592,19 +593,20 @@ QList<Scene> journalScenes()
            {QStringLiteral("await [4711]"), QStringLiteral("key /"),
             QStringLiteral("type time(out"), QStringLiteral("click field Since"),
             QStringLiteral("type last week"), QStringLiteral("key Return"),
-            QStringLiteral("await no time")}),
+            QStringLiteral("await Invalid time")}),
         at("journal-none", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key /"), QStringLiteral("type zebra"),
-            QStringLiteral("key Return"), QStringLiteral("await No line matches")}),
+            QStringLiteral("key Return"), QStringLiteral("await No matching entries")}),
         at("journal-export", "normal", "journal",
            {QStringLiteral("await [4711]"), QStringLiteral("key E"),
             QStringLiteral("await Export the journal")}),
         at("journal-time", "normal", "journal",
-           {QStringLiteral("await [4711]"), QStringLiteral("key G"), QStringLiteral("type noonish"),
-            QStringLiteral("key Return"), QStringLiteral("await no time")}),
+           {QStringLiteral("await [4711]"), QStringLiteral("key Shift+G"),
+            QStringLiteral("type noonish"), QStringLiteral("key Return"),
+            QStringLiteral("await Invalid time")}),
         journalWithoutNode("journal-away"),
         at("journal-hostile", "hostile", "journal", {QStringLiteral("gone Reading the journals")}),
-        at("journal-empty", "empty", "journal", {QStringLiteral("await Nothing logged yet")}),
+        at("journal-empty", "empty", "journal", {QStringLiteral("await No journal entries")}),
         at("journal-loading", "loading", "journal"),
         at("journal-error", "failing", "journal"),
         lost("lost-journal", "journal")};

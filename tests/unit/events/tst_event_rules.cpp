@@ -3,6 +3,7 @@
 #include "agent/events/engine/raft_events.h"
 #include "agent/events/engine/repeat_limiter.h"
 #include "agent/events/engine/segment.h"
+#include "agent/fleet/engine/exit_record.h"
 #include "shared/api/methods/membership.h"
 #include "shared/api/methods/store.h"
 #include "tests/support/proof.h"
@@ -69,6 +70,20 @@ private Q_SLOTS:
         QCOMPARE(fleet.set("/machines/a/object", "{}"), "node.back: node-a is back");
         fleet.events.load("/_coreos.com/fleet/machines/b", {});
         QCOMPARE(fleet.set("/machines/b/object", "{}"), "node.back: node-b is back");
+    }
+
+    void aCrashLoopIsReportedWhenItBegins()
+    {
+        Fleet fleet;
+        const auto exit = [&fleet](int restarts, bool isLooping) {
+            return fleet.set(
+                "/exit/u,a", fleet::encode(fleet::ExitRecord{restarts, {}, 1, 0, isLooping}));
+        };
+        QCOMPARE(exit(2, false), "");
+        QCOMPARE(exit(3, true), "unit.crashLoop: u is in a crash loop on node-a");
+        QCOMPARE(exit(4, true), "");
+        QCOMPARE(fleet.set("/exit/u,a", {}), "");
+        QVERIFY(exit(3, true).startsWith("unit.crashLoop"));
     }
 
     void unitsArePlacedAndMoved()

@@ -321,6 +321,33 @@ private Q_SLOTS:
         QCOMPARE(listed, reasons);
     }
 
+    void podFailuresBecomeClusterEventsOnce()
+    {
+        TwoServers servers;
+        QStringList reported;
+        EventRecorder recorder(
+            servers.cache, *servers.api, servers.clock, "n",
+            [&reported](const ClusterEvent &event) { reported.append(event.kind); });
+        const ObjectPtr pod = servers.create(Kind::Pod, named("a", kPlainPod)).value().object;
+        recorder.record(*pod, "kubelet", EventType::Normal, "BackOff", "Back-off pulling");
+        recorder.reportFailure(*pod, "Completed", "exit 0");
+        QCOMPARE(reported, QStringList());
+        for (int i = 0; i < 2; ++i) {
+            recorder.record(*pod, "kubelet", EventType::Warning, "BackOff", "Back-off");
+            recorder.record(*pod, "scheduler", EventType::Warning, "FailedScheduling", "no nodes");
+            recorder.reportFailure(*pod, "OOMKilled", "exit 137");
+        }
+        QCOMPARE(reported, QStringList({"pod.crashLoop", "pod.unschedulable", "pod.oomKilled"}));
+
+        PodFailures failures;
+        Object replica = *pod;
+        replica.controllerUid = "set";
+        QVERIFY(failures.eventFor(replica, "Error", {}, 0));
+        replica.uid = "another";
+        QVERIFY(!failures.eventFor(replica, "Error", {}, PodFailures::kRepeatMs - 1));
+        QVERIFY(failures.eventFor(replica, "Error", {}, PodFailures::kRepeatMs));
+    }
+
     void repeatedEventsAreCounted()
     {
         TwoServers servers;
