@@ -80,8 +80,7 @@ void LaneChart::paintAxis(QPainter *painter) const
         painter->setPen(QPen(m_gridColor, 1));
         painter->drawLine(QPointF(line, m_headHeight), QPointF(line, bottom));
         painter->setPen(m_textColor);
-        const QString text =
-            minute == 0 ? QStringLiteral("now") : QStringLiteral("%1 min").arg(minute);
+        const QString text = minute == 0 ? tr("now") : tr("%1 min").arg(minute);
         const double wide = metrics.horizontalAdvance(text);
         const double left = qBound(0.0, x - wide / 2, width() - wide);
         painter->drawText(QPointF(left, bottom + metrics.ascent() + 3), text);
@@ -125,7 +124,7 @@ void LaneChart::paintElections(QPainter *painter) const
         painter->setPen(QPen(m_markColor, 1, Qt::DashLine));
         painter->drawLine(QPointF(x, m_headHeight - 2), QPointF(x, bottom));
         const QString text = metrics.elidedText(
-            QStringLiteral("term %1: %2")
+            tr("term %1: %2")
                 .arg(election.value(kTerm).toLongLong())
                 .arg(election.value(QStringLiteral("name")).toString().simplified()),
             Qt::ElideRight, 180);

@@ -52,6 +52,8 @@ void TimeChart::setSeries(const QVariantList &series)
 
 QRectF TimeChart::plot() const
 {
+    if (m_bare)
+        return {0, 0, qMax(1.0, width() - 1), qMax(1.0, height() - 1)};
     const QFontMetricsF metrics(font());
     const double left = metrics.horizontalAdvance(QStringLiteral("00,000 ") + m_unit) + 6;
     return {
@@ -68,7 +70,7 @@ double TimeChart::xOf(qsizetype fromNewest) const
 double TimeChart::yOf(double value) const
 {
     const QRectF area = plot();
-    return area.bottom() - area.height() * value / m_maximum;
+    return area.bottom() - area.height() * value / (m_ceiling > 0 ? m_ceiling : m_maximum);
 }
 
 int TimeChart::secondsAt(double x) const
@@ -104,10 +106,12 @@ void TimeChart::paintGrid(QPainter *painter) const
     const int decimals = m_maximum < kLines ? 2 : m_maximum < kLines * 10 ? 1 : 0;
     for (int line = 0; line <= kLines; ++line) {
         const double value = m_maximum * line / kLines;
-        const double y = std::round(yOf(value)) + 0.5;
+        const double y = std::round(area.bottom() - area.height() * line / kLines) + 0.5;
+        if (m_bare && line % 2 != 0)
+            continue;
         painter->setPen(QPen(m_gridColor, 1));
         painter->drawLine(QPointF(area.left(), y), QPointF(area.right(), y));
-        if (line % 2 != 0)
+        if (m_bare || line % 2 != 0)
             continue;
         painter->setPen(m_textColor);
         const QString text = locale.toString(value, 'f', line == 0 ? 0 : decimals) +
@@ -116,11 +120,12 @@ void TimeChart::paintGrid(QPainter *painter) const
             QRectF(0, y - metrics.height() / 2, area.left() - 6, metrics.height()),
             Qt::AlignRight | Qt::AlignVCenter, text);
     }
+    if (m_bare)
+        return;
     const double below = area.bottom() + 4;
     painter->setPen(m_textColor);
     const QStringList marks{
-        QStringLiteral("%1 s ago").arg(m_samples), QStringLiteral("%1 s").arg(m_samples / 2),
-        QStringLiteral("now")};
+        tr("%1 s ago").arg(m_samples), tr("%1 s").arg(m_samples / 2), tr("now")};
     const Qt::Alignment sides[] = {Qt::AlignLeft, Qt::AlignHCenter, Qt::AlignRight};
     const double middleAt = (area.width() - metrics.horizontalAdvance(marks.at(1))) / 2;
     const bool hasMiddle = middleAt > metrics.horizontalAdvance(marks.at(0)) + metrics.height();
@@ -150,7 +155,7 @@ void TimeChart::paintRun(QPainter *painter, qsizetype which, const QPolygonF &ru
     if (run.isEmpty())
         return;
     const QColor color = colorOf(which);
-    if (m_filled) {
+    if (m_filled && which == 0) {
         QPolygonF area = run;
         area.append(QPointF(run.last().x(), plot().bottom()));
         area.append(QPointF(run.first().x(), plot().bottom()));
@@ -162,6 +167,8 @@ void TimeChart::paintRun(QPainter *painter, qsizetype which, const QPolygonF &ru
     }
     static const QList<QList<qreal>> dashes = {{}, {5, 3}, {1.5, 2.5}, {8, 3, 1.5, 3}, {3, 3}};
     QPen pen(color, 1.6, Qt::SolidLine, Qt::FlatCap, Qt::RoundJoin);
+    if (m_bare)
+        pen.setWidthF(1); // much faster to stroke than a wider line
     if (const auto &dash = dashes.at(which % dashes.size()); !dash.isEmpty())
         pen.setDashPattern(dash);
     painter->setBrush(Qt::NoBrush);

@@ -17,6 +17,10 @@ class TimeChart : public qd::charts::ChartBase {
     Q_PROPERTY(int samples MEMBER m_samples NOTIFY styleChanged)
     Q_PROPERTY(bool filled MEMBER m_filled NOTIFY styleChanged)
     Q_PROPERTY(QString unit MEMBER m_unit NOTIFY styleChanged)
+    /// Only the lines and a light grid, for a caller that draws its own labels.
+    Q_PROPERTY(bool bare MEMBER m_bare NOTIFY styleChanged)
+    /// The end of the axis; 0 chooses it from the samples.
+    Q_PROPERTY(double ceiling MEMBER m_ceiling NOTIFY styleChanged)
     Q_PROPERTY(double maximum READ maximum NOTIFY seriesChanged)
 public:
     using ChartBase::ChartBase;
@@ -51,6 +55,8 @@ private:
     double m_maximum = 1;
     int m_samples = 120;
     bool m_filled = false;
+    bool m_bare = false;
+    double m_ceiling = 0;
 };
 
 } // namespace qd::charts

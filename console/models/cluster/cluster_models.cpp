@@ -18,21 +18,37 @@ QString nameOfRow(const Node &node)
     return shownName(node.name, node.id);
 }
 
-std::vector<Column<Node>> nodeColumns()
+template <size_t kResource>
+Column<NodeRow> usageColumn()
 {
     return {
-        {[](const Node &n) { return stateOf(n); }},
-        {nameOfRow},
-        {[](const Node &n) { return n.address; }},
-        {[](const Node &n) { return nameOf(n.role); }},
-        {[](const Node &n) { return QString::number(n.unitCount); },
-         [](const Node &a, const Node &b) { return three(a.unitCount, b.unitCount); }, false},
-        {[](const Node &n) { return metadataText(n.metadata); }},
-        {[](const Node &n) {
+        [](const NodeRow &n) {
+            return n.usage[kResource] < 0 ? QString() : QString::number(n.usage[kResource]) + u'%';
+        },
+        [](const NodeRow &a, const NodeRow &b) {
+            return three(a.usage[kResource], b.usage[kResource]);
+        },
+        false};
+}
+
+std::vector<Column<NodeRow>> nodeColumns()
+{
+    return {
+        {[](const NodeRow &n) { return stateOf(n); }},
+        {[](const NodeRow &n) { return nameOfRow(n); }},
+        {[](const NodeRow &n) { return n.address; }},
+        {[](const NodeRow &n) { return nameOf(n.role); }},
+        {[](const NodeRow &n) { return QString::number(n.unitCount); },
+         [](const NodeRow &a, const NodeRow &b) { return three(a.unitCount, b.unitCount); }, false},
+        {[](const NodeRow &n) { return metadataText(n.metadata); }},
+        {[](const NodeRow &n) {
              return n.lastSeen.toLocalTime().toString(QStringLiteral("HH:mm:ss"));
          },
-         [](const Node &a, const Node &b) { return three(a.lastSeen, b.lastSeen); }, false},
-        {[](const Node &n) { return n.version; }}};
+         [](const NodeRow &a, const NodeRow &b) { return three(a.lastSeen, b.lastSeen); }, false},
+        {[](const NodeRow &n) { return n.version; }},
+        usageColumn<0>(),
+        usageColumn<1>(),
+        usageColumn<2>()};
 }
 
 std::vector<Column<Unit>> unitColumns()
@@ -44,7 +60,7 @@ std::vector<Column<Unit>> unitColumns()
         {[](const Unit &u) { return u.subState; }},
         {[](const Unit &u) { return nameOf(u.desired); },
          [](const Unit &a, const Unit &b) { return three(a.desired, b.desired); }},
-        {[](const Unit &u) { return u.global ? QStringLiteral("every node") : u.machineName; }},
+        {[](const Unit &u) { return u.global ? UnitsModel::tr("every node") : u.machineName; }},
         {[](const Unit &u) { return u.description; },
          [](const Unit &a, const Unit &b) { return a.description.compare(b.description); }},
         {[](const Unit &u) { return u.restarts > 0 ? QString::number(u.restarts) : QString(); },
@@ -87,15 +103,61 @@ std::vector<Column<RaftStatus>> raftColumns()
 } // namespace
 
 NodesModel::NodesModel(QObject *parent)
-    : LiveTableModel<Node>(&Node::id, QLatin1String("id"), nodeColumns(), parent)
+    : LiveTableModel<NodeRow>(&Node::id, QLatin1String("id"), nodeColumns(), parent)
 {
     sortBy(Name, false);
 }
 
-QVariantList NodesModel::currentPart() const
+void NodesModel::attach(std::unique_ptr<session::Subscription> source)
 {
-    const Node *node = find(currentKey());
-    return node ? partOf(node->role) : QVariantList();
+    m_subscription = source.get();
+    m_usage.clear();
+    LiveTable::attach(std::move(source));
+}
+
+void NodesModel::setUsage(const QMap<QString, NodeUsage> &byMachineId)
+{
+    const auto percent = [](qint64 used, qint64 capacity) {
+        return used < 0 || capacity <= 0 ? -1 : qRound(100 * double(used) / double(capacity));
+    };
+    m_usage.clear();
+    for (const NodeUsage &node : byMachineId) {
+        if (!node.stale)
+            m_usage[node.node] = {
+                percent(node.cpuMillicores, node.cpuCapacityMillicores),
+                percent(node.memoryBytes, node.memoryCapacityBytes),
+                percent(node.diskBytes, node.diskCapacityBytes)};
+    }
+    // The affected rows are applied again, so that they are sorted and filtered like any change.
+    flush();
+    QList<QCborMap> changed;
+    forEach([this, &changed](const NodeRow &row) {
+        if (row.usage != m_usage.value(row.id, NodeRow().usage))
+            changed.append(codec::toCbor<Node>(row));
+    });
+    if (m_subscription && !changed.isEmpty())
+        Q_EMIT m_subscription->changed(changed, {});
+}
+
+LiveTable::Put NodesModel::put(const QCborMap &row, int sortColumn)
+{
+    Put done = LiveTableModel::put(row, sortColumn);
+    if (done.ok) {
+        const NodeRow *const node = find(keyOf(done.slot));
+        node->usage = m_usage.value(node->id, node->usage);
+        done.sortFieldChanged = !done.added && (done.sortFieldChanged || sortColumn >= Cpu);
+    }
+    return done;
+}
+
+QString NodesModel::idOf(const QString &node) const
+{
+    QString id;
+    forEach([&](const Node &row) {
+        if (row.id == node || (id.isEmpty() && row.name == node))
+            id = row.id;
+    });
+    return id;
 }
 
 QString NodesModel::nameOfNode(const QString &id) const
@@ -107,14 +169,14 @@ QString NodesModel::nameOfNode(const QString &id) const
 int NodesModel::readyCount() const
 {
     int out = 0;
-    forEach([this, &out](const Node &node) {
+    forEach([this, &out](const NodeRow &node) {
         out += node.state == Node::State::Ready && !isStale(node) ? 1 : 0;
     });
     return out;
 }
 
 /// That a node is lost is the cluster's finding, not the node's report.
-QString NodesModel::reporterOf(const Node &row) const
+QString NodesModel::reporterOf(const NodeRow &row) const
 {
     return row.state == Node::State::Ready ? row.id : QString();
 }
@@ -129,7 +191,7 @@ QString NodesModel::addressOf(const QString &machine) const
     return out;
 }
 
-Tone::Value NodesModel::toneOfRow(const Node &row) const
+Tone::Value NodesModel::toneOfRow(const NodeRow &row) const
 {
     const bool isOpen = row.cordon == Node::Cordon::None;
     return row.state == Node::State::Ready && !isOpen ? Tone::Warn : toneOf(row.state);
@@ -139,6 +201,55 @@ UnitsModel::UnitsModel(QObject *parent)
     : LiveTableModel<Unit>(&Unit::name, QLatin1String("name"), unitColumns(), parent)
 {
     sortBy(Name, false);
+}
+
+LiveTable::Put UnitsModel::put(const QCborMap &row, int sortColumn)
+{
+    const Put done = LiveTableModel::put(row, sortColumn);
+    if (!done.ok)
+        return done;
+    m_counterOfSlot.resize(size_t(slotCount()));
+    uncount(done.slot);
+    const Unit &unit = *static_cast<const Unit *>(recordAt(done.slot));
+    const Tone::Value tone = toneOf(unit);
+    ++*(m_counterOfSlot[size_t(done.slot)] = &m_countsByNode[unit.machineId][tone]);
+    if (tone >= Tone::Warn)
+        (tone == Tone::Bad ? m_failing : m_unscheduled).insert(done.slot);
+    return done;
+}
+
+void UnitsModel::uncount(Slot slot)
+{
+    if (int *const counter = std::exchange(m_counterOfSlot[size_t(slot)], nullptr)) {
+        --*counter;
+        m_failing.erase(slot);
+        m_unscheduled.erase(slot);
+    }
+}
+
+void UnitsModel::drop(Slot slot)
+{
+    uncount(slot);
+    LiveTableModel::drop(slot);
+}
+
+void UnitsModel::clearSlots()
+{
+    m_counterOfSlot.clear();
+    m_countsByNode.clear();
+    m_failing.clear();
+    m_unscheduled.clear();
+    LiveTableModel::clearSlots();
+}
+
+QList<Unit> UnitsModel::problems(int limit) const
+{
+    QList<Unit> units;
+    for (const std::set<Slot> *group : {&m_failing, &m_unscheduled}) {
+        for (auto slot = group->begin(); slot != group->end() && units.size() < limit; ++slot)
+            units.append(*static_cast<const Unit *>(recordAt(*slot)));
+    }
+    return units;
 }
 
 int UnitsModel::failedCount() const
@@ -291,20 +402,16 @@ int RaftModel::voters() const
     return out;
 }
 
-/// "2 of 3 voters are a majority then (now 2 of 2); one loss is survived."
 static QString majorityText(int voters, int neededNow, int votersNow)
 {
     const int majority = voters / 2 + 1;
-    const int spare = voters - majority;
-    return QStringLiteral("%1 of %2 voters are a majority then (now %3 of %4); %5.")
+    return RaftModel::tr(
+               "The quorum becomes %1 of %2 voters (now %3 of %4). Failure tolerance: %5.")
         .arg(majority)
         .arg(voters)
         .arg(neededNow)
         .arg(votersNow)
-        .arg(
-            spare == 0   ? QStringLiteral("no loss is survived")
-            : spare == 1 ? QStringLiteral("one loss is survived")
-                         : QStringLiteral("%1 losses are survived").arg(spare));
+        .arg(voters - majority);
 }
 
 QString RaftModel::withOneMore() const
@@ -335,16 +442,16 @@ QVariantMap RaftModel::without(const QString &nodeId) const
     const bool allowed = !votes || (left > 0 && reachable >= majority);
     QString text;
     if (!votes)
-        text = QStringLiteral("It is a learner: the majority stays as it is, %1 of %2.")
+        text = tr("This member is a learner, so the quorum stays at %1 of %2.")
                    .arg(majority)
                    .arg(left);
     else if (left == 0)
-        text = QStringLiteral("It is the last one that votes.");
+        text = tr("This member is the last voter.");
     else
         text = majorityText(left, needed(), voters());
     if (votes && left > 0 && !allowed)
-        text +=
-            QStringLiteral(" Only %1 of them can be reached: it would be refused.").arg(reachable);
+        text += u' ' +
+                tr("The removal would be rejected. Reachable remaining voters: %1.").arg(reachable);
     return {{QStringLiteral("voters"), left},         {QStringLiteral("needed"), majority},
             {QStringLiteral("reachable"), reachable}, {QStringLiteral("spare"), spare},
             {QStringLiteral("allowed"), allowed},     {QStringLiteral("text"), text}};
@@ -355,8 +462,7 @@ QString RaftModel::advice() const
     const int all = voters();
     const int there = reachableCount();
     if (there < all && there == needed())
-        return QStringLiteral("%1 of %2 voters can be reached: with one more lost, nothing can be "
-                              "written.")
+        return tr("%1 of %2 voters are reachable. One more failure loses the quorum.")
             .arg(there)
             .arg(all);
     return adviceFor(all);
@@ -366,12 +472,12 @@ QString RaftModel::adviceFor(int count)
 {
     constexpr int kMost = 7; // etcd's advice
     if (count > kMost)
-        return QStringLiteral("%1 voters: each write waits for %2 of them. Up to %3 are advised.")
+        return tr("With %1 voters, each write waits for %2 of them. Use at most %3.")
             .arg(count)
             .arg(count / 2 + 1)
             .arg(kMost);
     if (count > 0 && count % 2 == 0)
-        return QStringLiteral("%1 voters survive no more losses than %2: an odd number is advised.")
+        return tr("%1 voters tolerate no more failures than %2. Use an odd number.")
             .arg(count)
             .arg(count - 1);
     return {};
@@ -406,9 +512,8 @@ Tone::Value RaftModel::toneOfRow(const RaftStatus &row) const
         return Tone::Bad;
     switch (row.role) {
     case Node::Role::Leader:
-        return Tone::Good;
     case Node::Role::Follower:
-        return Tone::Neutral;
+        return Tone::Good;
     case Node::Role::Candidate:
         return Tone::Warn;
     default:

@@ -5,6 +5,11 @@
 #include "shared/model/node.h"
 #include "shared/model/raft_status.h"
 #include "shared/model/unit.h"
+#include "shared/model/usage.h"
+
+#include <QPointer>
+#include <set>
+#include <unordered_map>
 
 namespace qd::models {
 
@@ -16,29 +21,59 @@ namespace qd::models {
 #define QD_LIVE_TABLE(Noun) LiveTableModel<Noun>
 #endif
 
-/// Collection `nodes`. Columns: State, Name, Address, Role, Units, Metadata, Last seen, Version.
-class NodesModel : public QD_LIVE_TABLE(Node) {
+/// A node, and the percentages of its CPU, memory and disk that are in use (-1: unknown).
+struct NodeRow : Node {
+    using Percentages = std::array<int, 3>;
+    NodeRow() = default;
+    NodeRow(const Node &node)
+        : Node(node)
+    {
+    }
+    mutable Percentages usage{-1, -1, -1};
+};
+
+/// Collection `nodes`, with the columns below.
+class NodesModel : public QD_LIVE_TABLE(NodeRow) {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by the session")
     Q_PROPERTY(int readyCount READ readyCount NOTIFY applied)
-    Q_PROPERTY(QVariantList currentPart READ currentPart NOTIFY currentChanged)
 public:
-    enum Columns { State, Name, Address, RaftRole, Units, Metadata, LastSeen, Version };
+    enum Columns {
+        State,
+        Name,
+        Address,
+        RaftRole,
+        Units,
+        Metadata,
+        LastSeen,
+        Version,
+        Cpu,
+        Memory,
+        Disk
+    };
     Q_ENUM(Columns)
     explicit NodesModel(QObject *parent = nullptr);
     /// A ready node that does not respond is not counted.
     int readyCount() const;
-    /// What the current machine is to the cluster, as fields; none without one.
-    QVariantList currentPart() const;
+    void attach(std::unique_ptr<session::Subscription> source);
+    /// Fills the usage columns. A stale sample leaves them empty.
+    void setUsage(const QMap<QString, NodeUsage> &byMachineId);
+    /// The machine ID of the node with this ID or name; empty if there is none.
+    Q_INVOKABLE QString idOf(const QString &node) const;
     /// Its host name, or the begin of its id; empty when there is no such machine.
     Q_INVOKABLE QString nameOfNode(const QString &id) const;
     /// Of a machine, by its id or name; empty when there is none.
     Q_INVOKABLE QString addressOf(const QString &machine) const;
-    Tone::Value toneOfRow(const Node &row) const override;
+    Tone::Value toneOfRow(const NodeRow &row) const override;
 
 protected:
-    QString reporterOf(const Node &row) const override;
+    QString reporterOf(const NodeRow &row) const override;
+    Put put(const QCborMap &row, int sortColumn) override;
+
+private:
+    QPointer<session::Subscription> m_subscription;
+    QHash<QString, NodeRow::Percentages> m_usage;
 };
 
 /// Collection `units`. Columns: State, Name, Sub state, Desired, Node, Description.
@@ -59,9 +94,26 @@ public:
     /// Whether a verb fits the unit's state: start, stop, load, unload, destroy.
     Q_INVOKABLE bool allows(const QVariantMap &unit, const QString &verb) const;
 
+    using ToneCounts = std::array<int, Tone::Bad + 1>;
+    /// By machine ID, which is empty for global and unscheduled units. Updated with each row.
+    const std::unordered_map<QString, ToneCounts> &countsByNode() const { return m_countsByNode; }
+    /// At most `limit` units: the failing ones, then the unscheduled ones.
+    QList<Unit> problems(int limit) const;
+
 protected:
     Tone::Value toneOfRow(const Unit &row) const override;
     QString reporterOf(const Unit &row) const override { return row.machineId; }
+    Put put(const QCborMap &row, int sortColumn) override;
+    void drop(Slot slot) override;
+    void clearSlots() override;
+
+private:
+    void uncount(Slot slot);
+
+    std::unordered_map<QString, ToneCounts> m_countsByNode;
+    std::vector<int *> m_counterOfSlot; ///< points into m_countsByNode
+    std::set<Slot> m_failing;
+    std::set<Slot> m_unscheduled;
 };
 
 /// Collection `raft`: each member's view of consensus.

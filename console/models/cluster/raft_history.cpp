@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "raft_history.h"
 
+#include <QRegularExpression>
+
 namespace qd::models {
 namespace {
 
@@ -43,9 +45,40 @@ void RaftHistory::clear()
     m_commits.clear();
     m_members.clear();
     m_elections.clear();
+    m_pastElections.clear();
     m_lastTerm = 0;
     m_holeBefore = true;
     Q_EMIT sampled();
+}
+
+void RaftHistory::setPastElections(const QVariantList &events)
+{
+    static const QRegularExpression kTerm(QStringLiteral("term (\\d+)"));
+    const qint64 offsetMs = m_clock.monotonicMs() - m_clock.wallUs() / 1000;
+    m_pastElections.clear();
+    for (auto each = events.rbegin(); each != events.rend(); ++each) {
+        const QVariantMap event = each->toMap();
+        m_pastElections.push_back(
+            {event.value(QStringLiteral("time")).toLongLong() + offsetMs,
+             kTerm.match(event.value(QStringLiteral("message")).toString())
+                 .captured(1)
+                 .toLongLong(),
+             event.value(QStringLiteral("node")).toString()});
+    }
+    Q_EMIT sampled();
+}
+
+std::vector<RaftHistory::Span> RaftHistory::pastSpans(const Member &member) const
+{
+    std::vector<Span> spans;
+    qint64 end = member.spans.empty() ? m_clock.monotonicMs() : member.spans.front().fromMs;
+    for (auto past = m_pastElections.rbegin(); past != m_pastElections.rend(); ++past) {
+        if (past->atMs < end && past->name == member.name)
+            spans.insert(
+                spans.begin(), {past->atMs, end, Node::Role::Leader, past->term, true, Tone::Good});
+        end = std::min(end, past->atMs);
+    }
+    return spans;
 }
 
 void RaftHistory::observe()
@@ -76,7 +109,9 @@ void RaftHistory::observeMember(const RaftStatus &member, qint64 now)
             spans.back().reachable == member.reachable)
             return;
     }
-    const Tone::Value tone = m_model.toneOfRow(member);
+    // In the lanes, only the leader stands out.
+    const bool isFollowing = member.reachable && member.role == Node::Role::Follower;
+    const Tone::Value tone = isFollowing ? Tone::Neutral : m_model.toneOfRow(member);
     spans.push_back({now, now, member.role, member.term, member.reachable, tone});
     if (spans.size() > size_t(kMostSpans))
         spans.erase(spans.begin());
@@ -132,7 +167,9 @@ QVariantList RaftHistory::lanes() const
     QVariantList out;
     for (const Member *member : byName()) {
         QVariantList spans;
-        for (const Span &span : member->spans) {
+        std::vector<Span> all = pastSpans(*member);
+        all.insert(all.end(), member->spans.begin(), member->spans.end());
+        for (const Span &span : all) {
             if (now - span.toMs > kWindowMs)
                 continue;
             const bool lost = !span.reachable;
@@ -153,7 +190,13 @@ QVariantList RaftHistory::elections() const
 {
     const qint64 now = m_clock.monotonicMs();
     QVariantList out;
-    for (const Election &election : m_elections) {
+    std::vector<Election> all = m_elections;
+    for (const Election &past : m_pastElections) {
+        if (std::ranges::count(m_elections, past.term, &Election::term) == 0)
+            all.push_back(past);
+    }
+    std::ranges::stable_sort(all, {}, &Election::term);
+    for (const Election &election : all) {
         if (now - election.atMs > kWindowMs)
             continue;
         out.append(QVariantMap{

@@ -39,11 +39,13 @@ public:
     /// For each member, by name, {name, spans: [{from, to, role, term, tone}]}; from and to are
     /// fractions of the window, 1 = now. What was not seen (no connection) is a hole.
     QVariantList lanes() const;
-    /// Each leader that came while this console watched: {at (fraction), term, name, ago (s)}.
+    /// Each election in the window: {at (fraction), term, name, ago (s)}.
     QVariantList elections() const;
     int windowSeconds() const { return kWindowMs / 1000; }
     int samples() const { return kSamples; }
 
+    /// Adds what happened before the first observation, from `leader.changed` events, newest first.
+    Q_INVOKABLE void setPastElections(const QVariantList &events);
     void clear();
     /// Takes the model's present state into the lanes.
     void observe();
@@ -76,6 +78,8 @@ private:
     void observeMember(const RaftStatus &member, qint64 now);
     std::vector<const Member *> byName() const;
     void forgetGone(qint64 now);
+    /// The member's terms as the leader before it was first observed.
+    std::vector<Span> pastSpans(const Member &member) const;
 
     const RaftModel &m_model;
     const Clock &m_clock;
@@ -84,8 +88,9 @@ private:
     QList<double> m_commits;
     QMap<QString, Member> m_members; ///< by node id
     std::vector<Election> m_elections;
-    qint64 m_lastTerm = 0;    ///< in which a leader was seen; 0 = none yet
-    bool m_holeBefore = true; ///< the next observation does not join the one before
+    std::vector<Election> m_pastElections; ///< oldest first
+    qint64 m_lastTerm = 0;                 ///< in which a leader was seen; 0 = none yet
+    bool m_holeBefore = true;              ///< the next observation does not join the one before
 };
 
 } // namespace qd::models

@@ -31,8 +31,6 @@ QString nameOf(Node::State state);
 /// "ready", "ready, draining"
 QString stateOf(const Node &node);
 QString nameOf(Node::Role role);
-/// What a machine is to the cluster: {label, value} each (E17, table 5-2).
-QVariantList partOf(Node::Role role);
 QString nameOf(Unit::Target target);
 /// "az=eu-1  disk=ssd", keys in order.
 QString metadataText(const QMap<QString, QString> &metadata);

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/api/staleness.h"
+#include "console/models/common/words.h"
+#include "shared/model/access_entry.h"
+#include "shared/model/alarm.h"
+#include "shared/model/fleet_task.h"
+#include "shared/model/node_update.h"
+#include "shared/model/release.h"
+#include "shared/model/usage.h"
+
+#include <array>
+
+namespace qd::models {
+
+/// The input of the Overview's pure functions. Its size does not grow with the number of workloads.
+struct ClusterState {
+    QDateTime now;
+    session::Staleness staleness;
+    QList<Node> nodes; ///< by name
+    QList<Alarm> alarms;
+    /// All of them in a small cluster, otherwise some that are failing or unscheduled.
+    QList<Unit> units;
+    /// Of all units that are not global, by machine ID and Tone.
+    QHash<QString, std::array<int, Tone::Bad + 1>> unitCounts;
+    QMap<QString, NodeUsage> usage; ///< by machine ID
+    QMap<QString, PodGroup> pods;
+    QMap<QString, FleetTask> tasks;
+    QMap<QString, UpdateGroup> updateGroups;
+    QMap<QString, NodeUpdate> nodeUpdates;
+    QMap<QString, AccessEntry> certificates;
+};
+
+/// False if what the node and its workloads have reported may be out of date.
+inline bool isReporting(const Node &node, const session::Staleness &staleness)
+{
+    return node.state == Node::State::Ready && !staleness.ageOf(node.id);
+}
+
+inline Tone::Value unlessStale(Tone::Value tone, bool isStale)
+{
+    return isStale && tone == Tone::Good ? Tone::Neutral : tone;
+}
+
+inline Tone::Value toneOf(PodState::Health health)
+{
+    const std::array tones{Tone::Bad, Tone::Warn, Tone::Busy, Tone::Good, Tone::Neutral};
+    return tones.at(size_t(health));
+}
+
+inline int podCount(const PodGroup &group)
+{
+    return group.failing + group.unschedulable + group.starting + group.ready + group.completed;
+}
+
+} // namespace qd::models

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/overview/overview_model.h"
+
+#include "console/api/raft_alarms.h"
+#include "console/models/overview/attention.h"
+#include "console/models/overview/map_tiles.h"
+#include "shared/api/methods/access.h"
+#include "shared/api/methods/fleet.h"
+#include "shared/api/methods/metrics.h"
+#include "shared/api/methods/releases.h"
+#include "shared/api/methods/updates.h"
+
+namespace qd::models {
+namespace {
+
+QVariantList findingRows(const QList<Finding> &findings)
+{
+    QVariantList rows;
+    for (const Finding &each : findings.mid(0, OverviewModel::kMaxFindings))
+        rows.append(QVariantMap{
+            {"tone", int(each.tone)},
+            {"title", each.title},
+            {"detail", each.detail},
+            {"kind", each.kind},
+            {"key", each.key},
+            {"node", each.node},
+            {"done", each.done},
+            {"total", each.total}});
+    return rows;
+}
+
+} // namespace
+
+void OverviewModel::setByMemory(bool byMemory)
+{
+    if (std::exchange(m_byMemory, byMemory) == byMemory)
+        return;
+    Q_EMIT byMemoryChanged();
+    if (m_connections)
+        refresh();
+}
+
+void OverviewModel::follow(session::Client *client)
+{
+    const auto changed = invalidator();
+    m_usage.follow(client, api::kNodeUsage, changed);
+    m_pods.follow(client, api::kPodGroups, changed);
+    m_tasks.follow(client, api::kFleetTasks, changed);
+    m_updateGroups.follow(client, api::kUpdateGroups, changed);
+    m_nodeUpdates.follow(client, api::kNodeUpdates, changed);
+    m_certificates.follow(client, api::kAccess, changed);
+    m_connections = client ? std::make_unique<QObject>() : nullptr;
+    if (!client)
+        return;
+    const std::array<LiveTable *, 3> tables{
+        session()->nodes(), session()->units(), session()->raft()};
+    for (const LiveTable *table : tables) {
+        connect(table, &LiveTable::applied, m_connections.get(), changed);
+        connect(table, &LiveTable::phaseChanged, m_connections.get(), changed);
+    }
+    connect(session()->staleness(), &StalenessModel::changed, m_connections.get(), changed);
+}
+
+ClusterState OverviewModel::collect() const
+{
+    ClusterState state{
+        .now = QDateTime::currentDateTimeUtc(),
+        .staleness = session()->staleness()->value(),
+        .usage = m_usage.rows,
+        .pods = m_pods.rows,
+        .tasks = m_tasks.rows,
+        .updateGroups = m_updateGroups.rows,
+        .nodeUpdates = m_nodeUpdates.rows,
+        .certificates = m_certificates.rows};
+    session()->nodes()->forEach([&state](const Node &node) { state.nodes.append(node); });
+    std::ranges::sort(
+        state.nodes, {}, [](const Node &node) { return std::tie(node.name, node.id); });
+    QList<RaftStatus> members;
+    session()->raft()->forEach([&members](const RaftStatus &member) { members.append(member); });
+    state.alarms = session::alarmsOf(members);
+
+    const UnitsModel &units = *session()->units();
+    if (units.total() <= kMaxListedUnits)
+        units.forEach([&state](const Unit &unit) { state.units.append(unit); });
+    else
+        state.units = units.problems(kMaxFindings);
+    std::ranges::sort(state.units, {}, &Unit::name);
+    for (const auto &[machineId, counts] : units.countsByNode())
+        state.unitCounts.insert(machineId, counts);
+    return state;
+}
+
+QVariantMap OverviewModel::summarize(const ClusterState &state, int errors, int warnings) const
+{
+    QSet<QString> reporting;
+    for (const Node &node : state.nodes) {
+        if (isReporting(node, state.staleness))
+            reporting.insert(node.id);
+    }
+    const auto isStale = [&](const QString &node) {
+        return node.isEmpty() ? state.staleness.isTotal() : !reporting.contains(node);
+    };
+    QList<int> units(Tone::Bad + 1);
+    QList<int> pods(Tone::Bad + 1);
+    for (auto node = state.unitCounts.begin(); node != state.unitCounts.end(); ++node) {
+        for (int tone = 0; tone <= Tone::Bad; ++tone)
+            units[unlessStale(Tone::Value(tone), isStale(node.key()))] += node->at(size_t(tone));
+    }
+    for (const PodGroup &group : state.pods) {
+        pods[Tone::Bad] += group.failing;
+        pods[Tone::Warn] += group.unschedulable;
+        pods[Tone::Busy] += group.starting;
+        pods[unlessStale(Tone::Good, isStale(group.node))] += group.ready;
+    }
+    const std::array<const LiveTable *, 3> tables{
+        session()->nodes(), session()->units(), session()->raft()};
+    QStringList unchecked{m_usage.error,        m_pods.error,        m_tasks.error,
+                          m_updateGroups.error, m_nodeUpdates.error, m_certificates.error};
+    // The merged collections wait for unreachable nodes, which are reported anyway.
+    bool isLoading = !m_pods.isSettled || !m_tasks.isSettled || !m_updateGroups.isSettled;
+    for (const LiveTable *table : tables) {
+        isLoading |= table->phase() == LiveTable::Idle || table->phase() == LiveTable::Loading;
+        unchecked.append(table->errorText());
+    }
+    unchecked.removeAll(QString());
+    unchecked.removeDuplicates();
+    return {
+        {"units", QVariantList(units.begin(), units.end())},
+        {"pods", QVariantList(pods.begin(), pods.end())},
+        {"errors", errors + units[Tone::Bad] + pods[Tone::Bad]},
+        {"warnings", warnings + units[Tone::Warn] + pods[Tone::Warn]},
+        {"loading", isLoading},
+        {"unchecked", unchecked.join(u'\n')}};
+}
+
+void OverviewModel::refresh()
+{
+    const ClusterState state = collect();
+    m_throttleMs = state.nodes.size() > 100 ? 2000 : state.units.size() > 100 ? 1000 : 200;
+    const QList<Finding> problems = Attention::problems(state);
+    // Workloads are counted from the totals, because not all of them are listed.
+    const auto countOthers = [&problems](Tone::Value tone) {
+        return int(std::ranges::count_if(problems, [tone](const Finding &each) {
+            return each.tone == tone && each.kind != u"unit" && each.kind != u"placement" &&
+                   each.kind != u"kube";
+        }));
+    };
+    const auto assign = [this](auto &member, const auto &value, void (OverviewModel::*signal)()) {
+        if (std::exchange(member, value) != value)
+            Q_EMIT(this->*signal)();
+    };
+    assign(m_problems, findingRows(problems), &OverviewModel::problemsChanged);
+    assign(
+        m_operations, findingRows(Attention::operations(state)), &OverviewModel::operationsChanged);
+    assign(
+        m_summary, summarize(state, countOthers(Tone::Bad), countOthers(Tone::Warn)),
+        &OverviewModel::summaryChanged);
+    assign(
+        m_map, QVariant::fromValue(buildClusterMap(state, m_byMemory)), &OverviewModel::mapChanged);
+}
+
+} // namespace qd::models

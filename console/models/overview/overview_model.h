@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "cluster_state.h"
+#include "collection_mirror.h"
+#include "visible_model.h"
+
+namespace qd::models {
+
+/// The Overview's lists, counts and map. An update costs time in proportion to the number of nodes,
+/// however many workloads there are.
+class OverviewModel : public qd::models::VisibleModel {
+    Q_OBJECT
+    QML_ELEMENT
+    Q_PROPERTY(bool byMemory READ isByMemory WRITE setByMemory NOTIFY byMemoryChanged)
+    /// The fields of a Finding each.
+    Q_PROPERTY(QVariantList problems MEMBER m_problems NOTIFY problemsChanged)
+    Q_PROPERTY(QVariantList operations MEMBER m_operations NOTIFY operationsChanged)
+    /// `units` and `pods` (counts by Tone), `errors`, `warnings`, `loading`, and `unchecked` (why
+    /// some checks are missing).
+    Q_PROPERTY(QVariantMap summary MEMBER m_summary NOTIFY summaryChanged)
+    /// For ClusterMap.
+    Q_PROPERTY(QVariant map MEMBER m_map NOTIFY mapChanged)
+public:
+    /// With more units, the map shows counts instead.
+    static constexpr int kMaxListedUnits = 2000;
+    static constexpr int kMaxFindings = 100;
+
+    using VisibleModel::VisibleModel;
+
+    bool isByMemory() const { return m_byMemory; }
+    void setByMemory(bool byMemory);
+
+Q_SIGNALS:
+    void byMemoryChanged();
+    void problemsChanged();
+    void operationsChanged();
+    void summaryChanged();
+    void mapChanged();
+
+private:
+    void follow(session::Client *client) override;
+    void refresh() override;
+    ClusterState collect() const;
+    QVariantMap summarize(const ClusterState &state, int errors, int warnings) const;
+
+    bool m_byMemory = true;
+    QVariantList m_problems;
+    QVariantList m_operations;
+    QVariantMap m_summary;
+    QVariant m_map;
+    std::unique_ptr<QObject> m_connections;
+    CollectionMirror<NodeUsage> m_usage;
+    CollectionMirror<PodGroup> m_pods;
+    CollectionMirror<FleetTask> m_tasks;
+    CollectionMirror<UpdateGroup> m_updateGroups;
+    CollectionMirror<NodeUpdate> m_nodeUpdates;
+    CollectionMirror<AccessEntry> m_certificates;
+};
+
+} // namespace qd::models

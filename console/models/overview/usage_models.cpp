@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/overview/usage_models.h"
+
+#include "console/models/events/event_rules.h"
+#include "console/models/overview/cluster_state.h"
+#include "shared/api/methods/events.h"
+#include "shared/api/methods/metrics.h"
+#include "shared/api/methods/reboots.h"
+
+namespace qd::models {
+
+UsageHistoryModel::UsageHistoryModel(QObject *parent)
+    : VisibleModel(parent)
+{
+    m_reloadTimer.setSingleShot(true);
+    connect(&m_reloadTimer, &QTimer::timeout, this, invalidator());
+}
+
+void UsageHistoryModel::follow(session::Client *client)
+{
+    m_client = client;
+    ++m_request;
+    m_history.clear();
+    m_error.clear();
+    Q_EMIT changed();
+}
+
+void UsageHistoryModel::refresh()
+{
+    if (!m_client)
+        return;
+    auto reply = m_kind == u"cluster"
+                     ? session::call(*m_client, api::kMetricsCluster)
+                     : session::call(*m_client, api::kMetricsHistory, {m_node, m_kind, m_name});
+    reply.then(this, [this, request = ++m_request](const Result<api::UsageHistory> &history) {
+        if (request != m_request)
+            return;
+        m_error = history ? QString() : history.error().text();
+        if (history) {
+            m_history = api::toMap(*history).toVariantMap();
+            m_history.remove(QStringLiteral("series"));
+            m_history.insert(QStringLiteral("end"), history->end.toMSecsSinceEpoch());
+            for (const api::UsageSeries &series : history->series)
+                m_history.insert(
+                    series.name, QVariantList(series.values.begin(), series.values.end()));
+        }
+        m_reloadTimer.start(std::clamp(history ? history->stepSeconds : 0, 10, 600) * 1000);
+        Q_EMIT changed();
+    });
+}
+
+void NodesController::reboot(const QString &nodeId)
+{
+    if (!session() || !session()->client())
+        return;
+    const QString name = shownName(session()->nodes()->nameOfNode(nodeId), nodeId);
+    session::call(*session()->client(), api::kUpdateReboot, {nodeId})
+        .then(this, [this, name](const Result<void> &queued) {
+            if (queued)
+                Q_EMIT done(tr("Reboot of %1 queued").arg(name));
+            else
+                Q_EMIT failed(tr("Cannot reboot %1").arg(name), queued.error().text());
+        });
+}
+
+void NodesController::follow(session::Client *client)
+{
+    m_throttleMs = 500;
+    m_usage.follow(client, api::kNodeUsage, invalidator());
+    if (!client && session())
+        refresh();
+}
+
+void NodesController::refresh()
+{
+    session()->nodes()->setUsage(m_usage.rows);
+}
+
+void NodePods::follow(session::Client *client)
+{
+    m_groups.follow(m_node.isEmpty() ? nullptr : client, api::kPodGroups, invalidator(), {m_node});
+    disconnect(m_staleness);
+    if (client)
+        m_staleness =
+            connect(session()->staleness(), &StalenessModel::changed, this, invalidator());
+}
+
+void NodePods::refresh()
+{
+    const PodGroup group = m_groups.rows.isEmpty() ? PodGroup() : m_groups.rows.first();
+    const Node *const node = session()->nodes()->find(m_node);
+    const bool isStale = !node || !isReporting(*node, session()->staleness()->value());
+    m_pods.clear();
+    for (const PodState &pod : group.pods)
+        m_pods.append(QVariantMap{
+            {"name", pod.name},
+            {"state", lastKnownIf(isStale, pod.status)},
+            {"tone", int(unlessStale(toneOf(pod.health), isStale))}});
+    m_total = podCount(group);
+    Q_EMIT changed();
+}
+
+void RecentEvents::follow(session::Client *client)
+{
+    m_throttleMs = 500;
+    m_events.clear();
+    m_source = client ? session::subscribe(*client, api::kEvents) : nullptr;
+    if (!m_source)
+        return;
+    connect(m_source.get(), &session::Subscription::changed, this, &RecentEvents::take);
+    connect(m_source.get(), &session::Subscription::reset, this, [this](const auto &rows) {
+        m_events.clear();
+        take(rows, {});
+    });
+}
+
+void RecentEvents::take(const QList<QCborMap> &rows, const QStringList &removed)
+{
+    QSet<QString> replaced(removed.begin(), removed.end());
+    QList<ClusterEvent> added;
+    for (const QCborMap &fields : rows) {
+        if (!m_kind.isEmpty() && fields.value(QLatin1String("kind")).toString() != m_kind)
+            continue;
+        if (const auto event = codec::fromCbor<ClusterEvent>(fields)) {
+            replaced.insert(event->id);
+            added.append(*event);
+        }
+    }
+    m_events.removeIf([&](const ClusterEvent &event) { return replaced.contains(event.id); });
+    added += m_events;
+    const auto kept = added.begin() + std::min(added.size(), kMaxEvents);
+    std::partial_sort(added.begin(), kept, added.end(), [](const auto &a, const auto &b) {
+        return std::tie(a.time, a.id) > std::tie(b.time, b.id);
+    });
+    m_events = QList<ClusterEvent>(added.begin(), kept);
+    invalidate();
+}
+
+void RecentEvents::refresh()
+{
+    QVariantList rows;
+    for (const ClusterEvent &event : std::as_const(m_events)) {
+        QVariantMap row = codec::toJson(event).toVariantMap();
+        const std::array tones{Tone::Neutral, Tone::Warn, Tone::Bad};
+        row.insert(QStringLiteral("tone"), int(tones.at(size_t(event.severity))));
+        const auto link = linkOf(event);
+        row.insert(QStringLiteral("link"), QStringList{link.kind, link.key, link.node});
+        rows.append(row);
+    }
+    if (std::exchange(m_rows, rows) != rows)
+        Q_EMIT changed();
+}
+
+} // namespace qd::models
