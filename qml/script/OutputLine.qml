@@ -3,26 +3,46 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// A line that a script printed; one that names a line of the text leads there.
-Item {
+// One line of a script's output. An error or a stack frame links to its source line.
+Rectangle {
     id: row
 
-    required property ScriptConsole script
+    required property int index
     required property string line
-    required property int kind // print, alert, error
-    readonly property int target: row.kind === 2 ? row.script.lineNamedIn(row.line) : 0
+    // A value of ScriptRunner::Kind.
+    required property int kind
+    property bool selected: false
+    readonly property bool isAlert: row.kind === 1
+    readonly property bool isError: row.kind === 2
+    readonly property bool isFrame: row.kind === 3
+    readonly property bool isInput: row.kind === 5
+    readonly property var location: {
+        if (row.isError)
+            return /^([^:]+\.m?js):(\d+): /.exec(row.line);
+        return row.isFrame ? /^ +at (?:\S+ \()?(.+\.m?js):(\d+)\)?$/.exec(row.line) : null;
+    }
 
-    signal lineWanted(int line)
+    signal clicked(int button, int modifiers)
 
     height: Math.max(18, body.implicitHeight)
+    color: row.selected ? Theme.selected : "transparent"
     Accessible.role: Accessible.ListItem
-    Accessible.name: (row.kind === 2 ? "error: " : row.kind === 1 ? "alert: " : "") + row.line
+    Accessible.name: row.isError ? qsTr("error: %1").arg(row.line)
+                                 : row.isAlert ? qsTr("alert: %1").arg(row.line) : row.line
 
     StateMark {
         x: Theme.md
         y: 4
-        visible: row.kind > 0
-        tone: row.kind === 2 ? Tone.Bad : Tone.Warn
+        visible: row.isError || row.isAlert
+        tone: row.isError ? Tone.Bad : Tone.Warn
+    }
+    UiText {
+        x: Theme.md
+        visible: row.isInput
+        text: ">"
+        mono: true
+        color: Theme.accent
+        Accessible.ignored: true
     }
     UiText {
         id: body
@@ -33,17 +53,21 @@ Item {
         mono: true
         wrapMode: Text.WrapAnywhere
         maximumLineCount: 200
-        color: row.kind === 2 ? Theme.bad : row.kind === 1 ? Theme.warn : Theme.text
-        font.underline: row.target > 0 && pointer.hovered
+        color: {
+            if (row.isError || row.isFrame)
+                return Theme.bad;
+            return row.isAlert ? Theme.warn : row.isInput ? Theme.accent : Theme.text;
+        }
+        font.underline: row.location !== null && pointer.containsMouse
         Accessible.ignored: true
     }
-    HoverHandler {
+    MouseArea {
         id: pointer
 
-        cursorShape: row.target > 0 ? Qt.PointingHandCursor : Qt.ArrowCursor
-    }
-    TapHandler {
-        enabled: row.target > 0
-        onTapped: row.lineWanted(row.target)
+        anchors.fill: parent
+        hoverEnabled: row.location !== null
+        acceptedButtons: Qt.LeftButton | Qt.RightButton
+        cursorShape: row.location ? Qt.PointingHandCursor : Qt.ArrowCursor
+        onClicked: mouse => row.clicked(mouse.button, mouse.modifiers)
     }
 }

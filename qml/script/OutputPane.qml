@@ -1,110 +1,131 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
+import QtQuick.Layouts
 import Quarterdeck
-import Quarterdeck.Items
 import Quarterdeck.Models
 
-// What the run printed. It follows its end until someone scrolls up.
+// The tabs below the editor: the script's output, the REPL, the extensions and their alerts.
 FocusScope {
     id: pane
 
-    required property ScriptConsole script
-    property bool follow: true
-    readonly property string outcome: {
+    required property ConsoleSession session
+    required property ScriptCompleter completer
+    required property ExtensionStatus status
+    readonly property ScriptConsole script: pane.session.script
+    // "output", "repl", "extensions" or "alerts".
+    property string page: "output"
+    readonly property alias repl: repl
+    readonly property OutputList lines: ({
+            "output": output,
+            "repl": repl.lines,
+            "extensions": extensions.lines
+        })[pane.page] ?? null
+    readonly property var outcome: {
+        if (pane.page === "repl")
+            return pane.script.repl.busy ? [Tone.Busy, qsTr("Running")] : null;
+        if (pane.page !== "output" || (!pane.script.running && pane.script.status < 0))
+            return null;
         if (pane.script.running)
-            return "running";
-        const words = ({
-                [-1]: "",
-                [0]: "done",
-                [130]: "stopped",
-                [137]: "killed"
-            });
-        return words[pane.script.status] ?? "failed";
-    }
-    readonly property int tone: {
-        if (pane.script.running)
-            return Tone.Busy;
-        if (pane.script.status === 0)
-            return Tone.Good;
-        return pane.script.status === 130 ? Tone.Neutral : Tone.Bad;
+            return [Tone.Busy, qsTr("Running")];
+        return ({
+                [0]: [Tone.Good, qsTr("Done")],
+                [130]: [Tone.Neutral, qsTr("Stopped")],
+                [137]: [Tone.Bad, qsTr("Killed")]
+            })[pane.script.status] ?? [Tone.Bad, qsTr("Failed (status %1)").arg(pane.script.status)];
     }
 
-    signal lineWanted(int line)
+    signal locationWanted(string file, int line)
 
-    function toEnd(): void {
-        if (pane.follow)
-            lines.positionViewAtEnd();
+    function focusPage(page: string): void {
+        pane.page = page;
+        ({"output": output, "repl": repl, "extensions": tabs, "alerts": alerts})[page]
+            .forceActiveFocus();
     }
 
+    Rectangle {
+        anchors.fill: parent
+        color: Theme.sunken
+    }
     Rectangle {
         id: head
 
         width: parent.width
-        height: 36
+        height: 38
         color: Theme.surface
 
-        UiText {
-            id: title
-
-            x: Theme.lg
-            height: parent.height
-            text: "Output"
-            font.weight: Font.DemiBold
-            Accessible.role: Accessible.Heading
-        }
-        StatePill {
-            id: pill
-
-            objectName: "outcome"
-            anchors.left: title.right
+        RowLayout {
+            anchors.fill: parent
             anchors.leftMargin: Theme.md
-            anchors.verticalCenter: parent.verticalCenter
-            visible: pane.outcome !== ""
-            tone: pane.tone
-            text: pane.outcome
-        }
-        UiText {
-            anchors.left: pill.right
-            anchors.leftMargin: Theme.md
-            height: parent.height
-            visible: pane.script.dropped > 0
-            text: pane.script.dropped + " earlier lines are gone"
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
-        }
-        Row {
-            anchors.right: parent.right
-            anchors.rightMargin: Theme.lg
-            anchors.verticalCenter: parent.verticalCenter
+            anchors.rightMargin: Theme.md
             spacing: Theme.sm
 
+            Segmented {
+                id: tabs
+
+                objectName: "scriptPanes"
+                label: qsTr("Panel")
+                value: pane.page
+                choices: [
+                    {"value": "output", "text": qsTr("Output")},
+                    {"value": "repl", "text": qsTr("REPL")},
+                    {"value": "extensions", "text": pane.status.broken.length > 0
+                        ? qsTr("Extensions (%1 failing)").arg(pane.status.broken.length)
+                        : qsTr("Extensions")},
+                    {"value": "alerts", "text": pane.status.alerts.length > 0
+                        ? qsTr("Alerts (%1)").arg(pane.status.alerts.length) : qsTr("Alerts")}
+                ]
+                onChosen: value => {
+                    pane.page = value;
+                    if (value === "repl" && !tabs.activeFocus)
+                        pane.focusPage(value);
+                    else if (pane.activeFocus)
+                        tabs.forceActiveFocus();
+                }
+            }
+            StatePill {
+                objectName: "outcome"
+                visible: pane.outcome !== null
+                tone: pane.outcome?.[0] ?? Tone.Neutral
+                text: pane.outcome?.[1] ?? ""
+            }
+            UiText {
+                Layout.fillWidth: true
+                text: pane.lines?.dropped ? qsTr("Earlier lines dropped: %1").arg(pane.lines.dropped)
+                                          : ""
+                color: Theme.textMuted
+                font.pixelSize: Theme.small
+            }
             UiButton {
                 ghost: true
-                visible: !pane.follow
+                visible: pane.lines !== null && !pane.lines.follow
                 glyph: "down"
-                hint: "Follow the end"
-                onClicked: {
-                    pane.follow = true;
-                    pane.toEnd();
-                }
+                hint: qsTr("Scroll to the end")
+                onClicked: pane.lines.toEnd()
             }
             UiButton {
                 ghost: true
-                text: "Copy"
-                enabled: pane.script.count > 0
-                onClicked: {
-                    clipboard.text = pane.script.outputText();
-                    clipboard.selectAll();
-                    clipboard.copy();
-                    clipboard.clear();
-                }
+                visible: pane.page === "repl"
+                glyph: "refresh"
+                hint: qsTr("Reset the REPL")
+                enabled: pane.script.repl.started
+                onClicked: pane.script.repl.reset()
+            }
+            UiButton {
+                objectName: "copyOutput"
+                ghost: true
+                visible: pane.lines !== null
+                glyph: "copy"
+                hint: qsTr("Copy the selected lines, or all")
+                enabled: pane.lines?.count > 0
+                onClicked: pane.lines.copy()
             }
             UiButton {
                 ghost: true
-                text: "Clear"
-                enabled: pane.script.count > 0
-                onClicked: pane.script.clear()
+                visible: pane.lines !== null
+                glyph: "trash"
+                hint: qsTr("Clear (Ctrl+L)")
+                enabled: pane.lines?.count > 0
+                onClicked: pane.lines.output.clear()
             }
         }
         Rectangle {
@@ -114,84 +135,64 @@ FocusScope {
             color: Theme.line
         }
     }
-    // Once a batch, when the list has laid out what came.
-    Timer {
-        id: soon
-
-        interval: 0
-        onTriggered: {
-            pane.toEnd();
-            ReadingOrder.mend(lines.contentItem);
-        }
-    }
-    // The list's own count says nothing of a batch that replaces as many lines as it brings.
-    Connections {
-        target: pane.script
-
-        function onCountChanged(): void {
-            soon.restart();
-        }
-    }
-    TextEdit {
-        id: clipboard
-
-        visible: false
-        Accessible.ignored: true
-    }
-    Rectangle {
+    Item {
         anchors.top: head.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        color: Theme.sunken
-    }
-    ListView {
-        id: lines
-
-        objectName: "output"
-        anchors.top: head.bottom
-        anchors.bottom: parent.bottom
-        width: parent.width
-        topMargin: Theme.sm
-        bottomMargin: Theme.sm
         clip: true
-        focus: true
-        activeFocusOnTab: true
-        reuseItems: true
-        boundsBehavior: Flickable.StopAtBounds
-        model: pane.script
-        Accessible.role: Accessible.List
-        Accessible.name: "Output of the script"
-        onHeightChanged: soon.restart()
-        onMovementEnded: {
-            pane.follow = lines.atYEnd;
-            ReadingOrder.mend(lines.contentItem);
+
+        OutputList {
+            id: output
+
+            objectName: "output"
+            anchors.fill: parent
+            visible: pane.page === "output"
+            output: pane.script
+            Accessible.name: qsTr("Script output")
+            onLocationWanted: (file, line) => pane.locationWanted(file, line)
         }
+        StateView {
+            anchors.fill: parent
+            visible: output.visible && pane.script.count === 0
+            showsClusterState: false
+            glyph: "play"
+            kind: pane.script.ready ? "empty" : "error"
+            title: {
+                if (!pane.script.ready)
+                    return qsTr("Scripts cannot run here");
+                if (pane.script.running)
+                    return qsTr("No output yet");
+                return pane.script.status < 0 ? qsTr("Nothing has run yet")
+                                              : qsTr("The script printed nothing");
+            }
+            text: pane.script.ready ? "" : qsTr("Scripts need a connection to a running cluster.")
+        }
+        ReplPane {
+            id: repl
 
-        ScrollBar.vertical: UiScrollBar {}
-
-        delegate: OutputLine {
+            anchors.fill: parent
+            visible: pane.page === "repl"
             script: pane.script
-            width: lines.width
-            onLineWanted: line => pane.lineWanted(line)
+            completer: pane.completer
+            onLocationWanted: (file, line) => pane.locationWanted(file, line)
         }
-    }
-    StateView {
-        anchors.fill: lines
-        visible: pane.script.count === 0
-        showsClusterState: false
-        glyph: pane.script.ready ? "play" : "warn"
-        kind: pane.script.ready ? "empty" : "error"
-        title: {
-            if (!pane.script.ready)
-                return "Scripts cannot run here";
-            if (pane.script.running)
-                return "Running, nothing printed yet";
-            return pane.script.status < 0 ? "Nothing has run yet" : "The script printed nothing";
+        ExtensionsPane {
+            id: extensions
+
+            anchors.fill: parent
+            visible: pane.page === "extensions"
+            script: pane.script
+            status: pane.status
+            onLocationWanted: (file, line) => pane.locationWanted(file, line)
         }
-        text: {
-            if (pane.script.ready)
-                return "";
-            return "The program that runs scripts (qdctl) was not found beside this one.";
+        ScriptAlertsPane {
+            id: alerts
+
+            anchors.fill: parent
+            visible: pane.page === "alerts"
+            session: pane.session
+            status: pane.status
+            onExtensionsWanted: pane.focusPage("extensions")
         }
     }
 }

@@ -1,99 +1,268 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
+import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
 
-// A script over the cluster's objects: written here, run in a process of its own, its output below.
+// The script library and editor, with the output, the REPL and the extensions below.
 Workspace {
     id: workspace
 
     readonly property ScriptConsole script: workspace.session.script
-    readonly property var firstMark: workspace.script.marks[0] ?? null
-
-    function run(): void {
-        if (workspace.script.ready && !workspace.script.running) {
-            output.follow = true;
-            workspace.script.run();
+    readonly property ScriptDocuments documents: workspace.script.documents
+    readonly property bool canRun: workspace.script.ready && !workspace.script.running
+    readonly property bool canStop: workspace.script.running
+                                    || (output.page === "repl" && workspace.script.repl.started)
+    readonly property ScriptCompleter completer: ScriptCompleter {
+        typings: ScriptTypings {
+            source: workspace.script.library.typings()
         }
     }
+    readonly property ExtensionStatus status: ExtensionStatus {
+        extensions: workspace.script.extensions
+    }
 
-    title: "Script"
+    function focusEditor(): void {
+        editor.area.forceActiveFocus();
+    }
+    function switchFocus(): void {
+        if (output.activeFocus)
+            workspace.focusEditor();
+        else
+            output.focusPage(output.page);
+    }
+    function run(): void {
+        if (output.repl.activeFocus)
+            return output.repl.submit();
+        output.page = "output";
+        workspace.script.run();
+    }
+    function stop(): void {
+        if (output.page === "repl" && (workspace.script.repl.busy || !workspace.script.running))
+            workspace.script.repl.interrupt();
+        else
+            workspace.script.stop();
+    }
+    function create(): void {
+        workspace.documents.create();
+        workspace.focusEditor();
+    }
+    function showTab(index: int): void {
+        const count = workspace.documents.tabs.length;
+        workspace.documents.current = (index + count) % count;
+        workspace.focusEditor();
+    }
+    function openKey(key: string): void {
+        workspace.documents.openKey(key);
+        workspace.focusEditor();
+    }
+    function reveal(kind: string, key: string, node: string): void {
+        if (key === "")
+            return;
+        if (workspace.status.find(key))
+            output.page = "extensions";
+        workspace.openKey(key);
+    }
+    function focusFilter(): bool {
+        library.filter.forceActiveFocus();
+        return true;
+    }
+    function refresh(): void {
+        if (!workspace.visible)
+            return;
+        workspace.script.library.refresh();
+        workspace.documents.restoreDrafts();
+    }
+
+    title: qsTr("Scripts")
     keyHelp: [
-        {
-            "keys": "Ctrl ⏎",
-            "what": "Run"
+        {"keys": "Ctrl Space", "what": qsTr("Complete the name at the cursor")},
+        {"keys": "Tab", "what": qsTr("Indent; with Shift, unindent")}
+    ]
+    commands: [
+        Command {
+            text: qsTr("Run script")
+            glyph: "play"
+            shortcut: "Ctrl+Return"
+            enabled: workspace.canRun
+            onTriggered: workspace.run()
         },
-        {
-            "keys": "Ctrl .",
-            "what": "Stop"
+        Command {
+            text: qsTr("Stop script")
+            glyph: "stop"
+            shortcut: "Ctrl+."
+            enabled: workspace.canStop
+            onTriggered: workspace.stop()
         },
-        {
-            "keys": "F8",
-            "what": "Go to the error's line"
+        Command {
+            text: qsTr("Dry run")
+            shortcut: "Ctrl+D"
+            checked: workspace.script.dryRun
+            onTriggered: workspace.script.dryRun = !workspace.script.dryRun
         },
-        {
-            "keys": "Ctrl L",
-            "what": "Clear the output"
+        Command {
+            text: qsTr("New script")
+            glyph: "plus"
+            shortcut: "Ctrl+N"
+            onTriggered: workspace.create()
         },
-        {
-            "keys": "F6",
-            "what": "From the text to the output and back"
+        Command {
+            text: qsTr("Open script file…")
+            glyph: "open"
+            shortcut: "Ctrl+O"
+            onTriggered: files.pick(false)
+        },
+        Command {
+            text: qsTr("Save script")
+            glyph: "save"
+            shortcut: "Ctrl+S"
+            onTriggered: files.save()
+        },
+        Command {
+            text: qsTr("Save script as…")
+            shortcut: "Ctrl+Shift+S"
+            onTriggered: files.askName()
+        },
+        Command {
+            text: qsTr("Close script")
+            glyph: "close"
+            shortcut: "Ctrl+W"
+            onTriggered: files.close(workspace.documents.current)
+        },
+        Command {
+            text: qsTr("Next open script")
+            shortcut: "Ctrl+PgDown"
+            onTriggered: workspace.showTab(workspace.documents.current + 1)
+        },
+        Command {
+            text: qsTr("Previous open script")
+            shortcut: "Ctrl+PgUp"
+            onTriggered: workspace.showTab(workspace.documents.current - 1)
+        },
+        Command {
+            text: qsTr("Find")
+            glyph: "search"
+            shortcut: "Ctrl+F"
+            onTriggered: editor.findBar.show(false)
+        },
+        Command {
+            text: qsTr("Replace")
+            shortcut: "Ctrl+H"
+            onTriggered: editor.findBar.show(true)
+        },
+        Command {
+            text: qsTr("Find next")
+            shortcut: "F3"
+            onTriggered: editor.findBar.step(false)
+        },
+        Command {
+            text: qsTr("Find previous")
+            shortcut: "Shift+F3"
+            onTriggered: editor.findBar.step(true)
+        },
+        Command {
+            text: qsTr("Toggle comment")
+            shortcut: "Ctrl+/"
+            onTriggered: editor.toggleComment()
+        },
+        Command {
+            text: qsTr("Go to the error")
+            shortcut: "F8"
+            enabled: workspace.script.marks.length > 0
+            onTriggered: editor.goToLine(workspace.script.marks[0].line)
+        },
+        Command {
+            text: qsTr("Clear the output")
+            glyph: "trash"
+            shortcut: "Ctrl+L"
+            enabled: output.lines !== null
+            onTriggered: output.lines.output.clear()
+        },
+        Command {
+            text: qsTr("Switch between editor and panel")
+            shortcut: "F6"
+            onTriggered: workspace.switchFocus()
+        },
+        Command {
+            text: qsTr("Show the REPL")
+            glyph: "terminal"
+            shortcut: "Ctrl+R"
+            onTriggered: output.focusPage("repl")
+        },
+        Command {
+            text: qsTr("Show extensions")
+            glyph: "plug"
+            onTriggered: output.focusPage("extensions")
+        },
+        Command {
+            text: qsTr("Show script alerts")
+            glyph: "bell"
+            onTriggered: output.focusPage("alerts")
         }
     ]
-    Keys.onPressed: event => {
-        const control = event.modifiers === Qt.ControlModifier;
-        const enter = event.key === Qt.Key_Return || event.key === Qt.Key_Enter;
-        event.accepted = true;
-        if (control && enter)
-            workspace.run();
-        else if (control && event.key === Qt.Key_Period)
-            workspace.script.stop();
-        else if (control && event.key === Qt.Key_L)
-            workspace.script.clear();
-        else if (event.key === Qt.Key_F8 && workspace.firstMark)
-            editor.goToLine(workspace.firstMark.line);
-        else if (event.key === Qt.Key_F6)
-            output.activeFocus ? editor.forceActiveFocus() : output.forceActiveFocus();
-        else
-            event.accepted = false;
-    }
+    onVisibleChanged: workspace.refresh()
 
     WorkspaceBar {
         id: bar
 
         width: parent.width
         title: workspace.title
-        summary: "Runs in a process of its own, with your role, and can be stopped at any time."
+        summary: {
+            if (!workspace.session.mayOperate)
+                return qsTr("Read-only: scripts cannot change anything.");
+            return workspace.script.dryRun ? qsTr("Dry run: changes are printed instead of sent.")
+                                           : workspace.documents.path;
+        }
 
-        ExampleMenu {
-            objectName: "examples"
+        UiButton {
+            glyph: "plus"
+            text: qsTr("New")
+            hint: "Ctrl+N"
+            onClicked: workspace.create()
+        }
+        UiButton {
+            glyph: "open"
+            text: qsTr("Open…")
+            hint: "Ctrl+O"
+            onClicked: files.pick(false)
+        }
+        UiButton {
+            objectName: "saveScript"
+            glyph: "save"
+            text: qsTr("Save")
+            hint: "Ctrl+S"
+            onClicked: files.save()
+        }
+        Segmented {
+            objectName: "runMode"
             anchors.verticalCenter: parent.verticalCenter
-            script: workspace.script
+            label: qsTr("Run mode")
+            value: workspace.script.dryRun ? "dry" : "real"
+            choices: [
+                {"value": "real", "text": qsTr("Normal")},
+                {"value": "dry", "text": qsTr("Dry run")}
+            ]
+            onChosen: value => workspace.script.dryRun = value === "dry"
         }
         UiButton {
             objectName: "stopScript"
-            anchors.verticalCenter: parent.verticalCenter
             glyph: "stop"
-            text: "Stop"
+            text: qsTr("Stop")
             hint: "Ctrl+."
-            enabled: workspace.script.running
-            onClicked: {
-                workspace.script.stop();
-                editor.forceActiveFocus();
-            }
+            enabled: workspace.canStop
+            onClicked: workspace.stop()
         }
         UiButton {
             objectName: "runScript"
-            anchors.verticalCenter: parent.verticalCenter
             glyph: "play"
-            text: "Run"
+            text: qsTr("Run")
             hint: "Ctrl+Return"
             primary: true
-            enabled: workspace.script.ready && !workspace.script.running
+            enabled: workspace.canRun
             onClicked: {
+                workspace.focusEditor();
                 workspace.run();
-                editor.forceActiveFocus();
             }
         }
     }
@@ -101,35 +270,109 @@ Workspace {
         anchors.top: bar.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        orientation: Qt.Vertical
+        focus: true
 
-        CodeEditor {
-            id: editor
+        ScriptLibraryPane {
+            id: library
 
-            objectName: "scriptEditor"
-            SplitView.fillHeight: true
-            SplitView.minimumHeight: 120
-            focus: true
-            label: "Script"
-            marks: workspace.script.marks
-            onEdited: text => workspace.script.text = text
-            Component.onCompleted: editor.text = workspace.script.text
-        }
-        OutputPane {
-            id: output
-
-            SplitView.preferredHeight: Math.round(workspace.height * 0.38)
-            SplitView.minimumHeight: 100
+            SplitView.preferredWidth: workspace.width < 900 ? 180 : 220
+            SplitView.minimumWidth: 140
             script: workspace.script
-            onLineWanted: line => editor.goToLine(line)
+            status: workspace.status
+            onChosen: key => workspace.openKey(key)
+        }
+        UiSplit {
+            SplitView.fillWidth: true
+            SplitView.minimumWidth: 480
+            orientation: Qt.Vertical
+            focus: true
+
+            Rectangle {
+                SplitView.fillHeight: true
+                SplitView.minimumHeight: 140
+                color: Theme.surface
+
+                RowLayout {
+                    id: head
+
+                    width: parent.width - Theme.lg
+                    height: 38
+                    spacing: Theme.sm
+
+                    ScriptTabs {
+                        Layout.fillWidth: true
+                        Layout.fillHeight: true
+                        documents: workspace.documents
+                        onChosen: index => workspace.showTab(index)
+                        onCloseWanted: index => files.close(index)
+                    }
+                    UiText {
+                        text: argumentsField.label
+                        color: Theme.textMuted
+                        font.pixelSize: Theme.small
+                        Accessible.ignored: true
+                    }
+                    UiField {
+                        id: argumentsField
+
+                        objectName: "scriptArguments"
+                        Layout.preferredWidth: Math.min(420, head.width * 0.3)
+                        label: qsTr("Arguments")
+                        mono: true
+                        text: workspace.script.arguments
+                        placeholderText: workspace.script.library.entries.find(
+                            entry => entry.key === workspace.documents.key)?.usage ?? ""
+                        onTextEdited: workspace.script.arguments = text
+                        onAccepted: workspace.run()
+                    }
+                }
+                ScriptEditor {
+                    id: editor
+
+                    objectName: "scriptEditor"
+                    anchors.top: head.bottom
+                    anchors.bottom: parent.bottom
+                    width: parent.width
+                    focus: true
+                    script: workspace.script
+                    completer: workspace.completer
+                }
+            }
+            OutputPane {
+                id: output
+
+                SplitView.preferredHeight: Math.round(workspace.height * 0.38)
+                SplitView.minimumHeight: 120
+                session: workspace.session
+                completer: workspace.completer
+                status: workspace.status
+                onLocationWanted: (file, line) => {
+                    if (workspace.documents.openNamed(file))
+                        editor.goToLine(line);
+                }
+            }
         }
     }
-    Connections {
-        target: workspace.script
+    DropArea {
+        anchors.fill: parent
+        onEntered: drag => drag.accepted = drag.hasUrls
+        onDropped: drop => {
+            for (const url of drop.urls)
+                workspace.documents.open(url);
+            workspace.focusEditor();
+        }
+    }
+    ScriptFileActions {
+        id: files
 
-        function onTextChanged(): void {
-            if (editor.text !== workspace.script.text)
-                editor.text = workspace.script.text;
+        script: workspace.script
+        onFinished: workspace.focusEditor()
+    }
+    Connections {
+        target: workspace.script.library
+
+        function onRefreshed(): void {
+            workspace.documents.followDisk();
         }
     }
 }

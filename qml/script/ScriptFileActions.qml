@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Dialogs
+import Quarterdeck
+import Quarterdeck.Models
+
+// Opens, saves and closes scripts, with the dialogs that this needs.
+Item {
+    id: actions
+
+    required property ScriptConsole script
+    readonly property ScriptDocuments documents: actions.script.documents
+
+    // The editor should get the focus back.
+    signal finished
+
+    function pick(saving: bool): void {
+        picker.active = false;
+        picker.saving = saving;
+        picker.active = true;
+    }
+    function report(result: int): void {
+        if (result === ScriptDocuments.ChangedOnDisk) {
+            conflict.open();
+            keepEditing.forceActiveFocus(Qt.TabFocusReason);
+        } else if (result === ScriptDocuments.NeedsPath) {
+            actions.askName();
+        }
+    }
+    function save(): void {
+        actions.report(actions.documents.save(false));
+    }
+    function askName(): void {
+        naming.directory = String(actions.script.library.makeDirectory());
+        if (naming.directory === "")
+            return actions.pick(true);
+        nameField.text = actions.documents.name.split("/").pop();
+        naming.open();
+        nameField.forceActiveFocus();
+        nameField.select(0, nameField.text.lastIndexOf("."));
+    }
+    function close(index: int): void {
+        const tab = actions.documents.tabs[index];
+        discard.index = index;
+        if (tab.modified)
+            discard.begin(tab.name);
+        else
+            actions.documents.close(index);
+    }
+
+    Loader {
+        id: picker
+
+        property bool saving: false
+
+        active: false
+        onLoaded: picker.item.open()
+        sourceComponent: FileDialog {
+            id: files
+
+            title: picker.saving ? qsTr("Save script as") : qsTr("Open script")
+            fileMode: picker.saving ? FileDialog.SaveFile : FileDialog.OpenFile
+            defaultSuffix: "js"
+            nameFilters: [qsTr("Scripts (*.js *.mjs)"), qsTr("All files (*)")]
+            onAccepted: {
+                if (picker.saving)
+                    actions.report(actions.documents.saveAs(files.selectedFile));
+                else
+                    actions.documents.open(files.selectedFile);
+                if (!conflict.visible)
+                    actions.finished();
+            }
+            onRejected: actions.finished()
+        }
+    }
+    FormDialog {
+        id: naming
+
+        property string directory
+        readonly property string typed: nameField.text.trim()
+        readonly property string fileName: /\.m?js$/.test(typed) ? typed : typed + ".js"
+        readonly property bool taken: actions.script.library.entries.some(
+                                          entry => entry.key === naming.fileName)
+
+        title: qsTr("Save to the script library")
+        actText: qsTr("Save")
+        errorText: {
+            if (/^\.|\//.test(naming.typed))
+                return qsTr("The name cannot start with a dot or contain a slash.");
+            return naming.taken ? qsTr("%1 already exists. Choose another name.").arg(fileName) : "";
+        }
+        allowed: naming.typed !== "" && naming.errorText === ""
+        onSubmitted: {
+            const url = naming.directory + "/" + encodeURIComponent(naming.fileName);
+            if (actions.documents.saveAs(url) === ScriptDocuments.Saved)
+                naming.close();
+        }
+        fields: [
+            FormLabel {
+                width: parent.width
+                text: nameField.label
+            },
+            UiField {
+                id: nameField
+
+                objectName: "scriptName"
+                width: parent.width - browse.width - Theme.md
+                label: qsTr("File name")
+                mono: true
+                onAccepted: naming.submit()
+            },
+            UiButton {
+                id: browse
+
+                text: qsTr("Save elsewhere…")
+                onClicked: {
+                    naming.close();
+                    actions.pick(true);
+                }
+            }
+        ]
+    }
+    AskDialog {
+        id: discard
+
+        property int index
+
+        title: qsTr("Discard unsaved changes?")
+        text: qsTr("Closing this script discards the text that you have not saved.")
+        actText: qsTr("Discard")
+        danger: true
+        onConfirmed: actions.documents.close(discard.index)
+    }
+    UiDialog {
+        id: conflict
+
+        width: 560
+        title: qsTr("The file has changed on disk")
+        contentItem: Column {
+            spacing: Theme.md
+
+            UiText {
+                text: conflict.title
+                font.pixelSize: Theme.heading
+                font.weight: Font.DemiBold
+            }
+            UiText {
+                width: parent.width
+                text: qsTr("%1 was changed after you opened it.").arg(actions.documents.path)
+                color: Theme.textMuted
+                wrapMode: Text.Wrap
+            }
+            Row {
+                anchors.right: parent.right
+                spacing: Theme.sm
+
+                UiButton {
+                    id: keepEditing
+
+                    text: qsTr("Keep editing")
+                    onClicked: conflict.close()
+                }
+                UiButton {
+                    text: qsTr("Save a copy…")
+                    onClicked: {
+                        conflict.close();
+                        actions.askName();
+                    }
+                }
+                UiButton {
+                    text: qsTr("Discard and reload")
+                    danger: true
+                    onClicked: {
+                        conflict.close();
+                        actions.documents.reload();
+                    }
+                }
+                UiButton {
+                    objectName: "overwriteScript"
+                    text: qsTr("Overwrite")
+                    danger: true
+                    onClicked: {
+                        conflict.close();
+                        actions.documents.save(true);
+                    }
+                }
+            }
+        }
+    }
+}
