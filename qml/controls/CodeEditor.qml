@@ -22,6 +22,8 @@ FocusScope {
     }
     readonly property real lineHeight: area.contentHeight / Math.max(1, area.lineCount)
 
+    readonly property int currentLine: area.text.slice(0, area.cursorPosition).split("\n").length
+
     signal edited(string text)
     // A key before the text gets it: who takes it accepts it.
     signal keyed(var event)
@@ -51,12 +53,25 @@ FocusScope {
         EditorGutter {
             id: gutter
 
+            x: flick.contentX
+            z: 1
             markOfLine: editor.markOfLine
             lineHeight: editor.lineHeight
             lineCount: area.lineCount
             topPadding: area.topPadding
             height: flick.contentHeight
-            currentLine: area.text.slice(0, area.cursorPosition).split("\n").length
+            viewTop: flick.contentY
+            viewHeight: flick.height
+            currentLine: editor.currentLine
+        }
+        Rectangle {
+            x: gutter.width
+            y: area.cursorRectangle.y
+            width: area.width
+            height: editor.lineHeight
+            visible: area.activeFocus && !editor.readOnly
+            color: Theme.hover
+            opacity: 0.6
         }
         TextArea {
             id: area
@@ -82,6 +97,12 @@ FocusScope {
             Keys.onPressed: event => editor.keyed(event)
             onTextChanged: editor.edited(area.text)
             onCursorRectangleChanged: {
+                const x = area.cursorRectangle.x;
+                const visibleWidth = flick.width - gutter.width - Theme.xl;
+                if (x < flick.contentX)
+                    flick.contentX = Math.max(0, x - Theme.xl);
+                else if (visibleWidth > 0 && x > flick.contentX + visibleWidth)
+                    flick.contentX = Math.min(x - visibleWidth, flick.contentWidth - flick.width);
                 const y = area.cursorRectangle.y;
                 if (y < flick.contentY)
                     flick.contentY = y;

@@ -12,6 +12,11 @@ Item {
     required property int lineCount
     required property real topPadding
     required property int currentLine
+    // Only the lines in this range get an item.
+    required property real viewTop
+    required property real viewHeight
+    readonly property real step: Math.max(1, gutter.lineHeight)
+    readonly property int firstLine: Math.max(0, Math.floor(gutter.viewTop / gutter.step) - 1)
 
     width: 58
 
@@ -21,15 +26,17 @@ Item {
         color: Theme.surface
     }
     Repeater {
-        model: gutter.lineCount
+        model: Math.max(0, Math.min(gutter.lineCount, Math.ceil(gutter.viewHeight / gutter.step) + 3))
 
         Item {
             id: line
 
             required property int index
-            readonly property var mark: gutter.markOfLine[line.index + 1] ?? null
+            readonly property int number: gutter.firstLine + line.index + 1
+            readonly property var mark: gutter.markOfLine[line.number] ?? null
 
-            y: gutter.topPadding + line.index * gutter.lineHeight
+            visible: line.number <= gutter.lineCount
+            y: gutter.topPadding + (line.number - 1) * gutter.lineHeight
             width: gutter.width
             height: gutter.lineHeight
 
@@ -43,11 +50,12 @@ Item {
                 anchors.right: parent.right
                 anchors.rightMargin: Theme.md
                 height: parent.height
-                text: line.index + 1
+                text: line.number
                 mono: true
-                color: line.index + 1 === gutter.currentLine ? Theme.text : Theme.textMuted
+                color: line.number === gutter.currentLine ? Theme.text : Theme.textMuted
                 Accessible.ignored: line.mark === null
-                Accessible.name: line.mark ? "Line " + text + ": " + line.mark.message : text
+                Accessible.name: line.mark ? qsTr("Line %1: %2").arg(text).arg(line.mark.message)
+                                           : text
             }
         }
     }

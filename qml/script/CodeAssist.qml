@@ -21,7 +21,9 @@ Item {
     property bool typing: false
 
     function codeBeforeCursor(): string {
-        return colors.mask(assist.context + assist.area.text.slice(0, assist.area.cursorPosition));
+        const text = assist.context + assist.area.text.slice(0, assist.area.cursorPosition);
+        assist.completer.plainText = text.slice(-assist.completer.maxContext);
+        return colors.mask(text);
     }
     function update(requested: bool): void {
         const code = assist.codeBeforeCursor();

@@ -8,6 +8,8 @@ QtObject {
     id: completer
 
     required property ScriptTypings typings
+    // The last `maxContext` characters of the code, unmasked.
+    property string plainText
     readonly property int maxContext: 20000
     readonly property var keywords: ["break", "catch", "class", "const", "continue", "else",
         "false", "finally", "for", "function", "if", "in", "let", "new", "null", "of", "return",
@@ -89,7 +91,8 @@ QtObject {
             const types = completer.expectedTypes(code.slice(0, found.index + skipped), depth);
             const callback = types.find(type => type.startsWith("(") && type.includes("=>"));
             const first = callback ? completer.typings.parseMember("f" + callback).parameters[0] : "";
-            return first ? completer.typings.parseMember(first).type : "";
+            const type = first ? completer.typings.parseMember(first).type : "";
+            return type.startsWith("AlertRows[") ? completer.alertRowType(found.index) : type;
         }
         const start = found.index + found[0].length;
         let end = start;
@@ -102,6 +105,13 @@ QtObject {
         }
         const type = completer.valueType(code.slice(0, end), depth);
         return found[1] === "of" ? completer.typings.elementOf(type) : type;
+    }
+    // The row type of the alert rule around a position, from the rule's `source`.
+    function alertRowType(position: int): string {
+        const sources = completer.plainText.slice(0, position).match(/\bsource: *["']\w+/g) ?? [];
+        const source = completer.wordAtEnd(sources.pop() ?? "");
+        const rows = completer.typings.membersOf("AlertRows", 0);
+        return rows.find(row => row.name === source)?.type ?? "";
     }
     // The types that the argument or option at the end of the code may have.
     function expectedTypes(code: string, depth: int): var {

@@ -95,7 +95,7 @@ Item {
     Connections {
         target: services.session
 
-        function onMayOperateChanged(): void {
+        function onLinkChanged(): void {
             services.script.repl.enforceReadOnly();
         }
     }

@@ -83,7 +83,7 @@ interface string { length: number; endsWith(text: string): boolean;
             starts.push(found.index);
         starts.forEach((at, index) => {
             const item = text.slice(at, starts[index + 1]).trim();
-            const shape = /^interface (\w+)(?:<\w+>)?(?: extends ([^{]+))? \{([^]*)\}/m.exec(item);
+            const shape = /^interface (\w+)(?:<[^>]+>)?(?: extends ([^{]+))? \{([^]*)\}/m.exec(item);
             const alias = /^type (\w+)(?:<\w+>)? =\s([^]*);/m.exec(item);
             if (shape)
                 cache.interfaces.set(shape[1], {"base": shape[2], "body": shape[3]});

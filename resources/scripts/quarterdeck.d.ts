@@ -27,6 +27,60 @@ declare function waitUntil<T>(condition: () => T, seconds?: number, what?: strin
 declare function task<T>(body: () => Generator<unknown, T, any>): Promise<T>;
 /** Ends the script immediately with a status from 0 (the default) to 255. */
 declare function exit(status?: number): never;
+/** Formats a time as ISO 8601 in UTC, or as "-" if it is not set. */
+declare function formatTime(time: Time | Date): string;
+/** Adds an action to the console's Tools menu and palette, if the script is an enabled extension. */
+declare function registerAction(action: ExtensionAction): void;
+/** Starts to evaluate an alert rule. The script then runs until it is stopped. */
+declare function registerAlert<Source extends keyof AlertRows>(rule: AlertRule<Source>): void;
+
+// --- Extensions ---------------------------------------------------------------------------------
+
+interface ExtensionAction {
+    /** The text of the menu entry; unique within the script. */
+    title: string;
+    /** Offers the action only in this workspace, such as "nodes", while a row is selected. */
+    workspace?: string;
+    /** Must be true for the action to change anything. The console then asks for confirmation. */
+    changes?: boolean;
+    /** Does the work. It may be a generator function, or return a promise. */
+    run: (selection: ActionSelection) => unknown;
+}
+
+interface ActionSelection {
+    /** The name of the visible workspace. */
+    readonly workspace: string;
+    /** The selected rows, such as machine IDs in "nodes" and unit names in "units". */
+    readonly keys: readonly string[];
+}
+
+/** The row type of each source of an alert rule. */
+interface AlertRows {
+    nodes: Node;
+    units: Unit;
+    pods: KubeObject;
+    metrics: NodeUsage;
+    events: ClusterEvent;
+}
+
+interface AlertRule<Source extends keyof AlertRows> {
+    /** The name of the alert; unique within the script. */
+    title: string;
+    /** "nodes", "units", "pods", "metrics", "events", or a function that returns rows. */
+    source: Source | (() => readonly any[]);
+    /** The condition. Each row that meets it is one alert. */
+    when: (row: AlertRows[Source]) => unknown;
+    /** How long the condition must hold before the alert fires; 0 by default. */
+    holdSeconds?: number;
+    /** "warning" by default. */
+    severity?: "warning" | "error";
+    /** Returns the text of the alert; by default, the row's name. */
+    message?: (row: AlertRows[Source]) => string;
+    /** The time between reads of "pods", "metrics" or a function; 10 by default. */
+    intervalSeconds?: number;
+    /** How long an event counts; 300 by default. */
+    windowSeconds?: number;
+}
 
 // --- Additions to ECMAScript 2016 ---------------------------------------------------------------
 
@@ -119,6 +173,28 @@ interface RolloutOptions extends FleetTaskOptions {
     rollback?: boolean;
     /** The new unit file of a global unit. */
     text?: string;
+    /** Updates only this many units, then waits for `promoteRollout` or `rollBack`. */
+    canary?: number;
+    /** Seconds that an updated unit must stay up before the next batch; 10 by default. */
+    minHealthy?: number;
+}
+
+interface UsageQuery {
+    /** A name or machine ID; by default, the connected node or the pod's node. */
+    node?: string;
+    /** "node" by default. */
+    kind?: "node" | "unit" | "pod" | "container";
+    /** The workload's name; "NAMESPACE/NAME" for a pod. */
+    name?: string;
+    /** A multiple of 10, up to 600. */
+    stepSeconds?: number;
+}
+
+/** One step of a usage history, with fields such as `cpuMillicores`; null if there is no sample. */
+interface UsageSample extends Readonly<Record<string, number | null>> {
+    readonly time: Time;
+    readonly cpuMillicores: number | null;
+    readonly memoryBytes: number | null;
 }
 
 /** The root of the API. Calls are synchronous, return frozen objects and throw on failure. */
@@ -161,6 +237,10 @@ interface Cluster {
     drain(node: string, options?: DrainOptions): FleetTask;
     /** Rolls out a template or global unit. Waits for the end; throws unless it succeeds. */
     rollout(name: string, options?: RolloutOptions): FleetTask;
+    /** Continues a rollout beyond its canaries. Waits for the end; throws unless it succeeds. */
+    promoteRollout(name: string, options?: {wait?: boolean}): FleetTask;
+    /** Returns a rollout's units to their previous version. Waits for the end. */
+    rollBack(name: string, options?: {wait?: boolean}): FleetTask;
     /** Returns the cordons, drains, rollouts and rebalances. */
     tasks(): readonly FleetTask[];
     /** Cancels a task by its `id`. */
@@ -168,7 +248,7 @@ interface Cluster {
 
     /** Returns all cluster units. */
     units(): ClusterUnit[];
-    /** Returns a cluster unit by name; throws if there is none. */
+    /** Returns a cluster unit by name, with ".service" as the default suffix; throws if there is none. */
     unit(name: string): ClusterUnit;
     /** Submits a unit file and returns the unit. */
     submit(name: string, text: string, options?: SubmitOptions): ClusterUnit;
@@ -202,6 +282,18 @@ interface Cluster {
     /** Pulls an image to one node, and returns its names. */
     pullImage(name: string, options?: {node?: string, runtime?: string}): readonly string[];
 
+    /** Distributes a local image archive to every node, and returns the image's names. */
+    importImage(path: string, name?: string): readonly string[];
+
+    /** Returns the events of the last seven days, oldest first. */
+    events(): readonly ClusterEvent[];
+    /** Returns the audit log, oldest first. Role: operator. */
+    audit(): readonly AuditRecord[];
+    /** Returns each node's current usage; raises an alert for each node that is missing. */
+    usage(): readonly NodeUsage[];
+    /** Returns the last hour's usage of a node or workload; without a query, of the cluster. */
+    usageHistory(query?: UsageQuery): readonly UsageSample[];
+
     /** Returns the update state of all nodes; raises an alert for each node that is missing. */
     updates(): readonly NodeUpdate[];
     /** Uploads a release file. With a channel, its rollout starts. */
@@ -230,6 +322,12 @@ interface Kube {
     remove(kind: string, name: string, options?: KubeScope): void;
     /** Sets the number of replicas, without waiting for them. */
     scale(kind: string, name: string, replicas: number, options?: KubeScope): void;
+    /** Changes an object with a merge patch (an object) or a JSON patch (a list). */
+    patch(kind: string, name: string, patch: object, options?: KubeScope): KubeObject;
+    /** Starts to replace the pods of a Deployment, DaemonSet or StatefulSet. */
+    restart(kind: string, name: string, options?: KubeScope): KubeObject;
+    /** Returns a Deployment to a revision; by default, to the previous one. */
+    rollBack(deployment: string, revision?: number, options?: KubeScope): KubeObject;
     /** Returns a container's log. */
     logs(pod: string, options?: KubeLogOptions): string;
     /** Follows a container's log. The pieces of text need not be whole lines. */

@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The same script under qdctl and in the real window, against real agents; and what a window survives."""
+import glob
 import os
+import pty
 import re
+import shutil
+import subprocess
 
 from console import ConsoleCase
 from local_cluster import LocalCluster
-from qdtest import SOURCE, main, proves
+from qdtest import SOURCE, main, program, proves, wait_for
 
 TOUR = os.path.join(SOURCE, "resources", "scripts", "examples", "tour.js")
 
@@ -34,6 +38,10 @@ class Scripts(ConsoleCase):
     def tearDownClass(cls):
         cls.cluster.stop()
 
+    def setUp(self):
+        super().setUp()
+        shutil.rmtree(os.path.join(self.cluster.dir, "console", "script-drafts"), ignore_errors=True)
+
     def in_window(self, *acts):
         return self.console(["await text: live", "key Ctrl+5", "await field: Script", *acts], "--config",
                             os.path.join(self.cluster.dir, "console"), "--profile", "local", "--size", "1280x1600")
@@ -45,7 +53,7 @@ class Scripts(ConsoleCase):
         under_qdctl = self.cluster.ctl("run", TOUR).stdout.splitlines()
         self.assertEqual(under_qdctl[-1], "tour.service was destroyed")
         console = self.in_window(*typed(tour), "await list item: tour.service was destroyed",
-                                 "await text: done", "picture tour")
+                                 "await text: Done", "picture tour")
         console.finish()
         in_window = printed(console.text("tour"))
         self.assertEqual(in_window, [" ".join(line.split()) for line in under_qdctl])
@@ -68,6 +76,118 @@ class Scripts(ConsoleCase):
         self.assertIn("(an endless loop?)", flood[-1])
         self.assertEqual(set(flood[:-1]), {"x" * 1000})
         self.assertEqual(printed(console.text("after")), ["3 nodes seen by a window that lives on"])
+
+    def qdctl(self, *words):
+        return [program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), *words]
+
+    def evaluate(self, code, *options):
+        return subprocess.run(self.qdctl("run", *options, "-e", code), capture_output=True, text=True, timeout=120)
+
+    @proves()
+    def test_values_are_printed_readably(self):
+        done = self.evaluate("""print(new Map([["a", new Set([1])]]), new Map([[1, 2]]));
+            table([{since: 1700000000000, next: 5}]);
+            cluster.submit("plain", "[Service]\\nExecStart=/bin/true\\n");
+            print(cluster.unit("plain").name);
+            cluster.unit("plain").destroy();
+            print(Array.isArray(cluster.events()), Array.isArray(cluster.usageHistory()), cluster.usage().length > 0);
+            try { print(new RegExp("(?<=a)b").test("ab")); } catch (error) { print(error.name); }""")
+        self.assertEqual(done.stdout.splitlines(), ['{"a":[1]} [[1,2]]', "SINCE                 NEXT",
+                                                    "2023-11-14T22:13:20Z  5", "plain.service", "true true true",
+                                                    "false"], done.stderr)
+
+    @proves()
+    def test_an_endless_loop_after_a_yield_is_stopped(self):
+        for body in ("yield delay(1); for (;;) {}", "for (;;) yield null;"):
+            done = self.evaluate("task(function* () { %s });" % body, "--seconds", "1")
+            self.assertEqual(done.returncode, 1, body)
+            self.assertIn("an endless loop?", done.stderr)
+
+    @proves()
+    def test_a_read_only_script_changes_nothing(self):
+        done = self.evaluate("""[
+            () => cluster.store.set("/read-only", "x"), () => cluster.call("no.such"),
+            () => cluster.kube.remove("pod", "a"), () => cluster.engine("node-1").run(["true"]),
+            () => cluster.store.import("{}"), () => cluster.restartMembers(), () => cluster.importImage("a.tar"),
+            () => cluster.publishRelease("a"), () => cluster.api.image.pull({name: "a"}, print)
+        ].forEach(change => { try { change(); } catch (error) { print(error.code); } });
+        cluster.async("store.set", {key: "/read-only", value: "x"}).catch(error => print(error.code));
+        print(cluster.nodes().length);""", "--read-only")
+        self.assertEqual(sorted(done.stdout.split()), ["3"] + ["denied"] * 10, done.stderr)
+
+    @proves()
+    def test_an_alert_rule_fires_after_its_hold_time_and_resolves(self):
+        done = self.evaluate("""let since, level = 1;
+            registerAlert({
+                title: "High", source: () => [{name: "tank", level}], intervalSeconds: 0, holdSeconds: 1.5,
+                when(row) { since = since || Date.now(); return row.level > 0; },
+                message(row) { print(Date.now() - since >= 1400); level = 0; return "full"; }
+            });
+            registerAlert({title: "End", source: "nodes", when: () => level === 0, holdSeconds: 1,
+                           message: () => exit(0)});""")
+        self.assertEqual(done.stdout, "true\n", done.stderr)
+        self.assertEqual(done.stderr.splitlines(),
+                         ["alert: firing (warning): High: full", "alert: resolved: High: tank"])
+        self.assertIn("when must be a function", self.evaluate('registerAlert({title: "a", source: "nodes"})').stderr)
+
+    @proves()
+    def test_the_terminal_repl_recalls_an_input_of_an_earlier_session(self):
+        for keys in (b"6 * \x058\x7f7\r", b"\x1b[A\r"):
+            terminal, device = pty.openpty()
+            repl = subprocess.Popen(self.qdctl("repl"), stdin=device, stdout=device, stderr=device,
+                                    env=dict(os.environ, TERM="xterm"))
+            for cleanup, *arguments in ((os.close, terminal), (os.close, device), (repl.wait,), (repl.kill,)):
+                self.addCleanup(cleanup, *arguments)
+            for expected, reply in ((rb"> ", keys), (rb"(?s)42.*> ", b"\x04")):
+                screen = b""
+                while not re.search(expected, screen):
+                    screen += os.read(terminal, 4096)
+                os.write(terminal, reply)
+            self.assertEqual(repl.wait(60), 0)
+
+    @proves()
+    def test_the_repl_and_an_extension_run_in_the_window(self):
+        library = os.path.join(self.cluster.dir, "console", "scripts")
+        os.makedirs(library, exist_ok=True)
+
+        def save(title):
+            with open(os.path.join(library, "mine.js"), "w", encoding="utf-8") as file:
+                file.write(f"""registerAlert({{title: "{title}", source: "nodes", when: n => n.name === "node-2"}});
+                    registerAction({{title: "Note the node", workspace: "nodes", changes: true, run(selection) {{
+                        cluster.store.set("/noted", cluster.node(selection.keys[0]).name); }}}});""")
+
+        save("First")
+        console = self.in_window(
+            "key Ctrl+R", "type const kept = [", "key Return", "type 6, 7];", "key Return", "gone text: Running",
+            "type print('loops'); for (;;) {}", "key Return", "await list item: loops", "key Ctrl+C",
+            "await error: Interrupted", "gone text: Running", "type kept[0] * kept[1]", "key Return",
+            "await list item: 42", "picture repl", "click tab Extensions", "click button Enable mine.js",
+            "click tab Alerts (1)", "await list item: First: node-2", "picture fired",
+            "await list item: Second: node-2", "key Ctrl+1", "await node-3", "key End", "key Ctrl+K",
+            "type Note the node", "await (makes changes)", "key Return", "await Selected (1)", "picture confirm",
+            "click button Run", "key Ctrl+5", "click tab Extensions", "gone Running \"Note",
+            "click button Disable mine.js", "await Enable mine.js")
+        console.await_text("fired")
+        save("Second")
+        console.finish()
+        wait_for(lambda: self.cluster.ctl("store", "get", "/noted").stdout == "node-3\n", 10, "the action's key")
+
+    @proves()
+    def test_unsaved_text_survives_a_crash(self):
+        drafts = os.path.join(self.cluster.dir, "console", "script-drafts")
+        console = self.in_window("click field Script", "key Ctrl+A", "type 31337;", "await never")
+
+        def is_saved():
+            for name in glob.glob(os.path.join(drafts, "*.json")):
+                with open(name, encoding="utf-8") as file:
+                    if "31337;" in file.read():
+                        return True
+            return False
+
+        wait_for(is_saved, 60, "the draft")
+        console.end()
+        console = self.in_window("await untitled.js, unsaved", "await 31337;")
+        console.finish()
 
 
 if __name__ == "__main__":

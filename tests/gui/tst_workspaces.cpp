@@ -348,7 +348,7 @@ private Q_SLOTS:
         QTRY_COMPARE(script.text(), QStringLiteral("while (true) {}"));
         desk.press(Qt::Key_Return, Qt::ControlModifier);
         QVERIFY(script.isRunning());
-        QVERIFY(desk.says(QStringLiteral("running")));
+        QVERIFY(desk.says(QStringLiteral("Running")));
         QVERIFY(desk.says(QStringLiteral("127.0.0.12")));
         desk.click("stopScript");
         QTRY_VERIFY(!script.isRunning());
@@ -358,7 +358,7 @@ private Q_SLOTS:
         desk.type(QStringLiteral("1;"));
         desk.press(Qt::Key_Return, Qt::ControlModifier);
         QTRY_COMPARE(script.status(), 0);
-        QVERIFY(desk.says(QStringLiteral("done")));
+        QVERIFY(desk.says(QStringLiteral("Done")));
     }
 
     void theEndOfAFloodIsInSight()
@@ -379,7 +379,7 @@ private Q_SLOTS:
         Q_EMIT flood.output(QStringLiteral("the script was stopped"), Flood::Kind::Error);
         Q_EMIT flood.finished(1);
         QVERIFY(desk.says(QStringLiteral("error: the script was stopped")));
-        QVERIFY(desk.says(QStringLiteral("earlier lines are gone")));
+        QVERIFY(desk.says(QStringLiteral("Earlier lines dropped")));
         const QList<int> heard = numbersIn(desk.accessible());
         QVERIFY(heard.size() > 10);
         QVERIFY(std::is_sorted(heard.cbegin(), heard.cend()));

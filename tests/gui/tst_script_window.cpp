@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/items/javascript_colors.h"
+#include "console/models/script/script_documents.h"
+#include "console/models/script/script_extensions.h"
+#include "console/models/script/script_repl.h"
+#include "desk.h"
+
+#include <QClipboard>
+#include <QRandomGenerator>
+#include <QSignalSpy>
+#include <QTemporaryDir>
+
+using namespace qd::models;
+using qd::test::Desk;
+
+namespace {
+
+/// Records what it and its clones are asked to run. The test emits their signals.
+class RecordingRunner final : public ScriptRunner {
+public:
+    using List = QList<QPointer<RecordingRunner>>;
+
+    explicit RecordingRunner(List &started)
+        : m_started(started)
+    {
+    }
+    void start(const QString &script, const QString & /*fileName*/) override
+    {
+        text = script;
+        m_started.append(this);
+    }
+    void stop() override { isStopped = true; }
+    std::unique_ptr<ScriptRunner> clone() const override
+    {
+        return std::make_unique<RecordingRunner>(m_started);
+    }
+
+    QString text;
+    bool isStopped = false;
+
+private:
+    List &m_started;
+};
+
+void writeScriptFile(const QString &path, const QByteArray &bytes)
+{
+    QFile file(path);
+    QVERIFY(file.open(QIODevice::WriteOnly));
+    file.write(bytes);
+}
+
+QByteArray readScriptFile(const QString &path)
+{
+    QFile file(path);
+    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
+}
+
+void replaceEditorText(Desk &desk, const QString &text)
+{
+    desk.press(Qt::Key_A, Qt::ControlModifier);
+    desk.type(text);
+}
+
+} // namespace
+
+class TestScriptWindow : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void cleanup() { Preferences::instance().setDirectory({}); }
+
+    void maskingKeepsTheLayoutOfAnyText()
+    {
+        const qd::charts::JavaScriptColors colors;
+        QCOMPARE(colors.mask("a('x') / 2 // c\n/* \n*/ f(/[/]/, `\n`)"),
+                 "a(\"\"\") / 2 ####\n###\n## f(\"\"\"\"\", \"\n\")");
+        QRandomGenerator random(20);
+        const QString alphabet = QStringLiteral("a/*\\'\"`[]( \n");
+        for (int round = 0; round < 2000; ++round) {
+            QString text;
+            for (int left = random.bounded(30); left > 0; --left)
+                text += alphabet[random.bounded(int(alphabet.size()))];
+            const QString masked = colors.mask(text);
+            QCOMPARE(masked.size(), text.size());
+            for (qsizetype i = 0; i < text.size(); ++i)
+                QVERIFY(masked[i] == text[i] ||
+                        (text[i] != u'\n' && (masked[i] == u'"' || masked[i] == u'#')));
+        }
+    }
+
+    void theEditorIndentsCompletesAndReplaces()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("script"));
+        const ScriptConsole &script = *desk.session().script();
+        QTRY_VERIFY(desk.item("scriptEditor")->hasActiveFocus());
+        replaceEditorText(desk, "if (a) {\nb();\n}");
+        QCOMPARE(script.text(), "if (a) {\n    b();\n}");
+
+        const QList<std::pair<QString, QString>> completions{
+            {"cluster.unit('x').expl", "explain"},
+            {"const u = cluster.units()[0]; u.status().unit.machineN", "machineName"},
+            {"cluster.nodes().filter(n => n.unitC", "unitCount"},
+            {"cluster.drain('a', {dea", "deadline"},
+            {"registerAlert({source: 'units', when: u => u.activeS", "activeState"}};
+        for (const auto &completion : completions) {
+            replaceEditorText(desk, completion.first + u'\n');
+            QVERIFY2(script.text().endsWith(completion.second), qPrintable(script.text()));
+        }
+        replaceEditorText(desk, "cluster.store.set('k', ");
+        QVERIFY(desk.says("set(key, value: string | number | boolean, options?) Sets a key"));
+
+        replaceEditorText(desk, "a.b A.B axb");
+        desk.press(Qt::Key_F, Qt::ControlModifier);
+        desk.type("a.b");
+        QVERIFY(desk.says("1 of 2"));
+        desk.press(Qt::Key_H, Qt::ControlModifier);
+        desk.type("$&");
+        desk.click("replaceAll");
+        QCOMPARE(script.text(), "$& $& axb");
+    }
+
+    void anExampleRunsFromTheKeyboardAndKeepsTheUsersText()
+    {
+        RecordingRunner::List started;
+        Desk desk;
+        QVERIFY(desk.connected("script"));
+        ScriptConsole &script = *desk.session().script();
+        script.setRunner(std::make_unique<RecordingRunner>(started));
+        script.setText("mine();");
+        desk.click("scriptArguments");
+        desk.type("a 'b c' \"\"");
+        desk.click("library:examples/tour.js");
+        desk.press(Qt::Key_D, Qt::ControlModifier);
+        desk.press(Qt::Key_Return, Qt::ControlModifier);
+        QCOMPARE(started.size(), 1);
+        QVERIFY(started[0]->text.contains("A tour of the cluster API"));
+        QCOMPARE(started[0]->options().arguments, QStringList({"a", "b c", ""}));
+        QVERIFY(started[0]->options().dryRun);
+        QVERIFY(!script.documents()->isModified());
+
+        Q_EMIT started[0]->output("    at f (untitled.js:1)", ScriptRunner::Kind::Trace);
+        Q_EMIT started[0]->finished(1);
+        desk.click("copyOutput");
+        QCOMPARE(QGuiApplication::clipboard()->text(), "    at f (untitled.js:1)");
+        desk.press(Qt::Key_F6);
+        desk.press(Qt::Key_Up);
+        desk.press(Qt::Key_Return);
+        QCOMPARE(script.text(), "mine();");
+    }
+
+    void savingKeepsTheFormatAndAsksAboutAChangedFile()
+    {
+        const QTemporaryDir directory;
+        Desk desk("normal", {1280, 800}, directory.path());
+        QVERIFY(desk.connected("script"));
+        QTRY_VERIFY(desk.item("scriptEditor")->hasActiveFocus());
+        replaceEditorText(desk, "1;");
+        desk.press(Qt::Key_S, Qt::ControlModifier);
+        QTRY_VERIFY(desk.item("scriptName")->hasActiveFocus());
+        desk.type("my #1\n");
+        QCOMPARE(readScriptFile(directory.filePath("scripts/my #1.js")), "1;");
+        QVERIFY(desk.item("library:my #1.js"));
+
+        const QString path = directory.filePath("windows.js");
+        writeScriptFile(path, "\xEF\xBB\xBF" "1;\r\n");
+        Q_EMIT desk.session().showObject("script", path, {});
+        QCOMPARE(desk.session().script()->text(), "1;\n");
+        replaceEditorText(desk, "2;\n");
+        writeScriptFile(path, "theirs");
+        desk.press(Qt::Key_S, Qt::ControlModifier);
+        QVERIFY(desk.says("The file has changed on disk"));
+        QCOMPARE(readScriptFile(path), "theirs");
+        desk.click("overwriteScript");
+        QCOMPARE(readScriptFile(path), "\xEF\xBB\xBF" "2;\r\n");
+    }
+
+    void eachDraftIsRestoredByOneSession()
+    {
+        const QTemporaryDir directory;
+        Preferences::instance().setDirectory(directory.path());
+        const QString drafts = directory.filePath("script-drafts");
+        auto first = std::make_unique<ScriptDocuments>();
+        first->setText("one");
+        QTRY_COMPARE(QDir(drafts).entryList({"*.json"}).size(), 1);
+        ScriptDocuments second;
+        second.restoreDrafts();
+        QVERIFY(!second.isModified());
+        second.setText("two");
+        first.reset();
+        second.restoreDrafts();
+        QCOMPARE(second.text(), "one");
+        second.close(second.current());
+        QCOMPARE(second.text(), "two");
+        second.close(second.current());
+        QCOMPARE(QDir(drafts).entryList({"*.json"}), QStringList());
+    }
+
+    void aReadOnlySessionStartsOnlyReadOnlyProcesses()
+    {
+        RecordingRunner::List started;
+        bool isReadOnly = false;
+        ScriptConsole script;
+        script.setReadOnlyCheck([&isReadOnly] { return isReadOnly; });
+        script.setRunner(std::make_unique<RecordingRunner>(started));
+        QVERIFY(script.repl()->submit("1"));
+        QVERIFY(!started[0]->options().readOnly);
+        isReadOnly = true;
+        script.repl()->enforceReadOnly();
+        QVERIFY(started[0]->isStopped);
+        QVERIFY(script.repl()->submit(" secret"));
+        script.run();
+        QVERIFY(started[1]->options().readOnly && started[2]->options().readOnly);
+        QCOMPARE(script.repl()->history(), QStringList{"1"});
+
+        ScriptExtensions &extensions = *script.extensions();
+        const QSignalSpy failed(&extensions, &ScriptExtensions::failed);
+        extensions.setProfile("p");
+        extensions.setEnabled("examples/actions.js", true);
+        Q_EMIT started[3]->output(
+            R"({"actions": [{"title": "a", "changes": true}, {"title": "b"}]})",
+            ScriptRunner::Kind::Message);
+        extensions.runAction("examples/actions.js", "a", {});
+        QCOMPARE(failed.size(), 1);
+        isReadOnly = false;
+        extensions.runAction("examples/actions.js", "b", {});
+        QCOMPARE(started.size(), 5);
+        QVERIFY(started[4]->options().readOnly); // it is not declared as making changes
+    }
+
+    void aSilentOrCrashedExtensionIsNotShownAsHealthy()
+    {
+        RecordingRunner::List started;
+        Desk desk;
+        QVERIFY(desk.connected("script"));
+        ScriptConsole &script = *desk.session().script();
+        script.setRunner(std::make_unique<RecordingRunner>(started));
+        const QSignalSpy notified(&desk.session(), &ConsoleSession::notify);
+        desk.item("scriptPanes")->forceActiveFocus();
+        for (int i = 0; i < 3; ++i)
+            desk.press(Qt::Key_Right);
+        QVERIFY(desk.says("No alert rules"));
+        QCOMPARE(started.size(), 0);
+
+        script.extensions()->setEnabled("examples/alerts.js", true);
+        const QString status = R"({"rules": [{"title": "r", "problem": "", "known": true}]})";
+        Q_EMIT started[0]->output(status, ScriptRunner::Kind::Message);
+        QVERIFY(desk.says("No active alerts"));
+        const qsizetype before = notified.size();
+        script.extensions()->setSilenceLimit(1);
+        Q_EMIT started[0]->output(status, ScriptRunner::Kind::Message);
+        QVERIFY(desk.says("The alert state is unknown"));
+        QVERIFY(desk.says("The extension is not responding."));
+        Q_EMIT started[0]->finished(137);
+        QVERIFY(desk.says("may miss alerts. The extension exited with status 137."));
+        QVERIFY(notified.size() >= before + 2);
+    }
+};
+
+QD_GUI_TEST_MAIN(TestScriptWindow)
+#include "tst_script_window.moc"
