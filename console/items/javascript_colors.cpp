@@ -97,9 +97,9 @@ void JavaScriptColors::replace(int from, int to, const QString &text)
 void JavaScriptColors::highlightBlock(const QString &text)
 {
     static const QRegularExpression token(
-        R"re((#+)|("+)|(?<![\w$.])(?:(break|case|catch|class|const|continue|default|delete|do|else)re"
-        R"re(|export|extends|finally|for|from|function|if|import|in|instanceof|let|new|of|return)re"
-        R"re(|static|super|switch|this|throw|try|typeof|var|void|while|yield))re"
+        R"re((#+)|("+)|(?<![\w$.])(?:(break|case|catch|class|const|continue|default|delete|do)re"
+        R"re(|else|export|extends|finally|for|from|function|if|import|in|instanceof|let|new|of)re"
+        R"re(|return|static|super|switch|this|throw|try|typeof|var|void|while|yield))re"
         R"re(|(\d[\w.]*|true|false|null|undefined))(?![\w$])|(?<![\w$])([\w$]++)(?=\())re");
     int state = qMax(0, previousBlockState());
     const QString code = maskJsLine(text, state);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Defines registerAction() and registerAlert(). The window's request selects what they do:
 //   none                  rules are evaluated and reported as alerts; actions are only checked
-//   {}                    rules are evaluated; {actions, rules, alerts} is posted on each change and
-//                         as a heartbeat, and {alert, firing} when an alert fires or resolves
+//   {}                    rules are evaluated; {actions, rules, alerts} is posted on each change
+//                         and as a heartbeat, and {alert, firing} when an alert fires or resolves
 //   {action, selection}   that action runs, and the script exits
 (function (global) {
     "use strict";

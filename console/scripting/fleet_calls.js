@@ -20,7 +20,7 @@ this.__fleetCalls = function (cluster, checks, freeze) {
             if (current ? current.kind !== started.kind : wasListed)
                 return freeze(Object.assign({}, task, { stage: "Cancelled" }));
             wasListed = Boolean(current);
-            task = current || task;
+            task = current && (current.goesBack || !started.goesBack) ? current : task;
         }
         return task;
     }
