@@ -119,10 +119,6 @@ FocusScope {
         }
     }
     SshPromptDialog {}
-    ScriptServices {
-        session: shell.session
-        workspace: shell.workspace
-    }
     Toasts {
         id: toasts
 
