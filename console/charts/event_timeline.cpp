@@ -214,7 +214,8 @@ void EventTimeline::paintOutages(QPainter &painter, const EventLane &lane, doubl
         const double right = std::min(width(), xOf(outage.toMs == 0 ? m_now : double(outage.toMs)));
         if (right <= left)
             continue;
-        const QRectF box(left, middle - 9, right - left, 18);
+        const QRectF box(
+            left, middle - m_laneHeight / 2.0, std::max(2.0, right - left), m_laneHeight - 1);
         painter.fillRect(box, fill);
         painter.setPen(color);
         if (box.width() > painter.fontMetrics().horizontalAdvance(m_outageLabel) + kClusterPixels)

@@ -9,49 +9,48 @@ Workspace {
 
     readonly property AccessTable entries: access.table
     readonly property var current: workspace.entries.current
-    readonly property bool mayRevoke: workspace.session.mayAdminister
-                                      && workspace.current.kind === "console"
-                                      && workspace.current.state !== "revoked"
+    readonly property bool mayRevoke: workspace.session.mayAdminister && table.targetKeys.length > 0
+                                      && table.targetKeys.every(workspace.isRevocable)
     // `from` is the minimum table width at which the column is shown.
     readonly property var allColumns: [
         {
-            "title": "State",
+            "title": qsTr("State"),
             "column": AccessTable.State,
             "width": 120,
             "kind": "state"
         },
         {
-            "title": "Name",
+            "title": qsTr("Name"),
             "column": AccessTable.Name,
             "width": 0,
             "kind": "text"
         },
         {
-            "title": "Kind",
+            "title": qsTr("Kind"),
             "column": AccessTable.Kind,
             "width": 90,
             "kind": "text"
         },
         {
-            "title": "Role",
+            "title": qsTr("Role"),
             "column": AccessTable.AccessRole,
             "width": 90,
             "kind": "text"
         },
         {
-            "title": "Expires",
+            "title": qsTr("Expires"),
             "column": AccessTable.Expiry,
             "width": 160,
             "kind": "mono"
         },
         {
-            "title": "Last seen",
+            "title": qsTr("Last seen"),
             "column": AccessTable.LastSeen,
             "width": 160,
             "kind": "mono"
         },
         {
-            "title": "ID",
+            "title": qsTr("ID"),
             "column": AccessTable.Id,
             "width": 170,
             "kind": "mono",
@@ -64,25 +63,23 @@ Workspace {
         filter.forceActiveFocus();
         return true;
     }
-    function askToRevoke(): void {
-        if (!workspace.mayRevoke)
-            return;
-        confirm.entryId = workspace.current.id;
-        confirm.ask(workspace.current.name);
+    function reveal(kind: string, key: string, node: string): void {
+        workspace.entries.filter = "";
+        workspace.entries.currentKey = key;
+    }
+    function isRevocable(key: string): bool {
+        const entry = workspace.current.id === key ? workspace.current
+                                                   : workspace.entries.record(key);
+        return entry.kind === "console" && entry.state !== "revoked";
     }
 
-    title: "Access"
-    keyHelp: [
-        {
-            "keys": "↑ ↓",
-            "what": "Select a certificate"
-        },
-        {
-            "keys": "Del",
-            "what": "Revoke the selected console"
-        }
-    ]
-    Keys.onDeletePressed: workspace.askToRevoke()
+    title: qsTr("Access")
+    mainTable: table
+    commands: Command {
+        text: qsTr("Show access changes in the audit log")
+        glyph: "audit"
+        onTriggered: workspace.session.showObject("audit", "action:access|cluster", "")
+    }
 
     AccessModel {
         id: access
@@ -98,8 +95,8 @@ Workspace {
         summary: {
             if (workspace.entries.phase !== LiveTable.Ready)
                 return "";
-            return workspace.entries.total + (workspace.entries.total === 1 ? " certificate"
-                                                                            : " certificates");
+            return workspace.entries.total === 1
+                    ? qsTr("1 certificate") : qsTr("%1 certificates").arg(workspace.entries.total);
         }
 
         TableFilter {
@@ -107,18 +104,18 @@ Workspace {
 
             objectName: "accessFilter"
             width: 260
-            label: "Filter certificates"
-            placeholderText: "Filter certificates"
+            label: qsTr("Filter certificates")
+            placeholderText: qsTr("Filter certificates")
             model: workspace.entries
             onDismissed: table.forceActiveFocus()
         }
         UiButton {
             objectName: "revokeButton"
             anchors.verticalCenter: parent.verticalCenter
-            text: "Revoke"
+            text: qsTr("Revoke")
             danger: true
             enabled: workspace.mayRevoke
-            onClicked: workspace.askToRevoke()
+            onClicked: confirm.askMany(table.targetKeys)
         }
     }
     Rectangle {
@@ -150,27 +147,47 @@ Workspace {
         focus: true
         visible: !empty.visible
         model: workspace.entries
-        label: "Certificates"
+        label: qsTr("Certificates")
         columns: workspace.allColumns.filter(column => table.fits(column))
+        rowActions: [
+            RowAction {
+                objectName: "revoke"
+                text: qsTr("Revoke…")
+                glyph: "trash"
+                shortcut: "Del"
+                danger: true
+                enabled: workspace.mayRevoke
+                onTriggered: keys => confirm.askMany(keys)
+            },
+            RowAction {
+                text: qsTr("Show audit records")
+                glyph: "audit"
+                shortcut: "A"
+                bulk: false
+                onTriggered: keys => workspace.session.showObject(
+                                 "audit", confirm.nameOf(keys[0]), "")
+            }
+        ]
     }
     CollectionState {
         id: empty
 
         anchors.fill: table
         model: workspace.entries
-        noun: "certificates"
+        loadingTitle: qsTr("Loading certificates")
+        failedTitle: qsTr("Cannot load certificates")
+        emptyTitle: qsTr("No certificates")
         glyph: "key"
-        emptyText: "Nodes and consoles appear here when they connect."
+        emptyText: qsTr("Nodes and consoles appear here when they connect.")
     }
     ConfirmDialog {
         id: confirm
 
-        property string entryId
-
-        title: "Revoke access?"
-        text: "Every node closes this console's connections and refuses new ones. To regain "
-              + "access, it must pair again with a new token."
-        actText: "Revoke"
-        onConfirmed: name => access.revoke(confirm.entryId, name)
+        title: qsTr("Revoke access?")
+        text: qsTr("Every node closes the console's connections and refuses new ones. To regain "
+                   + "access, it must pair again with a new token.")
+        actText: qsTr("Revoke")
+        nameOf: key => workspace.entries.record(key).name ?? key
+        onConfirmedMany: keys => keys.forEach(key => access.revoke(key, confirm.nameOf(key)))
     }
 }

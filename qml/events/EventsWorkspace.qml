@@ -3,174 +3,218 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The cluster's events, and the audit log.
+// The cluster's events, as a timeline and as a list.
 Workspace {
     id: workspace
 
-    property string tab: "events"
-    readonly property LogPane pane: workspace.tab === "audit" ? auditPane : eventPane
-    readonly property LiveTable table: workspace.pane.model
+    // The lowest severity that is shown.
+    property string severity: "Info"
+    property bool showsTimeline: Preferences.value("events/timeline", true)
+    readonly property var severities: ["Info", "Warning", "Error"]
 
     function focusFilter(): bool {
         filter.forceActiveFocus();
         return true;
     }
+    function clearScope(): void {
+        workspace.severity = "Info";
+        timeline.choosePreset(0);
+    }
+    function reveal(kind: string, key: string, node: string): void {
+        workspace.clearScope();
+        logs.events.filter = key || node;
+    }
 
-    title: "Events"
+    title: qsTr("Events")
+    mainTable: pane.table
     keyHelp: [
         {
-            "keys": "↑ ↓",
-            "what": "Select a row"
+            "keys": "← →, ↑ ↓",
+            "what": qsTr("Timeline: previous or next event, or lane")
+        },
+        {
+            "keys": "Shift ← →",
+            "what": qsTr("Timeline: pan")
+        },
+        {
+            "keys": "Home, End",
+            "what": qsTr("Timeline: reset, or go to now")
         },
         {
             "keys": "Esc",
-            "what": "Close the details"
+            "what": qsTr("Close the details, or clear the selected time range")
         }
     ]
+    commands: [
+        Command {
+            text: qsTr("Switch between timeline and list")
+            shortcut: "T"
+            enabled: timeline.visible
+            onTriggered: (timeline.activeFocus ? pane.table : timeline.chart).forceActiveFocus()
+        },
+        Command {
+            text: qsTr("Zoom in")
+            glyph: "plus"
+            shortcut: "+"
+            enabled: timeline.visible
+            onTriggered: timeline.zoomBy(0.5)
+        },
+        Command {
+            text: qsTr("Zoom out")
+            glyph: "minus"
+            shortcut: "-"
+            enabled: timeline.visible
+            onTriggered: timeline.zoomBy(2)
+        },
+        Command {
+            text: qsTr("Select the visible time range")
+            shortcut: "S"
+            enabled: timeline.visible
+            onTriggered: timeline.select(timeline.chart.from, timeline.chart.to)
+        },
+        Command {
+            text: qsTr("Show timeline")
+            checked: workspace.showsTimeline
+            onTriggered: {
+                workspace.showsTimeline = !workspace.showsTimeline;
+                Preferences.setValue("events/timeline", workspace.showsTimeline);
+                timeline.choosePreset(0);
+            }
+        },
+        Command {
+            text: qsTr("Show only problems")
+            shortcut: "P"
+            checked: workspace.severity !== "Info"
+            onTriggered: workspace.severity = workspace.severity === "Info" ? "Warning" : "Info"
+        },
+        Command {
+            id: exportCommand
+
+            text: qsTr("Export events…")
+            glyph: "download"
+            shortcut: "X"
+            enabled: logs.events.count > 0
+            onTriggered: pane.beginExport()
+        }
+    ]
+    Keys.onEscapePressed: timeline.selection = null
 
     EventsModel {
         id: logs
 
         session: workspace.session
-        shown: workspace.visible ? workspace.tab : ""
+        shown: workspace.visible ? "events" : ""
+        scope: ({
+                "from": timeline.range.from,
+                "to": timeline.range.to,
+                "severity": workspace.severities.slice(
+                                workspace.severities.indexOf(workspace.severity))
+            })
     }
     WorkspaceBar {
         id: bar
 
         width: parent.width
         title: workspace.title
-        summary: {
-            if (workspace.table.phase !== LiveTable.Ready)
-                return "";
-            return workspace.table.count + " of " + workspace.table.total + " shown";
-        }
+        summary: pane.summary
 
         Segmented {
-            objectName: "eventTabs"
+            objectName: "eventSeverity"
             anchors.verticalCenter: parent.verticalCenter
-            label: "Log"
-            value: workspace.tab
-            choices: [
-                {
-                    "value": "events",
-                    "text": "Events"
-                },
-                {
-                    "value": "audit",
-                    "text": "Audit log"
-                }
-            ]
-            onChosen: value => {
-                const text = workspace.table.filter;
-                workspace.tab = value;
-                workspace.table.filter = text;
-            }
+            label: qsTr("Minimum severity")
+            value: workspace.severity
+            choices: [qsTr("All"), qsTr("Warning"), qsTr("Error")].map((text, index) => ({
+                        "value": workspace.severities[index],
+                        "text": text
+                    }))
+            onChosen: value => workspace.severity = value
         }
         TableFilter {
             id: filter
 
             objectName: "eventFilter"
             width: 260
-            label: "Filter " + workspace.pane.itemsName
+            label: qsTr("Filter events")
             placeholderText: filter.label
-            model: workspace.table
-            onDismissed: workspace.pane.forceActiveFocus()
+            model: logs.events
+            onDismissed: pane.table.forceActiveFocus()
+        }
+        UiButton {
+            glyph: "download"
+            text: qsTr("Export")
+            enabled: exportCommand.enabled
+            onClicked: pane.beginExport()
         }
     }
+    TimelinePane {
+        id: timeline
+
+        objectName: "timelinePane"
+        anchors.top: bar.bottom
+        width: parent.width
+        height: timeline.visible ? timeline.implicitHeight : 0
+        maxHeight: workspace.height * 0.42
+        visible: workspace.showsTimeline && logs.events.phase === LiveTable.Ready
+        logs: logs
+        onOpened: key => pane.openObject(key)
+    }
     LogPane {
-        id: eventPane
+        id: pane
 
         objectName: "eventLog"
-        anchors.fill: parent
-        anchors.topMargin: bar.height
-        visible: workspace.tab === "events"
+        anchors.top: timeline.bottom
+        anchors.bottom: parent.bottom
+        width: parent.width
         focus: true
+        logs: logs
         model: logs.events
-        itemsName: "events"
-        glyph: workspace.glyph
-        emptyText: "Nothing has happened in the last seven days."
+        label: qsTr("Events")
+        isScoped: timeline.isRestricted || workspace.severity !== "Info"
+        placeholder.loadingTitle: qsTr("Loading events")
+        placeholder.failedTitle: qsTr("Cannot load events")
+        placeholder.emptyTitle: pane.isScoped ? qsTr("No matching events") : qsTr("No events")
+        placeholder.emptyText: pane.isScoped ? "" : qsTr("Events are kept for seven days.")
         titleColumn: EventsModel.EventKind
+        onScopeCleared: workspace.clearScope()
+        extraActions: RowAction {
+            text: qsTr("Show events of this object")
+            glyph: "filter"
+            bulk: false
+            onTriggered: keys => logs.events.filter = logs.events.record(keys[0]).subject ?? ""
+        }
         columns: [
             {
-                "title": "Time",
+                "title": qsTr("Time"),
                 "column": EventsModel.EventTime,
                 "width": 170,
                 "kind": "mono",
                 "quiet": true
             },
             {
-                "title": "Kind",
+                "title": qsTr("Kind"),
                 "column": EventsModel.EventKind,
-                "width": 160,
+                "width": 180,
                 "kind": "state"
             },
             {
-                "title": "Node",
+                "title": qsTr("Object"),
+                "column": EventsModel.EventSubject,
+                "width": 200,
+                "kind": "text",
+                "from": 1000
+            },
+            {
+                "title": qsTr("Node"),
                 "column": EventsModel.EventNode,
                 "width": 120,
                 "kind": "text",
                 "from": 760
             },
             {
-                "title": "Message",
+                "title": qsTr("Message"),
                 "column": EventsModel.EventMessage,
                 "width": 0,
                 "kind": "text"
-            }
-        ]
-    }
-    LogPane {
-        id: auditPane
-
-        objectName: "auditLog"
-        anchors.fill: parent
-        anchors.topMargin: bar.height
-        visible: workspace.tab === "audit"
-        model: logs.audit
-        itemsName: "audit records"
-        glyph: workspace.glyph
-        emptyText: "No change has been requested in the last seven days."
-        titleColumn: EventsModel.AuditAction
-        columns: [
-            {
-                "title": "Time",
-                "column": EventsModel.AuditTime,
-                "width": 170,
-                "kind": "mono",
-                "quiet": true
-            },
-            {
-                "title": "Result",
-                "column": EventsModel.AuditResult,
-                "width": 100,
-                "kind": "state"
-            },
-            {
-                "title": "Caller",
-                "column": EventsModel.AuditCaller,
-                "width": 150,
-                "kind": "text",
-                "from": 720
-            },
-            {
-                "title": "Action",
-                "column": EventsModel.AuditAction,
-                "width": 140,
-                "kind": "mono"
-            },
-            {
-                "title": "Target",
-                "column": EventsModel.AuditTarget,
-                "width": 0,
-                "kind": "text"
-            },
-            {
-                "title": "Details",
-                "column": EventsModel.AuditDetails,
-                "width": 0,
-                "kind": "text",
-                "quiet": true,
-                "from": 900
             }
         ]
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
+import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -8,15 +9,52 @@ import Quarterdeck.Models
 FocusScope {
     id: pane
 
+    required property EventsModel logs
     required property LiveTable model
     required property var columns
-    required property string itemsName
-    required property string glyph
-    required property string emptyText
+    required property string label
     // The cell that names a row in the details.
     required property int titleColumn
+    // More fields for the details: {label, value, mono}.
+    property var extraFields: []
+    // Whether a filter other than the text filter is set.
+    property bool isScoped: false
+    property list<RowAction> extraActions
+    readonly property alias table: table
+    readonly property alias placeholder: placeholder
+    readonly property var link: pane.model.currentCells.length > 0
+                                ? pane.logs.linkOf(pane.model.currentKey) : ({})
+    readonly property RowAction openAction: RowAction {
+        objectName: "open"
+        text: qsTr("Go to object")
+        glyph: "link"
+        shortcut: "O"
+        bulk: false
+        enabled: Boolean(pane.link.kind)
+        onTriggered: keys => pane.openObject(keys[0])
+    }
+    readonly property string summary: {
+        if (pane.model.phase !== LiveTable.Ready)
+            return "";
+        return qsTr("%1 of %2 shown").arg(pane.model.count).arg(pane.model.total);
+    }
 
-    Keys.onEscapePressed: pane.model.currentKey = ""
+    signal scopeCleared
+
+    function openObject(key: string): void {
+        const link = pane.logs.linkOf(key);
+        if (link.kind)
+            pane.logs.session.showObject(link.kind, link.key, link.node);
+    }
+    function beginExport(): void {
+        picker.active = false;
+        picker.active = true;
+    }
+
+    Keys.onEscapePressed: event => {
+        event.accepted = pane.model.currentKey !== "";
+        pane.model.currentKey = "";
+    }
 
     UiSplit {
         anchors.fill: parent
@@ -33,17 +71,19 @@ FocusScope {
                 focus: true
                 visible: !placeholder.visible
                 model: pane.model
-                label: pane.itemsName
+                label: pane.label
                 columns: pane.columns.filter(one => table.width >= (one.from ?? 0))
+                rowActions: [pane.openAction].concat(Array.from(pane.extraActions))
+                onActivated: key => pane.openObject(key)
             }
             CollectionState {
                 id: placeholder
 
                 anchors.fill: parent
                 model: pane.model
-                noun: pane.itemsName
-                glyph: pane.glyph
-                emptyText: pane.emptyText
+                glyph: "clock"
+                emptyAction: pane.isScoped ? qsTr("Clear filters") : ""
+                onCreateWanted: pane.scopeCleared()
             }
         }
         DetailPane {
@@ -51,7 +91,7 @@ FocusScope {
 
             objectName: pane.objectName + "Details"
             visible: pane.model.currentCells.length > 0
-            SplitView.preferredWidth: 340
+            SplitView.preferredWidth: Math.max(340, pane.width * 0.25)
             SplitView.minimumWidth: 300
             title: pane.model.currentCells[pane.titleColumn] ?? ""
             onClosed: {
@@ -62,21 +102,48 @@ FocusScope {
             DetailBody {
                 anchors.fill: parent
                 anchors.topMargin: details.headHeight
-                least: fields.height + Theme.lg
+                least: content.height + Theme.lg
 
-                FieldGrid {
-                    id: fields
+                Column {
+                    id: content
 
                     x: Theme.lg
                     width: details.width - Theme.lg * 2
-                    labelWidth: 72
-                    fields: pane.columns.map(one => ({
-                                "label": one.title,
-                                "value": pane.model.currentCells[one.column] ?? "",
-                                "mono": one.kind === "mono"
-                            }))
+                    spacing: Theme.md
+
+                    FieldGrid {
+                        width: parent.width
+                        labelWidth: 72
+                        fields: pane.columns.map(one => ({
+                                    "label": one.title,
+                                    "value": pane.model.currentCells[one.column] ?? "",
+                                    "mono": one.kind === "mono"
+                                })).concat(pane.extraFields)
+                    }
+                    UiButton {
+                        objectName: pane.objectName + "Open"
+                        visible: pane.openAction.enabled
+                        glyph: "link"
+                        text: pane.openAction.text
+                        onClicked: pane.openObject(pane.model.currentKey)
+                    }
                 }
             }
+        }
+    }
+    Loader {
+        id: picker
+
+        active: false
+        sourceComponent: FileDialog {
+            id: files
+
+            title: qsTr("Export the filtered rows")
+            fileMode: FileDialog.SaveFile
+            nameFilters: [qsTr("CSV (*.csv)"), qsTr("JSON lines (*.jsonl)")]
+            defaultSuffix: files.selectedNameFilter.index === 1 ? "jsonl" : "csv"
+            onAccepted: pane.logs.exportTo(files.selectedFile)
+            Component.onCompleted: files.open()
         }
     }
 }

@@ -55,7 +55,7 @@ Item {
         visible: field.fits
         ghost: true
         glyph: "search"
-        hint: "Only entries with this " + field.name
+        hint: qsTr("Show only entries with this %1").arg(field.name)
         onClicked: field.wanted()
     }
 }

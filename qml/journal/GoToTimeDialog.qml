@@ -21,7 +21,7 @@ UiDialog {
             dialog.close();
     }
 
-    title: "Go to a time"
+    title: qsTr("Go to a time")
     width: 420
 
     contentItem: Column {
@@ -33,12 +33,15 @@ UiDialog {
             font.pixelSize: Theme.heading
             font.weight: Font.DemiBold
         }
+        FormLabel {
+            text: time.label
+        }
         UiField {
             id: time
 
             objectName: "journalTime"
             width: parent.width
-            label: "Time"
+            label: qsTr("Time")
             placeholderText: "19:30, yesterday, 2026-12-18 07:00, -2h"
             mono: true
             wrong: trouble.text !== ""
@@ -58,13 +61,13 @@ UiDialog {
             spacing: Theme.sm
 
             UiButton {
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: dialog.close()
             }
             UiButton {
                 primary: true
                 enabled: time.text.trim() !== ""
-                text: "Go"
+                text: qsTr("Go")
                 onClicked: dialog.go()
             }
         }

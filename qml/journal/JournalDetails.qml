@@ -16,7 +16,7 @@ DetailPane {
         return field ? field.value : "";
     }
 
-    title: pane.valueOf("SYSLOG_IDENTIFIER") || pane.valueOf("_COMM") || "Entry"
+    title: pane.valueOf("SYSLOG_IDENTIFIER") || pane.valueOf("_COMM") || qsTr("Entry")
     subtitle: pane.valueOf("_HOSTNAME")
 
     ListView {
@@ -30,7 +30,7 @@ DetailPane {
         boundsBehavior: Flickable.StopAtBounds
         model: pane.fields
         Accessible.role: Accessible.List
-        Accessible.name: "Fields of the entry"
+        Accessible.name: qsTr("Fields of the entry")
 
         ScrollBar.vertical: UiScrollBar {}
 

@@ -14,8 +14,7 @@ UiDialog {
     function begin(): void {
         path.text = dialog.work.suggestedPath(dialog.form);
         dialog.open();
-        path.forceActiveFocus();
-        path.selectAll();
+        path.edit();
     }
     function choose(form: string): void {
         const untouched = path.text === dialog.work.suggestedPath(dialog.form);
@@ -24,7 +23,7 @@ UiDialog {
             path.text = dialog.work.suggestedPath(form);
     }
 
-    title: "Export the journal"
+    title: qsTr("Export the journal")
     width: 560
 
     contentItem: Column {
@@ -38,44 +37,47 @@ UiDialog {
         }
         UiText {
             width: parent.width
-            text: "Every line that the filter finds, not only those that are in sight."
+            text: qsTr("Exports every entry that matches the filter, not only the loaded ones.")
             color: Theme.textMuted
             wrapMode: Text.Wrap
             maximumLineCount: 3
         }
+        FormLabel {
+            text: qsTr("Format")
+        }
         Segmented {
-            label: "Form"
+            label: qsTr("Format")
             value: dialog.form
             choices: [
                 {
                     "value": "short-precise",
-                    "text": "Text"
+                    "text": qsTr("Text")
                 },
                 {
                     "value": "json",
-                    "text": "JSON"
+                    "text": qsTr("JSON")
                 },
                 {
                     "value": "export",
-                    "text": "Journal export"
+                    "text": qsTr("Journal export")
                 }
             ]
             onChosen: value => dialog.choose(value)
         }
-        UiField {
+        PathField {
             id: path
 
-            objectName: "journalPath"
+            inputName: "journalPath"
             width: parent.width
-            label: "File"
-            mono: true
+            saves: true
             onAccepted: dialog.work.begin(path.text, dialog.form)
+            onPicked: dialog.work.begin(path.text, dialog.form)
         }
         UiText {
             objectName: "journalExported"
             width: parent.width
             visible: text !== ""
-            text: dialog.work.busy ? Format.grouped(dialog.work.written) + " lines so far"
+            text: dialog.work.busy ? qsTr("Entries written: %1").arg(dialog.work.written)
                                    : dialog.work.result
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 3
@@ -93,7 +95,7 @@ UiDialog {
             spacing: Theme.sm
 
             UiButton {
-                text: dialog.work.busy ? "Stop" : "Close"
+                text: dialog.work.busy ? qsTr("Stop") : qsTr("Close")
                 onClicked: {
                     if (dialog.work.busy)
                         dialog.work.cancel();
@@ -104,7 +106,7 @@ UiDialog {
             UiButton {
                 primary: true
                 enabled: !dialog.work.busy && path.text.trim() !== ""
-                text: "Export"
+                text: qsTr("Export")
                 onClicked: dialog.work.begin(path.text, dialog.form)
             }
         }

@@ -39,8 +39,8 @@ Item {
 
             objectName: "journalPattern"
             width: bar.narrow ? (fields.width - bar.gap) / 2 : fields.width * 0.28
-            label: "Text or regular expression"
-            placeholderText: "Text or regular expression"
+            label: qsTr("Text or regular expression")
+            placeholderText: qsTr("Text or regular expression")
             text: bar.filter.pattern
             trouble: bar.troubles.pattern ?? ""
             onEdited: bar.filter.pattern = pattern.text
@@ -52,7 +52,7 @@ Item {
 
             objectName: "journalUnits"
             width: bar.narrow ? (fields.width - bar.gap) / 2 : fields.width * 0.22
-            label: "Units, programs or fields"
+            label: qsTr("Units, programs or fields")
             placeholderText: "web-* /usr/bin/etcd _PID=1"
             text: bar.filter.units
             trouble: bar.troubles.units ?? ""
@@ -66,8 +66,8 @@ Item {
             objectName: "journalSince"
             width: bar.narrow ? (fields.width - bar.gap * 2 - priorities.width) / 2
                               : fields.width * 0.13
-            label: "Since"
-            placeholderText: "Since: -1h"
+            label: qsTr("Since")
+            placeholderText: qsTr("Since: -1h")
             text: bar.filter.since
             trouble: bar.troubles.since ?? ""
             onEdited: bar.filter.since = since.text
@@ -79,8 +79,8 @@ Item {
 
             objectName: "journalUntil"
             width: since.width
-            label: "Until"
-            placeholderText: "Until: 19:30"
+            label: qsTr("Until")
+            placeholderText: qsTr("Until: 19:30")
             text: bar.filter.until
             trouble: bar.troubles.until ?? ""
             onEdited: bar.filter.until = until.text
@@ -92,24 +92,24 @@ Item {
 
             objectName: "journalPriority"
             height: Theme.controlHeight
-            label: "How bad at least"
+            label: qsTr("Minimum priority")
             value: bar.filter.priority.toString()
             choices: [
                 {
                     "value": "7",
-                    "text": "All"
+                    "text": qsTr("All")
                 },
                 {
                     "value": "5",
-                    "text": "Notice"
+                    "text": qsTr("Notice")
                 },
                 {
                     "value": "4",
-                    "text": "Warning"
+                    "text": qsTr("Warning")
                 },
                 {
                     "value": "3",
-                    "text": "Error"
+                    "text": qsTr("Error")
                 }
             ]
             onChosen: value => bar.filter.priority = Number(value)
@@ -148,8 +148,8 @@ Item {
             height: 24
             visible: !bar.filter.empty
             ghost: true
-            text: "Clear"
-            hint: "Clear the filter"
+            text: qsTr("Clear")
+            hint: qsTr("Clear the filter")
             onClicked: bar.filter.clear()
         }
     }

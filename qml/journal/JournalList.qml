@@ -13,6 +13,8 @@ FocusScope {
     required property JournalModel log
     property bool wrap: true
 
+    signal menuWanted(real x, real y)
+
     function settle(): void {
         view.log.following = lines.atYEnd && view.log.atEnd;
         view.readOn();
@@ -101,10 +103,11 @@ FocusScope {
         boundsBehavior: Flickable.StopAtBounds
         keyNavigationEnabled: false
         Accessible.role: Accessible.List
-        Accessible.name: "Journal"
+        Accessible.name: qsTr("Journal")
         onHeightChanged: soon.restart()
         onContentHeightChanged: soon.restart()
         onMovementEnded: view.settle()
+        Keys.onMenuPressed: view.menuWanted(Theme.xxl, Theme.xxl)
         Keys.onUpPressed: view.step(-1)
         Keys.onDownPressed: view.step(1)
         Keys.onPressed: event => {
@@ -136,6 +139,15 @@ FocusScope {
             }
         }
     }
+    MouseArea {
+        anchors.fill: parent
+        acceptedButtons: Qt.RightButton
+        onClicked: mouse => {
+            lines.forceActiveFocus();
+            view.log.currentRow = lines.indexAt(mouse.x, mouse.y + lines.contentY);
+            view.menuWanted(mouse.x, mouse.y);
+        }
+    }
     UiButton {
         objectName: "journalNewest"
         anchors.horizontalCenter: parent.horizontalCenter
@@ -146,8 +158,9 @@ FocusScope {
         text: {
             const unseen = view.log.unseen;
             if (unseen === 0)
-                return "Follow";
-            return Format.grouped(unseen) + (unseen === 1 ? " new line" : " new lines");
+                return qsTr("Follow");
+            return unseen === 1 ? qsTr("1 new line")
+                                : qsTr("%1 new lines").arg(Format.grouped(unseen));
         }
         onClicked: view.toNewest()
     }

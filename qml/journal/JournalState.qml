@@ -18,20 +18,20 @@ StateView {
     kind: state.failed ? "error" : state.loading ? "loading" : "empty"
     title: {
         if (state.failed)
-            return "The journals cannot be read";
+            return qsTr("Cannot read the journals");
         if (state.loading)
-            return "Reading the journals";
+            return qsTr("Reading the journals");
         if (state.unreachable.length > 0)
-            return "No entries on the reachable nodes";
-        return state.log.filter.empty ? "Nothing logged yet" : "No line matches";
+            return qsTr("No entries on the reachable nodes");
+        return state.log.filter.empty ? qsTr("No journal entries") : qsTr("No matching entries");
     }
     text: {
         if (state.failed)
             return state.log.trouble;
         if (state.loading || state.unreachable.length === 0)
             return "";
-        return "No response from " + state.unreachable.map(one => one.name).join(", ") + ".";
+        return qsTr("No response from %1.").arg(state.unreachable.map(one => one.name).join(", "));
     }
-    actionText: state.failed || state.loading || state.log.filter.empty ? "" : "Clear the filter"
+    actionText: state.failed || state.loading || state.log.filter.empty ? "" : qsTr("Clear filter")
     onAction: state.log.filter.clear()
 }

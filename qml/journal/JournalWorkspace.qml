@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The journals of all nodes as one log.
@@ -10,60 +11,119 @@ Workspace {
 
     readonly property JournalModel log: place.session.journal
     readonly property bool detailed: place.log.currentRow >= 0
+    readonly property var current: place.log.originOf(place.log.currentRow)
+    property string wantedNode
 
     function focusFilter(): bool {
         filters.focusPattern();
         return true;
     }
     function copy(): void {
-        clipboard.text = place.log.textOf(place.log.currentRow, place.log.currentRow);
-        clipboard.selectAll();
-        clipboard.copy();
-        clipboard.clear();
+        PlainText.copy(place.log.textOf(place.log.currentRow, place.log.currentRow));
     }
-    function act(key: int): bool {
-        const acts = ({
-                [Qt.Key_G]: goToTime.begin,
-                [Qt.Key_E]: exporting.begin,
-                [Qt.Key_W]: () => list.wrap = !list.wrap,
-                [Qt.Key_F]: list.toNewest,
-                [Qt.Key_End]: list.toNewest,
-                [Qt.Key_Home]: place.log.toOldest
-            });
-        if (key in acts)
-            acts[key]();
-        return key in acts;
+    function showOnly(unit: string): void {
+        place.log.filter.units = unit;
+        place.log.filter.apply();
+    }
+    function reveal(kind: string, key: string, node: string): void {
+        place.log.filter.clear();
+        place.showOnly(key);
+        place.wantedNode = node;
+        place.chooseWantedNode();
+    }
+    // The nodes may be listed only after reveal().
+    function chooseWantedNode(): void {
+        const sources = place.log.sources;
+        const source = sources.find(one => [one.id, one.name].includes(place.wantedNode));
+        if (place.wantedNode === "" || sources.length === 0)
+            return;
+        place.wantedNode = "";
+        if (source)
+            place.log.filter.chooseNode(source.id, false, sources.map(one => one.id));
     }
 
-    title: "Journal"
+    title: qsTr("Journal")
     keyHelp: [
         {
             "keys": "↑ ↓",
-            "what": "Choose a line, and see all its fields"
-        },
-        {
-            "keys": "F",
-            "what": "Follow the newest lines"
-        },
-        {
-            "keys": "G",
-            "what": "Go to a time"
+            "what": qsTr("Select an entry and show its fields")
         },
         {
             "keys": "Home End",
-            "what": "The oldest, the newest line"
-        },
-        {
-            "keys": "W",
-            "what": "Wrap long lines, or not"
+            "what": qsTr("Go to the oldest or newest entry")
         },
         {
             "keys": "Ctrl C",
-            "what": "Copy the line"
+            "what": qsTr("Copy the entry")
+        }
+    ]
+    commands: [
+        Command {
+            text: qsTr("Follow")
+            glyph: "down"
+            shortcut: "F"
+            onTriggered: list.toNewest()
         },
-        {
-            "keys": "E",
-            "what": "Export all that the filter finds"
+        Command {
+            text: qsTr("Go to time…")
+            glyph: "clock"
+            shortcut: "Shift+G"
+            onTriggered: goToTime.begin()
+        },
+        Command {
+            text: qsTr("Wrap lines")
+            shortcut: "W"
+            checked: list.wrap
+            onTriggered: list.wrap = !list.wrap
+        },
+        Command {
+            id: copyCommand
+
+            objectName: "copy"
+            text: qsTr("Copy entry")
+            glyph: "copy"
+            enabled: place.detailed
+            onTriggered: place.copy()
+        },
+        Command {
+            id: copyAllCommand
+
+            objectName: "copyAll"
+            text: qsTr("Copy all loaded entries")
+            glyph: "copy"
+            shortcut: "Ctrl+Shift+C"
+            enabled: place.log.count > 0
+            onTriggered: PlainText.copy(place.log.textOf(0, place.log.count - 1))
+        },
+        Command {
+            id: onlyUnitCommand
+
+            objectName: "onlyUnit"
+            text: qsTr("Show only this unit")
+            glyph: "filter"
+            shortcut: "U"
+            enabled: Boolean(place.current.unit)
+            onTriggered: place.showOnly(place.current.unit)
+        },
+        Command {
+            id: openUnitCommand
+
+            objectName: "openUnit"
+            text: qsTr("Go to unit")
+            glyph: "link"
+            shortcut: "O"
+            enabled: Boolean(place.current.unit)
+            onTriggered: place.session.showObject("nodeUnit", place.current.unit,
+                                                  place.current.node)
+        },
+        Command {
+            id: exportCommand
+
+            objectName: "export"
+            text: qsTr("Export journal…")
+            glyph: "download"
+            shortcut: "E"
+            onTriggered: exporting.begin()
         }
     ]
     onVisibleChanged: {
@@ -75,8 +135,12 @@ Workspace {
         if (event.matches(StandardKey.Copy) && place.detailed) {
             place.copy();
             event.accepted = true;
-        } else if (event.modifiers === Qt.NoModifier) {
-            event.accepted = place.act(event.key);
+        } else if (event.key === Qt.Key_Home) {
+            place.log.toOldest();
+            event.accepted = true;
+        } else if (event.key === Qt.Key_End) {
+            list.toNewest();
+            event.accepted = true;
         }
     }
 
@@ -88,20 +152,18 @@ Workspace {
         summary: place.log.span
 
         UiButton {
-            ghost: true
-            text: "Go to"
-            hint: "Go to a time (G)"
+            glyph: "clock"
+            text: qsTr("Go to time")
+            hint: qsTr("Go to a time (Shift+G)")
             onClicked: goToTime.begin()
         }
         UiButton {
-            ghost: true
-            text: list.wrap ? "One line each" : "Wrap"
+            text: list.wrap ? qsTr("Unwrap") : qsTr("Wrap")
             onClicked: list.wrap = !list.wrap
         }
         UiButton {
-            ghost: true
             glyph: "download"
-            text: "Export"
+            text: qsTr("Export")
             onClicked: exporting.begin()
         }
     }
@@ -129,6 +191,7 @@ Workspace {
                 focus: true
                 visible: !empty.visible
                 log: place.log
+                onMenuWanted: (x, y) => menu.popup(list, x, y)
             }
             JournalState {
                 id: empty
@@ -149,11 +212,17 @@ Workspace {
             }
         }
     }
-    TextEdit {
-        id: clipboard
+    CommandMenu {
+        id: menu
 
-        visible: false
-        Accessible.ignored: true
+        commands: [copyCommand, copyAllCommand, onlyUnitCommand, openUnitCommand, exportCommand]
+    }
+    Connections {
+        target: place.log
+
+        function onSourcesChanged(): void {
+            Qt.callLater(place.chooseWantedNode);
+        }
     }
     GoToTimeDialog {
         id: goToTime

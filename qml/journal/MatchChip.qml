@@ -11,7 +11,7 @@ AbstractButton {
     implicitWidth: Math.min(words.implicitWidth, 320) + 34
     hoverEnabled: true
     Accessible.role: Accessible.Button
-    Accessible.name: "Without the condition " + chip.text
+    Accessible.name: qsTr("Remove the filter %1").arg(chip.text)
 
     contentItem: Item {
         UiText {

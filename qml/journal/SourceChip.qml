@@ -23,7 +23,7 @@ AbstractButton {
     Accessible.role: Accessible.CheckBox
     Accessible.checkable: true
     Accessible.checked: chip.source.chosen
-    Accessible.name: chip.name + (chip.away ? ", does not answer" : "")
+    Accessible.name: chip.away ? qsTr("%1, unreachable").arg(chip.name) : chip.name
     Accessible.onPressAction: chip.picked(false)
     Keys.onReturnPressed: event => chip.picked(event.modifiers & Qt.ControlModifier)
     Keys.onSpacePressed: chip.picked(true)
@@ -55,7 +55,7 @@ AbstractButton {
             }
             UiText {
                 visible: chip.away
-                text: "away"
+                text: qsTr("unreachable")
                 font.pixelSize: Theme.small
                 color: Theme.warn
                 Accessible.ignored: true

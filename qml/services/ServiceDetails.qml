@@ -38,17 +38,17 @@ DetailPane {
                 width: parent.width
                 fields: [
                     {
-                        "label": "Key",
+                        "label": qsTr("Key"),
                         "value": details.service.key ?? "",
                         "mono": true
                     },
                     {
-                        "label": "Time left",
-                        "value": details.secondsLeft < 0 ? "" :
-                                                           Math.ceil(details.secondsLeft) + " s"
+                        "label": qsTr("Time left"),
+                        "value": details.secondsLeft < 0
+                                 ? "" : qsTr("%1 s").arg(Math.ceil(details.secondsLeft))
                     },
                     {
-                        "label": "Unchanged for",
+                        "label": qsTr("Unchanged for"),
                         "value": Format.span(details.service.since ?? 0)
                     }
                 ]
@@ -56,13 +56,13 @@ DetailPane {
             SideValue {
                 width: parent.width
                 height: 150
-                title: "Record"
+                title: qsTr("Record")
                 text: details.service.record ?? ""
             }
             SectionTitle {
                 width: parent.width
-                text: "Came and went"
-                note: details.changes.length === 0 ? "not while this console watched" : ""
+                text: qsTr("History")
+                note: details.changes.length === 0 ? qsTr("No changes while connected") : ""
             }
             Column {
                 width: parent.width
@@ -91,8 +91,8 @@ DetailPane {
 
                             x: 22
                             height: parent.height
-                            text: (change.what.how ?? "") + " after "
-                                  + Format.span(change.what.lasted ?? 0)
+                            text: qsTr("%1 after %2").arg(change.what.how ?? "")
+                                    .arg(Format.span(change.what.lasted ?? 0))
                             Accessible.ignored: true
                         }
                         UiText {
@@ -100,7 +100,7 @@ DetailPane {
 
                             anchors.right: parent.right
                             height: parent.height
-                            text: Format.span(change.what.ago ?? 0) + " ago"
+                            text: qsTr("%1 ago").arg(Format.span(change.what.ago ?? 0))
                             color: Theme.textMuted
                             font.pixelSize: Theme.small
                             Accessible.ignored: true

@@ -21,15 +21,16 @@ Item {
     required property int flaps
     required property var teeth
     readonly property string leftText: {
-        return row.secondsLeft < 0 ? "" : Math.ceil(row.secondsLeft) + " s left";
+        return row.secondsLeft < 0 ? "" : qsTr("%1 s left").arg(Math.ceil(row.secondsLeft));
     }
     readonly property string life: {
         if (Theme.stale)
-            return row.stateText + " (last known)";
-        const now = row.stateText + " for " + Format.span(row.since);
+            return qsTr("%1 (last known)").arg(row.stateText);
+        const now = qsTr("%1 for %2").arg(row.stateText).arg(Format.span(row.since));
         if (row.flaps === 0)
             return now;
-        return now + ", came back " + (row.flaps === 1 ? "once" : row.flaps + " times");
+        return row.flaps === 1 ? qsTr("%1, recovered once").arg(now)
+                               : qsTr("%1, recovered %2 times").arg(now).arg(row.flaps);
     }
 
     signal chosen
@@ -140,8 +141,9 @@ Item {
             at: overChart.point.position.x
             room: chart.width
             text: {
-                const then = chart.secondsAt(at) + " s ago: ";
-                return then + (value < 0 ? "not there" : Math.ceil(value) + " s left");
+                const ago = chart.secondsAt(at);
+                return value < 0 ? qsTr("%1 s ago: not registered").arg(ago)
+                                 : qsTr("%1 s ago: %2 s left").arg(ago).arg(Math.ceil(value));
             }
         }
     }

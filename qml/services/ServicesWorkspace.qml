@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // What registers in the store with a time to live, as the sidekicks of services do: who is there,
@@ -28,23 +29,59 @@ Workspace {
         list.forceActiveFocus();
     }
 
-    title: "Services"
+    title: qsTr("Services")
     keyHelp: [
         {
             "keys": "↑ ↓",
-            "what": "Choose a registration"
+            "what": qsTr("Select a registration")
         },
         {
             "keys": "/",
-            "what": "Watch another folder of the store"
+            "what": qsTr("Watch another directory")
         },
         {
             "keys": "Esc",
-            "what": "Close the details"
+            "what": qsTr("Close the details")
+        }
+    ]
+    commands: [
+        Command {
+            id: openCommand
+
+            objectName: "open"
+            text: qsTr("Show in the store")
+            glyph: "store"
+            shortcut: "O"
+            enabled: workspace.detailed
+            onTriggered: workspace.session.showObject("key", workspace.chosen.key, "")
+        },
+        Command {
+            id: copyKeyCommand
+
+            objectName: "copyKey"
+            text: qsTr("Copy key")
+            glyph: "copy"
+            shortcut: "Ctrl+Shift+C"
+            enabled: workspace.detailed
+            onTriggered: PlainText.copy(workspace.chosen.key)
+        },
+        Command {
+            id: copyRecordCommand
+
+            objectName: "copyRecord"
+            text: qsTr("Copy record")
+            glyph: "copy"
+            enabled: workspace.detailed
+            onTriggered: PlainText.copy(workspace.chosen.record)
         }
     ]
     Keys.onEscapePressed: workspace.close()
 
+    CommandMenu {
+        id: menu
+
+        commands: workspace.commands
+    }
     WorkspaceBar {
         id: bar
 
@@ -54,8 +91,8 @@ Workspace {
             if (workspace.board.phase !== ServiceBoard.Ready)
                 return "";
             const age = workspace.session.staleness.ageText;
-            return workspace.board.upCount + " of " + workspace.board.count + " registered"
-                    + (age === "" ? "" : ", " + age);
+            return [qsTr("%1 of %2 registered").arg(workspace.board.upCount)
+                .arg(workspace.board.count), age].filter(Boolean).join(", ");
         }
 
         StatePill {
@@ -63,7 +100,11 @@ Workspace {
             visible: workspace.board.phase === ServiceBoard.Ready
                      && workspace.board.errorText !== ""
             tone: Tone.Warn
-            text: "not live"
+            text: qsTr("Not live")
+        }
+        FormLabel {
+            anchors.verticalCenter: parent.verticalCenter
+            text: qsTr("Directory")
         }
         SearchField {
             id: folder
@@ -73,7 +114,7 @@ Workspace {
             width: 280
             mono: true
             text: workspace.board.folder
-            label: "Folder of the store where services register"
+            label: qsTr("Store directory in which services register")
             placeholderText: "/services"
             onDismissed: {
                 if (folder.text !== "")
@@ -106,7 +147,8 @@ Workspace {
                 keyNavigationEnabled: false
                 boundsBehavior: Flickable.StopAtBounds
                 Accessible.role: Accessible.List
-                Accessible.name: "Registrations"
+                Accessible.name: qsTr("Registrations")
+                Keys.onMenuPressed: menu.popup(list, Theme.xxl, Theme.xxl)
                 Keys.onUpPressed: workspace.choose(workspace.board.currentRow - 1)
                 Keys.onDownPressed: workspace.choose(workspace.board.currentRow + 1)
 
@@ -128,6 +170,17 @@ Workspace {
                     }
                 }
             }
+            MouseArea {
+                anchors.fill: list
+                acceptedButtons: Qt.RightButton
+                onClicked: mouse => {
+                    const row = list.indexAt(mouse.x, mouse.y + list.contentY);
+                    if (row < 0)
+                        return;
+                    workspace.choose(row);
+                    menu.popup(list, mouse.x, mouse.y);
+                }
+            }
             StateView {
                 anchors.fill: parent
                 visible: workspace.board.count === 0
@@ -139,14 +192,14 @@ Workspace {
                 glyph: "pulse"
                 title: {
                     if (kind === "error")
-                        return "The registrations cannot be read";
-                    return kind === "empty" ? "Nothing is registered" : "Reading the store";
+                        return qsTr("Cannot read the registrations");
+                    return kind === "empty" ? qsTr("No registrations") : qsTr("Loading the store");
                 }
                 text: {
                     if (kind !== "empty")
                         return workspace.board.errorText;
-                    return "A key below " + workspace.board.folder.slice(0, 120)
-                            + " that has a time to live is shown here, and whether it is renewed.";
+                    return qsTr("Keys with a TTL below %1 appear here.")
+                            .arg(workspace.board.folder.slice(0, 120));
                 }
             }
         }

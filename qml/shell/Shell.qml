@@ -32,6 +32,11 @@ FocusScope {
         property: "stale"
         value: shell.session.staleness.stale
     }
+    Notifications {
+        id: notificationCenter
+
+        session: shell.session
+    }
     Rectangle {
         anchors.fill: parent
         color: Theme.ground
@@ -95,6 +100,7 @@ FocusScope {
 
             TopBar {
                 Layout.fillWidth: true
+                notifications: notificationCenter
                 session: shell.session
             }
             LostBanner {

@@ -8,6 +8,7 @@ Rectangle {
     id: bar
 
     required property ConsoleSession session
+    required property NotificationCenter notifications
     readonly property var linkTones: [Tone.Neutral, Tone.Busy, Tone.Good, Tone.Warn]
     readonly property var linkWords: ["offline", "connecting", "live", "reconnecting"]
     readonly property bool lost: bar.session.link === ConsoleSession.Lost
@@ -72,6 +73,9 @@ Rectangle {
             glyph: "help"
             hint: "Keys of this view (?)"
             onClicked: bar.helpWanted()
+        }
+        NotificationBell {
+            center: bar.notifications
         }
         UiButton {
             objectName: "themeToggle"

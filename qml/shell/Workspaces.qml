@@ -71,6 +71,7 @@ WorkspaceStack {
         name: "access"
         title: qsTr("Access")
         file: "AccessWorkspace.qml"
+        kinds: ["certificate"]
         group: "cluster"
         glyph: "key"
         letter: "a"
@@ -152,6 +153,14 @@ WorkspaceStack {
         glyph: "clock"
         letter: "e"
         kinds: ["events"]
+    }
+    WorkspaceEntry {
+        name: "audit"
+        title: qsTr("Audit log")
+        file: "AuditWorkspace.qml"
+        group: "observe"
+        glyph: "audit"
+        kinds: ["audit"]
     }
     WorkspaceEntry {
         name: "journal"

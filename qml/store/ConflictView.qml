@@ -28,7 +28,7 @@ FocusScope {
 
         StatePill {
             tone: Tone.Warn
-            text: "conflict"
+            text: qsTr("Conflict")
         }
         UiText {
             id: heading
@@ -39,16 +39,16 @@ FocusScope {
             wrapMode: Text.Wrap
             text: {
                 if (view.gone)
-                    return "The key was deleted while you wrote.";
-                return view.kind === "appeared" ? "There is such a key already." :
-                                                  "The key was changed while you wrote.";
+                    return qsTr("The key was deleted while you were editing.");
+                return view.kind === "appeared" ? qsTr("The key already exists.")
+                                                : qsTr("The key changed while you were editing.");
             }
         }
         UiText {
             width: parent.width
             color: Theme.textMuted
             wrapMode: Text.Wrap
-            text: "Nothing is written yet, and nothing of yours is lost."
+            text: qsTr("Nothing has been saved. Your changes are kept.")
         }
     }
     Row {
@@ -63,20 +63,20 @@ FocusScope {
             objectName: "mineValue"
             width: (parent.width - parent.spacing) / 2
             height: parent.height
-            title: "Mine"
+            title: qsTr("Yours")
             text: view.draft.text
         }
         SideValue {
             objectName: "theirsValue"
             width: (parent.width - parent.spacing) / 2
             height: parent.height
-            title: "Theirs"
-            note: view.gone ? "" : "index " + Format.grouped(view.theirs.index ?? 0)
+            title: qsTr("Current")
+            note: view.gone ? "" : qsTr("index %1").arg(Format.grouped(view.theirs.index ?? 0))
             text: view.theirs.text ?? ""
             absent: {
                 if (view.gone)
-                    return "The key is gone.";
-                return view.theirs.dir ? "A folder is there." : "";
+                    return qsTr("The key was deleted.");
+                return view.theirs.dir ? qsTr("The key is a directory.") : "";
             }
         }
     }
@@ -92,22 +92,22 @@ FocusScope {
             objectName: "conflictOverwrite"
             danger: true
             enabled: !view.theirs.dir && !view.draft.busy
-            text: view.gone ? "Make it again" : "Overwrite"
-            hint: "Write mine in place of theirs"
+            text: view.gone ? qsTr("Recreate") : qsTr("Overwrite")
+            hint: qsTr("Replace the current value with yours")
             onClicked: view.draft.overwrite()
         }
         UiButton {
             objectName: "conflictTakeTheirs"
-            text: view.usable ? "Take theirs" : "Let mine go"
-            hint: "Mine is lost"
+            text: view.usable ? qsTr("Use current") : qsTr("Discard")
+            hint: qsTr("Discard your changes")
             onClicked: view.draft.takeTheirs()
         }
         UiButton {
             id: keep
 
             objectName: "conflictKeep"
-            text: "Cancel"
-            hint: "Back to the text (Esc)"
+            text: qsTr("Keep editing")
+            hint: qsTr("Return to the editor (Esc)")
             onClicked: view.draft.keepEditing()
         }
     }

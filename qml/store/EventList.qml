@@ -9,6 +9,9 @@ FocusScope {
     id: view
 
     required property StoreEvents events
+    required property StoreActions actions
+    readonly property bool mayRestore: view.actions.session.mayOperate
+                                       && view.actions.session.link === ConsoleSession.Live
     property bool showKey: false
     readonly property var shownEvent: {
         return list.currentIndex >= 0 && view.events.count > 0 ? view.events.at(list.currentIndex) :
@@ -42,7 +45,7 @@ FocusScope {
         boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: true
         Accessible.role: Accessible.List
-        Accessible.name: "Events"
+        Accessible.name: qsTr("Changes")
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -74,9 +77,10 @@ FocusScope {
     Row {
         id: values
 
-        anchors.bottom: parent.bottom
+        anchors.bottom: buttons.top
+        anchors.bottomMargin: Theme.sm
         width: parent.width
-        height: view.events.count > 0 ? Math.min(220, Math.max(110, view.height * 0.36)) : 0
+        height: view.events.count > 0 ? Math.min(220, Math.max(80, view.height * 0.3)) : 0
         visible: height > 0
         spacing: Theme.sm
 
@@ -84,17 +88,41 @@ FocusScope {
             objectName: "oldValue"
             width: (parent.width - parent.spacing) / 2
             height: parent.height
-            title: "Old"
+            title: qsTr("Old")
             text: view.shownEvent.before ?? ""
-            absent: view.shownEvent.hasBefore === true ? "" : "There was no value before."
+            absent: view.shownEvent.hasBefore === true ? "" : qsTr("No previous value.")
         }
         SideValue {
             objectName: "newValue"
             width: (parent.width - parent.spacing) / 2
             height: parent.height
-            title: "New"
+            title: qsTr("New")
             text: view.shownEvent.after ?? ""
-            absent: view.shownEvent.hasAfter === true ? "" : "The key was gone after it."
+            absent: view.shownEvent.hasAfter === true ? "" : qsTr("The key was deleted.")
+        }
+    }
+    Row {
+        id: buttons
+
+        anchors.bottom: parent.bottom
+        visible: values.visible
+        spacing: Theme.sm
+
+        UiButton {
+            objectName: "restoreOld"
+            width: (view.width - buttons.spacing) / 2
+            enabled: view.mayRestore && view.shownEvent.canRestoreBefore === true
+            glyph: "undo"
+            text: qsTr("Restore old")
+            onClicked: view.actions.restore(view.events, list.currentIndex, true)
+        }
+        UiButton {
+            objectName: "restoreNew"
+            width: (view.width - buttons.spacing) / 2
+            enabled: view.mayRestore && view.shownEvent.canRestoreAfter === true
+            glyph: "undo"
+            text: qsTr("Restore new")
+            onClicked: view.actions.restore(view.events, list.currentIndex, false)
         }
     }
 }

@@ -26,8 +26,8 @@ Item {
 
     height: row.showKey ? 42 : 26
     Accessible.role: Accessible.ListItem
-    Accessible.name: "index " + Format.grouped(row.eventIndex) + ", " + row.action + ", " + row.key
-                     + (row.change === "" ? "" : ", " + row.change)
+    Accessible.name: [qsTr("index %1").arg(Format.grouped(row.eventIndex)), row.action, row.key,
+        row.change].filter(Boolean).join(", ")
     Accessible.selected: row.current
 
     Rectangle {

@@ -8,6 +8,7 @@ FocusScope {
     id: view
 
     required property ConsoleSession session
+    required property StoreActions actions
     required property bool shown
     readonly property StoreEvents events: view.session.keyHistory
     readonly property StoreTree tree: view.session.store
@@ -37,9 +38,9 @@ FocusScope {
             if (view.events.phase !== StoreEvents.Loaded)
                 return "";
             if (view.events.from === 0)
-                return "Nothing has happened in the store yet.";
-            return "The store knows of index " + Format.grouped(view.events.from) + " to "
-                    + Format.grouped(view.events.to);
+                return qsTr("The store has no history yet.");
+            return qsTr("Index %1 to %2, and changes seen while connected")
+                    .arg(Format.grouped(view.events.from)).arg(Format.grouped(view.events.to));
         }
     }
     UiButton {
@@ -48,7 +49,7 @@ FocusScope {
         anchors.right: parent.right
         ghost: true
         glyph: "refresh"
-        hint: "Read the history anew"
+        hint: qsTr("Reload the history")
         onClicked: view.events.load(view.tree.currentKey, view.isDir)
     }
     EventList {
@@ -59,6 +60,7 @@ FocusScope {
         focus: true
         visible: view.events.count > 0
         events: view.events
+        actions: view.actions
         showKey: view.isDir
     }
     StateView {
@@ -74,15 +76,15 @@ FocusScope {
         glyph: "refresh"
         title: {
             if (kind === "error")
-                return "The history cannot be read";
-            return kind === "loading" ? "Reading the history" : "Nothing of late";
+                return qsTr("Cannot read the history");
+            return kind === "loading" ? qsTr("Loading the history") : qsTr("No recent changes");
         }
         text: {
             if (kind === "error")
                 return view.events.errorText;
             if (kind === "loading")
                 return "";
-            return "None of the store's last 1,000 events was about it.";
+            return qsTr("The store keeps its last 1,000 changes.");
         }
     }
 }

@@ -73,7 +73,7 @@ Item {
                 font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
-                Accessible.name: side.title + " value"
+                Accessible.name: qsTr("%1 value").arg(side.title)
             }
         }
         UiText {
@@ -83,7 +83,7 @@ Item {
             wrapMode: Text.Wrap
             maximumLineCount: 3
             visible: text !== ""
-            text: side.absent !== "" ? side.absent : side.text === "" ? "The value is empty." : ""
+            text: side.absent || (side.text === "" ? qsTr("The value is empty.") : "")
             color: Theme.textMuted
         }
     }

@@ -27,8 +27,9 @@ Item {
     Accessible.role: Accessible.TreeItem
     Accessible.name: {
         if (row.dir)
-            return row.name + ", folder, " + (row.expanded ? "open" : "closed");
-        const expires = row.ttl >= 0 ? ", expires in " + Format.span(row.ttl) : "";
+            return (row.expanded ? qsTr("%1, directory, expanded")
+                                 : qsTr("%1, directory, collapsed")).arg(row.name);
+        const expires = row.ttl >= 0 ? ", " + qsTr("expires in %1").arg(Format.span(row.ttl)) : "";
         return (row.preview === "" ? row.name : row.name + ", " + row.preview) + expires;
     }
     Accessible.selected: row.isCurrent

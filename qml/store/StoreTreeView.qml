@@ -10,6 +10,8 @@ FocusScope {
 
     required property StoreTree tree
 
+    signal menuWanted(real x, real y)
+
     function choose(row: int): void {
         if (row < 0 || row >= view.tree.count)
             return;
@@ -63,7 +65,7 @@ FocusScope {
         boundsBehavior: Flickable.StopAtBounds
         pixelAligned: true
         Accessible.role: Accessible.Tree
-        Accessible.name: "Keys"
+        Accessible.name: qsTr("Keys")
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -82,6 +84,8 @@ FocusScope {
             if (event.accepted)
                 view.move(steps[event.key]);
         }
+        Keys.onMenuPressed: view.menuWanted(Theme.xxl, (list.currentItem?.y ?? 0) - list.contentY
+                                            + list.rowHeight)
         Keys.onRightPressed: view.enter()
         Keys.onLeftPressed: view.leave()
         Keys.onReturnPressed: view.toggle()
@@ -119,5 +123,14 @@ FocusScope {
             }
         }
         property string visibleKey
+    }
+    MouseArea {
+        anchors.fill: parent
+        acceptedButtons: Qt.RightButton
+        onClicked: mouse => {
+            list.forceActiveFocus();
+            view.choose(list.indexAt(mouse.x, mouse.y + list.contentY));
+            view.menuWanted(mouse.x, mouse.y);
+        }
     }
 }

@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The replicated store: a tree that follows the store by itself, and the key that is current, to
@@ -16,7 +17,12 @@ Workspace {
     readonly property bool editing: workspace.draft.open
     readonly property bool mayWrite: workspace.session.mayOperate
                                      && workspace.session.link === ConsoleSession.Live
+    readonly property bool hasKey: workspace.entry.key !== undefined
+    readonly property bool isBrowsing: workspace.hasKey && !workspace.editing
     property string missing
+    // The entry whose deletion is being confirmed, as it was shown.
+    property var doomed: ({})
+    property bool undoable: false
 
     function focusFilter(): bool {
         filter.forceActiveFocus();
@@ -48,77 +54,176 @@ Workspace {
             workspace.draft.edit(workspace.tree.currentKey);
     }
     function askDelete(): void {
-        if (!workspace.mayWrite || workspace.entry.key === undefined)
+        if (!workspace.mayWrite || !workspace.hasKey)
             return;
-        if (workspace.entry.dir)
-            deleteFolder.ask(workspace.tree.currentKey);
-        else
-            deleteKey.begin(workspace.tree.currentKey);
+        workspace.doomed = workspace.entry;
+        actions.prepareDelete(workspace.entry.key);
     }
-    function act(key: int): bool {
-        const acts = ({
-                [Qt.Key_V]: pane.nextForm,
-                [Qt.Key_E]: workspace.edit,
-                [Qt.Key_N]: workspace.create,
-                [Qt.Key_Delete]: workspace.askDelete,
-                [Qt.Key_H]: () => pane.show(pane.view === "history" ? "value" : "history"),
-                [Qt.Key_W]: pane.watch,
-                [Qt.Key_P]: pane.togglePause,
-                [Qt.Key_X]: () => transfer.beginExport(workspace.tree.currentKey || "/"),
-                [Qt.Key_I]: transfer.beginImport,
-                [Qt.Key_F5]: workspace.tree.reload
-            });
-        if (key in acts)
-            acts[key]();
-        return key in acts;
+    function remove(): void {
+        const entry = workspace.doomed;
+        actions.remove(entry.key, entry.dir, entry.modifiedIndex, workspace.undoable);
+    }
+    function reveal(kind: string, key: string, node: string): void {
+        filter.clear();
+        workspace.tree.goTo(key);
     }
 
-    title: "Store"
+    title: qsTr("Store")
     keyHelp: workspace.editing ? editor.keyHelp : [
         {
             "keys": "↑ ↓",
-            "what": "Walk"
+            "what": qsTr("Select a key")
         },
         {
             "keys": "→ ←",
-            "what": "Open a folder, close it or go up"
+            "what": qsTr("Expand or collapse a directory")
         },
         {
             "keys": "/ /path ⏎",
-            "what": "Go to a key, hidden ones too"
-        },
-        {
-            "keys": "E, N, Del",
-            "what": "Edit, new key, delete"
-        },
-        {
-            "keys": "V",
-            "what": "Value as text, JSON or bytes"
-        },
-        {
-            "keys": "H, W, P",
-            "what": "History, watch, pause"
-        },
-        {
-            "keys": "X, I",
-            "what": "Export, import"
+            "what": qsTr("Go to a key, including hidden keys")
         },
         {
             "keys": "Ctrl C",
-            "what": "Copy the value"
+            "what": qsTr("Copy the value")
+        }
+    ]
+    commands: [
+        Command {
+            id: newCommand
+
+            objectName: "new"
+            text: qsTr("New key…")
+            glyph: "plus"
+            shortcut: "N"
+            enabled: workspace.mayWrite && !workspace.editing
+            onTriggered: workspace.create()
         },
-        {
-            "keys": "F5",
-            "what": "Read everything anew"
+        Command {
+            id: editCommand
+
+            objectName: "edit"
+            text: qsTr("Edit value")
+            glyph: "edit"
+            shortcut: "E"
+            enabled: pane.mayEdit && !workspace.editing
+            onTriggered: workspace.edit()
+        },
+        Command {
+            id: deleteCommand
+
+            objectName: "delete"
+            text: qsTr("Delete…")
+            glyph: "trash"
+            shortcut: "Del"
+            danger: true
+            enabled: workspace.mayWrite && workspace.isBrowsing
+            onTriggered: workspace.askDelete()
+        },
+        Command {
+            id: copyKeyCommand
+
+            objectName: "copyKey"
+            text: qsTr("Copy key")
+            glyph: "copy"
+            shortcut: "Ctrl+Shift+C"
+            enabled: workspace.isBrowsing
+            onTriggered: PlainText.copy(workspace.entry.key)
+        },
+        Command {
+            id: copyValueCommand
+
+            objectName: "copyValue"
+            text: qsTr("Copy value")
+            glyph: "copy"
+            enabled: workspace.isBrowsing && !workspace.entry.dir
+            onTriggered: pane.copy()
+        },
+        Command {
+            text: qsTr("Show as text, JSON or bytes")
+            shortcut: "V"
+            enabled: workspace.isBrowsing
+            onTriggered: pane.nextForm()
+        },
+        Command {
+            id: historyCommand
+
+            objectName: "history"
+            text: qsTr("History")
+            glyph: "clock"
+            shortcut: "H"
+            enabled: workspace.isBrowsing
+            onTriggered: pane.show(pane.view === "history" ? "value" : "history")
+        },
+        Command {
+            id: watchCommand
+
+            objectName: "watch"
+            text: qsTr("Watch")
+            glyph: "play"
+            shortcut: "W"
+            enabled: !workspace.editing
+            onTriggered: pane.watch()
+        },
+        Command {
+            text: qsTr("Pause or resume the watch")
+            glyph: "pause"
+            shortcut: "P"
+            enabled: !workspace.editing && workspace.session.keyWatch.phase === StoreEvents.Watching
+            onTriggered: pane.togglePause()
+        },
+        Command {
+            id: exportCommand
+
+            objectName: "export"
+            text: qsTr("Export keys…")
+            glyph: "download"
+            shortcut: "X"
+            enabled: workspace.session.link === ConsoleSession.Live && !workspace.editing
+            onTriggered: transfer.beginExport(workspace.tree.currentKey || "/")
+        },
+        Command {
+            id: importCommand
+
+            objectName: "import"
+            text: qsTr("Import keys…")
+            glyph: "upload"
+            shortcut: "I"
+            enabled: workspace.mayWrite && !workspace.editing
+            onTriggered: transfer.beginImport()
+        },
+        Command {
+            text: qsTr("Reload")
+            glyph: "refresh"
+            shortcut: "F5"
+            onTriggered: workspace.tree.reload()
         }
     ]
     Keys.onPressed: event => {
-        const copy = event.matches(StandardKey.Copy);
-        event.accepted = !workspace.editing && copy;
+        event.accepted = !workspace.editing && event.matches(StandardKey.Copy);
         if (event.accepted)
             pane.copy();
-        else if (!workspace.editing && event.modifiers === Qt.NoModifier)
-            event.accepted = workspace.act(event.key);
+    }
+
+    StoreActions {
+        id: actions
+
+        session: workspace.session
+        onDeletePrepared: (key, undoable, count) => {
+            if (key !== workspace.doomed.key || !workspace.visible)
+                return;
+            workspace.undoable = undoable;
+            deleteFolder.count = count;
+            if (workspace.doomed.dir)
+                deleteFolder.ask(key);
+            else
+                deleteKey.begin(key);
+        }
+    }
+    CommandMenu {
+        id: menu
+
+        commands: [editCommand, newCommand, copyKeyCommand, copyValueCommand, historyCommand,
+            watchCommand, exportCommand, deleteCommand]
     }
 
     WorkspaceBar {
@@ -128,28 +233,30 @@ Workspace {
         title: workspace.title
         summary: {
             if (workspace.missing !== "")
-                return "There is no key " + workspace.missing;
+                return qsTr("Key not found: %1").arg(workspace.missing);
             if (workspace.tree.phase !== StoreTree.Ready)
                 return "";
-            const known = workspace.tree.known + " keys and folders read";
-            const filtered = workspace.tree.filter !== "";
-            return filtered ? workspace.tree.count + " shown of " + known : known;
+            if (workspace.tree.filter === "")
+                return qsTr("Loaded entries: %1").arg(workspace.tree.known);
+            return qsTr("%1 of %2 loaded entries").arg(workspace.tree.count)
+                    .arg(workspace.tree.known);
         }
 
         StatePill {
             anchors.verticalCenter: parent.verticalCenter
             visible: workspace.tree.phase === StoreTree.Ready && !workspace.tree.following
             tone: Tone.Warn
-            text: "not live"
+            text: qsTr("Not live")
         }
         SearchField {
             id: filter
 
             objectName: "storeFilter"
             anchors.verticalCenter: parent.verticalCenter
-            width: 280
-            label: "Filter the keys that have been read, or go to a path"
-            placeholderText: "Filter, or /path to go to"
+            width: workspace.width < 900 ? 200 : 280
+            wrong: workspace.tree.filterError !== ""
+            label: qsTr("Filter loaded keys, or go to a path")
+            placeholderText: qsTr("Filter, or /path")
             onTextEdited: workspace.tree.filter = filter.text.startsWith("/") ? "" : filter.text
             onDismissed: {
                 if (filter.text === "")
@@ -162,32 +269,33 @@ Workspace {
             anchors.verticalCenter: parent.verticalCenter
             enabled: workspace.mayWrite && !workspace.editing
             glyph: "plus"
-            text: "New key"
-            hint: "Make a key or a folder (N)"
+            text: qsTr("New key")
+            hint: qsTr("Create a key or directory (N)")
             onClicked: workspace.create()
         }
         UiButton {
             objectName: "exportKeys"
             anchors.verticalCenter: parent.verticalCenter
             enabled: workspace.session.link === ConsoleSession.Live
-            ghost: true
-            text: "Export"
-            hint: "The key that is chosen and all below it, into a file (X)"
+            glyph: "download"
+            text: qsTr("Export")
+            hint: qsTr("Export the selected key or directory to a file (X)")
             onClicked: transfer.beginExport(workspace.tree.currentKey || "/")
         }
         UiButton {
             objectName: "importKeys"
             anchors.verticalCenter: parent.verticalCenter
             enabled: workspace.mayWrite
-            ghost: true
-            text: "Import"
-            hint: "Compare a file with the store, and write it (I)"
+            glyph: "upload"
+            text: qsTr("Import")
+            hint: qsTr("Preview and import a file (I)")
             onClicked: transfer.beginImport()
         }
         UiButton {
             anchors.verticalCenter: parent.verticalCenter
+            ghost: true
             glyph: "refresh"
-            hint: "Read everything anew (F5)"
+            hint: qsTr("Reload (F5)")
             onClicked: workspace.tree.reload()
         }
     }
@@ -209,6 +317,7 @@ Workspace {
                 anchors.fill: parent
                 focus: true
                 tree: workspace.tree
+                onMenuWanted: (x, y) => menu.popup(treeView, x, y)
             }
             StateView {
                 anchors.fill: parent
@@ -221,18 +330,21 @@ Workspace {
                 glyph: "store"
                 title: {
                     if (kind === "error")
-                        return "The store cannot be read";
+                        return qsTr("Cannot read the store");
                     if (kind === "loading")
-                        return "Reading the store";
-                    return workspace.tree.filter === "" ? "The store is empty" : "No key matches";
+                        return qsTr("Loading the store");
+                    return workspace.tree.filter === "" ? qsTr("The store is empty")
+                                                        : qsTr("No matching keys");
                 }
                 text: {
+                    if (workspace.tree.filterError !== "")
+                        return workspace.tree.filterError;
                     if (kind === "empty" && workspace.tree.filter !== "")
-                        return "Folders that have not been opened are not searched. "
-                                + "A path and Return go to a key.";
+                        return qsTr("Only loaded directories are searched. To go to a key, "
+                                    + "type its path and press Enter.");
                     return workspace.tree.errorText;
                 }
-                actionText: kind === "error" ? "Try again" : ""
+                actionText: kind === "error" ? qsTr("Retry") : ""
                 onAction: workspace.tree.reload()
             }
         }
@@ -247,6 +359,7 @@ Workspace {
                 anchors.fill: parent
                 visible: !workspace.editing
                 session: workspace.session
+                actions: actions
                 onEditWanted: workspace.edit()
                 onDeleteWanted: workspace.askDelete()
             }
@@ -266,21 +379,34 @@ Workspace {
     AskDialog {
         id: deleteKey
 
-        title: "Delete this key?"
-        text: "Only as it is shown: if it has changed meanwhile, it stays."
-        actText: "Delete"
+        title: qsTr("Delete this key?")
+        text: workspace.undoable ? qsTr("You can undo this with Ctrl+Z.")
+                                 : qsTr("The value is too large to undo its deletion.")
+        actText: qsTr("Delete")
         danger: true
-        onConfirmed: subject => workspace.tree.remove(subject)
+        onConfirmed: workspace.remove()
         onClosed: treeView.forceActiveFocus()
     }
     ConfirmDialog {
         id: deleteFolder
 
-        title: "Delete this folder?"
-        text: "With all that is in it, hidden keys too. There is no way back."
-        actText: "Delete"
-        onConfirmed: subject => workspace.tree.remove(subject)
+        property int count: 0
+
+        title: qsTr("Delete this directory?")
+        text: !workspace.undoable
+              ? qsTr("Everything in it is deleted. The directory is too large to undo this.")
+              : qsTr("Everything in it is deleted (entries: %1). You can undo this with Ctrl+Z, "
+                     + "except for hidden keys.").arg(deleteFolder.count)
+        actText: qsTr("Delete")
+        onConfirmed: workspace.remove()
         onClosed: treeView.forceActiveFocus()
+    }
+    DropArea {
+        anchors.fill: parent
+        enabled: importCommand.enabled
+        onEntered: drag => drag.accepted = drag.urls.length === 1
+                           && String(drag.urls[0]).startsWith("file://")
+        onDropped: drop => transfer.importFile(drop.urls[0])
     }
     TransferDialog {
         id: transfer

@@ -21,14 +21,18 @@ UiDialog {
         transfer.importing = true;
         transfer.show("");
     }
+    function importFile(url: var): void {
+        transfer.beginImport();
+        path.setUrl(url);
+        transfer.act();
+    }
     function show(key: string): void {
         transfer.model.forget();
         transfer.subject = key;
         path.text = transfer.importing ? "" : transfer.model.suggestedPath(key);
         target.clear();
         transfer.open();
-        path.forceActiveFocus();
-        path.selectAll();
+        path.edit();
     }
     function act(): void {
         if (!transfer.importing) {
@@ -41,7 +45,7 @@ UiDialog {
         }
     }
 
-    title: transfer.importing ? "Import keys" : "Export keys"
+    title: transfer.importing ? qsTr("Import keys") : qsTr("Export keys")
     width: 620
     onClosed: {
         if (!transfer.model.busy)
@@ -64,21 +68,25 @@ UiDialog {
             maximumLineCount: 4
             text: {
                 if (!transfer.importing)
-                    return transfer.subject + " and all below it, as JSON, without hidden keys.";
-                return "What the file has is compared with the store first. What only the store "
-                        + "has stays.";
+                    return qsTr("Exports %1 and everything below it as JSON, except hidden keys.")
+                            .arg(transfer.subject);
+                return qsTr("The file is compared with the store first. No keys are deleted.");
             }
         }
-        UiField {
+        PathField {
             id: path
 
-            objectName: "transferPath"
+            inputName: "transferPath"
             width: parent.width
-            label: "File"
-            placeholderText: "File, such as ~/app.json"
-            mono: true
-            onTextEdited: transfer.model.forget()
+            saves: !transfer.importing
+            nameFilters: [qsTr("JSON files (*.json)")]
+            onEdited: transfer.model.forget()
             onAccepted: transfer.act()
+            onPicked: transfer.act()
+        }
+        FormLabel {
+            visible: target.visible
+            text: target.label
         }
         UiField {
             id: target
@@ -86,8 +94,8 @@ UiDialog {
             objectName: "transferTarget"
             width: parent.width
             visible: transfer.importing
-            label: "Below this key"
-            placeholderText: "Below this key; empty: where it comes from"
+            label: qsTr("Target directory")
+            placeholderText: qsTr("Default: the exported path")
             mono: true
             onTextEdited: transfer.model.forget()
             onAccepted: transfer.act()
@@ -106,7 +114,7 @@ UiDialog {
             width: parent.width
             visible: transfer.model.planned
             elide: Text.ElideMiddle
-            text: transfer.model.summary + " below " + transfer.model.target
+            text: qsTr("%1 in %2").arg(transfer.model.summary).arg(transfer.model.target)
             font.weight: Font.DemiBold
         }
         Rectangle {
@@ -128,7 +136,7 @@ UiDialog {
                 boundsBehavior: Flickable.StopAtBounds
                 model: transfer.model.steps
                 Accessible.role: Accessible.List
-                Accessible.name: "What would change"
+                Accessible.name: qsTr("Planned changes")
 
                 ScrollBar.vertical: UiScrollBar {}
 
@@ -140,7 +148,7 @@ UiDialog {
         UiText {
             width: parent.width
             visible: transfer.model.unshown > 0
-            text: "and " + Format.grouped(transfer.model.unshown) + " more"
+            text: qsTr("and %1 more").arg(Format.grouped(transfer.model.unshown))
             color: Theme.textMuted
             font.pixelSize: Theme.small
         }
@@ -149,7 +157,7 @@ UiDialog {
             spacing: Theme.sm
 
             UiButton {
-                text: transfer.importing ? "Close" : "Cancel"
+                text: transfer.importing ? qsTr("Close") : qsTr("Cancel")
                 onClicked: transfer.close()
             }
             UiButton {
@@ -163,11 +171,12 @@ UiDialog {
                 }
                 text: {
                     if (!transfer.importing)
-                        return "Export";
+                        return qsTr("Export");
                     if (!transfer.model.planned)
-                        return transfer.model.busy ? "Comparing" : "Compare";
-                    return "Write " + transfer.model.writes
-                            + (transfer.model.writes === 1 ? " key" : " keys");
+                        return transfer.model.busy ? qsTr("Comparing") : qsTr("Compare");
+                    return transfer.model.writes === 1
+                            ? qsTr("Write 1 key")
+                            : qsTr("Write %1 keys").arg(transfer.model.writes);
                 }
                 onClicked: transfer.act()
             }

@@ -24,11 +24,11 @@ FocusScope {
     readonly property var keyHelp: [
         {
             "keys": "Ctrl S",
-            "what": "Save"
+            "what": qsTr("Save")
         },
         {
             "keys": "Esc",
-            "what": "Leave the editor, or the conflict"
+            "what": qsTr("Close the editor or the conflict view")
         }
     ]
 
@@ -42,7 +42,11 @@ FocusScope {
         keyField.cursorPosition = keyField.length;
     }
     function save(): void {
-        if (editor.ready && !editor.inConflict)
+        if (!editor.ready || editor.inConflict)
+            return;
+        if (editor.draft.jsonError !== "")
+            invalidJson.begin(editor.draft.jsonError);
+        else
             editor.draft.save();
     }
     function leave(): void {
@@ -81,7 +85,7 @@ FocusScope {
             id: heading
 
             width: parent.width
-            text: editor.draft.creating ? "New key" : "Edit key"
+            text: editor.draft.creating ? qsTr("New key") : qsTr("Edit key")
             font.pixelSize: Theme.heading
             font.weight: Font.DemiBold
             Accessible.role: Accessible.Heading
@@ -107,18 +111,24 @@ FocusScope {
             spacing: Theme.sm
             visible: !editor.inConflict
 
+            FormLabel {
+                text: keyField.label
+            }
             UiField {
                 id: keyField
 
                 objectName: "draftKey"
                 width: parent.width
                 readOnly: !editor.draft.creating
-                label: "Key"
-                placeholderText: "/folder/key"
+                label: qsTr("Key")
+                placeholderText: "/app/color"
                 mono: true
                 text: editor.draft.key
                 onTextEdited: editor.draft.key = text
                 onAccepted: area.forceActiveFocus()
+            }
+            FormLabel {
+                text: ttlField.label
             }
             Row {
                 width: parent.width
@@ -129,8 +139,8 @@ FocusScope {
 
                     objectName: "draftTtl"
                     width: 170
-                    label: "Time to live in seconds"
-                    placeholderText: "Seconds to live"
+                    label: qsTr("TTL (seconds)")
+                    placeholderText: qsTr("No expiry")
                     text: editor.draft.ttl
                     onTextEdited: editor.draft.ttl = text
                 }
@@ -138,16 +148,16 @@ FocusScope {
                     objectName: "draftKind"
                     anchors.verticalCenter: parent.verticalCenter
                     visible: editor.draft.creating
-                    label: "Make a"
+                    label: qsTr("Type")
                     value: editor.draft.folder ? "folder" : "key"
                     choices: [
                         {
                             "value": "key",
-                            "text": "Key"
+                            "text": qsTr("Key")
                         },
                         {
                             "value": "folder",
-                            "text": "Folder"
+                            "text": qsTr("Directory")
                         }
                     ]
                     onChosen: value => editor.draft.folder = value === "folder"
@@ -156,7 +166,7 @@ FocusScope {
                     visible: !editor.draft.creating
                     anchors.verticalCenter: parent.verticalCenter
                     width: parent.width - ttlField.width - parent.spacing
-                    text: editor.draft.ttl === "" ? "empty: it stays" : "counted anew when saved"
+                    text: editor.draft.ttl === "" ? "" : qsTr("Restarts when you save")
                     color: Theme.textMuted
                     font.pixelSize: Theme.small
                 }
@@ -194,12 +204,12 @@ FocusScope {
                     color: Theme.text
                     selectionColor: Theme.accent
                     selectedTextColor: Theme.textOnAccent
-                    placeholderText: "The value"
+                    placeholderText: qsTr("Value")
                     placeholderTextColor: Theme.textMuted
                     font.family: Theme.monoFamily
                     font.pixelSize: Theme.small
                     background: Item {}
-                    Accessible.name: "Value"
+                    Accessible.name: qsTr("Value")
                     KeyNavigation.priority: KeyNavigation.BeforeItem
                     KeyNavigation.tab: cancelButton
                     onTextChanged: editor.draft.text = text
@@ -222,8 +232,8 @@ FocusScope {
                 if (editor.draft.wrong !== "" && editor.draft.dirty)
                     return editor.draft.wrong;
                 if (editor.behind)
-                    return "It has just been changed: saving will show both values.";
-                return "";
+                    return qsTr("The key has changed. Saving will show both values.");
+                return editor.draft.jsonError;
             }
         }
         Row {
@@ -238,16 +248,17 @@ FocusScope {
                 id: cancelButton
 
                 objectName: "draftCancel"
-                text: "Cancel"
-                hint: "Leave it as it is (Esc)"
+                text: qsTr("Cancel")
+                hint: qsTr("Close without saving (Esc)")
                 onClicked: editor.leave()
             }
             UiButton {
                 objectName: "draftSave"
                 primary: true
                 enabled: editor.ready
-                text: editor.draft.busy ? "Saving" : editor.draft.creating ? "Create" : "Save"
-                hint: "Write it, if nobody else has (Ctrl S)"
+                text: editor.draft.busy ? qsTr("Saving")
+                                        : editor.draft.creating ? qsTr("Create") : qsTr("Save")
+                hint: qsTr("Save unless the key has changed (Ctrl+S)")
                 onClicked: editor.save()
             }
         }
@@ -255,15 +266,24 @@ FocusScope {
     AskDialog {
         id: discard
 
-        title: "Discard what you have written?"
-        text: "The key stays as it is."
-        actText: "Discard"
+        title: qsTr("Discard your changes?")
+        text: qsTr("The key is not changed.")
+        actText: qsTr("Discard")
         danger: true
         onConfirmed: editor.draft.close()
         onClosed: {
             if (editor.draft.open)
                 editor.begin();
         }
+    }
+    AskDialog {
+        id: invalidJson
+
+        title: qsTr("Save invalid JSON?")
+        text: qsTr("The current value is valid JSON. Programs that read this key may fail.")
+        actText: qsTr("Save anyway")
+        danger: true
+        onConfirmed: editor.draft.save()
     }
     Connections {
         target: editor.draft

@@ -11,6 +11,7 @@ FocusScope {
     id: pane
 
     required property ConsoleSession session
+    required property StoreActions actions
     readonly property StoreTree tree: pane.session.store
     property string view: "value" // value, history, watch
     readonly property bool mayWrite: pane.session.mayOperate
@@ -25,16 +26,16 @@ FocusScope {
         if (pane.known && !pane.entry.binary)
             all.push({
                 "value": "text",
-                "text": "Text"
+                "text": qsTr("Text")
             });
         if (pane.known && pane.entry.json !== "")
             all.push({
                 "value": "json",
-                "text": "JSON"
+                "text": qsTr("JSON")
             });
         all.push({
             "value": "hex",
-            "text": "Bytes"
+            "text": qsTr("Bytes")
         });
         return all;
     }
@@ -46,19 +47,24 @@ FocusScope {
     readonly property string lifetime: {
         if (!pane.known || pane.entry.ttl <= 0)
             return "";
-        const left = pane.tree.secondsLeft > 0 ? "in " + Format.span(pane.tree.secondsLeft) : "now";
-        if (pane.entry.expires > 0)
-            return left + ", at " + Qt.formatTime(new Date(pane.entry.expires), "HH:mm:ss");
-        return left;
+        if (pane.tree.secondsLeft <= 0)
+            return qsTr("now");
+        const left = Format.span(pane.tree.secondsLeft);
+        if (pane.entry.expires <= 0)
+            return qsTr("in %1").arg(left);
+        return qsTr("in %1, at %2").arg(left)
+                .arg(Qt.formatTime(new Date(pane.entry.expires), "HH:mm:ss"));
     }
     readonly property string holds: {
         if (!pane.known)
             return "";
         if (!pane.isDir)
-            return (pane.entry.cut ? "the first " : "") + pane.entry.size + " bytes";
+            return (pane.entry.cut ? qsTr("first %1 bytes") : qsTr("%1 bytes"))
+                    .arg(pane.entry.size);
         if (pane.entry.children < 0)
-            return "not opened yet";
-        return pane.entry.children + (pane.entry.children === 1 ? " entry" : " entries");
+            return qsTr("not loaded");
+        return pane.entry.children === 1 ? qsTr("1 entry")
+                                         : qsTr("%1 entries").arg(pane.entry.children);
     }
 
     signal editWanted
@@ -80,7 +86,7 @@ FocusScope {
         pane.wanted = pane.choices[(at + 1) % pane.choices.length].value;
     }
     function indexText(index: var): string {
-        return index > 0 ? "index " + Format.grouped(index) : "";
+        return index > 0 ? qsTr("index %1").arg(Format.grouped(index)) : "";
     }
     function shortened(key: string): string {
         return key.length > 600 ? key.slice(0, 600) + "…" : key;
@@ -128,9 +134,9 @@ FocusScope {
                     visible: !pane.isDir
                     enabled: pane.mayEdit
                     glyph: "edit"
-                    text: "Edit"
-                    hint: pane.entry.binary ? "Bytes that are no text: qdctl store set --stdin" :
-                                              "Write another value (E)"
+                    text: qsTr("Edit")
+                    hint: pane.entry.binary ? qsTr("Use qdctl store set --stdin for binary values")
+                                            : qsTr("Edit the value (E)")
                     onClicked: pane.editWanted()
                 }
                 UiButton {
@@ -139,7 +145,7 @@ FocusScope {
                     ghost: true
                     danger: true
                     glyph: "trash"
-                    hint: "Delete (Del)"
+                    hint: qsTr("Delete (Del)")
                     onClicked: pane.deleteWanted()
                 }
             }
@@ -148,32 +154,32 @@ FocusScope {
             width: parent.width
             fields: pane.known ? [
                 {
-                    "label": "Key",
+                    "label": qsTr("Key"),
                     "value": pane.shortened(pane.entry.key),
                     "mono": true
                 },
                 {
-                    "label": "Holds",
+                    "label": qsTr("Size"),
                     "value": pane.holds,
                     "mono": false
                 },
                 {
-                    "label": "Expires",
+                    "label": qsTr("Expires"),
                     "value": pane.lifetime,
                     "mono": false
                 },
                 {
-                    "label": "Created at",
+                    "label": qsTr("Created at"),
                     "value": pane.indexText(pane.entry.createdIndex),
                     "mono": false
                 },
                 {
-                    "label": "Modified at",
+                    "label": qsTr("Modified at"),
                     "value": pane.indexText(pane.entry.modifiedIndex),
                     "mono": false
                 },
                 {
-                    "label": "Trouble",
+                    "label": qsTr("Error"),
                     "value": pane.entry.error,
                     "mono": false
                 }
@@ -181,20 +187,20 @@ FocusScope {
         }
         Segmented {
             objectName: "paneView"
-            label: "Show of the key"
+            label: qsTr("Key view")
             value: pane.view
             choices: [
                 {
                     "value": "value",
-                    "text": "Value"
+                    "text": qsTr("Value")
                 },
                 {
                     "value": "history",
-                    "text": "History"
+                    "text": qsTr("History")
                 },
                 {
                     "value": "watch",
-                    "text": "Watch"
+                    "text": qsTr("Watch")
                 }
             ]
             onChosen: value => pane.view = value
@@ -207,7 +213,7 @@ FocusScope {
             Segmented {
                 objectName: "valueForm"
                 anchors.verticalCenter: parent.verticalCenter
-                label: "Show the value as"
+                label: qsTr("Show the value as")
                 choices: pane.choices
                 value: pane.shownAs
                 onChosen: value => pane.wanted = value
@@ -215,8 +221,8 @@ FocusScope {
             UiButton {
                 anchors.right: parent.right
                 objectName: "copyValue"
-                ghost: true
-                text: "Copy"
+                glyph: "copy"
+                text: qsTr("Copy")
                 onClicked: pane.copy()
             }
         }
@@ -273,13 +279,13 @@ FocusScope {
                 font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
-                Accessible.name: "Value as " + pane.shownAs
+                Accessible.name: qsTr("Value as %1").arg(pane.shownAs)
             }
         }
         UiText {
             anchors.centerIn: parent
             visible: pane.known && pane.entry.size === 0
-            text: "The value is empty."
+            text: qsTr("The value is empty.")
             color: Theme.textMuted
         }
     }
@@ -289,7 +295,7 @@ FocusScope {
         x: Theme.lg
         width: parent.width - Theme.lg * 2
         visible: pane.isDir && pane.view === "value"
-        text: "A folder has no value."
+        text: qsTr("A directory has no value.")
         color: Theme.textMuted
     }
     HistoryView {
@@ -301,6 +307,7 @@ FocusScope {
         width: parent.width - Theme.lg * 2
         visible: pane.known && pane.view === "history"
         session: pane.session
+        actions: pane.actions
         shown: visible
     }
     WatchView {
@@ -314,12 +321,13 @@ FocusScope {
         width: parent.width - Theme.lg * 2
         visible: pane.view === "watch"
         session: pane.session
+        actions: pane.actions
     }
     StateView {
         anchors.fill: parent
         visible: !pane.known && pane.view !== "watch"
         glyph: "key"
-        title: pane.tree.currentKey === "" ? "Choose a key" : "This key is gone"
-        text: pane.tree.currentKey || "Its value and its indices are shown here."
+        title: pane.tree.currentKey === "" ? qsTr("Select a key") : qsTr("This key was deleted")
+        text: pane.tree.currentKey || qsTr("Its value and indexes appear here.")
     }
 }

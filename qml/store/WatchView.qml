@@ -8,6 +8,7 @@ FocusScope {
     id: view
 
     required property ConsoleSession session
+    required property StoreActions actions
     readonly property StoreEvents events: view.session.keyWatch
     readonly property StoreTree tree: view.session.store
     readonly property bool running: view.events.phase === StoreEvents.Watching
@@ -18,11 +19,12 @@ FocusScope {
         if (view.events.phase === StoreEvents.Failed)
             return view.events.errorText;
         if (!view.running)
-            return "The watch has ended.";
+            return qsTr("The watch has ended.");
         if (view.events.paused)
-            return "Paused, " + view.events.waiting + " waiting";
-        const count = view.events.count === 1 ? "1 event" : view.events.count + " events";
-        return view.events.dropped > 0 ? count + ", older ones are gone" : count;
+            return qsTr("Paused, %1 waiting").arg(view.events.waiting);
+        if (view.events.dropped > 0)
+            return qsTr("Last %1 events").arg(view.events.count);
+        return view.events.count === 1 ? qsTr("1 event") : qsTr("%1 events").arg(view.events.count);
     }
 
     function begin(): void {
@@ -44,7 +46,8 @@ FocusScope {
             width: parent.width - buttons.width - Theme.sm
             height: 24
             elide: Text.ElideMiddle
-            text: view.events.recursive ? view.events.key + " and all below it" : view.events.key
+            text: view.events.recursive ? qsTr("%1 (recursive)").arg(view.events.key)
+                                        : view.events.key
             mono: true
         }
         UiText {
@@ -69,15 +72,14 @@ FocusScope {
             UiButton {
                 objectName: "watchPause"
                 visible: view.running
-                text: view.events.paused ? "Go on" : "Pause"
-                hint: "Hold back what comes, or show it (P)"
+                text: view.events.paused ? qsTr("Resume") : qsTr("Pause")
+                hint: qsTr("Pause or resume the watch (P)")
                 onClicked: view.togglePause()
             }
             UiButton {
                 objectName: "watchClear"
-                ghost: true
                 enabled: view.events.count > 0
-                text: "Clear"
+                text: qsTr("Clear")
                 onClicked: view.events.clear()
             }
             UiButton {
@@ -85,14 +87,14 @@ FocusScope {
                 visible: view.running
                 ghost: true
                 glyph: "stop"
-                hint: "End the watch"
+                hint: qsTr("Stop watching")
                 onClicked: view.events.stop()
             }
             UiButton {
                 visible: !view.running || view.events.key !== view.subject
                 ghost: view.running
                 glyph: "play"
-                hint: "Watch " + view.subject.slice(0, 80)
+                hint: qsTr("Watch %1").arg(view.subject.slice(0, 80))
                 onClicked: view.begin()
             }
         }
@@ -105,6 +107,7 @@ FocusScope {
         focus: true
         visible: view.events.count > 0
         events: view.events
+        actions: view.actions
         showKey: view.events.recursive
     }
     StateView {
@@ -112,15 +115,10 @@ FocusScope {
         anchors.topMargin: head.visible ? head.height : 0
         visible: view.events.count === 0
         glyph: "store"
-        title: view.running ? "Nothing has changed yet" : "Watch " + view.subject.slice(0, 120)
-        text: {
-            if (view.running)
-                return "Each change is shown as it comes.";
-            const what = view.subjectIsDir ? "Each change of it and of what is below it"
-                                           : "Each change of it";
-            return what + " is shown as it comes.";
-        }
-        actionText: view.running ? "" : "Watch"
+        title: view.running ? qsTr("No changes yet")
+                            : qsTr("Watch %1").arg(view.subject.slice(0, 120))
+        text: qsTr("Changes appear here as they happen.")
+        actionText: view.running ? "" : qsTr("Watch")
         onAction: view.begin()
     }
 }
