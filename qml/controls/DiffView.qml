@@ -10,7 +10,7 @@ FocusScope {
 
     required property var rows
     required property string label
-    property string emptyText: "No line differs."
+    property string emptyText: qsTr("No differences")
     readonly property var signs: ({
             "removed": "−",
             "added": "+",
@@ -57,7 +57,8 @@ FocusScope {
                 if (row.kind !== "gap")
                     return row.modelData.text;
                 const count = row.modelData.before;
-                return count === 1 ? "1 line as it was" : count + " lines as they were";
+                return count === 1 ? qsTr("1 unchanged line")
+                                   : qsTr("%1 unchanged lines").arg(count);
             }
 
             width: list.width

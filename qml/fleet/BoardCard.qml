@@ -9,6 +9,7 @@ Rectangle {
 
     required property var content // of FleetBoard::cardAt
     property int slots: 10
+    property int chipColumns: 2
     property bool current: false
     property bool focused: false
     property int leaseSeconds: -1 // of the engine that places the units; -1: it is elsewhere
@@ -73,11 +74,11 @@ Rectangle {
             id: badgeText
 
             anchors.centerIn: parent
-            text: "Engine · " + card.leaseSeconds + " s"
+            text: qsTr("Scheduler · %1 s").arg(card.leaseSeconds)
             color: Theme.busy
             font.pixelSize: Theme.caption
             font.weight: Font.DemiBold
-            Accessible.name: "Its engine places the units; lease: " + card.leaseSeconds + " s"
+            Accessible.name: qsTr("Holds the scheduler lease for %1 s").arg(card.leaseSeconds)
         }
     }
     UiText {
@@ -131,16 +132,17 @@ Rectangle {
     Grid {
         id: chips
 
-        readonly property real chipWidth: (card.width - Theme.md * 2 - columnSpacing) / 2
+        readonly property real chipWidth: (card.width - Theme.md * 2 + columnSpacing) / columns
+                                          - columnSpacing
 
         x: Theme.md
         y: card.content.kind === FleetBoard.Machine ? 82 : 60
-        columns: 2
+        columns: card.chipColumns
         columnSpacing: Theme.xs
         rowSpacing: Theme.xs
 
         Repeater {
-            model: card.slots
+            model: Math.min(card.slots, Math.ceil(card.units.length / 10) * 10)
 
             UnitChip {
                 required property int index
@@ -153,7 +155,7 @@ Rectangle {
                 focusPolicy: Qt.NoFocus
                 name: unit ? unit.label : ""
                 tone: unit ? unit.tone : 0
-                Accessible.name: unit ? unit.name + ", " + unit.state : "no unit"
+                Accessible.name: unit ? unit.name + ", " + unit.state : ""
                 onClicked: card.unitWanted(unit.name)
             }
         }
@@ -167,11 +169,11 @@ Rectangle {
         anchors.bottomMargin: Theme.sm
         height: 18
         visible: card.presenceSeconds >= 0 && !Theme.stale
-        text: "presence " + card.presenceSeconds + " s"
+        text: qsTr("TTL %1 s").arg(card.presenceSeconds)
         // One that renews it in time has half of it left at least.
         color: card.presenceSeconds * 4 < card.content.presence ? Theme.warn : Theme.textMuted
         font.pixelSize: Theme.small
-        Accessible.name: "Counts as there for " + card.presenceSeconds + " s more"
+        Accessible.name: qsTr("Presence expires in %1 s").arg(card.presenceSeconds)
     }
     UiText {
         x: Theme.md
@@ -182,7 +184,7 @@ Rectangle {
         text: {
             const more = card.content.more ?? 0;
             const note = card.content.note ?? "";
-            return more > 0 ? note + " · " + Format.grouped(more) + " more inside" : note;
+            return more > 0 ? qsTr("%1 · %2 not shown").arg(note).arg(Format.grouped(more)) : note;
         }
         color: Theme.textMuted
         font.pixelSize: Theme.small

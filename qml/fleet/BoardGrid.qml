@@ -13,10 +13,19 @@ FocusScope {
     required property Fleet fleet
     readonly property FleetBoard board: grid.fleet.board
     readonly property int gap: Theme.md
-    readonly property int slots: 10
-    readonly property int columns: Math.max(1, Math.floor((flick.width - grid.gap) / 300))
+    // A few cards grow to fill the view; many keep their minimum size.
+    readonly property int columns: {
+        const fitting = Math.max(1, Math.floor((flick.width - grid.gap) / 300));
+        const count = Math.max(2, grid.board.count);
+        const aspect = flick.width / Math.max(1, flick.height);
+        const balanced = Math.ceil(Math.sqrt(count * aspect / 1.2));
+        return Math.min(fitting, count, Math.max(3, balanced));
+    }
     readonly property real cardWidth: Math.floor((flick.width - grid.gap) / grid.columns) - grid.gap
-    readonly property int cardHeight: 82 + 30 * grid.slots / 2 + 30
+    readonly property int cardHeight: Math.max(262, Math.min(
+        720, Math.floor((flick.height - grid.gap) / Math.max(1, grid.lines)) - grid.gap))
+    readonly property int chipColumns: Math.max(2, Math.floor(grid.cardWidth / 230))
+    readonly property int slots: grid.chipColumns * Math.floor((grid.cardHeight - 112) / 30)
     readonly property int pitch: grid.cardHeight + grid.gap
     readonly property int lines: Math.ceil(grid.board.count / grid.columns)
     readonly property int pageLines: Math.max(1, Math.floor(flick.height / grid.pitch))
@@ -61,7 +70,7 @@ FocusScope {
         boundsBehavior: Flickable.StopAtBounds
         pixelAligned: true
         Accessible.role: Accessible.List
-        Accessible.name: "Cards"
+        Accessible.name: qsTr("Cards")
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -102,6 +111,7 @@ FocusScope {
                 width: grid.cardWidth
                 height: grid.cardHeight
                 slots: grid.slots
+                chipColumns: grid.chipColumns
                 content: grid.board.batch >= 0 ? grid.board.cardAt(place, grid.slots) : ({})
                 current: exists && content.key === grid.board.currentKey
                 focused: flick.activeFocus

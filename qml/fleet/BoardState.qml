@@ -21,21 +21,21 @@ StateView {
     kind: view.failed ? "error" : view.loading ? "loading" : "empty"
     title: {
         if (view.failed)
-            return "The fleet cannot be read";
+            return qsTr("Cannot load the fleet");
         if (view.loading)
-            return "Loading the fleet";
+            return qsTr("Loading the fleet");
         if (view.filtered)
-            return "No match";
-        return view.board.grouping === FleetBoard.ByMachine ? "No nodes" : "No units";
+            return qsTr("No matches");
+        return view.board.grouping === FleetBoard.ByMachine ? qsTr("No nodes") : qsTr("No units");
     }
     text: {
         if (view.failed)
             return view.session.nodes.errorText || view.session.units.errorText;
         if (view.loading)
             return "";
-        return view.filtered ? "Every word of the filter must occur in a node, or in a unit."
-                             : "Each node that runs units has a card here.";
+        return view.filtered ? qsTr("No node or unit matches the filter.")
+                             : qsTr("Each node that runs units has a card here.");
     }
-    actionText: !view.failed && !view.loading && view.filtered ? "Clear the filter" : ""
+    actionText: !view.failed && !view.loading && view.filtered ? qsTr("Clear filter") : ""
     onAction: view.clearWanted()
 }

@@ -38,8 +38,8 @@ DetailPane {
         visible: details.card.kind === FleetBoard.Template
         enabled: details.mayRollOut
         glyph: "refresh"
-        text: "Roll out"
-        hint: "Restart the instances with the template's text of now"
+        text: qsTr("Roll out")
+        hint: qsTr("Update the instances to the current version of the template")
         onClicked: details.rolloutWanted(details.key)
     }
     SectionTitle {
@@ -49,10 +49,11 @@ DetailPane {
         anchors.top: rollout.bottom
         anchors.topMargin: rollout.visible ? Theme.sm : 0
         width: parent.width - Theme.lg * 2
-        text: "Units"
+        text: qsTr("Units")
         note: {
             const all = details.units.length + (details.card.more ?? 0);
-            return (all > details.most ? details.most + " of " : "") + Format.grouped(all);
+            const total = Format.grouped(all);
+            return all > details.most ? qsTr("%1 of %2").arg(details.most).arg(total) : total;
         }
     }
     ListView {
@@ -67,7 +68,7 @@ DetailPane {
         boundsBehavior: Flickable.StopAtBounds
         model: details.units
         Accessible.role: Accessible.List
-        Accessible.name: "Units"
+        Accessible.name: qsTr("Units")
 
         ScrollBar.vertical: UiScrollBar {}
 

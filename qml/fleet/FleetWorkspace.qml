@@ -19,9 +19,6 @@ Workspace {
     readonly property bool may: place.session.mayOperate
                                 && place.session.link === ConsoleSession.Live
 
-    signal unitWanted(string name)
-    signal editWanted(string name)
-
     function focusFilter(): bool {
         filter.forceActiveFocus();
         return true;
@@ -33,14 +30,11 @@ Workspace {
     function toggleGrouping(): void {
         place.board.grouping = place.byMachine ? FleetBoard.ByTemplate : FleetBoard.ByMachine;
     }
-    function take(key: int): bool {
-        if (key === Qt.Key_G)
-            place.toggleGrouping();
-        else if (key === Qt.Key_B && place.may)
-            plan.begin("rebalance", "");
+    function reveal(kind: string, key: string, node: string): void {
+        if (kind === "task")
+            place.fleet.tasks.currentId = key;
         else
-            return false;
-        return true;
+            place.fleet.explain(key);
     }
     function closeDetails(): void {
         // What was chosen last goes first.
@@ -53,34 +47,50 @@ Workspace {
         grid.forceActiveFocus();
     }
 
-    title: "Fleet"
+    title: qsTr("Fleet")
     keyHelp: [
         {
             "keys": "← ↑ ↓ →",
-            "what": "Choose a card"
+            "what": qsTr("Select a card")
         },
         {
             "keys": "Enter",
-            "what": "To its details"
-        },
-        {
-            "keys": "G",
-            "what": "By node, or by template"
-        },
-        {
-            "keys": "B",
-            "what": "Rebalance: a plan first"
+            "what": qsTr("Go to the details")
         },
         {
             "keys": "Esc",
-            "what": "Close the details"
+            "what": qsTr("Close the details")
+        }
+    ]
+    commands: [
+        Command {
+            text: place.byMachine ? qsTr("Group by template") : qsTr("Group by node")
+            shortcut: "Shift+G"
+            onTriggered: place.toggleGrouping()
+        },
+        Command {
+            text: qsTr("Rebalance…")
+            shortcut: "B"
+            enabled: place.may
+            onTriggered: plan.begin("rebalance", "")
+        },
+        Command {
+            text: qsTr("Promote canaries")
+            glyph: "check"
+            enabled: place.may && place.fleet.tasks.current.awaitsPromotion === true
+            onTriggered: place.fleet.tasks.promote(place.fleet.tasks.currentId)
+        },
+        Command {
+            text: qsTr("Roll back…")
+            glyph: "undo"
+            danger: true
+            enabled: place.may && place.fleet.tasks.current.canRollBack === true
+            onTriggered: taskPane.askRollBack()
         }
     ]
     onVisibleChanged: place.watch()
     Component.onCompleted: place.watch()
     Keys.onEscapePressed: place.closeDetails()
-    Keys.onPressed: event => event.accepted = event.modifiers === Qt.NoModifier
-                             && place.take(event.key)
 
     Connections {
         target: place.board
@@ -102,12 +112,13 @@ Workspace {
         summary: {
             if (instead.visible || place.board.batch === 0)
                 return "";
-            const units = Format.grouped(place.board.shownUnits) + " units";
+            const units = qsTr("%1 units").arg(Format.grouped(place.board.shownUnits));
             if (place.session.staleness.stale)
                 return units + ", " + place.session.staleness.ageText;
             const engine = place.session.nodes.nameOfNode(place.fleet.engine.machineId);
-            return units + (engine !== "" ? ", placed by the engine on " + Format.oneLine(engine)
-                                          : ", no engine places them now");
+            if (engine === "")
+                return qsTr("%1, no active scheduler").arg(units);
+            return qsTr("%1, scheduler on %2").arg(units).arg(Format.oneLine(engine));
         }
 
         SearchField {
@@ -115,8 +126,8 @@ Workspace {
 
             objectName: "boardFilter"
             width: 220
-            label: "Filter nodes and units"
-            placeholderText: "Filter nodes and units"
+            label: qsTr("Filter nodes and units")
+            placeholderText: qsTr("Filter nodes and units")
             onTextChanged: place.board.filter = filter.text
             onDismissed: grid.forceActiveFocus()
         }
@@ -125,15 +136,15 @@ Workspace {
 
             objectName: "boardGrouping"
             anchors.verticalCenter: parent.verticalCenter
-            label: "Cards"
+            label: qsTr("Grouping")
             choices: [
                 {
                     "value": "node",
-                    "text": "By node"
+                    "text": qsTr("By node")
                 },
                 {
                     "value": "template",
-                    "text": "By template"
+                    "text": qsTr("By template")
                 }
             ]
             value: place.byMachine ? "node" : "template"
@@ -144,8 +155,8 @@ Workspace {
         }
         UiButton {
             objectName: "rebalance"
-            text: "Rebalance"
-            hint: "Spread the units anew over the nodes; a plan first (B)"
+            text: qsTr("Rebalance")
+            hint: qsTr("Preview a redistribution of the units (B)")
             enabled: place.may
             onClicked: plan.begin("rebalance", "")
         }
@@ -202,10 +213,10 @@ Workspace {
 
             objectName: "boardNode"
             visible: place.ofCard && place.ofNode
-            SplitView.preferredWidth: Math.max(360, place.width * 0.34)
+            SplitView.preferredWidth: Math.max(360, Math.min(640, place.width * 0.34))
             SplitView.minimumWidth: 300
             session: place.session
-            onUnitWanted: name => place.unitWanted(name)
+            onUnitWanted: name => place.session.showObject("unit", name, "")
             onClosed: place.closeDetails()
         }
         CardDetails {
@@ -213,7 +224,7 @@ Workspace {
 
             objectName: "boardCard"
             visible: place.ofCard && !place.ofNode
-            SplitView.preferredWidth: Math.max(360, place.width * 0.34)
+            SplitView.preferredWidth: Math.max(360, Math.min(640, place.width * 0.34))
             SplitView.minimumWidth: 300
             board: place.board
             mayRollOut: place.may
@@ -226,7 +237,7 @@ Workspace {
 
             objectName: "taskPane"
             visible: place.ofTask
-            SplitView.preferredWidth: Math.max(400, place.width * 0.38)
+            SplitView.preferredWidth: Math.max(400, Math.min(680, place.width * 0.38))
             SplitView.minimumWidth: 340
             session: place.session
             onClosed: place.closeDetails()
@@ -236,11 +247,9 @@ Workspace {
 
             objectName: "placement"
             visible: place.ofUnit
-            SplitView.preferredWidth: Math.max(400, place.width * 0.38)
+            SplitView.preferredWidth: Math.max(400, Math.min(680, place.width * 0.38))
             SplitView.minimumWidth: 340
             session: place.session
-            onUnitWanted: name => place.unitWanted(name)
-            onEditWanted: name => place.editWanted(name)
             onClosed: place.closeDetails()
         }
     }

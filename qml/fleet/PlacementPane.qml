@@ -12,12 +12,11 @@ DetailPane {
     required property ConsoleSession session
     readonly property UnitPlacement placement: pane.session.fleet.placement
     readonly property bool known: pane.placement.phase === UnitPlacement.Known
-
-    signal unitWanted(string name)
-    signal editWanted(string name)
+    readonly property string reasonLabel: pane.placement.scheduled ? qsTr("Placed because")
+                                                                   : qsTr("Status")
 
     title: pane.placement.unit
-    subtitle: "Placement"
+    subtitle: qsTr("Placement")
 
     Column {
         id: words
@@ -33,24 +32,24 @@ DetailPane {
             UiButton {
                 objectName: "placementUnit"
                 glyph: "units"
-                text: "Open the unit"
-                hint: "Its state, its file and its log"
-                onClicked: pane.unitWanted(pane.placement.unit)
+                text: qsTr("Open unit")
+                hint: qsTr("Show the state and log of the unit")
+                onClicked: pane.session.showObject("unit", pane.placement.unit, "")
             }
             UiButton {
                 objectName: "placementRollout"
                 visible: pane.known && pane.session.units.isEverywhere(pane.placement.unit)
                 enabled: pane.session.mayOperate && pane.session.link === ConsoleSession.Live
                 glyph: "edit"
-                text: "New text"
-                hint: "Write it, then roll it out node by node"
-                onClicked: pane.editWanted(pane.placement.unit)
+                text: qsTr("Edit")
+                hint: qsTr("Edit the unit file, then roll it out")
+                onClicked: pane.session.showObject("unitFile", pane.placement.unit, "")
             }
             UiButton {
                 objectName: "placementAgain"
                 glyph: "refresh"
-                text: "Ask again"
-                hint: "What the nodes say now"
+                text: qsTr("Refresh")
+                hint: qsTr("Evaluate the placement again")
                 onClicked: pane.placement.ask()
             }
         }
@@ -59,11 +58,12 @@ DetailPane {
             visible: pane.known
             fields: [
                 {
-                    "label": "Placed because",
+                    "label": pane.reasonLabel,
                     "value": pane.placement.decided
                 },
                 {
-                    "label": pane.placement.decided === "" ? "Placed because" : "Would go now",
+                    "label": pane.placement.decided === "" ? pane.reasonLabel
+                                                           : qsTr("If placed now"),
                     "value": pane.placement.verdict
                 }
             ]
@@ -71,7 +71,7 @@ DetailPane {
         SectionTitle {
             width: parent.width
             visible: pane.known
-            text: "What each node says"
+            text: qsTr("Nodes")
             note: pane.placement.counts
         }
     }
@@ -89,7 +89,7 @@ DetailPane {
         visible: pane.known
         model: pane.placement.machines
         Accessible.role: Accessible.List
-        Accessible.name: "What each node says"
+        Accessible.name: qsTr("Nodes")
         Keys.onUpPressed: list.flick(0, 600)
         Keys.onDownPressed: list.flick(0, -600)
 
@@ -103,7 +103,8 @@ DetailPane {
         anchors.fill: list
         visible: !pane.known
         kind: pane.placement.phase === UnitPlacement.Failed ? "error" : "loading"
-        title: kind === "error" ? "The placement cannot be told" : "Asking the engine"
+        title: kind === "error" ? qsTr("Cannot explain the placement")
+                                : qsTr("Evaluating the placement")
         text: pane.placement.trouble
     }
 }

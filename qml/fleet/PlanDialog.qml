@@ -15,14 +15,16 @@ UiDialog {
     readonly property bool drains: dialog.plan.kind === "drain"
     readonly property bool rollsOut: dialog.plan.kind === "rollout"
     readonly property var words: ({
-            "drain": "Its units go to other nodes, and it gets new ones only when it is "
-                     + "uncordoned. What can run nowhere else stays, and so do global units.",
-            "rollout": "The instances are restarted with the text that the template has now. When "
-                       + "one does not run with it, all that have it get their earlier one again.",
-            "copies": "One node after the other restarts it with the new text. When it does not "
-                      + "run on one, all that have the new text get the earlier one again.",
-            "rebalance": "The units are spread anew over the nodes with the fewest moves, one "
-                         + "after the other. It stops at one that does not run there."
+            "drain": qsTr("Moves the units to other nodes and cordons the node. Global units and "
+                          + "units that cannot run elsewhere stay."),
+            "rollout": qsTr("Restarts the instances with the current version of the template. If "
+                            + "one fails, all are rolled back. With canaries, the rollout waits "
+                            + "for you to promote them."),
+            "copies": qsTr("Restarts the unit with the new version, node by node. If it fails on "
+                           + "one, all are rolled back. With canaries, the rollout waits for you "
+                           + "to promote them."),
+            "rebalance": qsTr("Redistributes the units with the fewest moves, one at a time. Stops "
+                              + "if a moved unit fails.")
         })
 
     signal begun
@@ -37,6 +39,7 @@ UiDialog {
     function ask(kind: string, id: string, text: string): void {
         atOnce.text = "1";
         span.text = "";
+        canary.text = "";
         dialog.plan.ask(kind, id, text);
         dialog.open();
         cancelButton.forceActiveFocus(Qt.TabFocusReason);
@@ -74,7 +77,7 @@ UiDialog {
         }
         Rectangle {
             width: parent.width
-            height: 280
+            height: Math.max(140, Math.min(280, (dialog.parent?.height ?? 800) - 380))
             radius: Theme.radiusSmall
             color: Theme.sunken
             border.color: Theme.line
@@ -86,7 +89,7 @@ UiDialog {
                 y: Theme.xs
                 width: parent.width - Theme.lg * 2
                 visible: list.visible
-                text: "What would happen"
+                text: qsTr("Plan")
                 note: dialog.plan.summary
             }
             ListView {
@@ -101,7 +104,7 @@ UiDialog {
                 boundsBehavior: Flickable.StopAtBounds
                 model: dialog.plan.moves
                 Accessible.role: Accessible.List
-                Accessible.name: "What would happen"
+                Accessible.name: qsTr("Plan")
 
                 ScrollBar.vertical: UiScrollBar {}
 
@@ -120,12 +123,13 @@ UiDialog {
                 glyph: "check"
                 title: {
                     if (kind === "error")
-                        return "There is no plan";
+                        return qsTr("Cannot compute the plan");
                     if (kind === "loading")
-                        return "Asking what would happen";
+                        return qsTr("Computing the plan");
                     if (dialog.plan.ofCopies)
-                        return "No node would restart it";
-                    return dialog.rollsOut ? "All instances have this text" : "No unit would move";
+                        return qsTr("All nodes are up to date");
+                    return dialog.rollsOut ? qsTr("All instances are up to date")
+                                           : qsTr("No units to move");
                 }
                 text: kind === "error" ? dialog.plan.trouble : ""
             }
@@ -134,35 +138,61 @@ UiDialog {
             spacing: Theme.md
             visible: dialog.drains || dialog.rollsOut
 
-            UiText {
-                height: Theme.controlHeight
-                text: dialog.plan.ofCopies ? "Nodes at a time" : "At a time, of one template"
-            }
-            UiField {
-                id: atOnce
+            Column {
+                spacing: Theme.xs
 
-                objectName: "planAtOnce"
-                width: 56
-                label: dialog.plan.ofCopies ? "Nodes at a time" : "Units of one template at a time"
-                validator: IntValidator {
-                    bottom: 1
-                    top: 1000
+                FormLabel {
+                    text: atOnce.label
+                }
+                UiField {
+                    id: atOnce
+
+                    objectName: "planAtOnce"
+                    width: 180
+                    label: qsTr("Max parallel")
+                    validator: IntValidator {
+                        bottom: 1
+                        top: 1000
+                    }
                 }
             }
-            UiText {
-                height: Theme.controlHeight
-                text: dialog.drains ? "End it after, minutes" : "Pause between, seconds"
-            }
-            UiField {
-                id: span
+            Column {
+                spacing: Theme.xs
 
-                objectName: "planSpan"
-                width: 72
-                label: dialog.drains ? "End it after, minutes" : "Pause between, seconds"
-                placeholderText: dialog.drains ? "never" : "none"
-                validator: IntValidator {
-                    bottom: 0
-                    top: 10000
+                FormLabel {
+                    text: span.label
+                }
+                UiField {
+                    id: span
+
+                    objectName: "planSpan"
+                    width: 180
+                    label: dialog.drains ? qsTr("Deadline (minutes)") : qsTr("Pause (seconds)")
+                    placeholderText: dialog.drains ? qsTr("none") : qsTr("at least 5")
+                    validator: IntValidator {
+                        bottom: 0
+                        top: 10000
+                    }
+                }
+            }
+            Column {
+                visible: dialog.rollsOut
+                spacing: Theme.xs
+
+                FormLabel {
+                    text: canary.label
+                }
+                UiField {
+                    id: canary
+
+                    objectName: "planCanary"
+                    width: 180
+                    label: qsTr("Canaries")
+                    placeholderText: qsTr("none")
+                    validator: IntValidator {
+                        bottom: 0
+                        top: 1000
+                    }
                 }
             }
         }
@@ -181,18 +211,20 @@ UiDialog {
             UiButton {
                 id: cancelButton
 
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: dialog.close()
             }
             UiButton {
                 objectName: "planBegin"
                 primary: true
-                text: dialog.drains ? "Drain" : dialog.rollsOut ? "Roll out" : "Rebalance"
+                text: dialog.drains ? qsTr("Drain") : dialog.rollsOut ? qsTr("Roll out")
+                                                                      : qsTr("Rebalance")
                 enabled: dialog.known && (dialog.drains || dialog.plan.count > 0)
                          && dialog.session.mayOperate
                 onClicked: {
                     const amount = Number(span.text);
-                    dialog.plan.begin(amount * 60, Math.max(1, Number(atOnce.text)), amount);
+                    dialog.plan.begin(amount * 60, Math.max(1, Number(atOnce.text)), amount,
+                                      Number(canary.text));
                 }
             }
         }

@@ -13,6 +13,11 @@ DetailPane {
     readonly property var task: pane.tasks.current
     readonly property bool running: pane.task.running === true
     readonly property bool ofNode: pane.task.keepsAway === true
+    readonly property bool may: pane.session.mayOperate && pane.session.link === ConsoleSession.Live
+
+    function askRollBack(): void {
+        question.begin(pane.task.id);
+    }
 
     title: pane.task.title ?? ""
     stateText: pane.task.stage ?? ""
@@ -26,13 +31,47 @@ DetailPane {
         width: parent.width - Theme.lg * 2
         spacing: Theme.md
 
-        UiButton {
-            objectName: "taskCancel"
-            visible: (pane.task.cancels ?? "") !== ""
-            enabled: pane.session.mayOperate && pane.session.link === ConsoleSession.Live
-            text: pane.ofNode ? "Uncordon" : "Cancel it"
-            hint: pane.task.cancels ?? ""
-            onClicked: pane.tasks.cancel(pane.task.id)
+        Flow {
+            width: parent.width
+            spacing: Theme.sm
+
+            UiButton {
+                objectName: "taskPromote"
+                visible: pane.running && pane.task.canary > 0
+                enabled: pane.may && pane.task.awaitsPromotion === true
+                primary: true
+                glyph: "check"
+                text: qsTr("Promote")
+                hint: qsTr("Update the remaining units")
+                onClicked: pane.tasks.promote(pane.task.id)
+            }
+            UiButton {
+                objectName: "taskRollBack"
+                visible: pane.task.canRollBack === true
+                enabled: pane.may
+                danger: true
+                glyph: "undo"
+                text: qsTr("Roll back")
+                hint: qsTr("Restore the previous version of the updated units")
+                onClicked: pane.askRollBack()
+            }
+            // Cancelling the rollout of a global unit is the same as rolling it back.
+            UiButton {
+                objectName: "taskCancel"
+                visible: (pane.task.cancels ?? "") !== "" && !pane.task.ofCopies
+                enabled: pane.may
+                text: pane.ofNode ? qsTr("Uncordon") : qsTr("Cancel task")
+                hint: pane.task.cancels ?? ""
+                onClicked: pane.tasks.cancel(pane.task.id)
+            }
+        }
+        UiText {
+            width: parent.width
+            visible: pane.running && pane.task.canary > 0
+            text: pane.task.awaitsPromotion
+                  ? qsTr("The canaries are healthy. Promote them to update the remaining units.")
+                  : qsTr("Waiting for the canaries to become healthy.")
+            wrapMode: Text.Wrap
         }
         ProgressLine {
             width: parent.width
@@ -41,23 +80,28 @@ DetailPane {
             all: pane.task.all ?? 0
             tone: pane.tone
         }
+        RolloutFigures {
+            width: parent.width
+            visible: pane.task.isRollout === true && pane.task.all > 0
+            task: pane.task
+        }
         FieldGrid {
             width: parent.width
             fields: [
                 {
-                    "label": "Why",
+                    "label": qsTr("Reason"),
                     "value": pane.task.reason ?? ""
                 },
                 {
-                    "label": "Since",
+                    "label": qsTr("Started"),
                     "value": Format.moment(pane.task.since)
                 },
                 {
-                    "label": pane.running ? "Ends at" : "Was to end at",
-                    "value": Format.moment(pane.task.deadline)
+                    "label": qsTr("Deadline"),
+                    "value": pane.task.isRollout ? "" : Format.moment(pane.task.deadline)
                 },
                 {
-                    "label": "Ended",
+                    "label": qsTr("Finished"),
                     "value": Format.moment(pane.task.ended)
                 }
             ]
@@ -65,8 +109,8 @@ DetailPane {
         SectionTitle {
             width: parent.width
             visible: pane.task.all > 0
-            text: pane.task.ofCopies ? "Nodes" : "Units"
-            note: (pane.task.done ?? 0) + " of " + (pane.task.all ?? 0) + " done"
+            text: pane.task.ofCopies ? qsTr("Nodes") : qsTr("Units")
+            note: qsTr("%1 of %2 done").arg(pane.task.done ?? 0).arg(pane.task.all ?? 0)
         }
     }
     ListView {
@@ -81,12 +125,33 @@ DetailPane {
         boundsBehavior: Flickable.StopAtBounds
         model: pane.visible ? pane.tasks.moves : []
         Accessible.role: Accessible.List
-        Accessible.name: "Units of the task"
+        Accessible.name: qsTr("Units of the task")
 
         ScrollBar.vertical: UiScrollBar {}
 
         delegate: RemarkRow {
+            id: move
+
             width: list.width
+
+            HoverHandler {
+                enabled: move.modelData.unit !== ""
+                cursorShape: Qt.PointingHandCursor
+            }
+            TapHandler {
+                enabled: move.modelData.unit !== ""
+                onTapped: pane.session.showObject("unit", move.modelData.unit, "")
+            }
         }
+    }
+    AskDialog {
+        id: question
+
+        danger: true
+        allowed: pane.may
+        title: qsTr("Roll back?")
+        text: qsTr("The updated units are restarted with their previous version.")
+        actText: qsTr("Roll back")
+        onConfirmed: id => pane.tasks.rollBack(id)
     }
 }

@@ -18,7 +18,7 @@ Rectangle {
     visible: strip.rows.length > 0
     color: Theme.surface
     Accessible.role: Accessible.Grouping
-    Accessible.name: "Tasks"
+    Accessible.name: qsTr("Tasks")
 
     Rectangle {
         width: parent.width
@@ -28,7 +28,7 @@ Rectangle {
     UiText {
         x: Theme.lg
         height: 34
-        text: "Tasks"
+        text: qsTr("Tasks")
         font.pixelSize: Theme.small
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
@@ -44,7 +44,7 @@ Rectangle {
         boundsBehavior: Flickable.StopAtBounds
         model: strip.rows
         Accessible.role: Accessible.List
-        Accessible.name: "Tasks"
+        Accessible.name: qsTr("Tasks")
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -52,8 +52,8 @@ Rectangle {
             id: row
 
             required property var modelData
-            readonly property string far: row.modelData.all > 0 ? row.modelData.done + " of "
-                                                                  + row.modelData.all : ""
+            readonly property string far: row.modelData.all > 0 ? qsTr("%1 of %2").arg(
+                                              row.modelData.done).arg(row.modelData.all) : ""
 
             width: list.width
             height: 30

@@ -84,7 +84,7 @@ WorkspaceStack {
         glyph: "units"
         shortcut: "Ctrl+2"
         letter: "u"
-        kinds: ["unit", "nodeUnit"]
+        kinds: ["unit", "nodeUnit", "unitFile"]
         badge: stack.session.units.failedCount
     }
     WorkspaceEntry {
@@ -95,7 +95,7 @@ WorkspaceStack {
         glyph: "fleet"
         shortcut: "Ctrl+7"
         letter: "f"
-        kinds: ["placement"]
+        kinds: ["placement", "task"]
     }
     WorkspaceEntry {
         name: "pods"

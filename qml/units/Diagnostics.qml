@@ -12,13 +12,14 @@ Rectangle {
     readonly property int count: panel.draft.diagnostics.length
     readonly property string headline: {
         if (panel.draft.checkTrouble !== "")
-            return "Cannot be checked: " + panel.draft.checkTrouble;
+            return qsTr("Cannot validate: %1").arg(panel.draft.checkTrouble);
         if (panel.count === 0)
-            return "No remarks";
+            return qsTr("No problems");
         const errors = panel.draft.errorCount;
         const warnings = panel.count - errors;
-        const words = (n, one) => n === 0 ? [] : [n + " " + one + (n === 1 ? "" : "s")];
-        return words(errors, "error").concat(words(warnings, "warning")).join(", ");
+        const words = (n, one, many) => n === 0 ? [] : [n === 1 ? one : many.arg(n)];
+        return words(errors, qsTr("1 error"), qsTr("%1 errors")).concat(
+                    words(warnings, qsTr("1 warning"), qsTr("%1 warnings"))).join(", ");
     }
 
     signal lineWanted(int line)
@@ -67,7 +68,7 @@ Rectangle {
         model: panel.draft.diagnostics
         boundsBehavior: Flickable.StopAtBounds
         Accessible.role: Accessible.List
-        Accessible.name: "Remarks"
+        Accessible.name: qsTr("Problems")
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -79,7 +80,7 @@ Rectangle {
             width: list.width - Theme.md * 2
             tone: modelData.severity === "Error" ? Tone.Bad : Tone.Warn
             text: modelData.message
-            note: "line " + modelData.line
+            note: modelData.line > 0 ? qsTr("line %1").arg(modelData.line) : ""
             onClicked: {
                 list.currentIndex = index;
                 panel.lineWanted(modelData.line);

@@ -19,7 +19,7 @@ FocusScope {
 
         x: Theme.lg
         anchors.verticalCenter: parent.verticalCenter
-        text: "Name"
+        text: qsTr("Name")
         color: Theme.textMuted
         Accessible.ignored: true
     }
@@ -33,7 +33,7 @@ FocusScope {
         anchors.verticalCenter: parent.verticalCenter
         width: Math.min(parts.visible ? 300 : 440, head.width - x - Theme.lg)
         readOnly: head.draft.existing
-        label: "Name of the unit"
+        label: qsTr("Unit name")
         placeholderText: "name.service"
         mono: true
         text: head.draft.name
@@ -50,16 +50,16 @@ FocusScope {
         visible: head.draft.ofNode && head.draft.existing
         enabled: !head.draft.dirty // nothing that was written is lost
         opacity: enabled ? 1 : 0.55
-        label: "Edit"
+        label: qsTr("Edit")
         value: head.draft.full ? "full" : "dropin"
         choices: [
             {
                 "value": "dropin",
-                "text": "What overrides it"
+                "text": qsTr("Drop-in")
             },
             {
                 "value": "full",
-                "text": "Whole file"
+                "text": qsTr("Full file")
             }
         ]
         onChosen: value => head.draft.openOnNode(head.session.engine.nodeId, head.draft.name,

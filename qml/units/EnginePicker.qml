@@ -13,7 +13,7 @@ UiButton {
     readonly property var entries: [
         {
             "id": "",
-            "name": "Cluster",
+            "name": qsTr("Cluster"),
             "tone": -1
         },
         ...picker.engine.choices
@@ -29,12 +29,13 @@ UiButton {
 
     glyph: picker.ofNode ? "nodes" : "units"
     text: {
-        const name = picker.ofNode ? "Node " + Format.oneLine(picker.engine.nodeName) : "Cluster";
+        const name = picker.ofNode ? qsTr("Node %1").arg(Format.oneLine(picker.engine.nodeName))
+                                   : qsTr("Cluster");
         return name.length > 28 ? name.slice(0, 27) + "…" : name;
     }
-    hint: "The cluster's units, or a node's own (C)"
+    hint: qsTr("Switch between the cluster and a node (C)")
     Accessible.role: Accessible.ButtonMenu
-    Accessible.name: "Units of: " + picker.text
+    Accessible.name: qsTr("Units of: %1").arg(picker.text)
     onClicked: menu.opened ? menu.close() : menu.open()
 
     Popup {
@@ -65,7 +66,7 @@ UiButton {
             focus: true
             keyNavigationEnabled: true
             Accessible.role: Accessible.PopupMenu
-            Accessible.name: "Units of"
+            Accessible.name: qsTr("Units of")
             Keys.onReturnPressed: picker.choose(picker.entries[list.currentIndex].id)
 
             ScrollBar.vertical: UiScrollBar {}

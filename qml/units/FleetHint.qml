@@ -29,8 +29,8 @@ Item {
         anchors.right: act.left
         anchors.rightMargin: Theme.md
         height: parent.height
-        text: "It runs on " + Format.oneLine(hint.nodeName) + " only, and nowhere while that node "
-              + "is down."
+        text: qsTr("This unit runs only on %1 and does not fail over.").arg(
+                  Format.oneLine(hint.nodeName))
         maximumLineCount: 1
         color: Theme.textMuted
         font.pixelSize: Theme.small
@@ -44,8 +44,8 @@ Item {
         anchors.verticalCenter: parent.verticalCenter
         implicitHeight: 26
         glyph: "fleet"
-        text: "Make it a unit of the cluster"
-        hint: "Your text is kept; nothing is saved yet"
+        text: qsTr("Convert to cluster unit")
+        hint: qsTr("Keeps your text and saves nothing yet")
         onClicked: hint.accepted()
     }
 }

@@ -19,7 +19,7 @@ Rectangle {
     visible: panel.jobs.phase === LiveTable.Ready
     color: Theme.surface
     Accessible.role: Accessible.Grouping
-    Accessible.name: "Jobs"
+    Accessible.name: qsTr("Jobs")
 
     Rectangle {
         width: parent.width
@@ -31,7 +31,7 @@ Rectangle {
 
         x: Theme.lg
         height: 34
-        text: "Jobs"
+        text: qsTr("Jobs")
         font.pixelSize: Theme.small
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
@@ -45,14 +45,15 @@ Rectangle {
         text: {
             const all = panel.jobs.total;
             if (panel.jobs.phase !== LiveTable.Ready)
-                return panel.jobs.phase === LiveTable.Failed ? "Cannot be read" : "Loading";
+                return panel.jobs.phase === LiveTable.Failed ? qsTr("Cannot load jobs")
+                                                             : qsTr("Loading");
             if (panel.jobs.hasStaleRows)
-                return "Unknown: the node is unreachable";
+                return qsTr("Unknown: the node is unreachable");
             if (all === 0)
-                return "None: nothing is being started or stopped";
+                return qsTr("No jobs");
             const running = panel.jobs.runningCount;
-            return Format.grouped(running) + " running, " + Format.grouped(all - running)
-                    + " waiting";
+            return qsTr("%1 running, %2 waiting").arg(Format.grouped(running)).arg(
+                        Format.grouped(all - running));
         }
     }
     ListView {
@@ -67,7 +68,7 @@ Rectangle {
         boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: panel.jobs.count > 0
         Accessible.role: Accessible.List
-        Accessible.name: "Jobs"
+        Accessible.name: qsTr("Jobs")
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -81,7 +82,7 @@ Rectangle {
             readonly property string waits: row.cells[NodeJobsModel.WaitsFor]
             readonly property string note: {
                 if (row.waits !== "")
-                    return "waits for " + Format.oneLine(row.waits);
+                    return qsTr("waiting for %1").arg(Format.oneLine(row.waits));
                 return row.cells[NodeJobsModel.State];
             }
 
@@ -135,7 +136,7 @@ Rectangle {
                 implicitHeight: 24
                 ghost: true
                 glyph: "close"
-                hint: "Cancel job " + row.cells[NodeJobsModel.Id]
+                hint: qsTr("Cancel job %1").arg(row.cells[NodeJobsModel.Id])
                 enabled: panel.may
                 onClicked: panel.engine.cancelJob(row.cells[NodeJobsModel.Id])
             }

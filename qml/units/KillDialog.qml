@@ -11,14 +11,14 @@ UiDialog {
     property string signalName: "TERM"
     property bool one: false
     readonly property var meanings: ({
-            "TERM": "asks it to end",
-            "HUP": "asks most services to read their configuration anew",
-            "INT": "as Ctrl+C on a terminal",
-            "USR1": "means what the program says",
-            "USR2": "means what the program says",
-            "STOP": "halts it until CONT",
-            "CONT": "lets it go on after STOP",
-            "KILL": "ends it at once; it cannot save anything"
+            "TERM": qsTr("Requests termination."),
+            "HUP": qsTr("Makes most services reload their configuration."),
+            "INT": qsTr("Interrupts, like Ctrl+C in a terminal."),
+            "USR1": qsTr("Defined by the program."),
+            "USR2": qsTr("Defined by the program."),
+            "STOP": qsTr("Suspends the process until SIGCONT."),
+            "CONT": qsTr("Resumes a suspended process."),
+            "KILL": qsTr("Terminates immediately, without cleanup.")
         })
 
     signal confirmed(string signalName, int pid)
@@ -36,7 +36,7 @@ UiDialog {
         dialog.confirmed(dialog.signalName, dialog.one ? dialog.pid : 0);
     }
 
-    title: "Send a signal"
+    title: qsTr("Send a signal")
 
     contentItem: Column {
         spacing: Theme.md
@@ -51,7 +51,7 @@ UiDialog {
             id: signals
 
             objectName: "killSignal"
-            label: "Signal"
+            label: qsTr("Signal")
             value: dialog.signalName
             choices: Object.keys(dialog.meanings).map(name => ({
                         "value": name,
@@ -62,21 +62,21 @@ UiDialog {
         UiText {
             width: parent.width
             color: Theme.textMuted
-            text: "SIG" + dialog.signalName + " " + dialog.meanings[dialog.signalName] + "."
+            text: "SIG" + dialog.signalName + ": " + dialog.meanings[dialog.signalName]
         }
         Segmented {
             objectName: "killWhom"
             visible: dialog.pid > 0
-            label: "To whom"
+            label: qsTr("Target")
             value: dialog.one ? "one" : "all"
             choices: [
                 {
                     "value": "one",
-                    "text": "Process " + dialog.pid
+                    "text": qsTr("Process %1").arg(dialog.pid)
                 },
                 {
                     "value": "all",
-                    "text": "All of the unit"
+                    "text": qsTr("All processes")
                 }
             ]
             onChosen: value => dialog.one = value === "one"
@@ -85,21 +85,21 @@ UiDialog {
             width: parent.width
             wrapMode: Text.WrapAnywhere
             maximumLineCount: 4
-            text: dialog.one ? "Process " + dialog.pid + " of " + dialog.unit
-                             : "All processes of " + dialog.unit
+            text: dialog.one ? qsTr("Process %1 of %2").arg(dialog.pid).arg(dialog.unit)
+                             : qsTr("All processes of %1").arg(dialog.unit)
         }
         Row {
             anchors.right: parent.right
             spacing: Theme.sm
 
             UiButton {
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: dialog.close()
             }
             UiButton {
                 objectName: "killButton"
                 danger: true
-                text: "Send SIG" + dialog.signalName
+                text: qsTr("Send SIG%1").arg(dialog.signalName)
                 onClicked: dialog.act()
             }
         }

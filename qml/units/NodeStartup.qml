@@ -22,15 +22,15 @@ FocusScope {
     readonly property var keyHelp: [
         {
             "keys": "↑ ↓",
-            "what": "Choose a unit"
+            "what": qsTr("Select a unit")
         },
         {
             "keys": "W",
-            "what": "To the unit that it waited for"
+            "what": qsTr("Go to the unit that it waited for")
         },
         {
             "keys": "F5",
-            "what": "Read it anew"
+            "what": qsTr("Refresh")
         }
     ]
 
@@ -99,11 +99,12 @@ FocusScope {
             text: {
                 const facts = startup.facts;
                 if (!facts.goal)
-                    return "No target has been reached yet";
-                const later = facts.later > 0 ? "; " + Format.grouped(facts.later)
-                              + " more began later or anew" : "";
-                return Format.oneLine(facts.goal) + " after " + facts.total + ", "
-                        + startup.bars.length + " units" + later;
+                    return qsTr("No target has been reached yet");
+                const reached = qsTr("%1 reached after %2, %3 units").arg(
+                                  Format.oneLine(facts.goal)).arg(facts.total).arg(
+                                  startup.bars.length);
+                return facts.later > 0 ? qsTr("%1; %2 more started later").arg(reached).arg(
+                                             Format.grouped(facts.later)) : reached;
             }
         }
         UiButton {
@@ -113,7 +114,7 @@ FocusScope {
             anchors.rightMargin: Theme.md
             anchors.verticalCenter: parent.verticalCenter
             glyph: "refresh"
-            hint: "Read it anew (F5)"
+            hint: qsTr("Refresh (F5)")
             onClicked: startup.pictures.load()
         }
     }
@@ -141,8 +142,8 @@ FocusScope {
         fontFamily: Theme.fontFamily
         fontSize: Theme.small
         Accessible.role: Accessible.Chart
-        Accessible.name: "Start-up of " + startup.engine.nodeName + ", " + startup.bars.length
-                         + " units"
+        Accessible.name: qsTr("Startup of %1, %2 units").arg(startup.engine.nodeName).arg(
+                             startup.bars.length)
 
         TapHandler {
             onTapped: point => {
@@ -177,13 +178,13 @@ FocusScope {
         }
         title: {
             if (startup.pictures.phase === UnitPictures.Failed)
-                return "The start-up cannot be read";
+                return qsTr("Cannot load startup times");
             if (startup.pictures.phase === UnitPictures.Loading)
-                return "Reading when each unit began";
-            return "Nothing has been started yet";
+                return qsTr("Loading startup times");
+            return qsTr("No unit has started yet");
         }
         text: startup.pictures.trouble
-        actionText: startup.pictures.phase === UnitPictures.Failed ? "Try again" : ""
+        actionText: startup.pictures.phase === UnitPictures.Failed ? qsTr("Retry") : ""
         onAction: startup.pictures.load()
     }
     Rectangle {
@@ -210,14 +211,13 @@ FocusScope {
             text: {
                 const bar = startup.current;
                 if (!bar)
-                    return "The line below a bar marks the critical path: what had to be there "
-                            + "before the next could begin";
-                const waited = bar.waitedFor === "" ? "it waited for nothing"
-                                                    : "it waited for " + Format.oneLine(
-                                                          bar.waitedFor) + ", and began "
-                                                      + bar.waitedText + " after that was there";
-                return Format.oneLine(bar.name) + " began after " + bar.begin + ", took " + bar.text
-                        + "; " + waited;
+                    return qsTr("Underlined bars are on the critical path");
+                const times = qsTr("%1 started after %2 and took %3").arg(
+                                Format.oneLine(bar.name)).arg(bar.begin).arg(bar.text);
+                if (bar.waitedFor === "")
+                    return times;
+                return qsTr("%1; it started %2 after %3").arg(times).arg(bar.waitedText).arg(
+                            Format.oneLine(bar.waitedFor));
             }
         }
     }

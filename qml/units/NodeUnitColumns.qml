@@ -7,34 +7,42 @@ import Quarterdeck.Models
 QtObject {
     id: columns
 
-    readonly property var list: [columns.state, columns.name, columns.quiet(
-            "Sub state", NodeUnitsModel.SubState, 96, 480), columns.quiet(
-            "File", NodeUnitsModel.File, 92, 560), columns.plain("Job", NodeUnitsModel.Job, 76,
-                                                                 820), columns.quiet(
-            "Next", NodeUnitsModel.Next, 124, 960), columns.quiet("Since", NodeUnitsModel.Since,
-                                                                  124, 720), columns.quiet(
-            "Description", NodeUnitsModel.Description, 0, 860)]
-    readonly property var timers: [columns.state, columns.name, columns.plain(
-            "Next", NodeUnitsModel.Next, 124, 0), columns.plain(
-            "Starts", NodeUnitsModel.Starts, 0, 560), columns.quiet(
-            "Description", NodeUnitsModel.Description, 0, 860)]
-    readonly property var sockets: [columns.state, columns.name, columns.plain(
-            "Listens", NodeUnitsModel.Listens, 0, 0), columns.plain(
-            "Starts", NodeUnitsModel.Starts, 0, 620), columns.quiet(
-            "Accepted", NodeUnitsModel.Accepted, 110, 520)]
-    readonly property var mounts: [columns.state, columns.plain(
-            "Where", NodeUnitsModel.Where, 0, 0), columns.plain(
-            "What", NodeUnitsModel.What, 0, 480), columns.quiet(
-            "Type", NodeUnitsModel.FileSystem, 84, 560), columns.number(
-            "Size", NodeUnitsModel.Size, 92, 620), columns.number(
-            "Used", NodeUnitsModel.Used, 72, 0)]
+    readonly property var list: [
+        columns.state, columns.name,
+        columns.quiet(qsTr("Substate"), NodeUnitsModel.SubState, 96, 480),
+        columns.quiet(qsTr("File state"), NodeUnitsModel.File, 92, 560),
+        columns.plain(qsTr("Job"), NodeUnitsModel.Job, 76, 820),
+        columns.quiet(qsTr("Next"), NodeUnitsModel.Next, 124, 960),
+        columns.quiet(qsTr("Since"), NodeUnitsModel.Since, 124, 720),
+        columns.quiet(qsTr("Description"), NodeUnitsModel.Description, 0, 860)
+    ]
+    readonly property var timers: [
+        columns.state, columns.name,
+        columns.plain(qsTr("Next"), NodeUnitsModel.Next, 124, 0),
+        columns.plain(qsTr("Activates"), NodeUnitsModel.Starts, 0, 560),
+        columns.quiet(qsTr("Description"), NodeUnitsModel.Description, 0, 860)
+    ]
+    readonly property var sockets: [
+        columns.state, columns.name,
+        columns.plain(qsTr("Listen"), NodeUnitsModel.Listens, 0, 0),
+        columns.plain(qsTr("Activates"), NodeUnitsModel.Starts, 0, 620),
+        columns.quiet(qsTr("Accepted"), NodeUnitsModel.Accepted, 110, 520)
+    ]
+    readonly property var mounts: [
+        columns.state,
+        columns.plain(qsTr("Mount point"), NodeUnitsModel.Where, 0, 0),
+        columns.plain(qsTr("Source"), NodeUnitsModel.What, 0, 480),
+        columns.quiet(qsTr("Type"), NodeUnitsModel.FileSystem, 84, 560),
+        columns.number(qsTr("Size"), NodeUnitsModel.Size, 92, 620),
+        columns.number(qsTr("Used"), NodeUnitsModel.Used, 72, 0)
+    ]
     readonly property var state: ({
-            "title": "State",
+            "title": qsTr("State"),
             "column": NodeUnitsModel.State,
             "width": 124,
             "kind": "state"
         })
-    readonly property var name: columns.plain("Unit", NodeUnitsModel.Name, 0, 0)
+    readonly property var name: columns.plain(qsTr("Unit"), NodeUnitsModel.Name, 0, 0)
 
     function plain(title: string, column: int, width: int, from: int): var {
         return {

@@ -16,10 +16,12 @@ DetailPane {
         const word = details.unit.activeState ?? "";
         return sub !== "" && sub !== word ? word + " (" + sub + ")" : word;
     }
-    readonly property string resultWords: {
-        const result = details.facts.Result ?? "";
-        return result === "success" ? "" : result;
-    }
+    readonly property alias verbs: verbs
+    readonly property bool isRestarting: (details.unit.subState ?? "").startsWith("auto-restart")
+    readonly property bool isFailing: details.unit.activeState === "failed" || details.isRestarting
+    readonly property bool hasExited: Number(details.facts.ExecMainCode) === 1 // CLD_EXITED
+    readonly property int exitStatus: Number(details.facts.ExecMainStatus ?? 0)
+    readonly property int restarts: Number(details.facts.NRestarts ?? -1)
     readonly property var processes: details.engine.processes
     readonly property string processText: details.processes.slice(0, 8).map(
                                               one => one.pid + "  " + one.command).join("\n")
@@ -27,9 +29,6 @@ DetailPane {
 
     signal editWanted
 
-    function act(verb: string): void {
-        verbs.act(verb);
-    }
     function turn(): void {
         details.page = details.page === "about" ? "processes" : "about";
         if (details.page === "processes")
@@ -50,10 +49,10 @@ DetailPane {
     function useText(): string {
         const memory = details.figure("MemoryCurrent");
         const tasks = details.figure("TasksCurrent");
-        const used = isNaN(memory) ? "" : Format.bytes(memory) + " of memory";
+        const used = isNaN(memory) ? "" : qsTr("%1 of memory").arg(Format.bytes(memory));
         if (isNaN(tasks))
             return used;
-        const running = tasks === 1 ? "1 task" : Format.grouped(tasks) + " tasks";
+        const running = tasks === 1 ? qsTr("1 task") : qsTr("%1 tasks").arg(Format.grouped(tasks));
         return used === "" ? running : used + ", " + running;
     }
 
@@ -101,18 +100,32 @@ DetailPane {
             width: details.width - Theme.lg * 2
             spacing: Theme.md
 
+            UnitFailure {
+                width: parent.width
+                visible: details.isFailing && details.page === "about"
+                session: details.session
+                log: details.engine.log
+                unit: details.title
+                node: details.engine.nodeId
+                title: details.isRestarting ? qsTr("Waiting to restart") : qsTr("Failed")
+                tone: details.isRestarting ? Tone.Warn : Tone.Bad
+                result: details.facts.Result ?? ""
+                exitCode: details.hasExited ? details.exitStatus : -1
+                signalNumber: details.hasExited ? 0 : details.exitStatus
+                restarts: details.restarts
+            }
             Segmented {
                 objectName: "nodeUnitPages"
-                label: "Show"
+                label: qsTr("Show")
                 value: details.page
                 choices: [
                     {
                         "value": "about",
-                        "text": "About and log"
+                        "text": qsTr("Status and log")
                     },
                     {
                         "value": "processes",
-                        "text": "Processes and use"
+                        "text": qsTr("Processes and usage")
                     }
                 ]
                 onChosen: value => details.page = value
@@ -129,58 +142,59 @@ DetailPane {
                 visible: details.page === "about"
                 fields: [
                     {
-                        "label": "State",
+                        "label": qsTr("State"),
                         "value": details.stateWords
                     },
                     {
-                        "label": "Result",
-                        "value": details.resultWords
+                        "label": qsTr("Restarts"),
+                        "value": !details.isFailing && details.restarts > 0
+                                 ? String(details.restarts) : ""
                     },
                     {
-                        "label": "Since",
+                        "label": qsTr("Since"),
                         "value": Format.moment(details.unit.since)
                     },
                     {
-                        "label": "Job",
+                        "label": qsTr("Job"),
                         "value": details.unit.job ?? ""
                     },
                     {
-                        "label": "Starts",
+                        "label": qsTr("Activates"),
                         "value": (details.unit.triggers ?? []).slice(0, 6).join(", ")
                     },
                     {
-                        "label": "Next",
+                        "label": qsTr("Next trigger"),
                         "value": Format.moment(details.unit.nextElapse)
                     },
                     {
-                        "label": "Last",
+                        "label": qsTr("Last trigger"),
                         "value": Format.moment(details.unit.lastTrigger)
                     },
                     {
-                        "label": "File",
+                        "label": qsTr("Unit file"),
                         "value": details.shorten(details.facts.FragmentPath ?? "", 300),
                         "mono": true
                     },
                     {
-                        "label": "Enabled",
+                        "label": qsTr("File state"),
                         "value": details.unit.fileState ?? ""
                     },
                     {
-                        "label": "Uses",
+                        "label": qsTr("Usage"),
                         "value": details.useText()
                     },
                     {
-                        "label": "Processes",
+                        "label": qsTr("Processes"),
                         "value": details.shorten(details.processText, 600),
                         "mono": true
                     },
                     {
-                        "label": "Group",
+                        "label": qsTr("Cgroup"),
                         "value": details.shorten(details.facts.ControlGroup ?? "", 300),
                         "mono": true
                     },
                     {
-                        "label": "Read on",
+                        "label": qsTr("Documentation"),
                         "value": details.shorten(details.facts.Documentation ?? "", 200)
                     }
                 ]
@@ -188,11 +202,12 @@ DetailPane {
             SectionTitle {
                 width: parent.width
                 visible: details.page === "about"
-                text: "Log"
+                text: qsTr("Log")
                 note: {
                     const log = details.engine.log;
-                    const lines = log.count === 1 ? "1 line" : log.count + " lines";
-                    return log.dropped > 0 ? lines + ", older ones on the node" : lines;
+                    if (log.dropped > 0)
+                        return qsTr("Last %1 lines").arg(log.count);
+                    return log.count === 1 ? qsTr("1 line") : qsTr("%1 lines").arg(log.count);
                 }
             }
         }

@@ -18,7 +18,7 @@ FocusScope {
     readonly property var steps: [
         {
             "value": "1",
-            "text": "1 step"
+            "text": qsTr("Depth 1")
         },
         {
             "value": "2",
@@ -36,23 +36,23 @@ FocusScope {
     readonly property var keyHelp: [
         {
             "keys": "+ −",
-            "what": "Zoom"
+            "what": qsTr("Zoom")
         },
         {
             "keys": "← ↑ → ↓",
-            "what": "Move the picture"
+            "what": qsTr("Pan")
         },
         {
             "keys": "0",
-            "what": "All of it"
+            "what": qsTr("Fit to view")
         },
         {
             "keys": "1 … 4",
-            "what": "How many steps"
+            "what": qsTr("Set the depth")
         },
         {
             "keys": "F5",
-            "what": "Read it anew"
+            "what": qsTr("Refresh")
         }
     ]
 
@@ -133,8 +133,8 @@ FocusScope {
         fontFamily: Theme.fontFamily
         fontSize: Theme.small
         Accessible.role: Accessible.Chart
-        Accessible.name: "Dependencies of " + graph.pictures.root + ", "
-                         + graph.pictures.boxes.length + " units"
+        Accessible.name: qsTr("Dependencies of %1, %2 units").arg(graph.pictures.root).arg(
+                             graph.pictures.boxes.length)
         onWidthChanged: chart.fit()
         onHeightChanged: chart.fit()
         onGraphChanged: refit.restart()
@@ -188,13 +188,13 @@ FocusScope {
         }
         title: {
             if (graph.pictures.phase === UnitPictures.Failed)
-                return "The dependencies cannot be read";
+                return qsTr("Cannot load dependencies");
             if (graph.pictures.phase === UnitPictures.Loading)
-                return "Reading what ties the units together";
-            return "No unit is chosen";
+                return qsTr("Loading dependencies");
+            return qsTr("No unit selected");
         }
         text: graph.pictures.trouble
-        actionText: graph.pictures.phase === UnitPictures.Failed ? "Try again" : ""
+        actionText: graph.pictures.phase === UnitPictures.Failed ? qsTr("Retry") : ""
         onAction: graph.pictures.load()
     }
     Row {
@@ -206,29 +206,29 @@ FocusScope {
 
         Segmented {
             anchors.verticalCenter: parent.verticalCenter
-            label: "Steps"
+            label: qsTr("Depth")
             value: String(graph.pictures.depth)
             choices: graph.steps
             onChosen: value => graph.pictures.depth = Number(value)
         }
         UiButton {
             glyph: "plus"
-            hint: "Nearer (+)"
+            hint: qsTr("Zoom in (+)")
             onClicked: graph.take(Qt.Key_Plus)
         }
         UiButton {
             text: "−"
-            hint: "Farther (−)"
+            hint: qsTr("Zoom out (−)")
             onClicked: graph.take(Qt.Key_Minus)
         }
         UiButton {
-            text: "All"
-            hint: "All of it (0)"
+            text: qsTr("Fit")
+            hint: qsTr("Fit to view (0)")
             onClicked: chart.fit()
         }
         UiButton {
             glyph: "refresh"
-            hint: "Read it anew (F5)"
+            hint: qsTr("Refresh (F5)")
             onClicked: graph.pictures.load()
         }
     }
@@ -241,8 +241,9 @@ FocusScope {
         font.pixelSize: Theme.small
         text: {
             const left = graph.pictures.left;
-            const more = left > 0 ? ". " + Format.grouped(left) + " more do not fit" : "";
-            return "Full line: requires. Broken line: wants" + more;
+            const legend = qsTr("Solid: Requires. Dashed: Wants");
+            return left > 0 ? qsTr("%1. Not shown: %2").arg(legend).arg(Format.grouped(left))
+                            : legend;
         }
     }
     WhyRow {

@@ -13,6 +13,9 @@ FocusScope {
     readonly property NodeUnitsModel units: list.engine.units
     readonly property bool detailed: list.units.currentCells.length > 0
     readonly property bool asTable: list.view === "list" || list.view in list.types
+    readonly property alias table: table
+    // The first selected keys. Reading `current` re-evaluates the actions when its state changes.
+    readonly property var targets: list.units.current ? table.targetKeys.slice(0, 2) : []
     property string view: "list"
     readonly property var keyHelp: {
         if (list.view === "graph")
@@ -23,47 +26,27 @@ FocusScope {
     readonly property var commonHelp: [
         {
             "keys": "↑ ↓",
-            "what": "Choose a unit"
-        },
-        {
-            "keys": "S, T, R",
-            "what": "Start, stop, restart it"
-        },
-        {
-            "keys": "L",
-            "what": "Reload it"
-        },
-        {
-            "keys": "E, D",
-            "what": "Enable, disable it"
+            "what": qsTr("Select a unit")
         },
         {
             "keys": "C",
-            "what": "The cluster's units, or a node's"
+            "what": qsTr("Switch between the cluster and a node")
         },
         {
             "keys": "V",
-            "what": "List, timers, sockets, mounts, graph, start-up"
+            "what": qsTr("Next view")
         },
         {
             "keys": "P",
-            "what": "Processes and use of it"
-        },
-        {
-            "keys": "K",
-            "what": "Send a signal to its processes"
-        },
-        {
-            "keys": "F",
-            "what": "Edit its files"
+            "what": qsTr("Show processes and usage")
         },
         {
             "keys": "N",
-            "what": "New unit file"
+            "what": qsTr("New unit file")
         },
         {
             "keys": "Esc",
-            "what": "Close the details"
+            "what": qsTr("Close the details")
         }
     ]
     // Lists of one type: the filter that finds them, and what stands first.
@@ -116,31 +99,32 @@ FocusScope {
         const all = views.choices.map(one => one.value);
         list.show(all[(all.indexOf(list.view) + 1) % all.length]);
     }
+    function triggerShortcut(letter: string): bool {
+        const action = Array.from(table.rowActions).find(one => one.shortcut === letter);
+        if (action?.enabled)
+            action.triggered([list.units.currentKey]);
+        return action !== undefined;
+    }
+    function allows(verb: string): bool {
+        if (list.targets.length > 1)
+            return details.verbs.may;
+        return details.verbs.applicable(verb, list.targets).length > 0;
+    }
     function take(key: int): bool {
-        const acts = ({
-                [Qt.Key_S]: "start",
-                [Qt.Key_T]: "stop",
-                [Qt.Key_R]: "restart",
-                [Qt.Key_L]: "reload",
-                [Qt.Key_E]: "enable",
-                [Qt.Key_D]: "disable"
-            });
         if (key === Qt.Key_C)
             picker.open();
         else if (key === Qt.Key_V)
             list.nextView();
-        else if (key === Qt.Key_N)
+        else if (key === Qt.Key_N && list.session.mayOperate)
             list.newWanted();
-        else if (list.detailed && key === Qt.Key_F)
-            list.editWanted(list.units.currentKey);
         else if (list.detailed && key === Qt.Key_P)
             details.turn();
-        else if (list.detailed && key === Qt.Key_K)
-            details.kill();
-        else if (list.detailed && key in acts)
-            details.act(acts[key]);
         else if (list.detailed && key === Qt.Key_Escape)
             list.closeDetails();
+        else if (list.detailed && key === Qt.Key_K)
+            details.kill();
+        else if (list.detailed && !table.visible) // the table binds them only while it is visible
+            return list.triggerShortcut(String.fromCharCode(key));
         else
             return false;
         return true;
@@ -153,16 +137,18 @@ FocusScope {
         id: bar
 
         width: parent.width
-        title: "Units"
+        title: qsTr("Units")
         summary: {
             const units = list.units;
             if (units.phase !== LiveTable.Ready)
                 return "";
-            const shown = units.filter !== "" ? Format.grouped(units.count) + " of " : "";
-            const bad = units.failedCount > 0 ? ", " + Format.grouped(units.failedCount) + " failed"
-                                              : "";
-            const old = list.engine.nodeReady ? "" : ", as last known: the node is away";
-            return shown + Format.grouped(units.total) + bad + old;
+            const total = Format.grouped(units.total);
+            let text = units.filter === "" ? total : qsTr("%1 of %2").arg(
+                                                 Format.grouped(units.count)).arg(total);
+            if (units.failedCount > 0)
+                text = qsTr("%1, %2 failed").arg(text).arg(Format.grouped(units.failedCount));
+            return list.engine.nodeReady ? text
+                                         : qsTr("%1 (last known: node unreachable)").arg(text);
         }
 
         TableFilter {
@@ -171,8 +157,8 @@ FocusScope {
             objectName: "nodeUnitFilter"
             visible: list.asTable
             width: 200
-            label: "Filter units"
-            placeholderText: "Filter units"
+            label: qsTr("Filter units")
+            placeholderText: qsTr("Filter units")
             model: list.units
             onDismissed: table.forceActiveFocus()
         }
@@ -196,32 +182,32 @@ FocusScope {
             objectName: "nodeUnitViews"
             x: Theme.lg
             anchors.verticalCenter: parent.verticalCenter
-            label: "View"
+            label: qsTr("View")
             value: list.view
             choices: [
                 {
                     "value": "list",
-                    "text": "List"
+                    "text": qsTr("List")
                 },
                 {
                     "value": "timers",
-                    "text": "Timers"
+                    "text": qsTr("Timers")
                 },
                 {
                     "value": "sockets",
-                    "text": "Sockets"
+                    "text": qsTr("Sockets")
                 },
                 {
                     "value": "mounts",
-                    "text": "Mounts"
+                    "text": qsTr("Mounts")
                 },
                 {
                     "value": "graph",
-                    "text": "Graph"
+                    "text": qsTr("Graph")
                 },
                 {
                     "value": "startup",
-                    "text": "Start-up"
+                    "text": qsTr("Startup")
                 }
             ]
             onChosen: value => list.show(value)
@@ -255,8 +241,99 @@ FocusScope {
                 focus: list.asTable
                 visible: list.asTable && list.units.count > 0 && !empty.failed
                 model: list.units
-                label: "Units of " + Format.oneLine(list.engine.nodeName)
+                label: qsTr("Units of %1").arg(Format.oneLine(list.engine.nodeName))
                 columns: columns.of(list.view).filter(one => table.fits(one))
+                rowActions: [
+                    RowAction {
+                        objectName: "start"
+                        text: qsTr("Start")
+                        glyph: "play"
+                        shortcut: "S"
+                        enabled: list.allows("start")
+                        onTriggered: keys => details.verbs.request("start", keys)
+                    },
+                    RowAction {
+                        objectName: "stop"
+                        text: qsTr("Stop")
+                        glyph: "stop"
+                        shortcut: "T"
+                        enabled: list.allows("stop")
+                        onTriggered: keys => details.verbs.request("stop", keys)
+                    },
+                    RowAction {
+                        objectName: "restart"
+                        text: qsTr("Restart")
+                        glyph: "refresh"
+                        shortcut: "R"
+                        enabled: list.allows("restart")
+                        onTriggered: keys => details.verbs.request("restart", keys)
+                    },
+                    RowAction {
+                        objectName: "reload"
+                        text: qsTr("Reload")
+                        shortcut: "L"
+                        enabled: list.allows("reload")
+                        onTriggered: keys => details.verbs.request("reload", keys)
+                    },
+                    RowAction {
+                        objectName: "enable"
+                        text: qsTr("Enable")
+                        shortcut: "E"
+                        enabled: list.allows("enable")
+                        onTriggered: keys => details.verbs.request("enable", keys)
+                    },
+                    RowAction {
+                        objectName: "disable"
+                        text: qsTr("Disable")
+                        shortcut: "D"
+                        enabled: list.allows("disable")
+                        onTriggered: keys => details.verbs.request("disable", keys)
+                    },
+                    RowAction {
+                        objectName: "reset-failed"
+                        text: qsTr("Reset failed state")
+                        enabled: list.allows("reset-failed")
+                        onTriggered: keys => details.verbs.request("reset-failed", keys)
+                    },
+                    RowAction {
+                        objectName: "unmask"
+                        text: qsTr("Unmask")
+                        enabled: list.allows("unmask")
+                        onTriggered: keys => details.verbs.request("unmask", keys)
+                    },
+                    RowAction {
+                        objectName: "edit"
+                        text: list.session.mayOperate ? qsTr("Edit") : qsTr("View files")
+                        glyph: "edit"
+                        shortcut: "F"
+                        bulk: false
+                        onTriggered: keys => list.editWanted(keys[0])
+                    },
+                    RowAction {
+                        objectName: "logs"
+                        text: qsTr("Show logs")
+                        glyph: "file"
+                        shortcut: "Shift+L"
+                        bulk: false
+                        onTriggered: keys => list.session.showObject("journal", keys[0],
+                                                                     list.engine.nodeId)
+                    },
+                    RowAction {
+                        objectName: "signal"
+                        text: qsTr("Send a signal…")
+                        shortcut: "Shift+X"
+                        bulk: false
+                        enabled: details.verbs.may && list.units.current.mainPid > 0
+                        onTriggered: keys => details.kill()
+                    },
+                    RowAction {
+                        objectName: "mask"
+                        text: qsTr("Mask")
+                        danger: true
+                        enabled: list.allows("mask")
+                        onTriggered: keys => details.verbs.request("mask", keys)
+                    }
+                ]
             }
             NodeUnitGraph {
                 id: graph
@@ -280,9 +357,11 @@ FocusScope {
                 anchors.fill: table
                 visible: list.asTable && (list.units.count === 0 || empty.failed)
                 model: list.units
-                noun: "units"
+                loadingTitle: qsTr("Loading units")
+                failedTitle: qsTr("Cannot load units")
+                emptyTitle: qsTr("No units")
                 glyph: "units"
-                emptyText: "The node's unit engine has none, or has just begun."
+                emptyText: qsTr("The node's unit engine reports no units yet.")
             }
             JobPanel {
                 id: jobs

@@ -17,24 +17,28 @@ Flow {
     readonly property bool masked: verbs.can("unmask")
     readonly property var asked: ({
             "stop": {
-                "title": "Stop this unit?",
-                "text": "What runs in it is ended, and so is whatever requires it.",
-                "act": "Stop"
+                "title": qsTr("Stop this unit?"),
+                "many": qsTr("Stop %1 units?"),
+                "text": qsTr("Units that require it are stopped too."),
+                "act": qsTr("Stop")
             },
             "restart": {
-                "title": "Restart this unit?",
-                "text": "What runs in it is ended and begun anew, and so is whatever requires it.",
-                "act": "Restart"
+                "title": qsTr("Restart this unit?"),
+                "many": qsTr("Restart %1 units?"),
+                "text": qsTr("Units that require it are restarted too."),
+                "act": qsTr("Restart")
             },
             "disable": {
-                "title": "Disable this unit?",
-                "text": "It no longer starts with the node. What runs goes on until it is stopped.",
-                "act": "Disable"
+                "title": qsTr("Disable this unit?"),
+                "many": qsTr("Disable %1 units?"),
+                "text": qsTr("A disabled unit does not start at boot. It is not stopped now."),
+                "act": qsTr("Disable")
             },
             "mask": {
-                "title": "Mask this unit?",
-                "text": "Nobody can start it until it is unmasked, also not what requires it.",
-                "act": "Mask"
+                "title": qsTr("Mask this unit?"),
+                "many": qsTr("Mask %1 units?"),
+                "text": qsTr("A masked unit cannot be started, even as a dependency."),
+                "act": qsTr("Mask")
             }
         })
 
@@ -43,17 +47,31 @@ Flow {
     function can(verb: string): bool {
         return verbs.engine.units.allows(verbs.unit, verb);
     }
+    // The units among `names` whose state allows the verb.
+    function applicable(verb: string, names: var): var {
+        const units = verbs.engine.units;
+        return verbs.may ? names.filter(name => units.allows(units.record(name), verb)) : [];
+    }
     function act(verb: string): void {
-        if (!verbs.may || !verbs.can(verb))
-            return;
+        verbs.request(verb, [verbs.unit.name]);
+    }
+    function request(verb: string, names: var): void {
+        const units = verbs.applicable(verb, Array.from(names));
+        const skipped = names.length - units.length;
+        const note = skipped > 0 ? qsTr("Skipped because of their state: %1").arg(skipped) : "";
         const ask = verbs.asked[verb];
-        if (!ask)
-            return verbs.engine.act(verb, verbs.unit.name);
+        if (!ask || units.length === 0) {
+            units.forEach(name => verbs.engine.act(verb, name));
+            if (skipped > 0)
+                verbs.session.done(note);
+            return;
+        }
         question.verb = verb;
-        question.title = ask.title;
-        question.text = ask.text;
+        question.units = units;
+        question.title = units.length === 1 ? ask.title : ask.many.arg(units.length);
+        question.text = [ask.text, note].filter(Boolean).join(" ");
         question.actText = ask.act;
-        question.begin(verbs.unit.name);
+        question.begin(units.slice(0, 50).join(", "));
     }
 
     spacing: Theme.sm
@@ -64,8 +82,8 @@ Flow {
         enabled: verbs.may && !verbs.masked
         primary: true
         glyph: "play"
-        text: "Start"
-        hint: verbs.masked ? "It is masked" : "Start it on this node (S)"
+        text: qsTr("Start")
+        hint: verbs.masked ? qsTr("The unit is masked") : qsTr("Start the unit (S)")
         onClicked: verbs.act("start")
     }
     UiButton {
@@ -73,8 +91,8 @@ Flow {
         visible: verbs.can("stop")
         enabled: verbs.may
         glyph: "stop"
-        text: "Stop"
-        hint: "Stop it on this node (T)"
+        text: qsTr("Stop")
+        hint: qsTr("Stop the unit (T)")
         onClicked: verbs.act("stop")
     }
     UiButton {
@@ -82,40 +100,40 @@ Flow {
         visible: verbs.can("restart")
         enabled: verbs.may
         glyph: "refresh"
-        text: "Restart"
-        hint: "Stop it and start it anew (R)"
+        text: qsTr("Restart")
+        hint: qsTr("Restart the unit (R)")
         onClicked: verbs.act("restart")
     }
     UiButton {
         objectName: "nodeUnitReload"
         visible: verbs.can("reload") && verbs.facts.CanReload === "yes"
         enabled: verbs.may
-        text: "Reload"
-        hint: "It reads its configuration anew (L)"
+        text: qsTr("Reload")
+        hint: qsTr("Reload the configuration (L)")
         onClicked: verbs.act("reload")
     }
     UiButton {
         objectName: "nodeUnitReset"
         visible: verbs.can("reset-failed")
         enabled: verbs.may
-        text: "Reset"
-        hint: "Forget that it failed"
+        text: qsTr("Reset")
+        hint: qsTr("Reset the failed state")
         onClicked: verbs.act("reset-failed")
     }
     UiButton {
         objectName: "nodeUnitEnable"
         visible: verbs.can("enable")
         enabled: verbs.may
-        text: "Enable"
-        hint: "It starts with the node from now on (E)"
+        text: qsTr("Enable")
+        hint: qsTr("Start the unit at boot (E)")
         onClicked: verbs.act("enable")
     }
     UiButton {
         objectName: "nodeUnitDisable"
         visible: verbs.can("disable")
         enabled: verbs.may
-        text: "Disable"
-        hint: "It no longer starts with the node (D)"
+        text: qsTr("Disable")
+        hint: qsTr("Do not start the unit at boot (D)")
         onClicked: verbs.act("disable")
     }
     UiButton {
@@ -123,40 +141,43 @@ Flow {
         visible: verbs.can("mask")
         enabled: verbs.may
         danger: true
-        text: "Mask"
-        hint: "Nobody can start it any more"
+        text: qsTr("Mask")
+        hint: qsTr("Prevent the unit from starting")
         onClicked: verbs.act("mask")
     }
     UiButton {
         objectName: "nodeUnitUnmask"
         visible: verbs.masked
         enabled: verbs.may
-        text: "Unmask"
-        hint: "It can be started again"
+        text: qsTr("Unmask")
+        hint: qsTr("Allow the unit to start")
         onClicked: verbs.act("unmask")
     }
     UiButton {
         objectName: "nodeUnitEdit"
+        enabled: verbs.session.mayOperate
         glyph: "edit"
-        text: "Edit"
-        hint: "Its unit file, or what overrides it (F)"
+        text: qsTr("Edit")
+        hint: qsTr("Edit the drop-in or unit file (F)")
         onClicked: verbs.editWanted()
     }
     UiButton {
         objectName: "nodeUnitsReread"
         visible: verbs.facts.NeedDaemonReload === "yes"
         enabled: verbs.may
-        text: "Read files"
-        hint: "Its files have changed: have the engine read all files anew"
+        text: qsTr("Reload unit files")
+        hint: qsTr("The unit file changed on disk; run daemon-reload")
         onClicked: verbs.engine.act("daemon-reload", verbs.unit.name)
     }
     AskDialog {
         id: question
 
         property string verb
+        property var units: []
 
         objectName: "nodeUnitQuestion"
         danger: true
-        onConfirmed: name => verbs.engine.act(question.verb, name)
+        allowed: verbs.may
+        onConfirmed: question.units.forEach(name => verbs.engine.act(question.verb, name))
     }
 }

@@ -10,8 +10,8 @@ Rectangle {
     readonly property string name: help.option.name ?? ""
     readonly property string words: {
         if (help.name === "")
-            return "Ctrl Space: what can be written here";
-        return help.option.text || "[" + help.option.section + "] has no such option.";
+            return qsTr("Press Ctrl+Space for completions");
+        return help.option.text || qsTr("Unknown option in [%1].").arg(help.option.section);
     }
 
     height: 30
@@ -50,7 +50,7 @@ Rectangle {
         anchors.right: parent.right
         anchors.rightMargin: Theme.lg
         height: parent.height
-        text: help.option.ignored ? "not acted on by Quarterdeck's engine" : ""
+        text: help.option.ignored ? qsTr("ignored by the built-in unit engine") : ""
         color: Theme.warn
         font.pixelSize: Theme.small
     }

@@ -99,7 +99,7 @@ Popup {
         boundsBehavior: Flickable.StopAtBounds
         onCurrentIndexChanged: list.positionViewAtIndex(list.currentIndex, ListView.Contain)
         Accessible.role: Accessible.List
-        Accessible.name: "Suggestions"
+        Accessible.name: qsTr("Suggestions")
 
         ScrollBar.vertical: UiScrollBar {}
 

@@ -8,9 +8,13 @@ DetailPane {
     id: details
 
     required property ConsoleSession session
+    required property UnitPrompts prompts
     readonly property var unit: details.session.units.current
     readonly property var cells: details.session.units.currentCells
     readonly property string machine: details.unit.machineId ?? ""
+    readonly property bool isFailing: details.unit.crashLooping === true
+                                      || details.unit.activeState === "failed"
+                                      || details.session.units.currentTone === Tone.Bad
     // The log begins anew when the unit has moved, and when a closed one runs again.
     readonly property string run: details.machine + (details.unit.invocationId ?? "")
     readonly property string stateWords: {
@@ -20,16 +24,16 @@ DetailPane {
     }
     readonly property string placeWords: {
         if (details.unit.global)
-            return "every node";
-        return details.shorten(details.unit.machineName || details.machine || "nowhere", 80);
+            return qsTr("all nodes");
+        return details.shorten(details.unit.machineName || details.machine
+                               || qsTr("not scheduled"), 80);
     }
 
     signal editWanted
-    signal destroyWanted
-    signal placementWanted
 
-    function act(verb: string): void {
-        verbs.act(verb);
+    function openShell(): void {
+        const isRunning = details.unit.mainPid > 0 && details.title.endsWith(".service");
+        details.session.showObject("shell", isRunning ? details.title : "", details.machine);
     }
     function shorten(text: string, most: int): string {
         return text.length > most ? text.slice(0, most) + "…" : text;
@@ -60,16 +64,18 @@ DetailPane {
 
         x: Theme.lg
         y: details.headHeight
+        width: details.width - Theme.lg * 2
         session: details.session
+        prompts: details.prompts
         onEditWanted: details.editWanted()
-        onDestroyWanted: details.destroyWanted()
+        onShellWanted: details.openShell()
     }
     DetailBody {
         anchors.top: verbs.bottom
         anchors.topMargin: Theme.md
         anchors.bottom: parent.bottom
         width: parent.width
-        least: facts.height + 160
+        least: facts.height + (details.isFailing ? 100 : 160)
 
         Column {
             id: facts
@@ -78,42 +84,72 @@ DetailPane {
             width: details.width - Theme.lg * 2
             spacing: Theme.md
 
+            UnitFailure {
+                width: parent.width
+                visible: details.isFailing
+                session: details.session
+                log: details.session.log
+                unit: details.title
+                title: {
+                    if (details.unit.crashLooping)
+                        return qsTr("Crash loop");
+                    return details.unit.activeState === "failed" ? qsTr("Failed")
+                                                                 : qsTr("Failed to start");
+                }
+                text: details.unit.result ? "" : details.unit.startError ?? ""
+                result: details.unit.result || (details.unit.startResult !== "done"
+                                                && details.unit.startResult) || ""
+                exitCode: details.unit.exitCode > 0 ? details.unit.exitCode : -1
+                signalNumber: details.unit.exitSignal ?? 0
+                // An older agent reports neither a result nor restarts.
+                restarts: details.unit.result || details.unit.restarts ? details.unit.restarts : -1
+            }
+            LinkRow {
+                objectName: "unitOutdated"
+                width: parent.width
+                visible: details.unit.outdated === true
+                enabled: details.prompts.may
+                text: qsTr("Outdated: its template has changed")
+                note: qsTr("Roll out…")
+                tone: Tone.Warn
+                onClicked: details.prompts.rollOut(details.title)
+            }
             FieldGrid {
                 width: parent.width
                 fields: [
                     {
-                        "label": "State",
+                        "label": qsTr("State"),
                         "value": details.stateWords
                     },
                     {
-                        "label": "Since",
+                        "label": qsTr("Since"),
                         "value": Format.moment(details.unit.since)
                     },
                     {
-                        "label": "Wanted",
+                        "label": qsTr("Desired state"),
                         "value": details.cells[UnitsModel.Desired] ?? ""
                     },
                     {
-                        "label": "Place",
+                        "label": qsTr("Node"),
                         "value": details.placeWords
                     },
                     {
-                        "label": "Why",
+                        "label": qsTr("Placement"),
                         "value": details.shorten(details.unit.reason ?? "", 240)
                     },
                     {
-                        "label": "Process",
-                        "value": details.unit.mainPid ? "PID " + details.unit.mainPid : "",
+                        "label": qsTr("Restarts"),
+                        "value": !details.isFailing && details.unit.restarts > 0
+                                 ? String(details.unit.restarts) : ""
+                    },
+                    {
+                        "label": qsTr("Main PID"),
+                        "value": details.unit.mainPid ? String(details.unit.mainPid) : "",
                         "mono": true
                     },
                     {
-                        "label": "Invocation",
-                        "value": details.unit.invocationId ?? "",
-                        "mono": true
-                    },
-                    {
-                        "label": "File",
-                        "value": details.unit.hash ?? "",
+                        "label": qsTr("Version"),
+                        "value": details.isFailing ? "" : (details.unit.hash ?? "").slice(0, 7),
                         "mono": true
                     }
                 ]
@@ -121,18 +157,19 @@ DetailPane {
             LinkRow {
                 objectName: "unitPlacement"
                 width: parent.width
-                text: "Why it is there"
-                note: "what each node says to it"
+                text: qsTr("Explain placement")
+                note: qsTr("Eligibility of each node")
                 tone: Tone.Neutral
-                onClicked: details.placementWanted()
+                onClicked: details.session.showObject("placement", details.title, "")
             }
             SectionTitle {
                 width: parent.width
-                text: "Log"
+                text: qsTr("Log")
                 note: {
                     const log = details.session.log;
-                    const lines = log.count === 1 ? "1 line" : log.count + " lines";
-                    return log.dropped > 0 ? lines + ", older ones on the node" : lines;
+                    if (log.dropped > 0)
+                        return qsTr("Last %1 lines").arg(log.count);
+                    return log.count === 1 ? qsTr("1 line") : qsTr("%1 lines").arg(log.count);
                 }
             }
         }

@@ -18,12 +18,13 @@ FocusScope {
                                   && (editor.draft.ofNode || editor.draft.errorCount === 0)
     readonly property string actText: {
         if (editor.draft.ofNode)
-            return "Save";
-        return editor.draft.existing ? "Replace" : "Submit";
+            return qsTr("Save");
+        return editor.draft.existing ? qsTr("Replace") : qsTr("Submit");
     }
     readonly property string startText: {
-        const restarts = editor.draft.ofNode && editor.draft.existing;
-        return editor.actText + (restarts ? " and restart" : " and start");
+        if (editor.draft.ofNode)
+            return editor.draft.existing ? qsTr("Save and restart") : qsTr("Save and start");
+        return editor.draft.existing ? qsTr("Replace and start") : qsTr("Submit and start");
     }
     // A template does not: its instances do.
     readonly property bool runs: !editor.draft.name.includes("@.")
@@ -31,7 +32,7 @@ FocusScope {
     readonly property var keyHelp: [
         {
             "keys": "Ctrl Space",
-            "what": "What can be written here"
+            "what": qsTr("Show completions")
         },
         {
             "keys": "Ctrl S",
@@ -43,19 +44,22 @@ FocusScope {
         },
         {
             "keys": "F8",
-            "what": "Next remark"
+            "what": qsTr("Next problem")
         },
         {
             "keys": "Esc",
-            "what": "Leave the editor"
+            "what": qsTr("Close the editor")
         }
     ]
 
     signal closed
+    // The user chose to keep the unsaved text.
+    signal kept
+    signal saveWanted
 
     // A new unit wants its name first.
     function begin(): void {
-        if (editor.draft.existing)
+        if (editor.draft.name !== "")
             code.forceActiveFocus();
         else
             head.forceActiveFocus();
@@ -64,13 +68,20 @@ FocusScope {
     function submit(thenStart: bool): void {
         if (!editor.ready)
             return;
-        if (editor.draft.reviewing)
-            return editor.draft.submit(editor.thenStart);
+        if (editor.draft.reviewing) {
+            if (!editor.draft.overtaken) // only the Overwrite button resolves a conflict
+                editor.draft.submit(editor.thenStart);
+            return;
+        }
         editor.thenStart = thenStart && editor.runs;
         if (editor.draft.existing)
             editor.draft.review();
         else
             editor.draft.submit(editor.thenStart);
+    }
+    function requestClose(): void {
+        editor.draft.endReview();
+        editor.leave();
     }
     function leave(): void {
         if (editor.draft.reviewing)
@@ -87,36 +98,48 @@ FocusScope {
         id: bar
 
         width: parent.width
-        title: editor.draft.existing ? "Edit unit" : "New unit"
+        title: {
+            if (!editor.session.mayOperate)
+                return qsTr("View unit");
+            return editor.draft.existing ? qsTr("Edit unit") : qsTr("New unit");
+        }
         summary: {
             if (!editor.session.mayOperate)
-                return "Read only: your role is " + editor.session.role;
-            const where = editor.draft.ofNode ? "on " + editor.session.engine.nodeName : "";
-            const words = [where, editor.draft.dirty ? "changed" : ""];
+                return qsTr("Read-only");
+            const where = editor.draft.ofNode ? qsTr("on %1").arg(editor.session.engine.nodeName)
+                                              : "";
+            const words = [where, editor.draft.dirty ? qsTr("modified") : ""];
             return Format.oneLine(words.filter(word => word !== "").join(", "));
         }
 
         UiButton {
             objectName: "editorLeave"
-            text: "Close"
-            hint: "Back to the list (Esc)"
+            text: qsTr("Close")
+            hint: qsTr("Back to the list (Esc)")
             onClicked: editor.leave()
+        }
+        UiButton {
+            objectName: "editorSaveFile"
+            glyph: "save"
+            text: qsTr("Save to file…")
+            hint: qsTr("Save a copy on this computer (Ctrl+Shift+S)")
+            onClicked: editor.saveWanted()
         }
         UiButton {
             objectName: "editorRevert"
             visible: editor.draft.ofNode && editor.draft.existing && editor.draft.written
             enabled: editor.may && !editor.draft.busy
             danger: true
-            text: "Revert"
-            hint: "Take back all edits of this unit"
+            text: qsTr("Revert")
+            hint: qsTr("Remove all local changes to this unit")
             onClicked: revert.begin(editor.draft.name)
         }
         UiButton {
             objectName: "editorSubmit"
             enabled: editor.ready && !editor.draft.reviewing
             text: editor.actText
-            hint: editor.draft.ofNode ? "Write the file, and have the engine read it (Ctrl S)"
-                                      : "Put it into the cluster (Ctrl S)"
+            hint: editor.draft.ofNode ? qsTr("Write the file and reload it (Ctrl+S)")
+                                      : qsTr("Submit to the cluster (Ctrl+S)")
             onClicked: editor.submit(false)
         }
         UiButton {
@@ -125,8 +148,8 @@ FocusScope {
             primary: true
             glyph: "play"
             text: editor.startText
-            hint: editor.draft.ofNode ? "The same, and run it with that (Ctrl Return)"
-                                      : "Put it into the cluster and run it (Ctrl Return)"
+            hint: editor.draft.ofNode ? qsTr("Save, then start the unit (Ctrl+Return)")
+                                      : qsTr("Submit, then start the unit (Ctrl+Return)")
             onClicked: editor.submit(true)
         }
     }
@@ -163,7 +186,7 @@ FocusScope {
             objectName: "editorText"
             SplitView.fillWidth: true
             SplitView.fillHeight: true
-            label: "Unit file"
+            label: qsTr("Unit file")
             readOnly: !editor.session.mayOperate
             marks: editor.draft.diagnostics
             onEdited: text => {
@@ -252,18 +275,19 @@ FocusScope {
         id: discard
 
         danger: true
-        title: "Discard what you have written?"
-        text: "It has not been saved."
-        actText: "Discard"
+        title: qsTr("Discard your changes?")
+        text: qsTr("The unit file has not been saved.")
+        actText: qsTr("Discard")
         onConfirmed: editor.closed()
+        onClosed: Qt.callLater(editor.kept)
     }
     AskDialog {
         id: revert
 
         danger: true
-        title: "Take back all edits?"
-        text: "What was written for this unit on this node is removed; what was shipped counts."
-        actText: "Revert"
+        title: qsTr("Revert this unit?")
+        text: qsTr("Removes the local overrides on this node and restores the vendor version.")
+        actText: qsTr("Revert")
         onConfirmed: name => {
             editor.session.engine.act("revert", name);
             editor.closed();
@@ -287,6 +311,10 @@ FocusScope {
     Connections {
         target: editor.draft
 
+        function onEdited(): void {
+            if (code.text !== editor.draft.text)
+                code.text = editor.draft.text;
+        }
         function onOpened(): void {
             if (code.text !== editor.draft.text)
                 code.text = editor.draft.text;

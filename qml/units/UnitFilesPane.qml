@@ -21,8 +21,8 @@ Item {
         x: Theme.lg
         y: Theme.sm
         width: parent.width - Theme.lg * 2
-        text: "As it is now"
-        note: pane.files.length === 1 ? "1 file" : pane.files.length + " files"
+        text: qsTr("Current files")
+        note: pane.files.length === 1 ? qsTr("1 file") : qsTr("%1 files").arg(pane.files.length)
     }
     Flickable {
         id: flick

@@ -11,123 +11,113 @@ FocusScope {
     required property ConsoleSession session
     readonly property UnitsModel units: list.session.units
     readonly property bool detailed: list.units.currentCells.length > 0
+    readonly property alias table: table
+    // The first selected keys. Reading `current` re-evaluates the actions when its state changes.
+    readonly property var targets: list.units.current ? table.targetKeys.slice(0, 2) : []
     readonly property var keyHelp: [
         {
             "keys": "↑ ↓",
-            "what": "Choose a unit"
+            "what": qsTr("Select a unit")
         },
         {
-            "keys": "S, T",
-            "what": "Start, stop it"
-        },
-        {
-            "keys": "L, U",
-            "what": "Load, unload it"
-        },
-        {
-            "keys": "E, Enter",
-            "what": "Edit its file"
-        },
-        {
-            "keys": "W",
-            "what": "Why it is where it is"
+            "keys": "Enter",
+            "what": qsTr("Open the unit file")
         },
         {
             "keys": "N",
-            "what": "New unit"
-        },
-        {
-            "keys": "Delete",
-            "what": "Destroy it"
+            "what": qsTr("New unit")
         },
         {
             "keys": "C",
-            "what": "The cluster's units, or a node's"
+            "what": qsTr("Switch between the cluster and a node")
         },
         {
             "keys": "Esc",
-            "what": "Close the details"
+            "what": qsTr("Close the details")
         }
     ]
     // `from`: the table's width from which on there is room for the column.
     readonly property var allColumns: [
         {
-            "title": "State",
+            "title": qsTr("State"),
             "column": UnitsModel.State,
             "width": 124,
             "kind": "state"
         },
         {
-            "title": "Unit",
+            "title": qsTr("Unit"),
             "column": UnitsModel.Name,
             "width": 0,
             "kind": "text"
         },
         {
-            "title": "Sub state",
+            "title": qsTr("Substate"),
             "column": UnitsModel.SubState,
             "width": 116,
             "kind": "text",
             "quiet": true,
-            "from": 860
+            "from": 1200
         },
         {
-            "title": "Wanted",
+            "title": qsTr("Desired"),
             "column": UnitsModel.Desired,
             "width": 96,
             "kind": "text",
             "quiet": true,
-            "from": 500
+            "from": 760
         },
         {
-            "title": "Node",
+            "title": qsTr("Node"),
             "column": UnitsModel.Machine,
             "width": 110,
             "kind": "text"
         },
         {
-            "title": "Description",
+            "title": qsTr("Restarts"),
+            "column": UnitsModel.Restarts,
+            "width": 80,
+            "kind": "number",
+            "from": 680
+        },
+        {
+            "title": qsTr("Version"),
+            "column": UnitsModel.Version,
+            "width": 88,
+            "kind": "text",
+            "from": 540
+        },
+        {
+            "title": qsTr("Description"),
             "column": UnitsModel.Description,
             "width": 0,
             "kind": "text",
             "quiet": true,
-            "from": 860
+            "from": 980
         }
     ]
 
     signal newWanted
+    signal openWanted
     signal editWanted(string name)
-    signal placementWanted(string name)
 
     function focusFilter(): bool {
         filter.forceActiveFocus();
         return true;
     }
-    function askDestroy(): void {
-        if (list.detailed && list.session.mayOperate)
-            destroy.ask(list.units.currentKey);
+    function focusView(): void {
+        table.forceActiveFocus();
     }
     function closeDetails(): void {
         list.units.currentKey = "";
         table.forceActiveFocus();
     }
     function take(key: int): bool {
-        const acts = ({
-                [Qt.Key_S]: () => details.act("start"),
-                [Qt.Key_T]: () => details.act("stop"),
-                [Qt.Key_L]: () => details.act("load"),
-                [Qt.Key_U]: () => details.act("unload"),
-                [Qt.Key_E]: () => list.editWanted(list.units.currentKey),
-                [Qt.Key_W]: () => list.placementWanted(list.units.currentKey),
-                [Qt.Key_Delete]: () => list.askDestroy(),
-                [Qt.Key_Escape]: () => list.closeDetails()
-            });
-        if (key === Qt.Key_N)
+        if (key === Qt.Key_N && list.session.mayOperate)
             list.newWanted();
         else if (key === Qt.Key_C)
             picker.open();
-        else if (list.detailed && key in acts)
-            acts[key]();
+        else if (list.detailed && key === Qt.Key_Escape)
+            list.closeDetails();
         else
             return false;
         return true;
@@ -140,15 +130,16 @@ FocusScope {
         id: bar
 
         width: parent.width
-        title: "Units"
+        title: qsTr("Units")
         summary: {
             const units = list.units;
             if (units.phase !== LiveTable.Ready)
                 return "";
-            const count = n => n.toLocaleString(Qt.locale("en_US"), "f", 0);
-            const shown = units.filter !== "" ? count(units.count) + " of " : "";
-            const bad = units.failedCount > 0 ? ", " + count(units.failedCount) + " failed" : "";
-            return shown + count(units.total) + bad;
+            const total = Format.grouped(units.total);
+            const shown = units.filter === "" ? total : qsTr("%1 of %2").arg(
+                                                    Format.grouped(units.count)).arg(total);
+            const failing = Format.grouped(units.failedCount);
+            return units.failedCount > 0 ? qsTr("%1, %2 failed").arg(shown).arg(failing) : shown;
         }
 
         TableFilter {
@@ -156,8 +147,8 @@ FocusScope {
 
             objectName: "unitFilter"
             width: 220
-            label: "Filter units"
-            placeholderText: "Filter units"
+            label: qsTr("Filter units")
+            placeholderText: qsTr("Filter units")
             model: list.units
             onDismissed: table.forceActiveFocus()
         }
@@ -168,10 +159,18 @@ FocusScope {
             engine: list.session.engine
         }
         UiButton {
+            objectName: "unitOpen"
+            glyph: "open"
+            text: qsTr("Open…")
+            hint: qsTr("Open a local unit file (Ctrl+O)")
+            enabled: list.session.mayOperate
+            onClicked: list.openWanted()
+        }
+        UiButton {
             objectName: "unitNew"
             glyph: "plus"
-            text: "New unit"
-            hint: "Write a unit file (N)"
+            text: qsTr("New unit")
+            hint: qsTr("Create a unit file (N)")
             enabled: list.session.mayOperate
             onClicked: list.newWanted()
         }
@@ -193,8 +192,107 @@ FocusScope {
                 focus: true
                 visible: !empty.visible
                 model: list.units
-                label: "Units"
+                label: qsTr("Units")
                 columns: list.allColumns.filter(one => table.fits(one))
+                rowActions: [
+                    RowAction {
+                        objectName: "start"
+                        text: qsTr("Start")
+                        glyph: "play"
+                        shortcut: "S"
+                        enabled: prompts.allows("start", list.targets)
+                        onTriggered: keys => prompts.request("start", keys)
+                    },
+                    RowAction {
+                        objectName: "stop"
+                        text: qsTr("Stop")
+                        glyph: "stop"
+                        shortcut: "T"
+                        enabled: prompts.allows("stop", list.targets)
+                        onTriggered: keys => prompts.request("stop", keys)
+                    },
+                    RowAction {
+                        objectName: "restart"
+                        text: qsTr("Restart")
+                        glyph: "refresh"
+                        shortcut: "R"
+                        enabled: prompts.allows("restart", list.targets)
+                        onTriggered: keys => prompts.request("restart", keys)
+                    },
+                    RowAction {
+                        objectName: "load"
+                        text: qsTr("Load")
+                        glyph: "download"
+                        shortcut: "L"
+                        enabled: prompts.allows("load", list.targets)
+                        onTriggered: keys => prompts.request("load", keys)
+                    },
+                    RowAction {
+                        objectName: "unload"
+                        text: qsTr("Unload")
+                        glyph: "eject"
+                        shortcut: "U"
+                        enabled: prompts.allows("unload", list.targets)
+                        onTriggered: keys => prompts.request("unload", keys)
+                    },
+                    RowAction {
+                        objectName: "edit"
+                        text: list.session.mayOperate ? qsTr("Edit") : qsTr("View file")
+                        glyph: "edit"
+                        shortcut: "E"
+                        bulk: false
+                        onTriggered: keys => list.editWanted(keys[0])
+                    },
+                    RowAction {
+                        objectName: "rollout"
+                        text: qsTr("Roll out…")
+                        glyph: "update"
+                        shortcut: "Shift+R"
+                        bulk: false
+                        enabled: prompts.may && list.targets.some(key => key.includes("@"))
+                        onTriggered: keys => prompts.rollOut(keys[0])
+                    },
+                    RowAction {
+                        objectName: "logs"
+                        text: qsTr("Show logs")
+                        glyph: "file"
+                        shortcut: "Shift+L"
+                        bulk: false
+                        onTriggered: keys => list.session.showObject("journal", keys[0], "")
+                    },
+                    RowAction {
+                        objectName: "events"
+                        text: qsTr("Show events")
+                        glyph: "clock"
+                        bulk: false
+                        onTriggered: keys => list.session.showObject("events", keys[0], "")
+                    },
+                    RowAction {
+                        objectName: "placement"
+                        text: qsTr("Explain placement")
+                        glyph: "fleet"
+                        shortcut: "W"
+                        bulk: false
+                        onTriggered: keys => list.session.showObject("placement", keys[0], "")
+                    },
+                    RowAction {
+                        objectName: "shell"
+                        text: qsTr("Open shell")
+                        glyph: "terminal"
+                        bulk: false
+                        enabled: (list.units.current.machineId ?? "") !== ""
+                        onTriggered: keys => details.openShell()
+                    },
+                    RowAction {
+                        objectName: "destroy"
+                        text: qsTr("Destroy")
+                        glyph: "trash"
+                        shortcut: "Delete"
+                        danger: true
+                        enabled: prompts.allows("destroy", list.targets)
+                        onTriggered: keys => prompts.request("destroy", keys)
+                    }
+                ]
                 onActivated: key => list.editWanted(key)
             }
             CollectionState {
@@ -202,10 +300,12 @@ FocusScope {
 
                 anchors.fill: parent
                 model: list.units
-                noun: "units"
+                loadingTitle: qsTr("Loading units")
+                failedTitle: qsTr("Cannot load units")
+                emptyTitle: qsTr("No units")
                 glyph: "units"
-                emptyText: "A unit is a service that the cluster places on one of its nodes."
-                emptyAction: list.session.mayOperate ? "New unit" : ""
+                emptyText: qsTr("Create a unit, or drop a unit file here.")
+                emptyAction: list.session.mayOperate ? qsTr("New unit") : ""
                 onCreateWanted: list.newWanted()
             }
         }
@@ -217,19 +317,14 @@ FocusScope {
             SplitView.preferredWidth: Math.min(Math.max(476, list.width * 0.42), list.width - 340)
             SplitView.minimumWidth: 400
             session: list.session
+            prompts: prompts
             onEditWanted: list.editWanted(list.units.currentKey)
-            onDestroyWanted: list.askDestroy()
-            onPlacementWanted: list.placementWanted(list.units.currentKey)
             onClosed: list.closeDetails()
         }
     }
-    ConfirmDialog {
-        id: destroy
+    UnitPrompts {
+        id: prompts
 
-        objectName: "destroyDialog"
-        title: "Destroy this unit?"
-        text: "It is stopped wherever it runs, and its file is gone from the cluster."
-        actText: "Destroy"
-        onConfirmed: name => list.session.act("destroy", name)
+        session: list.session
     }
 }

@@ -37,28 +37,28 @@ FocusScope {
 
         UseChart {
             width: view.chartWidth
-            title: "Processor"
+            title: qsTr("CPU")
             samples: view.activity.samples
             use: view.activity.cpu
             decimals: 1
         }
         UseChart {
             width: view.chartWidth
-            title: "Memory"
+            title: qsTr("Memory")
             samples: view.activity.samples
             use: view.activity.memory
             decimals: 1
         }
         UseChart {
             width: view.chartWidth
-            title: "Disks"
+            title: qsTr("Disk I/O")
             samples: view.activity.samples
             use: view.activity.disk
             decimals: 1
         }
         UseChart {
             width: view.chartWidth
-            title: "Tasks"
+            title: qsTr("Tasks")
             samples: view.activity.samples
             use: view.activity.tasks
         }
@@ -69,12 +69,12 @@ FocusScope {
         anchors.top: charts.bottom
         anchors.topMargin: Theme.sm
         width: parent.width
-        text: "Processes"
+        text: qsTr("Processes")
         note: {
             if (!view.activity.known)
                 return "";
-            return view.activity.byGroup ? "measured by the control group"
-                                         : "summed over the processes";
+            return view.activity.byGroup ? qsTr("usage from the cgroup")
+                                         : qsTr("usage summed over processes");
         }
     }
     ListView {
@@ -91,7 +91,7 @@ FocusScope {
         boundsBehavior: Flickable.StopAtBounds
         model: view.processes
         Accessible.role: Accessible.List
-        Accessible.name: "Processes of " + view.activity.unit
+        Accessible.name: qsTr("Processes of %1").arg(view.activity.unit)
         Keys.onUpPressed: view.choose(Math.max(0, view.processes.currentRow - 1))
         Keys.onDownPressed: view.choose(Math.min(view.processes.count - 1,
                                                  view.processes.currentRow + 1))
@@ -121,7 +121,7 @@ FocusScope {
         text: {
             if (view.activity.trouble !== "")
                 return view.activity.trouble;
-            return view.activity.known ? "It has no processes." : "Measuring …";
+            return view.activity.known ? qsTr("No processes") : qsTr("Loading…");
         }
     }
     Item {
@@ -136,8 +136,8 @@ FocusScope {
             anchors.verticalCenter: parent.verticalCenter
             enabled: view.may && view.processes.count > 0
             danger: true
-            text: "Send a signal"
-            hint: "To one process, or to all (K)"
+            text: qsTr("Send a signal")
+            hint: qsTr("Signal one process or all of them (Shift+X)")
             onClicked: view.kill()
         }
     }

@@ -19,11 +19,12 @@ FocusScope {
 
     function begin(): void {
         review.shown = review.draft.overtaken ? "theirs" : "mine";
-        (rollout.visible ? rollout : act).forceActiveFocus(Qt.TabFocusReason);
+        const usual = rollout.visible ? rollout : act;
+        (review.draft.overtaken ? back : usual).forceActiveFocus(Qt.TabFocusReason);
     }
 
     Accessible.role: Accessible.Pane
-    Accessible.name: "Review: " + title.text
+    Accessible.name: qsTr("Review: %1").arg(title.text)
     Keys.onEscapePressed: review.closed()
 
     Rectangle {
@@ -41,7 +42,7 @@ FocusScope {
         StatePill {
             visible: review.draft.overtaken
             tone: Tone.Warn
-            text: "conflict"
+            text: qsTr("conflict")
         }
         UiText {
             id: title
@@ -50,8 +51,8 @@ FocusScope {
             width: parent.width
             font.weight: Font.DemiBold
             wrapMode: Text.Wrap
-            text: review.draft.overtaken ? "It has been changed while you wrote." :
-                                           "This is what changes."
+            text: review.draft.overtaken ? qsTr("The unit file changed while you were editing it.")
+                                         : qsTr("Review your changes")
         }
         UiText {
             width: parent.width
@@ -60,32 +61,31 @@ FocusScope {
             wrapMode: Text.Wrap
             text: {
                 if (review.draft.overtaken)
-                    return "Nothing is written yet, and nothing of yours is lost. To keep both, "
-                            + "go back and add their lines to yours.";
+                    return qsTr("Nothing was saved. To keep both versions, go back and add the "
+                                + "other changes to yours.");
                 const errors = review.draft.errorCount;
                 if (errors === 0 && review.everywhere)
-                    return "It runs on every node. Roll out restarts it on one after the other, "
-                            + "and goes back when it does not run; " + review.actText
-                            + " restarts it on all at once.";
+                    return qsTr("This is a global unit. Roll out updates one node at a time and "
+                                + "rolls back on failure. %1 restarts it on all nodes at once.")
+                        .arg(review.actText);
                 if (errors === 0)
                     return review.draft.path;
-                return (errors === 1 ? "1 error is" : errors + " errors are")
-                        + " left: the engine may refuse the unit.";
+                return qsTr("Errors: %1. The unit engine may reject the unit.").arg(errors);
             }
         }
         Segmented {
             objectName: "reviewSides"
             visible: review.draft.overtaken
-            label: "Changes"
+            label: qsTr("Changes")
             value: review.shown
             choices: [
                 {
                     "value": "theirs",
-                    "text": "What others changed"
+                    "text": qsTr("Their changes")
                 },
                 {
                     "value": "mine",
-                    "text": "What yours would change now"
+                    "text": qsTr("Your changes")
                 }
             ]
             onChosen: value => review.shown = value
@@ -98,7 +98,7 @@ FocusScope {
         anchors.bottom: acts.top
         anchors.bottomMargin: Theme.md
         width: parent.width
-        label: review.shown === "mine" ? "What changes" : "What others changed"
+        label: review.shown === "mine" ? qsTr("Your changes") : qsTr("Their changes")
         rows: review.shown === "mine" ? review.draft.changes : review.draft.theirChanges
     }
     Row {
@@ -111,9 +111,11 @@ FocusScope {
         spacing: Theme.sm
 
         UiButton {
+            id: back
+
             objectName: "reviewBack"
-            text: "Keep writing"
-            hint: "Back to the text (Esc)"
+            text: qsTr("Keep editing")
+            hint: qsTr("Back to the editor (Esc)")
             onClicked: review.closed()
         }
         UiButton {
@@ -123,7 +125,7 @@ FocusScope {
             enabled: review.may && !review.draft.busy
             primary: !review.draft.overtaken && !review.everywhere
             danger: review.draft.overtaken
-            text: review.draft.overtaken ? "Write mine over theirs" : review.actText
+            text: review.draft.overtaken ? qsTr("Overwrite") : review.actText
             onClicked: review.confirmed()
         }
         UiButton {
@@ -134,8 +136,8 @@ FocusScope {
             enabled: review.may && !review.draft.busy
             primary: true
             glyph: "refresh"
-            text: "Roll out"
-            hint: "Node by node; a plan first"
+            text: qsTr("Roll out")
+            hint: qsTr("Preview a rolling update")
             onVisibleChanged: {
                 if (rollout.visible) // it may come after begin()
                     rollout.forceActiveFocus(Qt.TabFocusReason);

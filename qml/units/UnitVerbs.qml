@@ -2,97 +2,123 @@
 import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
-import Quarterdeck.Terminal
 
-// What can be done with the current unit. Each pair of verbs has one place.
-Row {
+// The action buttons of the current cluster unit.
+Flow {
     id: verbs
 
     required property ConsoleSession session
+    required property UnitPrompts prompts
     readonly property var unit: verbs.session.units.current
-    readonly property bool may: verbs.session.mayOperate
-                                && verbs.session.link === ConsoleSession.Live
-    readonly property bool launched: verbs.session.units.allows(verbs.unit, "stop")
-    readonly property bool placed: verbs.session.units.allows(verbs.unit, "unload")
+    readonly property string name: verbs.unit.name ?? ""
+    readonly property bool may: verbs.prompts.may
+    readonly property bool isTemplate: verbs.prompts.isTemplate(verbs.name)
 
     signal editWanted
-    signal destroyWanted
+    signal shellWanted
 
+    function can(verb: string): bool {
+        return !verbs.isTemplate && verbs.session.units.allows(verbs.unit, verb);
+    }
     function act(verb: string): void {
-        if (verbs.may && verbs.session.units.allows(verbs.unit, verb))
-            verbs.session.act(verb, verbs.unit.name);
+        verbs.prompts.run(verb, [verbs.name]);
     }
 
     spacing: Theme.sm
 
     UiButton {
+        objectName: "unitNewInstance"
+        visible: verbs.isTemplate
+        enabled: verbs.may
+        primary: true
+        glyph: "plus"
+        text: qsTr("New instance…")
+        hint: qsTr("Start an instance of this template (S)")
+        onClicked: verbs.prompts.newInstance(verbs.name)
+    }
+    UiButton {
+        objectName: "unitRollout"
+        visible: verbs.isTemplate
+        enabled: verbs.may
+        glyph: "update"
+        text: qsTr("Roll out…")
+        hint: qsTr("Update the instances to this version (Shift+R)")
+        onClicked: verbs.prompts.rollOut(verbs.name)
+    }
+    UiButton {
         objectName: "unitStart"
-        visible: verbs.session.units.allows(verbs.unit, "start")
+        visible: verbs.can("start")
         enabled: verbs.may
         primary: true
         glyph: "play"
-        text: "Start"
-        hint: "Run it somewhere in the cluster (S)"
+        text: qsTr("Start")
+        hint: qsTr("Schedule and start the unit (S)")
         onClicked: verbs.act("start")
     }
     UiButton {
         objectName: "unitStop"
-        visible: verbs.launched
+        visible: verbs.can("stop")
         enabled: verbs.may
         glyph: "stop"
-        text: "Stop"
-        hint: "Stop it, and keep its place (T)"
+        text: qsTr("Stop")
+        hint: qsTr("Stop the unit and keep it on its node (T)")
         onClicked: verbs.act("stop")
     }
     UiButton {
         objectName: "unitRestart"
-        visible: verbs.session.units.allows(verbs.unit, "restart")
+        visible: verbs.can("restart")
         enabled: verbs.may
         glyph: "refresh"
-        hint: "Restart it on its node"
+        hint: qsTr("Restart the unit on its node (R)")
         onClicked: verbs.act("restart")
     }
     UiButton {
         objectName: "unitLoad"
-        visible: !verbs.placed
+        visible: verbs.can("load")
         enabled: verbs.may
         glyph: "download"
-        text: "Load"
-        hint: "Give it a place, but do not run it (L)"
+        text: qsTr("Load")
+        hint: qsTr("Schedule the unit without starting it (L)")
         onClicked: verbs.act("load")
     }
     UiButton {
         objectName: "unitUnload"
-        visible: verbs.placed
+        visible: verbs.can("unload")
         enabled: verbs.may
         glyph: "eject"
-        text: "Unload"
-        hint: "Stop it and give up its place (U)"
+        text: qsTr("Unload")
+        hint: qsTr("Stop the unit and remove it from its node (U)")
         onClicked: verbs.act("unload")
     }
     UiButton {
         objectName: "unitEdit"
+        enabled: verbs.session.mayOperate
         glyph: "edit"
-        text: "Edit"
-        hint: "Its unit file (E)"
+        text: qsTr("Edit")
+        hint: qsTr("Edit the unit file (E)")
         onClicked: verbs.editWanted()
     }
     UiButton {
-        readonly property string address: verbs.session.nodes.addressOf(verbs.unit.machineId ?? "")
-
+        objectName: "unitView"
+        visible: !verbs.session.mayOperate
+        glyph: "file"
+        hint: qsTr("View the unit file (E)")
+        onClicked: verbs.editWanted()
+    }
+    UiButton {
         objectName: "unitShell"
-        visible: address !== ""
-        glyph: "command"
-        hint: "A terminal on its node, by SSH"
-        onClicked: Shells.open(address, verbs.unit.machineName)
+        visible: (verbs.unit.machineId ?? "") !== ""
+        glyph: "terminal"
+        hint: qsTr("Open a shell")
+        onClicked: verbs.shellWanted()
     }
     UiButton {
         objectName: "unitDestroy"
         enabled: verbs.may
         danger: true
         glyph: "trash"
-        text: "Destroy"
-        hint: "Stop it and forget its file (Delete)"
-        onClicked: verbs.destroyWanted()
+        hint: qsTr("Destroy the unit (Delete)")
+        Accessible.name: qsTr("Destroy")
+        onClicked: verbs.prompts.request("destroy", [verbs.name])
     }
 }

@@ -16,7 +16,7 @@ Rectangle {
     implicitHeight: 40
     color: Theme.surface
     Accessible.role: Accessible.List
-    Accessible.name: "Why it is here"
+    Accessible.name: qsTr("Pulled in by")
 
     Rectangle {
         width: parent.width
@@ -28,7 +28,7 @@ Rectangle {
 
         x: Theme.lg
         height: parent.height
-        text: "Why it is here"
+        text: qsTr("Pulled in by")
         font.pixelSize: Theme.small
         font.weight: Font.DemiBold
     }
@@ -44,9 +44,8 @@ Rectangle {
         maximumLineCount: 1
         text: {
             if (row.pictures.root === row.pictures.goal)
-                return "It is what the node starts for";
-            return "Nothing that the node starts by itself pulls it in: somebody asked for it, or "
-                    + "an event";
+                return qsTr("This is the default target");
+            return qsTr("No boot target: it was started manually or by an event");
         }
     }
     ListView {

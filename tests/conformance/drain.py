@@ -50,7 +50,8 @@ class Drain(QdctlCase):
         told = self.expect(DONE, "node", "drain", "node-2").stdout.splitlines()
         after = self.places()
         self.assertEqual(planned, [f"{name} would move from node-2 to {after[name]}" for name in leaving])
-        self.assertEqual([line for line in told if " is on " in line], [f"{name} is on {after[name]}" for name in leaving])
+        self.assertEqual([line for line in told if " is on " in line],
+                         [f"{name} is on {after[name]}" for name in leaving])
         self.assertEqual(told[-1], "node-2 is drained")
         self.assertNotIn("node-2", after.values())
         self.assertEqual({name: node for name, node in before.items() if name not in leaving},
