@@ -188,7 +188,8 @@ Result<KernelCounters> readKernelCounters(const CounterSource &source)
             for (const int busy : {0, 1, 2, 5, 6})
                 counters.cpuUs += ticks[busy].toLongLong() * (1'000'000 / sysconf(_SC_CLK_TCK));
         }
-        if (const qint64 available = numberAfter(memory, "MemAvailable:"); available >= 0)
+        if (const qint64 available = numberAfter(memory, "MemAvailable:");
+            available >= 0 && available <= totalKiB)
             node.memoryBytes = (totalKiB - available) * 1024;
     }
     const auto pressure = [&](const char *name) {

@@ -153,10 +153,11 @@ void Service::openPodGroups(const api::PodGroupScope &scope, const rpc::Collecti
 {
     if (!m_cache)
         return done(fail(code::unsupported, QStringLiteral("This node does not serve pods")));
-    std::shared_ptr<PodGroups> groups = scope.node.isEmpty() ? m_allPodGroups.lock() : nullptr;
+    const QString node = scope.node.value_or(QString());
+    std::shared_ptr<PodGroups> groups = node.isEmpty() ? m_allPodGroups.lock() : nullptr;
     if (!groups)
-        groups = std::make_shared<PodGroups>(*m_cache, scope.node);
-    if (scope.node.isEmpty())
+        groups = std::make_shared<PodGroups>(*m_cache, node);
+    if (node.isEmpty())
         m_allPodGroups = groups;
     groups->whenComplete([groups, done] { done(groups); });
 }

@@ -121,6 +121,11 @@ QVariantMap ClusterMap::cell(int index) const
     if (index < 0 || index >= count())
         return {};
     const auto &[tile, rect, parent] = m_cells[size_t(index)];
+    int failing = 0;
+    if (parent < 0) {
+        for (const MapTile &child : static_cast<const MapNode *>(tile)->children)
+            failing += child.tone == kMapBadTone ? child.count : 0;
+    }
     return {
         {"kind", tile->kind},
         {"key", tile->key},
@@ -131,6 +136,7 @@ QVariantMap ClusterMap::cell(int index) const
         {"count", tile->count},
         {"used", amountText(tile->used)},
         {"capacity", amountText(tile->capacity)},
+        {"failing", failing},
         {"rect", rect},
         {"parent", parent}};
 }

@@ -4,32 +4,42 @@ import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
-// A machine: its facts, its metadata, and the units that are scheduled to it.
+// A node's usage, facts and metadata, and the units and pods that are scheduled to it.
 DetailPane {
     id: details
 
     required property ConsoleSession session
+    required property NodeActions actions
     readonly property var node: details.session.nodes.current
+    readonly property string nodeId: details.visible ? details.node.id ?? "" : ""
+    readonly property bool isProxy: details.node.role === "Proxy"
+    readonly property bool isVoter: !details.isProxy && details.node.role !== "Learner"
     readonly property var metadata: details.node.metadata ?? ({})
-    // Counts the batches of the units, so that the list below is asked for again.
-    property int batch: 0
-    readonly property int mostUnits: 200
-    readonly property var units: {
-        const asked = details.batch >= 0 && details.visible && details.node.id;
-        return asked ? details.session.units.onMachine(details.node.id, details.mostUnits) : [];
-    }
-    readonly property string unitNote: {
-        const all = details.node.unitCount ?? 0;
-        return all > details.units.length ? details.units.length + " of " + all : String(all);
-    }
+    readonly property int maxUnits: 200
+    property var units: []
 
-    signal unitWanted(string name)
+    function loadUnits(): void {
+        const units = details.session.units.onMachine(details.nodeId, details.maxUnits);
+        if (JSON.stringify(units) !== JSON.stringify(details.units))
+            details.units = units;
+    }
+    function countText(shown: int, all: int): string {
+        return all > shown ? qsTr("%1 of %2").arg(shown).arg(all) : String(shown);
+    }
 
     title: details.session.nodes.currentCells[NodesModel.Name] ?? ""
     stateText: details.session.nodes.currentCells[NodesModel.State] ?? ""
     tone: details.session.nodes.currentTone
     ageText: details.session.nodes.currentAge
+    onNodeIdChanged: details.loadUnits()
 
+    NodePods {
+        id: pods
+
+        session: details.session
+        active: details.nodeId !== ""
+        node: details.nodeId
+    }
     Flickable {
         id: flick
 
@@ -49,45 +59,75 @@ DetailPane {
             spacing: Theme.md
 
             NodeVerbs {
-                visible: details.node.role !== "Proxy"
+                width: parent.width
+                visible: !details.isProxy
+                actions: details.actions
+            }
+            UsageCharts {
+                width: parent.width
+                visible: !details.isProxy && details.nodeId !== ""
+                chartHeight: details.height > 1000 ? 180 : 116
                 session: details.session
+                node: details.nodeId
             }
             FieldGrid {
                 width: parent.width
                 fields: [
+                    {"label": qsTr("Address"), "value": details.node.address ?? "", "mono": true},
                     {
-                        "label": "Address",
-                        "value": details.node.address ?? "",
-                        "mono": true
-                    },
-                    {
-                        "label": "Role",
+                        "label": qsTr("Role"),
                         "value": details.session.nodes.currentCells[NodesModel.RaftRole] ?? ""
                     },
-                    {
-                        "label": "Last seen",
-                        "value": Format.moment(details.node.lastSeen)
-                    },
-                    {
-                        "label": "Version",
-                        "value": details.node.version ?? ""
-                    },
-                    {
-                        "label": "Machine id",
-                        "value": details.node.id ?? "",
-                        "mono": true
-                    },
-                    {
-                        "label": "Raft id",
-                        "value": details.node.raftId ?? "",
-                        "mono": true
-                    }
+                    {"label": qsTr("Last seen"), "value": Format.moment(details.node.lastSeen)},
+                    {"label": qsTr("Version"), "value": details.node.version ?? ""},
+                    {"label": qsTr("Machine ID"), "value": details.node.id ?? "", "mono": true}
                 ]
             }
             SectionTitle {
                 width: parent.width
-                text: "Metadata"
-                note: Object.keys(details.metadata).length || "none"
+                text: qsTr("Units")
+                note: details.countText(details.units.length, details.node.unitCount ?? 0)
+            }
+            Column {
+                Repeater {
+                    model: details.units
+
+                    LinkRow {
+                        required property var modelData
+
+                        width: column.width
+                        text: modelData.name
+                        note: modelData.state
+                        tone: modelData.tone
+                        onClicked: details.session.showObject("unit", modelData.name, "")
+                    }
+                }
+            }
+            SectionTitle {
+                width: parent.width
+                visible: pods.total > 0
+                text: qsTr("Pods")
+                note: details.countText(pods.pods.length, pods.total)
+            }
+            Column {
+                Repeater {
+                    model: pods.pods
+
+                    LinkRow {
+                        required property var modelData
+
+                        width: column.width
+                        text: modelData.name
+                        note: modelData.state
+                        tone: modelData.tone
+                        onClicked: details.session.showObject("kube", "pods/" + modelData.name, "")
+                    }
+                }
+            }
+            SectionTitle {
+                width: parent.width
+                text: qsTr("Metadata")
+                note: Object.keys(details.metadata).length || qsTr("none")
             }
             FieldGrid {
                 width: parent.width
@@ -100,34 +140,46 @@ DetailPane {
             }
             SectionTitle {
                 width: parent.width
-                text: "Units"
-                note: details.unitNote
+                text: qsTr("Membership")
             }
-            Column {
+            FieldGrid {
                 width: parent.width
-
-                Repeater {
-                    model: details.units
-
-                    LinkRow {
-                        required property var modelData
-
-                        width: column.width
-                        text: modelData.name
-                        note: modelData.state
-                        tone: modelData.tone
-                        onClicked: details.unitWanted(modelData.name)
-                    }
-                }
+                fields: [
+                    {
+                        "label": qsTr("Voter"),
+                        "value": details.isVoter ? qsTr("yes") : details.isProxy ? qsTr("no")
+                                                                                 : qsTr("not yet")
+                    },
+                    {
+                        "label": qsTr("Write quorum"),
+                        "value": details.isVoter ? qsTr("counted") : qsTr("not counted")
+                    },
+                    {
+                        "label": qsTr("Store"),
+                        "value": details.isProxy ? qsTr("no replica") : qsTr("full replica")
+                    },
+                    {
+                        "label": qsTr("Join token"),
+                        "value": details.isProxy ? qsTr("not required") : qsTr("required")
+                    },
+                    {"label": qsTr("Raft ID"), "value": details.node.raftId ?? "", "mono": true}
+                ]
             }
         }
+    }
+    // The list comes from a scan of all units, so a large cluster reloads it less often.
+    Timer {
+        id: reload
+
+        interval: details.session.units.total > 5000 ? 3000 : 100
+        onTriggered: details.loadUnits()
     }
     Connections {
         target: details.session.units
         enabled: details.visible
 
         function onApplied(): void {
-            details.batch += 1;
+            reload.start();
         }
     }
 }

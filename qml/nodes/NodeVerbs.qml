@@ -1,60 +1,59 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
-import Quarterdeck.Terminal
 
-// Whether the current machine takes new units, and keeps those that it has.
-Row {
+// The buttons for the current node.
+Flow {
     id: verbs
 
-    required property ConsoleSession session
-    readonly property var node: verbs.session.nodes.current
+    required property NodeActions actions
+    readonly property var node: verbs.actions.nodes.current
     readonly property string cordon: verbs.node.cordon ?? "None"
     readonly property bool open: verbs.cordon === "None"
-    readonly property bool may: verbs.session.mayOperate
-                                && verbs.session.link === ConsoleSession.Live
-
-    function act(verb: string): void {
-        verbs.session.actOnNode(verb, verbs.node.id, verbs.node.name);
-    }
 
     spacing: Theme.sm
 
     UiButton {
         objectName: "nodeCordon"
         visible: verbs.open
-        enabled: verbs.may
-        text: "Cordon"
-        hint: "It keeps what it runs, and gets no new units"
-        onClicked: verbs.act("cordon")
+        enabled: verbs.actions.mayOperate
+        text: qsTr("Cordon")
+        hint: qsTr("Schedule no new workloads on this node (C)")
+        onClicked: verbs.actions.act("cordon", [verbs.node.id])
     }
     UiButton {
         objectName: "nodeUncordon"
         visible: !verbs.open
-        enabled: verbs.may
-        text: "Uncordon"
-        hint: "It takes new units again; a drain ends"
-        onClicked: verbs.act("uncordon")
+        enabled: verbs.actions.mayOperate
+        text: qsTr("Uncordon")
+        hint: qsTr("Make this node schedulable, and end its drain (U)")
+        onClicked: verbs.actions.act("uncordon", [verbs.node.id])
     }
     UiButton {
         objectName: "nodeDrain"
         visible: verbs.open || verbs.cordon === "Cordoned"
-        enabled: verbs.may
-        text: "Drain"
-        hint: "Its units go to other nodes"
-        onClicked: drainDialog.begin("drain", verbs.node.id)
+        enabled: verbs.actions.mayOperate
+        text: qsTr("Drain")
+        hint: qsTr("Move the workloads to other nodes (D)")
+        onClicked: verbs.actions.drain([verbs.node.id])
     }
     UiButton {
         objectName: "nodeShell"
-        glyph: "command"
-        text: "Shell"
-        hint: "A terminal there, by SSH"
-        onClicked: Shells.open(verbs.node.address, verbs.node.name)
+        glyph: "terminal"
+        text: qsTr("Shell")
+        hint: qsTr("Open a shell on this node (S)")
+        onClicked: verbs.actions.session.showObject("shell", "", verbs.node.id)
     }
-    PlanDialog {
-        id: drainDialog
-
-        session: verbs.session
+    UiButton {
+        objectName: "nodeLogs"
+        text: qsTr("Logs")
+        hint: qsTr("Show this node's journal (L)")
+        onClicked: verbs.actions.show("journal", verbs.node.id)
+    }
+    UiButton {
+        objectName: "nodeEvents"
+        text: qsTr("Events")
+        hint: qsTr("Show this node's events (E)")
+        onClicked: verbs.actions.show("events", verbs.node.id)
     }
 }

@@ -12,74 +12,109 @@ Workspace {
     readonly property bool detailed: place.nodes.currentCells.length > 0
     // `from`: the table's width from which on there is room for the column.
     readonly property var allColumns: [
+        {"title": qsTr("State"), "column": NodesModel.State, "width": 140, "kind": "state"},
+        {"title": qsTr("Name"), "column": NodesModel.Name, "width": 0, "kind": "text"},
         {
-            "title": "State",
-            "column": NodesModel.State,
-            "width": 150,
-            "kind": "state"
-        },
-        {
-            "title": "Name",
-            "column": NodesModel.Name,
-            "width": 0,
-            "kind": "text"
-        },
-        {
-            "title": "Address",
+            "title": qsTr("Address"),
             "column": NodesModel.Address,
-            "width": 140,
-            "kind": "mono"
+            "width": 120,
+            "kind": "mono",
+            "from": 820
         },
         {
-            "title": "Role",
+            "title": qsTr("Role"),
             "column": NodesModel.RaftRole,
-            "width": 100,
-            "kind": "text"
+            "width": 84,
+            "kind": "text",
+            "from": 690
+        },
+        {"title": qsTr("CPU"), "column": NodesModel.Cpu, "width": 84, "kind": place.meter},
+        {"title": qsTr("Memory"), "column": NodesModel.Memory, "width": 84, "kind": place.meter},
+        {
+            "title": qsTr("Disk"),
+            "column": NodesModel.Disk,
+            "width": 84,
+            "kind": place.meter,
+            "from": 530
         },
         {
-            "title": "Units",
+            "title": qsTr("Units"),
             "column": NodesModel.Units,
-            "width": 80,
-            "kind": "number"
+            "width": 68,
+            "kind": "number",
+            "from": 600
         },
         {
-            "title": "Metadata",
+            "title": qsTr("Metadata"),
             "column": NodesModel.Metadata,
             "width": 0,
             "kind": "text",
             "quiet": true,
-            "from": 860
+            "from": 960
         },
         {
-            "title": "Last seen",
+            "title": qsTr("Last seen"),
             "column": NodesModel.LastSeen,
-            "width": 110,
+            "width": 96,
             "kind": "mono",
             "quiet": true,
-            "from": 860
+            "from": 1050
+        },
+        {
+            "title": qsTr("Version"),
+            "column": NodesModel.Version,
+            "width": 96,
+            "kind": "text",
+            "quiet": true,
+            "from": 1300
         }
     ]
-
-    signal unitWanted(string name)
+    readonly property string meter: "number"
+    // The argument of reveal(), until that node has arrived.
+    property string wanted
 
     function focusFilter(): bool {
         filter.forceActiveFocus();
         return true;
     }
+    function reveal(kind: string, key: string, node: string): void {
+        place.wanted = key || node;
+        place.selectWanted();
+    }
+    function selectWanted(): void {
+        const id = place.wanted === "" ? "" : place.nodes.idOf(place.wanted);
+        if (id === "" && place.nodes.phase !== LiveTable.Ready)
+            return;
+        place.wanted = "";
+        if (id === "")
+            return;
+        place.nodes.filter = "";
+        place.nodes.clearSelection();
+        table.choose(place.nodes.rowOf(id));
+    }
 
-    title: "Nodes"
+    title: qsTr("Nodes")
+    mainTable: table
     keyHelp: [
-        {
-            "keys": "↑ ↓",
-            "what": "Choose a node"
-        },
-        {
-            "keys": "Esc",
-            "what": "Close the details"
-        }
+        {"keys": "↑ ↓", "what": qsTr("Select a node")},
+        {"keys": "Esc", "what": qsTr("Close the details")}
     ]
     Keys.onEscapePressed: place.nodes.currentKey = ""
 
+    Connections {
+        target: place.nodes
+        enabled: place.wanted !== ""
+
+        function onApplied(): void {
+            Qt.callLater(place.selectWanted);
+        }
+    }
+    NodeActions {
+        id: actions
+
+        session: place.session
+        table: table
+    }
     WorkspaceBar {
         id: bar
 
@@ -89,8 +124,9 @@ Workspace {
             if (place.nodes.phase !== LiveTable.Ready)
                 return "";
             if (place.session.staleness.stale)
-                return place.nodes.total + " in the cluster, " + place.session.staleness.ageText;
-            return place.nodes.readyCount + " of " + place.nodes.total + " ready";
+                return qsTr("%1 in the cluster, %2").arg(place.nodes.total)
+                    .arg(place.session.staleness.ageText);
+            return qsTr("%1 of %2 ready").arg(place.nodes.readyCount).arg(place.nodes.total);
         }
 
         TableFilter {
@@ -98,8 +134,8 @@ Workspace {
 
             objectName: "nodeFilter"
             width: 260
-            label: "Filter nodes"
-            placeholderText: "Filter nodes"
+            label: qsTr("Filter nodes")
+            placeholderText: qsTr("Filter nodes")
             model: place.nodes
             onDismissed: table.forceActiveFocus()
         }
@@ -121,26 +157,29 @@ Workspace {
                 focus: true
                 visible: !empty.visible
                 model: place.nodes
-                label: "Nodes"
+                label: qsTr("Nodes")
                 columns: place.allColumns.filter(one => table.fits(one))
+                rowActions: actions.all
             }
             CollectionState {
                 id: empty
 
                 anchors.fill: parent
                 model: place.nodes
-                noun: "nodes"
                 glyph: "nodes"
-                emptyText: "No machine has joined this cluster yet."
+                loadingTitle: qsTr("Loading nodes")
+                failedTitle: qsTr("Cannot load nodes")
+                emptyTitle: qsTr("No nodes")
+                emptyText: qsTr("No node has joined this cluster yet.")
             }
         }
         NodeDetails {
             objectName: "nodeDetails"
             visible: place.detailed
-            SplitView.preferredWidth: Math.max(360, place.width * 0.34)
+            SplitView.preferredWidth: Math.max(380, place.width * 0.4)
             SplitView.minimumWidth: 300
             session: place.session
-            onUnitWanted: name => place.unitWanted(name)
+            actions: actions
             onClosed: {
                 place.nodes.currentKey = "";
                 table.forceActiveFocus();

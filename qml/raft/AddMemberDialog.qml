@@ -25,7 +25,7 @@ UiDialog {
         if (dialog.issued)
             copyButton.forceActiveFocus(Qt.TabFocusReason);
     }
-    title: "Add a member?"
+    title: qsTr("Add a member?")
     width: 620
     onClosed: dialog.invitation.forget()
 
@@ -41,9 +41,9 @@ UiDialog {
         UiText {
             objectName: "addMemberText"
             width: parent.width
-            text: dialog.session.raft.withOneMore + " It learns first, and votes once it has "
-                  + "caught up. A token lets one machine in, once, within 15 minutes: whoever has "
-                  + "it can join."
+            text: dialog.session.raft.withOneMore + " "
+                  + qsTr("The node joins as a learner, and votes once it has caught up. A token "
+                         + "admits one node within 15 minutes; anyone who has it can join.")
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3
@@ -51,7 +51,7 @@ UiDialog {
         UiText {
             width: parent.width
             visible: dialog.issued
-            text: "On the new machine, with its own address in the place of ADDRESS:"
+            text: qsTr("Run this on the new node, replacing ADDRESS with its address:")
             wrapMode: Text.Wrap
         }
         Rectangle {
@@ -85,8 +85,8 @@ UiDialog {
         UiText {
             width: parent.width
             visible: dialog.issued
-            text: "Until " + Qt.formatTime(dialog.invitation.expires, "HH:mm:ss")
-                  + "; then start it there with quarterdeckd run. It appears among the members."
+            text: qsTr("Valid until %1. After joining, start the node with quarterdeckd run.")
+                  .arg(Qt.formatTime(dialog.invitation.expires, "HH:mm:ss"))
             color: Theme.textMuted
             wrapMode: Text.Wrap
         }
@@ -104,7 +104,7 @@ UiDialog {
             spacing: Theme.sm
 
             UiButton {
-                text: dialog.issued ? "Close" : "Cancel"
+                text: dialog.issued ? qsTr("Close") : qsTr("Cancel")
                 onClicked: dialog.close()
             }
             UiButton {
@@ -114,7 +114,7 @@ UiDialog {
                 visible: !dialog.issued
                 enabled: !dialog.invitation.busy
                 primary: true
-                text: "Issue a token"
+                text: qsTr("Issue a token")
                 onClicked: dialog.session.inviteMember()
             }
             UiButton {
@@ -123,7 +123,7 @@ UiDialog {
                 objectName: "copyCommand"
                 visible: dialog.issued
                 primary: true
-                text: "Copy the command"
+                text: qsTr("Copy command")
                 onClicked: dialog.copy()
             }
         }

@@ -15,7 +15,7 @@ Rectangle {
     radius: Theme.radius
     color: Theme.toneGround(Tone.Bad)
     Accessible.role: Accessible.AlertMessage
-    Accessible.name: "Alarms: " + list.alarms.map(one => one.text).join(". ")
+    Accessible.name: qsTr("Alarms: %1").arg(list.alarms.map(one => one.text).join(". "))
 
     Column {
         id: rows
@@ -59,7 +59,7 @@ Rectangle {
                     id: since
 
                     anchors.right: parent.right
-                    text: "since " + Qt.formatDateTime(row.modelData.since, "d MMM yyyy, HH:mm:ss")
+                    text: qsTr("since %1").arg(Format.moment(row.modelData.since))
                     color: Theme.text
                     font.pixelSize: Theme.small
                     Accessible.ignored: true

@@ -14,18 +14,20 @@ Panel {
     readonly property string summary: {
         const all = panel.history.elections;
         if (all.length === 0)
-            return "no election since this console watches";
+            return qsTr("none in the last 10 minutes");
         const newest = all[all.length - 1];
-        const count = all.length === 1 ? "1 election, " : all.length + " elections, the last one ";
-        const name = newest.name || "a member without a name";
-        return count + panel.ago(newest.ago) + ": " + name + " in term " + newest.term;
+        const text = all.length === 1 ? qsTr("%1 election, %2: %4 in term %3")
+                                      : qsTr("%1 elections, the last %2: %4 in term %3");
+        return text.arg(all.length).arg(panel.ago(newest.ago)).arg(newest.term)
+            .arg(newest.name || qsTr("(no name)"));
     }
 
     function ago(seconds: int): string {
-        return seconds < 90 ? seconds + " s ago" : Math.round(seconds / 60) + " min ago";
+        return seconds < 90 ? qsTr("%1 s ago").arg(seconds)
+                            : qsTr("%1 min ago").arg(Math.round(seconds / 60));
     }
 
-    title: "Elections"
+    title: qsTr("Elections")
     note: panel.summary
     implicitHeight: panel.headHeight + chart.height + Theme.sm
     tools: [
@@ -34,19 +36,19 @@ Panel {
             spacing: Theme.md
 
             LegendItem {
-                text: "leads"
+                text: qsTr("leader")
                 swatch: Theme.good
             }
             LegendItem {
-                text: "follows"
+                text: qsTr("follower")
                 swatch: Theme.lineStrong
             }
             LegendItem {
-                text: "stands for election"
+                text: qsTr("candidate")
                 swatch: Theme.warn
             }
             LegendItem {
-                text: "not reachable"
+                text: qsTr("unreachable")
                 swatch: Theme.bad
             }
         }
@@ -62,7 +64,7 @@ Panel {
             y: chart.headHeight + index * panel.laneStep
             width: panel.labelWidth - Theme.md
             height: panel.laneStep
-            text: modelData.name || "(no name)"
+            text: modelData.name || qsTr("(no name)")
             font.pixelSize: Theme.small
         }
     }
@@ -89,7 +91,7 @@ Panel {
         fontFamily: Theme.fontFamily
         fontSize: Theme.caption
         Accessible.role: Accessible.Chart
-        Accessible.name: "Elections: " + panel.summary
+        Accessible.name: qsTr("Elections: %1").arg(panel.summary)
 
         HoverHandler {
             id: pointer
@@ -101,7 +103,8 @@ Panel {
             shown: span.role !== undefined
             at: pointer.point.position.x
             room: chart.width
-            text: shown ? span.name + ": " + span.role + ", term " + span.term : ""
+            text: shown ? qsTr("%3: %1, term %2").arg(span.role).arg(span.term)
+                          .arg(span.name) : ""
         }
     }
 }

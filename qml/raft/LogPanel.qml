@@ -22,24 +22,24 @@ Panel {
         return [1, 2, 5, 10].map(step => step * power).find(step => step >= number);
     }
 
-    title: "Logs"
-    note: "entries " + Format.grouped(logs.from) + " to " + Format.grouped(logs.last)
+    title: qsTr("Logs")
+    note: qsTr("entries %1 to %2").arg(Format.grouped(logs.from)).arg(Format.grouped(logs.last))
     tools: [
         Row {
             height: logs.headHeight
             spacing: Theme.md
 
             LegendItem {
-                text: "applied"
+                text: qsTr("applied")
                 swatch: Theme.busy
             }
             LegendItem {
-                text: "committed"
+                text: qsTr("committed")
                 swatch: Theme.busy
                 soft: true
             }
             LegendItem {
-                text: "not committed"
+                text: qsTr("uncommitted")
                 swatch: Theme.warn
                 outlined: true
             }
@@ -47,16 +47,16 @@ Panel {
         Segmented {
             objectName: "logScale"
             anchors.verticalCenter: parent.verticalCenter
-            label: "Scale of the logs"
+            label: qsTr("Log range")
             value: logs.whole ? "whole" : "tail"
             choices: [
                 {
                     "value": "tail",
-                    "text": "Newest"
+                    "text": qsTr("Newest")
                 },
                 {
                     "value": "whole",
-                    "text": "Whole log"
+                    "text": qsTr("Whole log")
                 }
             ]
             onChosen: value => logs.whole = value === "whole"

@@ -14,11 +14,11 @@ Item {
     readonly property bool behindWindow: strip.modelData.lastIndex < strip.from
     readonly property string lagText: {
         if (!strip.modelData.reachable)
-            return "not reachable";
+            return qsTr("unreachable");
         const lag = strip.modelData.lag;
         if (lag < 0)
-            return "no leader";
-        return lag === 0 ? "up to date" : Format.grouped(lag) + " behind";
+            return qsTr("no leader");
+        return lag === 0 ? qsTr("up to date") : qsTr("%1 behind").arg(Format.grouped(lag));
     }
 
     function place(index: real): real {
@@ -27,10 +27,11 @@ Item {
 
     height: 34
     Accessible.role: Accessible.ListItem
-    Accessible.name: strip.modelData.nodeName + ", " + strip.modelData.role + ", last entry "
-                     + Format.grouped(strip.modelData.lastIndex) + ", committed "
-                     + Format.grouped(strip.modelData.commitIndex) + ", applied "
-                     + Format.grouped(strip.modelData.appliedIndex) + ", " + strip.lagText
+    Accessible.name: qsTr("%6, %1, last entry %2, committed %3, applied %4, %5")
+        .arg(strip.modelData.role).arg(Format.grouped(strip.modelData.lastIndex))
+        .arg(Format.grouped(strip.modelData.commitIndex))
+        .arg(Format.grouped(strip.modelData.appliedIndex)).arg(strip.lagText)
+        .arg(strip.modelData.nodeName)
 
     StateMark {
         anchors.verticalCenter: parent.verticalCenter
@@ -40,7 +41,7 @@ Item {
         x: 18
         width: 96
         height: parent.height
-        text: strip.modelData.nodeName || "(no name)"
+        text: strip.modelData.nodeName || qsTr("(no name)")
         font.weight: Font.Medium
         Accessible.ignored: true
     }
@@ -49,7 +50,8 @@ Item {
         width: 66
         height: parent.height
         text: strip.modelData.role
-        color: Theme.tone(strip.modelData.tone)
+        color: strip.modelData.reachable && strip.modelData.role === "follower"
+               ? Theme.textMuted : Theme.tone(strip.modelData.tone)
         font.pixelSize: Theme.small
         Accessible.ignored: true
     }

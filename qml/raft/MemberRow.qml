@@ -25,10 +25,10 @@ Item {
     ]
     readonly property string progressText: {
         if (row.modelData.role === "leader")
-            return "leads";
+            return qsTr("leader");
         if (!row.followed)
-            return "unknown";
-        return row.modelData.active ? row.modelData.progress : "silent";
+            return qsTr("unknown");
+        return row.modelData.active ? row.modelData.progress : qsTr("unreachable");
     }
     readonly property int progressTone: {
         if (row.modelData.role === "leader")
@@ -37,7 +37,7 @@ Item {
             return Tone.Neutral;
         if (!row.modelData.active)
             return Tone.Bad;
-        return row.modelData.progress === "replicate" ? Tone.Neutral :
+        return row.modelData.progress === "replicate" ? Tone.Good :
                row.modelData.progress === "snapshot" ? Tone.Busy : Tone.Warn;
     }
     readonly property real sentShare: {
@@ -57,14 +57,16 @@ Item {
     height: 30
     Accessible.role: Accessible.ListItem
     Accessible.name: {
-        const learner = row.modelData.learner ? ", learner" : "";
-        const name = (row.modelData.nodeName || "(no name)") + learner;
-        if (!row.followed)
-            return name + ", " + row.progressText;
-        const snapshot = row.modelData.snapshotText;
-        return name + ", " + row.progressText + ", match " + row.cells[0] + ", next " + row.cells[1]
-                + ", lag " + row.cells[2] + ", under way " + row.cells[3]
-                + (snapshot === "" ? "" : ", snapshot " + snapshot);
+        const parts = [row.modelData.nodeName || qsTr("(no name)")];
+        if (row.modelData.learner)
+            parts.push(qsTr("learner"));
+        parts.push(row.progressText);
+        if (row.followed)
+            parts.push(qsTr("match %1, next %2, lag %3, in flight %4").arg(row.cells[0])
+                       .arg(row.cells[1]).arg(row.cells[2]).arg(row.cells[3]));
+        if (row.followed && row.modelData.snapshotText !== "")
+            parts.push(qsTr("snapshot %1").arg(row.modelData.snapshotText));
+        return parts.join(", ");
     }
     Accessible.selected: row.current
 
@@ -96,7 +98,7 @@ Item {
         width: Math.min(implicitWidth, row.nameWidth - x - (learner.visible ? learner.width : 0)
                         - Theme.md)
         height: parent.height
-        text: Format.oneLine(row.modelData.nodeName || "(no name)")
+        text: Format.oneLine(row.modelData.nodeName || qsTr("(no name)"))
         font.weight: Font.Medium
         Accessible.ignored: true
     }
@@ -107,7 +109,7 @@ Item {
         anchors.leftMargin: Theme.sm
         height: parent.height
         visible: row.modelData.learner
-        text: "learner"
+        text: qsTr("learner")
         color: Theme.busy
         font.pixelSize: Theme.small
         Accessible.ignored: true

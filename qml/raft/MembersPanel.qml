@@ -30,31 +30,31 @@ Panel {
     readonly property bool mayRemove: panel.known && panel.live && panel.session.mayAdminister
     readonly property var columns: [
         {
-            "text": "Progress",
+            "text": qsTr("Progress"),
             "width": 104
         },
         {
-            "text": "Match",
+            "text": qsTr("Match"),
             "width": 108,
             "right": true
         },
         {
-            "text": "Next",
+            "text": qsTr("Next"),
             "width": 108,
             "right": true
         },
         {
-            "text": "Lag",
+            "text": qsTr("Lag"),
             "width": 84,
             "right": true
         },
         {
-            "text": "Under way",
+            "text": qsTr("In flight"),
             "width": 116,
             "right": true
         },
         {
-            "text": "Snapshot",
+            "text": qsTr("Snapshot"),
             "width": 190
         }
     ]
@@ -109,56 +109,56 @@ Panel {
         removeDialog.close();
     }
 
-    title: "Members"
-    note: panel.known ? "" : "choose one to let it lead, or to remove it"
+    title: qsTr("Members")
+    note: panel.known ? "" : qsTr("select one to act on it")
     tools: [
         UiButton {
             objectName: "addMember"
             anchors.verticalCenter: parent.verticalCenter
             enabled: panel.mayAdd
-            ghost: true
+            height: 26
             glyph: "plus"
-            text: "Add"
-            hint: "A machine joins the cluster (A)"
+            text: qsTr("Add")
+            hint: qsTr("Add a node to the cluster (A)")
             onClicked: panel.add()
         },
         UiButton {
             objectName: "promoteMember"
             anchors.verticalCenter: parent.verticalCenter
             visible: panel.mayPromote
-            ghost: true
-            text: "Let it vote"
-            hint: "The learner that is chosen votes from now on (V)"
+            height: 26
+            text: qsTr("Promote")
+            hint: qsTr("Promote the selected learner to a voter (V)")
             onClicked: panel.promote()
         },
         UiButton {
             objectName: "transferLead"
             anchors.verticalCenter: parent.verticalCenter
             enabled: panel.mayTransfer
-            ghost: true
-            text: "Let it lead"
-            hint: "The member that is chosen takes over (T)"
+            height: 26
+            text: qsTr("Transfer leadership")
+            hint: qsTr("Make the selected member the leader (T)")
             onClicked: panel.transfer()
         },
         UiButton {
             objectName: "restartMembers"
             anchors.verticalCenter: parent.verticalCenter
             enabled: panel.mayRestart
-            ghost: true
-            text: panel.known ? "Restart" : "Restart all"
-            hint: panel.known ? "The agent of the member that is chosen starts anew (R)"
-                              : "Every member's agent starts anew, one after the other (R)"
+            height: 26
+            text: panel.known ? qsTr("Restart") : qsTr("Restart all")
+            hint: panel.known ? qsTr("Restart the selected member's agent (R)")
+                              : qsTr("Restart all agents, one at a time (R)")
             onClicked: panel.restart()
         },
         UiButton {
             objectName: "removeNode"
             anchors.verticalCenter: parent.verticalCenter
             enabled: panel.mayRemove
-            ghost: true
+            height: 26
             danger: true
             glyph: "trash"
-            text: "Remove"
-            hint: "Out of the cluster, for good (Del)"
+            text: qsTr("Remove")
+            hint: qsTr("Remove the selected member permanently (Del)")
             onClicked: panel.remove()
         }
     ]
@@ -195,7 +195,7 @@ Panel {
             height: list.height
             activeFocusOnTab: true
             Accessible.role: Accessible.List
-            Accessible.name: "Members"
+            Accessible.name: qsTr("Members")
             Keys.onUpPressed: panel.move(-1)
             Keys.onDownPressed: panel.move(1)
 
@@ -234,10 +234,10 @@ Panel {
     AskDialog {
         id: transferDialog
 
-        title: "Let this member lead?"
-        text: "It takes over without an election time-out; writes wait for some milliseconds. "
-              + "If it does not in time, the leader leads on."
-        actText: "Let it lead"
+        title: qsTr("Transfer leadership to this member?")
+        text: qsTr("The member takes over at once, and writes pause for a few milliseconds. If the "
+                   + "transfer times out, the current leader stays.")
+        actText: qsTr("Transfer")
         onConfirmed: name => panel.session.transferLeadership(panel.askedId, name)
         onClosed: rows.forceActiveFocus()
     }
@@ -246,15 +246,15 @@ Panel {
 
         readonly property bool forAll: panel.askedId === ""
 
-        title: restartDialog.forAll ? "Restart all members?" : "Restart this member?"
-        text: {
-            const who = !restartDialog.forAll ? "Its agent starts anew" :
-                                      "Their agents start anew, one after the other";
-            return who + "; units run on. Who leads hands over first. Nobody is restarted while "
-                    + "the others are no majority without it; the restart stops at the first that "
-                    + "does not come back.";
-        }
-        actText: "Restart"
+        title: restartDialog.forAll ? qsTr("Restart all members?")
+                                    : qsTr("Restart this member?")
+        text: restartDialog.forAll
+              ? qsTr("The agents restart one at a time; units keep running. The leader transfers "
+                     + "leadership first. The restart stops if it would lose the quorum, or if a "
+                     + "member does not come back.")
+              : qsTr("The agent restarts; units keep running. A leader transfers leadership first. "
+                     + "The restart is rejected if it would lose the quorum.")
+        actText: qsTr("Restart")
         onConfirmed: {
             if (restartDialog.forAll)
                 panel.session.restartAllMembers();
@@ -272,12 +272,12 @@ Panel {
     AskDialog {
         id: promoteDialog
 
-        title: "Let this member vote?"
-        text: panel.raft.withOneMore + " A learner that has caught up votes without being "
-              + "told; this one is " + Format.grouped(Math.max(0, panel.asked.lag ?? 0))
-              + " entries behind. "
-              + "If that is too many, the leader refuses and says so."
-        actText: "Let it vote"
+        title: qsTr("Promote this member to a voter?")
+        text: panel.raft.withOneMore + " "
+              + qsTr("A learner is promoted automatically once it has caught up. This one is %1 "
+                     + "entries behind; the leader rejects the promotion if that is too many.")
+                .arg(Format.grouped(Math.max(0, panel.asked.lag ?? 0)))
+        actText: qsTr("Promote")
         onConfirmed: name => panel.session.promote(panel.askedId, name)
         onClosed: rows.forceActiveFocus()
     }
@@ -286,10 +286,11 @@ Panel {
 
         readonly property var after: panel.raft.without(panel.askedId)
 
-        title: "Remove this node from the cluster?"
-        text: removeDialog.after.text + " Its agent stops its units and ends; it comes back only "
-              + "with an empty state folder and a new token."
-        actText: "Remove"
+        title: qsTr("Remove this node from the cluster?")
+        text: removeDialog.after.text + " "
+              + qsTr("The node's agent stops its units and exits. It can rejoin only with an empty "
+                     + "state directory and a new token.")
+        actText: qsTr("Remove")
         allowed: removeDialog.after.allowed
         onConfirmed: subject => panel.session.removeNode(panel.askedId, subject)
         onClosed: rows.forceActiveFocus()

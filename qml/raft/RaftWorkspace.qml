@@ -27,46 +27,70 @@ Workspace {
         membersPanel.focusRows();
     }
 
-    title: "Raft"
-    keyHelp: [
-        {
-            "keys": "↑ ↓",
-            "what": "Scroll"
+    function reveal(kind: string, key: string, node: string): void {
+        const member = workspace.raft.members.find(
+            one => [one.nodeId, one.nodeName].includes(key || node));
+        if (member)
+            workspace.raft.currentKey = member.nodeId;
+        flick.contentY = 0;
+    }
+
+    title: qsTr("Raft")
+    keyHelp: [{"keys": "↑ ↓", "what": qsTr("Scroll, or select a member")}]
+    commands: [
+        Command {
+            text: qsTr("Go to the members")
+            shortcut: "M"
+            onTriggered: workspace.goToMembers()
         },
-        {
-            "keys": "W",
-            "what": "Newest entries or the whole log"
+        Command {
+            text: logPanel.whole ? qsTr("Show the newest entries") : qsTr("Show the whole log")
+            shortcut: "W"
+            onTriggered: logPanel.whole = !logPanel.whole
         },
-        {
-            "keys": "M",
-            "what": "To the members; ↑ ↓ choose one"
+        Command {
+            text: qsTr("Add member…")
+            glyph: "plus"
+            shortcut: "A"
+            enabled: membersPanel.mayAdd
+            onTriggered: membersPanel.add()
         },
-        {
-            "keys": "A",
-            "what": "Add a member"
+        Command {
+            text: qsTr("Transfer leadership…")
+            shortcut: "T"
+            enabled: membersPanel.mayTransfer
+            onTriggered: membersPanel.transfer()
         },
-        {
-            "keys": "T, V, R, Del",
-            "what": "Let the chosen member lead, let it vote, restart it (or all), remove it"
+        Command {
+            text: qsTr("Promote to voter…")
+            shortcut: "V"
+            enabled: membersPanel.mayPromote
+            onTriggered: membersPanel.promote()
+        },
+        Command {
+            text: membersPanel.known ? qsTr("Restart member…") : qsTr("Restart all members…")
+            shortcut: "R"
+            enabled: membersPanel.mayRestart
+            onTriggered: membersPanel.restart()
+        },
+        Command {
+            text: qsTr("Remove member…")
+            glyph: "trash"
+            shortcut: "Del"
+            danger: true
+            enabled: membersPanel.mayRemove
+            onTriggered: membersPanel.remove()
         }
     ]
     Keys.onUpPressed: workspace.scroll(-60)
     Keys.onDownPressed: workspace.scroll(60)
-    Keys.onPressed: event => {
-        const acts = ({
-                [Qt.Key_W]: () => logPanel.whole = !logPanel.whole,
-                [Qt.Key_M]: workspace.goToMembers,
-                [Qt.Key_A]: membersPanel.add,
-                [Qt.Key_T]: membersPanel.transfer,
-                [Qt.Key_V]: membersPanel.promote,
-                [Qt.Key_R]: membersPanel.restart,
-                [Qt.Key_Delete]: membersPanel.remove
-            });
-        event.accepted = event.modifiers === Qt.NoModifier && event.key in acts;
-        if (event.accepted)
-            acts[event.key]();
-    }
 
+    RecentEvents {
+        session: workspace.session
+        active: workspace.visible
+        kind: "leader.changed"
+        onChanged: workspace.history.setPastElections(rows)
+    }
     WorkspaceBar {
         id: bar
 
@@ -75,8 +99,9 @@ Workspace {
         summary: {
             if (!workspace.shown)
                 return "";
-            const reach = workspace.raft.reachableCount + " of " + workspace.raft.total;
-            return reach + " members reachable, " + workspace.raft.needed + " are a majority";
+            return qsTr("%1 of %2 members reachable, quorum is %3")
+                .arg(workspace.raft.reachableCount).arg(workspace.raft.total)
+                .arg(workspace.raft.needed);
         }
     }
     Flickable {
@@ -124,24 +149,25 @@ Workspace {
                 RaftFigure {
                     objectName: "leaderFigure"
                     width: figures.each
-                    label: "Leader"
-                    value: workspace.led ? workspace.leader.nodeName || "(no name)" : "none"
-                    remark: workspace.led ? "" : "nothing can be written"
+                    label: qsTr("Leader")
+                    value: workspace.led ? workspace.leader.nodeName || qsTr("(no name)")
+                                         : qsTr("none")
+                    remark: workspace.led ? "" : qsTr("writes are blocked")
                     valueColor: workspace.led ? Theme.text : Theme.bad
                 }
                 RaftFigure {
                     width: figures.each
-                    label: "Term"
+                    label: qsTr("Term")
                     value: workspace.led ? Format.grouped(workspace.leader.term) : "–"
                 }
                 RaftFigure {
                     width: figures.each
-                    label: "Committed"
+                    label: qsTr("Committed")
                     value: workspace.led ? Format.grouped(workspace.leader.commitIndex) : "–"
                 }
                 RaftFigure {
                     width: figures.each
-                    label: "Throughput"
+                    label: qsTr("Throughput")
                     value: {
                         const rate = workspace.leader.proposalsPerSecond ?? 0;
                         return workspace.led ? rate.toFixed(0) + " /s" : "–";
@@ -149,12 +175,11 @@ Workspace {
                 }
                 RaftFigure {
                     width: figures.each
-                    label: "Majority"
-                    value: workspace.majority ? "yes" : "no"
-                    remark: {
-                        const reach = workspace.raft.reachableCount + " reachable, ";
-                        return reach + workspace.raft.needed + " needed";
-                    }
+                    label: qsTr("Quorum")
+                    value: workspace.session.link !== ConsoleSession.Live ? qsTr("unknown")
+                           : workspace.majority ? qsTr("yes") : qsTr("no")
+                    remark: qsTr("%1 reachable, %2 needed").arg(workspace.raft.reachableCount)
+                        .arg(workspace.raft.needed)
                     valueColor: workspace.majority ? Theme.text : Theme.bad
                 }
             }
@@ -193,8 +218,8 @@ Workspace {
                 TrendPanel {
                     width: parent.each
                     height: parent.height
-                    title: "Throughput"
-                    note: "proposals a second"
+                    title: qsTr("Throughput")
+                    note: qsTr("proposals per second")
                     unit: "/s"
                     filled: true
                     samples: workspace.history.samples
@@ -209,8 +234,8 @@ Workspace {
                     objectName: "commitTrend"
                     width: parent.each
                     height: parent.height
-                    title: "Commit latency"
-                    note: "until " + workspace.raft.needed + " members had it"
+                    title: qsTr("Commit latency")
+                    note: qsTr("to a quorum of %1").arg(workspace.raft.needed)
                     unit: "ms"
                     decimals: 1
                     filled: true
@@ -225,7 +250,7 @@ Workspace {
                 TrendPanel {
                     width: parent.each
                     height: parent.height
-                    title: "Sync latency"
+                    title: qsTr("Sync latency")
                     unit: "ms"
                     decimals: 1
                     legend: true
@@ -248,8 +273,8 @@ Workspace {
         glyph: "raft"
         title: {
             if (kind === "error")
-                return "The members cannot be read";
-            return kind === "empty" ? "No member reports" : "Asking the members";
+                return qsTr("Cannot load members");
+            return kind === "empty" ? qsTr("No members") : qsTr("Loading members");
         }
         text: workspace.raft.errorText
     }

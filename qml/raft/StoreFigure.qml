@@ -8,14 +8,14 @@ Item {
 
     required property var modelData
     readonly property string name: ({
-            "get": "Reads",
-            "set": "Sets",
-            "create": "Creates",
-            "update": "Updates",
-            "delete": "Deletes",
-            "compareAndSwap": "Compare and swap",
-            "compareAndDelete": "Compare and delete",
-            "expire": "Expired"
+            "get": qsTr("Reads"),
+            "set": qsTr("Sets"),
+            "create": qsTr("Creates"),
+            "update": qsTr("Updates"),
+            "delete": qsTr("Deletes"),
+            "compareAndSwap": qsTr("Compare and swap"),
+            "compareAndDelete": qsTr("Compare and delete"),
+            "expire": qsTr("Expired")
         })[figure.modelData.name] ?? figure.modelData.name
     readonly property string rate: {
         const rate = figure.modelData.perSecond;
@@ -24,8 +24,9 @@ Item {
 
     height: 40
     Accessible.role: Accessible.StaticText
-    Accessible.name: figure.name + ": " + Format.grouped(figure.modelData.success) + ", "
-                     + Format.grouped(figure.modelData.fail) + " failed"
+    Accessible.name: qsTr("%1: %2, %3 failed").arg(figure.name)
+                     .arg(Format.grouped(figure.modelData.success))
+                     .arg(Format.grouped(figure.modelData.fail))
                      + (figure.rate === "" ? "" : ", " + figure.rate)
 
     UiText {
@@ -64,7 +65,7 @@ Item {
         y: 18
         height: 22
         visible: Number(figure.modelData.fail) > 0
-        text: Format.grouped(figure.modelData.fail) + " failed"
+        text: qsTr("%1 failed").arg(Format.grouped(figure.modelData.fail))
         color: Theme.textMuted
         font.pixelSize: Theme.small
         Accessible.ignored: true

@@ -16,12 +16,12 @@ Panel {
     readonly property var operations: panel.member.operations ?? []
     readonly property int columns: panel.width > 760 ? 4 : 2
 
-    title: "Store"
+    title: qsTr("Store")
     note: {
         const watchers = panel.member.watchers ?? 0;
-        const name = Format.oneLine(panel.member.nodeName || "(no name)");
-        return "of " + name.slice(0, 60) + ", " + Format.grouped(watchers)
-                + (watchers === 1 ? " watcher" : " watchers");
+        const name = Format.oneLine(panel.member.nodeName || qsTr("(no name)"));
+        return (watchers === 1 ? qsTr("of %2, %1 watcher") : qsTr("of %2, %1 watchers"))
+            .arg(Format.grouped(watchers)).arg(name.slice(0, 60));
     }
 
     Grid {
@@ -43,7 +43,7 @@ Panel {
     UiText {
         visible: panel.operations.length === 0
         height: 30
-        text: "This member has not told yet."
+        text: qsTr("This member has not reported yet.")
         color: Theme.textMuted
     }
 }

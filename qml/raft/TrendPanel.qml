@@ -20,7 +20,7 @@ Panel {
         return known ? value.toFixed(panel.decimals) + " " + panel.unit : "–";
     }
     function noteAt(x: real): string {
-        let out = chart.secondsAt(x) + " s ago";
+        let out = qsTr("%1 s ago").arg(chart.secondsAt(x));
         panel.series.forEach((one, index) => {
             const value = panel.textOf(chart.valueAt(index, x));
             out += "\n" + (one.name ? one.name + ": " + value : value);
@@ -41,7 +41,7 @@ Panel {
                     required property int index
                     required property var modelData
 
-                    text: modelData.name || "(no name)"
+                    text: modelData.name || qsTr("(no name)")
                     swatch: Theme.series[index % Theme.series.length]
                     limit: 80
                 }
@@ -64,7 +64,8 @@ Panel {
         fontSize: Theme.caption
         Accessible.role: Accessible.Chart
         Accessible.name: {
-            return panel.title + ", now " + panel.newest.map(one => panel.textOf(one)).join(", ");
+            const values = panel.newest.map(one => panel.textOf(one)).join(", ");
+            return qsTr("%1, now %2").arg(panel.title).arg(values);
         }
 
         HoverHandler {

@@ -18,6 +18,14 @@ WorkspaceStack {
         })
 
     WorkspaceEntry {
+        name: "overview"
+        title: qsTr("Overview")
+        file: "OverviewWorkspace.qml"
+        group: "cluster"
+        glyph: "overview"
+        letter: "o"
+    }
+    WorkspaceEntry {
         name: "nodes"
         title: qsTr("Nodes")
         file: "NodesWorkspace.qml"

@@ -19,10 +19,10 @@ if not FULL:
 QT_TIMER_WARNING = "QUnifiedTimer::stopAnimationDriver: driver is not running\n"
 # What each workspace says of itself in each state.
 STATES = {
-    "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "The nodes cannot be read",
+    "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "Cannot load nodes",
     "units-empty": "No units", "units-loading": "Loading units", "units-error": "Cannot load units",
     "units-of-node-old": "does not support this request", "units-of-node-lost": "Cannot load units",
-    "raft-empty": "No member reports", "raft-loading": "Asking the members", "raft-error": "The members cannot be read",
+    "raft-empty": "No members", "raft-loading": "Loading members", "raft-error": "Cannot load members",
     "store-empty": "The store is empty", "store-loading": "Loading the store",
     "store-error": "Cannot read the store",
     "fleet-empty": "No nodes", "fleet-loading": "Loading the fleet", "fleet-error": "Cannot load the fleet",

@@ -55,15 +55,15 @@ private Q_SLOTS:
     {
         RaftDesk desk;
         QVERIFY(desk.ready());
-        QVERIFY(desk.says(QStringLiteral("list item: node-2, leads")));
+        QVERIFY(desk.says(QStringLiteral("list item: node-2, leader")));
         QVERIFY(desk.says(QStringLiteral("list item: node-1, replicate, match 18,440, next 18,441, "
-                                         "lag 2, under way 3 · 4.3 KiB")));
+                                         "lag 2, in flight 3 · 4.3 KiB")));
         QVERIFY(desk.says(QStringLiteral("list item: node-3, snapshot, match 17,610")));
         QVERIFY(desk.says(QStringLiteral("snapshot 16.0 of 40.0 MiB")));
         desk.member(QStringLiteral("node-3"))->reachable = false;
         desk.member(QStringLiteral("node-1"))->role = Node::Role::Learner;
         desk.tell();
-        QVERIFY(desk.says(QStringLiteral("list item: node-3, silent")));
+        QVERIFY(desk.says(QStringLiteral("list item: node-3, unreachable")));
         QVERIFY(desk.says(QStringLiteral("list item: node-1, learner, replicate")));
     }
 
@@ -76,11 +76,11 @@ private Q_SLOTS:
         QVERIFY(desk.choose(0));
         QVERIFY(desk.item("transferLead")->isEnabled());
         desk.press(Qt::Key_T);
-        QVERIFY(desk.says(QStringLiteral("Let this member lead?")));
+        QVERIFY(desk.says(QStringLiteral("Transfer leadership to this member?")));
         desk.click("askButton");
         QVERIFY(desk.says(QStringLiteral("node-1 is now the leader")));
         desk.session().raft()->flush();
-        QVERIFY(desk.says(QStringLiteral("list item: node-1, leads")));
+        QVERIFY(desk.says(QStringLiteral("list item: node-1, leader")));
         QVERIFY(desk.says(QStringLiteral("list item: node-2, replicate")));
         QVERIFY(desk.client().calls().contains(QStringLiteral("raft.transfer")));
     }
@@ -128,7 +128,7 @@ private Q_SLOTS:
         const QString other = desk.member(QStringLiteral("node-3"))->nodeId;
         QVERIFY(desk.choose(0));
         desk.press(Qt::Key_T);
-        QVERIFY(desk.says(QStringLiteral("Let this member lead?")));
+        QVERIFY(desk.says(QStringLiteral("Transfer leadership to this member?")));
         desk.session().raft()->setCurrentKey(other); // as a member's row at another place would
         desk.click("askButton");
         QVERIFY(desk.says(QStringLiteral("node-1 is now the leader")));
@@ -150,9 +150,9 @@ private Q_SLOTS:
         QVERIFY(desk.ready());
         desk.press(Qt::Key_A);
         QVERIFY(desk.says(QStringLiteral("Add a member?")));
-        QVERIFY(desk.says(QStringLiteral("3 of 4 voters are a majority then (now 2 of 3); one loss "
-                                         "is survived. 4 voters survive "
-                                         "no more losses than 3: an odd number is advised.")));
+        QVERIFY(desk.says(
+            QStringLiteral("The quorum becomes 3 of 4 voters (now 2 of 3). Failure tolerance: 1. 4 "
+                           "voters tolerate no more failures than 3. Use an odd number.")));
         QVERIFY(!desk.client().calls().contains(QStringLiteral("cluster.token")));
         desk.client().failNext(
             QStringLiteral("cluster.token"),
@@ -187,7 +187,7 @@ private Q_SLOTS:
         QVERIFY(desk.isShown("promoteMember"));
         desk.press(Qt::Key_V);
         QVERIFY(desk.says(QStringLiteral(
-            "2 of 3 voters are a majority then (now 2 of 2); one loss is survived.")));
+            "The quorum becomes 2 of 3 voters (now 2 of 2). Failure tolerance: 1.")));
         desk.client().failNext(
             QStringLiteral("raft.promote"), {QStringLiteral("raft.behind"),
                                              QStringLiteral("It is 12,345 entries behind."),
@@ -209,7 +209,7 @@ private Q_SLOTS:
         QVERIFY(desk.choose(2));
         desk.press(Qt::Key_Delete);
         QVERIFY(desk.says(QStringLiteral(
-            "2 of 2 voters are a majority then (now 2 of 3); no loss is survived.")));
+            "The quorum becomes 2 of 2 voters (now 2 of 3). Failure tolerance: 0.")));
         QVERIFY(!desk.item("confirmButton")->isEnabled());
         desk.type(QStringLiteral("node-3"));
         desk.click("confirmButton");
@@ -227,7 +227,8 @@ private Q_SLOTS:
         desk.tell();
         QVERIFY(desk.choose(0));
         desk.press(Qt::Key_Delete);
-        QVERIFY(desk.says(QStringLiteral("Only 1 of them can be reached: it would be refused.")));
+        QVERIFY(desk.says(
+            QStringLiteral("The removal would be rejected. Reachable remaining voters: 1.")));
         QVERIFY(!desk.item("confirmField")->isEnabled());
         QVERIFY(!desk.item("confirmButton")->isEnabled());
         desk.press(Qt::Key_Escape);

@@ -112,7 +112,7 @@ private Q_SLOTS:
         ++members[0].term;
         desk.client().publishRaft();
         desk.stage.go(QStringLiteral("raft"));
-        QVERIFY(desk.says(QStringLiteral("list item: node-1, leads")));
+        QVERIFY(desk.says(QStringLiteral("list item: node-1, leader")));
         QCOMPARE(desk.accessible().count(QStringLiteral(", leads")), 1);
         QCOMPARE(desk.session().raft()->members().at(0).toMap().value("lag").toInt(), 0);
     }

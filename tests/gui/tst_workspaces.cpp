@@ -125,17 +125,17 @@ private Q_SLOTS:
             desk.session().nodes()->setCurrentKey(node.id);
         };
         choose(0, Node::Role::Follower);
-        QVERIFY(desk.says(QStringLiteral("Votes: yes")));
-        QVERIFY(desk.says(QStringLiteral("Writes: wait for a majority with it")));
-        QVERIFY(desk.says(QStringLiteral("Keys: all stored here")));
-        QVERIFY(desk.says(QStringLiteral("Comes in: by a token")));
+        QVERIFY(desk.says(QStringLiteral("Voter: yes")));
+        QVERIFY(desk.says(QStringLiteral("Write quorum: counted")));
+        QVERIFY(desk.says(QStringLiteral("Store: full replica")));
+        QVERIFY(desk.says(QStringLiteral("Join token: required")));
         choose(1, Node::Role::Learner);
-        QVERIFY(desk.says(QStringLiteral("Votes: not yet")));
-        QVERIFY(desk.says(QStringLiteral("Writes: do not wait for it")));
+        QVERIFY(desk.says(QStringLiteral("Voter: not yet")));
+        QVERIFY(desk.says(QStringLiteral("Write quorum: not counted")));
         choose(2, Node::Role::Proxy);
-        QVERIFY(desk.says(QStringLiteral("Votes: no")));
-        QVERIFY(desk.says(QStringLiteral("Keys: none of its own")));
-        QVERIFY(desk.says(QStringLiteral("Comes in: without being asked")));
+        QVERIFY(desk.says(QStringLiteral("Voter: no")));
+        QVERIFY(desk.says(QStringLiteral("Store: no replica")));
+        QVERIFY(desk.says(QStringLiteral("Join token: not required")));
     }
 
     void raftShowsWhoLeadsAndHowFarEachLogIs()
@@ -145,14 +145,14 @@ private Q_SLOTS:
         desk.press(Qt::Key_3, Qt::ControlModifier);
         live(desk, 0, 40);
         QVERIFY(desk.says(QStringLiteral("Leader: node-1")));
-        QVERIFY(desk.says(QStringLiteral("3 of 3 members reachable, 2 are a majority")));
+        QVERIFY(desk.says(QStringLiteral("3 of 3 members reachable, quorum is 2")));
         QVERIFY(desk.says(QStringLiteral("node-3, follower")));
         QVERIFY(desk.says(QStringLiteral("830 behind")));
-        QVERIFY(desk.says(QStringLiteral("no election since this console watches")));
+        QVERIFY(desk.says(QStringLiteral("none in the last 10 minutes")));
         live(desk, 40, 44);
         QVERIFY(desk.says(QStringLiteral("Leader: none")));
-        QVERIFY(desk.says(QStringLiteral("nothing can be written")));
-        QVERIFY(desk.says(QStringLiteral("not reachable")));
+        QVERIFY(desk.says(QStringLiteral("writes are blocked")));
+        QVERIFY(desk.says(QStringLiteral("unreachable")));
         live(desk, 44, 70);
         QVERIFY(desk.says(QStringLiteral("Leader: node-2")));
         QVERIFY(desk.says(QStringLiteral("1 election, 24 s ago: node-2 in term 4")));
@@ -174,7 +174,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("Commit latency, now %1 ms").arg(now)));
         QQuickItem *panel = desk.item("commitTrend");
         QVERIFY(panel != nullptr);
-        QCOMPARE(panel->property("note").toString(), QStringLiteral("until 2 members had it"));
+        QCOMPARE(panel->property("note").toString(), QStringLiteral("to a quorum of 2"));
         live(desk, 40, 44); // nobody leads: nothing is committed
         QVERIFY(desk.says(QStringLiteral("Commit latency, now –")));
     }
@@ -187,9 +187,9 @@ private Q_SLOTS:
             QTest::addRow("%d", voters) << voters << QString::fromLatin1(advice);
         };
         row(3, "");
-        row(4, "4 voters survive no more losses than 3: an odd number is advised.");
+        row(4, "4 voters tolerate no more failures than 3. Use an odd number.");
         row(7, "");
-        row(9, "9 voters: each write waits for 5 of them. Up to 7 are advised.");
+        row(9, "With 9 voters, each write waits for 5 of them. Use at most 7.");
     }
     void anUnwiseNumberOfVotersIsSaid()
     {
@@ -224,8 +224,7 @@ private Q_SLOTS:
         QTRY_VERIFY(desk.isShown("raftAdvice"));
         QCOMPARE(
             desk.textOf("raftAdvice"),
-            QStringLiteral("3 of 5 voters can be reached: with one more lost, nothing can be "
-                           "written."));
+            QStringLiteral("3 of 5 voters are reachable. One more failure loses the quorum."));
     }
 
     void raftsScaleIsTheNewestEntriesOrTheWholeLog()
@@ -254,9 +253,9 @@ private Q_SLOTS:
             QTest::newRow(name) << QString::fromLatin1(kind) << workspace
                                 << QString::fromLatin1(text);
         };
-        row("raft loading", "loading", "raft", "Asking the members");
-        row("raft failing", "failing", "raft", "The members cannot be read");
-        row("raft empty", "empty", "raft", "No member reports");
+        row("raft loading", "loading", "raft", "Loading members");
+        row("raft failing", "failing", "raft", "Cannot load members");
+        row("raft empty", "empty", "raft", "No members");
         row("store loading", "loading", "store", "Loading the store");
         row("store failing", "failing", "store", "Cannot read the store");
         row("store empty", "empty", "store", "The store is empty");

@@ -64,7 +64,7 @@ void OverviewModel::follow(session::Client *client)
 ClusterState OverviewModel::collect() const
 {
     ClusterState state{
-        .now = QDateTime::currentDateTimeUtc(),
+        .now = QDateTime::fromMSecsSinceEpoch(session()->staleness()->clock().wallUs() / 1000),
         .staleness = session()->staleness()->value(),
         .usage = m_usage.rows,
         .pods = m_pods.rows,

@@ -425,6 +425,10 @@ QList<Scene> firstScenes()
                      QStringLiteral("await Address of a node")}),
         connecting("pair-fingerprint", pairingWith(QStringLiteral("qd1.0123.abcd"))),
         connecting("pair-error", pairingWith(QStringLiteral("not-a-token"))),
+        at("overview", "normal", "overview", {QStringLiteral("await of 88 GiB")}),
+        at("overview-hostile", "hostile", "overview", {QStringLiteral("await Degraded")}),
+        at("overview-large", "fleet:1000", "overview", {QStringLiteral("await Degraded")}),
+        lost("lost-overview", "overview"),
         at("nodes", "normal", "nodes"),
         nodes("nodes-details", "normal", 1),
         nodes("nodes-hostile", "hostile", 0),
@@ -483,7 +487,7 @@ Scene learner(const char *name)
             stage.session().raft()->flush();
             stage.session().raft()->setCurrentKey(last.nodeId);
         },
-        {QStringLiteral("key V"), QStringLiteral("await Let this member vote")}};
+        {QStringLiteral("key V"), QStringLiteral("await Promote this member")}};
 }
 
 QList<Scene> raftScenes()
@@ -494,17 +498,17 @@ QList<Scene> raftScenes()
         alarmed("raft-alarms"),
         member(
             "raft-transfer", "normal", 0,
-            {QStringLiteral("key T"), QStringLiteral("await Let this")}),
+            {QStringLiteral("key T"), QStringLiteral("await Transfer leadership to")}),
         member(
             "raft-restart", "normal", 0,
             {QStringLiteral("key R"), QStringLiteral("await Restart this")}),
         at("raft-add", "normal", "raft",
            {QStringLiteral("key A"), QStringLiteral("await Add a member"),
-            QStringLiteral("click button Issue a token"), QStringLiteral("await Until")}),
+            QStringLiteral("click button Issue a token"), QStringLiteral("await Valid until")}),
         learner("raft-promote"),
         member(
             "raft-remove", "normal", 2,
-            {QStringLiteral("key Delete"), QStringLiteral("await majority then")}),
+            {QStringLiteral("key Delete"), QStringLiteral("await The quorum becomes")}),
         at("raft-members", "normal", "raft", {QStringLiteral("key M")}),
         at("raft-members-hostile", "hostile", "raft", {QStringLiteral("key M")}),
         at("raft-hostile", "hostile", "raft"),

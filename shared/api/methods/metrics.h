@@ -36,7 +36,7 @@ struct UsageHistory {
 };
 
 struct PodGroupScope {
-    QString node; ///< machine ID; empty: all nodes
+    std::optional<QString> node; ///< machine ID; absent: all nodes
     QD_FIELDS(node)
 };
 

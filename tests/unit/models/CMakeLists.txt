@@ -14,3 +14,4 @@ qd_test(tst_service_board SOURCES tst_service_board.cpp model_watch.h LINKS ${mo
 qd_test(tst_container_models AREA containers SOURCES tst_container_models.cpp LINKS ${models})
 qd_test(tst_row_filter SOURCES tst_row_filter.cpp LINKS ${models})
 qd_test(tst_event_models SOURCES tst_event_models.cpp LINKS ${models} Qt6::DBus)
+qd_test(tst_overview SOURCES tst_overview.cpp LINKS ${models})

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// The actions on nodes, with their confirmations. Keys are machine IDs.
+Item {
+    id: actions
+
+    required property ConsoleSession session
+    required property DataTable table
+    readonly property NodesModel nodes: actions.session.nodes
+    readonly property bool live: actions.session.link === ConsoleSession.Live
+    readonly property bool mayOperate: actions.live && actions.session.mayOperate
+    // The values of Node::Cordon among the targets. `current` changes with the current row's data.
+    readonly property var cordons: actions.nodes.current
+        ? Array.from(actions.table.targetKeys).map(key => actions.nodes.record(key).cordon) : []
+
+    readonly property list<RowAction> all: [
+        RowAction {
+            objectName: "cordon"
+            text: qsTr("Cordon")
+            glyph: "lock"
+            shortcut: "C"
+            enabled: actions.mayOperate && actions.cordons.includes("None")
+            onTriggered: keys => actions.act("cordon", keys)
+        },
+        RowAction {
+            objectName: "uncordon"
+            text: qsTr("Uncordon")
+            glyph: "unlock"
+            shortcut: "U"
+            enabled: actions.mayOperate && actions.cordons.some(cordon => cordon !== "None")
+            onTriggered: keys => actions.act("uncordon", keys)
+        },
+        RowAction {
+            objectName: "drain"
+            text: qsTr("Drain…")
+            shortcut: "D"
+            enabled: actions.mayOperate
+                     && actions.cordons.some(cordon => cordon === "None" || cordon === "Cordoned")
+            onTriggered: keys => actions.drain(keys)
+        },
+        RowAction {
+            objectName: "shell"
+            text: qsTr("Open shell")
+            glyph: "terminal"
+            shortcut: "S"
+            bulk: false
+            onTriggered: keys => actions.session.showObject("shell", "", keys[0])
+        },
+        RowAction {
+            objectName: "logs"
+            text: qsTr("Show logs")
+            glyph: "journal"
+            shortcut: "L"
+            bulk: false
+            onTriggered: keys => actions.show("journal", keys[0])
+        },
+        RowAction {
+            objectName: "events"
+            text: qsTr("Show events")
+            glyph: "clock"
+            shortcut: "E"
+            bulk: false
+            onTriggered: keys => actions.show("events", keys[0])
+        },
+        RowAction {
+            objectName: "reboot"
+            text: qsTr("Reboot…")
+            shortcut: "Shift+R"
+            danger: true
+            enabled: actions.live && actions.session.mayAdminister
+            onTriggered: keys => rebootDialog.askMany(keys)
+        }
+    ]
+
+    // Cordoning a node that is being drained would end its drain, so such nodes are skipped.
+    function act(verb: string, keys: var): void {
+        for (const key of keys) {
+            const isSchedulable = actions.nodes.record(key).cordon === "None";
+            if (verb === "drain" || isSchedulable === (verb === "cordon"))
+                actions.session.actOnNode(verb, key, actions.nodes.nameOfNode(key));
+        }
+    }
+    function drain(keys: var): void {
+        if (keys.length === 1)
+            planDialog.begin("drain", keys[0]);
+        else
+            drainDialog.askMany(keys);
+    }
+    function show(kind: string, key: string): void {
+        actions.session.showObject(kind, "", actions.nodes.nameOfNode(key));
+    }
+
+    NodesController {
+        id: controller
+
+        session: actions.session
+        active: actions.visible
+    }
+    PlanDialog {
+        id: planDialog
+
+        session: actions.session
+    }
+    ConfirmDialog {
+        id: drainDialog
+
+        title: qsTr("Drain these nodes?")
+        text: qsTr("Their units and pods move to other nodes. They stay cordoned afterwards.")
+        actText: qsTr("Drain")
+        nameOf: key => actions.nodes.nameOfNode(key)
+        onConfirmedMany: keys => actions.act("drain", keys)
+    }
+    ConfirmDialog {
+        id: rebootDialog
+
+        title: qsTr("Reboot this node?")
+        manyTitle: qsTr("Reboot these nodes?")
+        text: qsTr("The reboot is queued, and starts when the node gets the reboot lock.")
+        manyText: qsTr("The reboots are queued. Each starts when its node gets the reboot lock.")
+        actText: qsTr("Reboot")
+        nameOf: key => actions.nodes.nameOfNode(key)
+        onConfirmedMany: keys => keys.forEach(key => controller.reboot(key))
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Controls.Basic
+import Quarterdeck
+import Quarterdeck.Models
+
+// A panel of links to objects. Rows: {tone, title, detail, aside, done, total, kind, key, node}.
+Panel {
+    id: panel
+
+    required property ConsoleSession session
+    required property var rows
+    required property string emptyText
+    property int rowHeight: 44
+    property alias view: list
+
+    function open(index: int): void {
+        const row = panel.rows[index];
+        if (row?.kind)
+            panel.session.showObject(row.kind, row.key, row.node);
+    }
+
+    // The view has a fixed model, so that an update keeps the scroll position and the current row.
+    function resize(): void {
+        while (slots.count < panel.rows.length)
+            slots.append({"slot": slots.count});
+        if (slots.count > panel.rows.length)
+            slots.remove(panel.rows.length, slots.count - panel.rows.length);
+    }
+
+    implicitHeight: panel.headHeight + Theme.md + Math.max(1, panel.rows.length) * panel.rowHeight
+    onRowsChanged: panel.resize()
+    Component.onCompleted: panel.resize()
+
+    ListView {
+        id: list
+
+        anchors.fill: parent
+        anchors.leftMargin: -Theme.sm
+        anchors.rightMargin: 2 - Theme.lg
+        clip: true
+        boundsBehavior: Flickable.StopAtBounds
+        activeFocusOnTab: true
+        highlightMoveDuration: 0
+        model: ListModel {
+            id: slots
+        }
+        Accessible.role: Accessible.List
+        Accessible.name: panel.title
+        Keys.onReturnPressed: panel.open(list.currentIndex)
+        Keys.onEnterPressed: panel.open(list.currentIndex)
+        ScrollBar.vertical: UiScrollBar {}
+
+        delegate: Rectangle {
+            id: item
+
+            required property int index
+            readonly property var row: panel.rows[item.index] ?? {"tone": 0, "title": ""}
+            readonly property bool hasProgress: item.row.total > 0
+
+            width: list.width - 6
+            height: panel.rowHeight
+            radius: Theme.radiusSmall
+            color: pointer.hovered ? Theme.hover : "transparent"
+            Accessible.role: Accessible.Link
+            Accessible.name: [title.text, detail.text, aside.text].filter(text => text).join(", ")
+            Accessible.onPressAction: panel.open(item.index)
+
+            StateMark {
+                x: Theme.sm
+                anchors.verticalCenter: title.verticalCenter
+                tone: item.row.tone
+            }
+            UiText {
+                id: title
+
+                x: 26
+                y: panel.rowHeight > 30 ? Theme.xs : (panel.rowHeight - height) / 2
+                width: aside.x - x - (aside.text === "" ? 0 : Theme.sm)
+                height: 18
+                text: Format.oneLine(item.row.title)
+                color: pointer.hovered ? Theme.accent : Theme.text
+                font.pixelSize: panel.rowHeight > 30 ? Theme.body : Theme.small
+                font.weight: panel.rowHeight > 30 ? Font.Medium : Font.Normal
+                Accessible.ignored: true
+            }
+            UiText {
+                id: aside
+
+                x: item.width - width - Theme.sm
+                anchors.verticalCenter: title.verticalCenter
+                text: item.hasProgress ? qsTr("%1 of %2").arg(item.row.done).arg(item.row.total)
+                                       : item.row.aside ?? ""
+                color: Theme.textMuted
+                font.pixelSize: Theme.small
+                Accessible.ignored: true
+            }
+            UiText {
+                id: detail
+
+                x: title.x
+                anchors.top: title.bottom
+                width: Math.min(implicitWidth, item.width - x - (item.hasProgress ? 90 : Theme.sm))
+                height: 18
+                visible: text !== ""
+                text: Format.oneLine(item.row.detail ?? "")
+                color: Theme.textMuted
+                font.pixelSize: Theme.small
+                Accessible.ignored: true
+            }
+            Rectangle {
+                x: detail.visible ? detail.x + detail.width + Theme.sm : title.x
+                anchors.verticalCenter: detail.verticalCenter
+                visible: item.hasProgress
+                width: item.width - x - Theme.sm
+                height: 4
+                radius: 2
+                color: Theme.line
+
+                Rectangle {
+                    width: item.hasProgress ? parent.width * item.row.done / item.row.total : 0
+                    height: 4
+                    radius: 2
+                    color: Theme.toneFill(item.row.tone)
+                }
+            }
+            HoverHandler {
+                id: pointer
+
+                cursorShape: item.row.kind ? Qt.PointingHandCursor : Qt.ArrowCursor
+            }
+            TapHandler {
+                onTapped: panel.open(item.index)
+            }
+            FocusRing {
+                shown: item.activeFocus
+                anchors.margins: 0
+            }
+            Loader {
+                anchors.fill: parent
+                active: pointer.hovered && (title.truncated || detail.truncated)
+                sourceComponent: Item {
+                    UiToolTip {
+                        visible: true
+                        text: (title.text + "\n" + detail.text).trim()
+                    }
+                }
+            }
+        }
+    }
+    UiText {
+        width: parent.width
+        height: Math.min(parent.height, panel.rowHeight)
+        visible: panel.rows.length === 0
+        text: panel.emptyText
+        color: Theme.textMuted
+    }
+}

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import QtQuick.Controls.Basic
+import Quarterdeck
+import Quarterdeck.Models
+
+// The landing page: health, problems, the cluster map, usage, operations and events.
+Workspace {
+    id: workspace
+
+    readonly property int gap: Theme.md
+    readonly property int problemCount: (overview.summary.errors ?? 0)
+                                        + (overview.summary.warnings ?? 0)
+    readonly property bool stale: workspace.session.staleness.stale
+    readonly property string unchecked: overview.summary.unchecked ?? ""
+
+    function eventTime(time: real): string {
+        const isRecent = (usageModel.history.end ?? Date.now()) - time < 20 * 3600000;
+        return Qt.formatDateTime(new Date(time), isRecent ? "HH:mm" : "MM-dd HH:mm");
+    }
+
+    title: qsTr("Overview")
+    commands: [
+        Command {
+            text: qsTr("Go to problems")
+            shortcut: "A"
+            onTriggered: problems.view.forceActiveFocus(Qt.TabFocusReason)
+        },
+        Command {
+            text: qsTr("Go to the cluster map")
+            shortcut: "M"
+            onTriggered: mapPanel.view.forceActiveFocus(Qt.TabFocusReason)
+        },
+        Command {
+            text: qsTr("Go to recent events")
+            shortcut: "E"
+            onTriggered: eventList.view.forceActiveFocus(Qt.TabFocusReason)
+        },
+        Command {
+            text: overview.byMemory ? qsTr("Size the map by CPU") : qsTr("Size the map by memory")
+            shortcut: "S"
+            onTriggered: overview.byMemory = !overview.byMemory
+        }
+    ]
+    keyHelp: [
+        {"keys": "← ↑ ↓ →", "what": qsTr("Move in a list, a chart or the map")},
+        {"keys": "Space", "what": qsTr("Enter or leave a node on the map")},
+        {"keys": "Enter", "what": qsTr("Open the selected object")}
+    ]
+
+    OverviewModel {
+        id: overview
+
+        objectName: "overviewModel"
+        session: workspace.session
+        active: workspace.visible
+        Component.onCompleted: byMemory = Preferences.value("overview/sizeBy", "memory") !== "cpu"
+        onByMemoryChanged: Preferences.setValue("overview/sizeBy", byMemory ? "memory" : "cpu")
+    }
+    UsageHistoryModel {
+        id: usageModel
+
+        session: workspace.session
+        active: workspace.visible
+        kind: "cluster"
+    }
+    RecentEvents {
+        id: recent
+
+        session: workspace.session
+        active: workspace.visible
+    }
+    Flickable {
+        id: flick
+
+        anchors.fill: parent
+        clip: true
+        contentHeight: page.height + workspace.gap * 2
+        interactive: contentHeight > height
+        boundsBehavior: Flickable.StopAtBounds
+        ScrollBar.vertical: UiScrollBar {}
+
+        Item {
+            id: page
+
+            readonly property real sideWidth: Math.round(Math.max(280, Math.min(620, width * 0.34)))
+            readonly property real mainWidth: width - sideWidth - workspace.gap
+
+            x: workspace.gap
+            y: workspace.gap
+            width: flick.width - workspace.gap * 2
+            height: Math.max(500, flick.height - workspace.gap * 2)
+
+            HealthStrip {
+                id: health
+
+                width: parent.width
+                session: workspace.session
+                summary: overview.summary
+            }
+            FindingList {
+                id: problems
+
+                // The space that the operations and a few events leave.
+                readonly property real space: page.height - y - usage.height - workspace.gap
+                    - (operations.visible ? operations.height + workspace.gap : 0)
+
+                objectName: "attentionList"
+                anchors.top: health.bottom
+                anchors.topMargin: workspace.gap
+                width: page.sideWidth
+                height: Math.min(implicitHeight, headHeight + Theme.md + rowHeight * Math.max(
+                    2, Math.floor((space - headHeight - Theme.md) / rowHeight)))
+                session: workspace.session
+                title: qsTr("Needs attention")
+                note: workspace.problemCount > overview.problems.length
+                      ? qsTr("%1 of %2").arg(overview.problems.length)
+                        .arg(Format.grouped(workspace.problemCount))
+                      : workspace.problemCount || ""
+                rows: workspace.unchecked === "" ? overview.problems : overview.problems.concat([{
+                    "tone": Tone.Neutral,
+                    "title": qsTr("Some checks could not run"),
+                    "detail": workspace.unchecked
+                }])
+                emptyText: overview.summary.loading ?? true ? qsTr("Checking…")
+                                                            : qsTr("Nothing needs attention.")
+            }
+            FindingList {
+                id: operations
+
+                objectName: "operationList"
+                anchors.top: problems.bottom
+                anchors.topMargin: workspace.gap
+                width: page.sideWidth
+                height: Math.min(implicitHeight,
+                                 headHeight + Theme.md + rowHeight * (page.height > 900 ? 5 : 2))
+                visible: rows.length > 0
+                session: workspace.session
+                title: qsTr("In progress")
+                note: workspace.stale ? qsTr("Last known") : rows.length
+                rows: overview.operations
+                emptyText: ""
+            }
+            FindingList {
+                id: eventList
+
+                objectName: "recentEvents"
+                anchors.top: operations.visible ? operations.bottom : problems.bottom
+                anchors.topMargin: workspace.gap
+                anchors.bottom: parent.bottom
+                width: page.sideWidth
+                session: workspace.session
+                title: qsTr("Recent events")
+                rowHeight: 24
+                rows: recent.rows.map(event => ({
+                    "tone": event.tone,
+                    "title": event.message,
+                    "aside": workspace.eventTime(event.time),
+                    "kind": event.link[0] || "events",
+                    "key": event.link[1],
+                    "node": event.link[2]
+                }))
+                emptyText: qsTr("No events.")
+            }
+            MapPanel {
+                id: mapPanel
+
+                anchors.top: problems.top
+                anchors.right: parent.right
+                anchors.bottom: usage.top
+                anchors.bottomMargin: workspace.gap
+                width: page.mainWidth
+                session: workspace.session
+                model: overview
+            }
+            Rectangle {
+                id: usage
+
+                anchors.right: parent.right
+                anchors.bottom: parent.bottom
+                width: page.mainWidth
+                height: Math.round(Math.max(136, page.height * 0.24))
+                radius: Theme.radius
+                color: Theme.surface
+                border.color: Theme.line
+                Accessible.role: Accessible.Grouping
+                Accessible.name: qsTr("Usage in the last hour")
+
+                Row {
+                    id: chartRow
+
+                    anchors.fill: parent
+                    anchors.margins: Theme.md
+                    anchors.leftMargin: Theme.lg
+                    anchors.rightMargin: Theme.lg
+                    spacing: workspace.width > 1500 ? Theme.xl : Theme.lg
+
+                    Repeater {
+                        model: ["cpu", "memory", "disk", "network"]
+
+                        UsageChart {
+                            required property string modelData
+
+                            width: Math.floor((chartRow.width - chartRow.spacing * 3) / 4)
+                            height: chartRow.height
+                            resource: modelData
+                            model: usageModel
+                            events: recent.rows.filter(event => event.tone !== Tone.Neutral
+                                                       || event.kind === "leader.changed")
+                            stale: workspace.session.link !== ConsoleSession.Live
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/charts/treemap.h"
+#include "desk.h"
+
+#include <QRandomGenerator>
+#include <QSignalSpy>
+
+using namespace qd;
+using qd::test::Desk;
+
+class TestOverviewWindow : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void treemapIsProportionalAndDisjoint()
+    {
+        QRandomGenerator random(1);
+        const QRectF area(0, 0, 600, 400);
+        for (int count = 1; count < 40; ++count) {
+            QList<double> weights(count);
+            std::ranges::generate(weights, [&] { return 1 + random.bounded(50.0); });
+            const double scale = 600 * 400 / std::accumulate(weights.begin(), weights.end(), 0.0);
+            const QList<QRectF> parts = charts::layOutTreemap(weights, area, 1 + count % 2);
+            for (int index = 0; index < count; ++index) {
+                const QRectF &part = parts.at(index);
+                const QRectF inner = part.adjusted(0.01, 0.01, -0.01, -0.01);
+                const auto overlaps = [&](const QRectF &other) { return other.intersects(inner); };
+                QVERIFY(qAbs(part.width() * part.height() - weights[index] * scale) < 0.01);
+                QVERIFY(area.contains(inner));
+                QCOMPARE(std::ranges::count_if(parts, overlaps), 1);
+            }
+        }
+    }
+
+    void problemsAndTheMapLinkToTheirObjects()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("overview"));
+        const QSignalSpy shown(&desk.session(), &models::ConsoleSession::showObject);
+        QVERIFY(desk.says("Cluster health: Degraded"));
+        QVERIFY(desk.says("CrashLoopBackOff · Exit code 1 · Restarts: 7"));
+        QVERIFY(desk.says(" of 88 GiB"));
+        desk.press(Qt::Key_A);
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(shown.size(), 1);
+        QCOMPARE(shown[0].mid(0, 2), QVariantList({"unit", "billing-worker.service"}));
+        QTRY_VERIFY(!desk.client().isSubscribed("podGroups")); // no work while hidden
+
+        desk.stage.go("overview");
+        QVERIFY(desk.says(" of 32.0 GiB"));
+        desk.press(Qt::Key_M);
+        desk.press(Qt::Key_Space);
+        QVERIFY(desk.says("Cluster map: Unit postgres.service, State: active, Memory: 4.2 GiB"));
+        desk.press(Qt::Key_Space);
+        desk.press(Qt::Key_S);
+        QVERIFY(desk.says(" of 8.0 cores"));
+        desk.press(Qt::Key_Right);
+        desk.press(Qt::Key_Return);
+        QTRY_VERIFY(desk.isShown("nodeDetails"));
+        QVERIFY(desk.session().nodes()->current().value("name") != "node-1");
+    }
+
+    void staleOrUncheckedStateIsNotHealthy()
+    {
+        Desk desk(QStringLiteral("empty"));
+        QVERIFY(desk.connected("overview"));
+        QVERIFY(desk.says("Cluster health: Healthy"));
+        desk.stage.go("raft");
+        QTRY_VERIFY(!desk.client().isSubscribed("podGroups"));
+        desk.client().failNext("podGroups", {code::unsupported, "Old agent", {}, {}});
+        desk.stage.go("overview");
+        QVERIFY(desk.says("Cluster health: Unknown"));
+        QVERIFY(desk.says("Some checks could not run, Old agent"));
+        desk.client().loseConnection("Timed out");
+        QVERIFY(desk.says("Cluster health: Disconnected"));
+    }
+
+    void nodesShowUsageAndTakeBulkActions()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        models::NodesModel &nodes = *desk.session().nodes();
+        QTRY_COMPARE(nodes.cellAt(0, models::NodesModel::Disk), "42%");
+        Q_EMIT desk.session().showObject("node", "node-2", {});
+        QVERIFY(desk.says("shop/billing-849fd7b6c-q9c2m, CrashLoopBackOff"));
+        QVERIFY(desk.says(" of 400 GiB"));
+
+        nodes.select(0, 1, true);
+        desk.press(Qt::Key_C);
+        QTRY_COMPARE(desk.client().calls().count("node.cordon"), 2);
+        desk.press(Qt::Key_R, Qt::ShiftModifier);
+        QVERIFY(desk.says("Reboot these nodes?"));
+        QCOMPARE(desk.client().calls().count("update.reboot"), 0);
+        desk.type("2\n");
+        QTRY_COMPARE(desk.client().calls().count("update.reboot"), 2);
+    }
+};
+
+QD_GUI_TEST_MAIN(TestOverviewWindow)
+#include "tst_overview_window.moc"
