@@ -45,6 +45,8 @@ FocusScope {
         soon.restart();
     }
 
+    onVisibleChanged: lines.focus = true
+
     Timer {
         id: soon
 

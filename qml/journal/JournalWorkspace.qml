@@ -191,6 +191,11 @@ Workspace {
                 focus: true
                 visible: !empty.visible
                 log: place.log
+                onVisibleChanged: {
+                    // The shell takes the focus from the list while it is hidden.
+                    if (list.visible && place.Window.activeFocusItem === place)
+                        list.forceActiveFocus();
+                }
                 onMenuWanted: (x, y) => menu.popup(list, x, y)
             }
             JournalState {

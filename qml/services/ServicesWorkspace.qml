@@ -148,6 +148,7 @@ Workspace {
                 boundsBehavior: Flickable.StopAtBounds
                 Accessible.role: Accessible.List
                 Accessible.name: qsTr("Registrations")
+                onVisibleChanged: list.focus = true
                 Keys.onMenuPressed: menu.popup(list, Theme.xxl, Theme.xxl)
                 Keys.onUpPressed: workspace.choose(workspace.board.currentRow - 1)
                 Keys.onDownPressed: workspace.choose(workspace.board.currentRow + 1)

@@ -25,6 +25,9 @@ Item {
     signal chosen
 
     height: row.showKey ? 42 : 26
+    // A pooled delegate would stay in the accessible tree.
+    ListView.onPooled: row.visible = false
+    ListView.onReused: row.visible = true
     Accessible.role: Accessible.ListItem
     Accessible.name: [qsTr("index %1").arg(Format.grouped(row.eventIndex)), row.action, row.key,
         row.change].filter(Boolean).join(", ")

@@ -24,6 +24,9 @@ Item {
     signal chosen
 
     height: 26
+    // A pooled delegate would stay in the accessible tree.
+    ListView.onPooled: row.visible = false
+    ListView.onReused: row.visible = true
     Accessible.role: Accessible.TreeItem
     Accessible.name: {
         if (row.dir)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The real console, headless, against real agents: keys and clicks go in as the platform delivers them,
 and what is checked is what a screen reader would find."""
+import json
 import os
 import re
 import secrets
@@ -152,6 +153,42 @@ class OnThreeNodes(ConsoleCase):
         self.assertRegex(remarks, r"Line 3: Missing '='")
         self.assertRegex(remarks, r"button: Submit \[disabled\]")
         self.assertNotIn("wrong.service", self.cluster.units())
+
+    @proves()
+    def test_a_deleted_directory_is_restored_and_a_failure_is_notified(self):
+        self.cluster.ctl("store", "set", "/undo/deep/lease", "held", "--ttl", "3600")
+        self.cluster.ctl("store", "set", "/undo/empty", "")
+        console = self.open([
+            "await text: live",
+            "key Ctrl+4",
+            "await undo, directory",
+            "key /",
+            "type /undo",
+            "key Return",
+            "await Key: /undo",
+            "key Delete",
+            "await You can undo this",
+            "type /undo",
+            "key Return",
+            "gone undo, directory",
+            "await Deleted /undo",
+            "key Ctrl+Z",
+            "key Ctrl+Shift+H",
+            "await Restored /undo",
+            "picture restored",
+            "await Unread: broken.service failed"])
+        console.await_text("restored")
+        exported = json.loads(self.cluster.ctl("store", "export", "/undo").stdout)
+        self.assertEqual({entry["key"].strip("/"): (entry.get("value"), entry.get("ttl", 0) > 0)
+                          for entry in exported["entries"] if not entry.get("dir")},
+                         {"deep/lease": ("held", True), "empty": ("", False)})
+        path = os.path.join(console.folder, "broken.service")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write("[Service]\nExecStart=/bin/false\n")
+        self.cluster.ctl("unit", "submit", path)
+        self.addCleanup(self.cluster.ctl, "unit", "destroy", "broken.service")
+        self.cluster.ctl("unit", "start", "--no-wait", "broken.service")
+        console.finish()
 
     @proves()
     def test_pairing_shows_the_fingerprint_before_the_secret_leaves(self):

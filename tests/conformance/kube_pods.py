@@ -204,6 +204,13 @@ class Pods(PodCase):
         with self.assertRaisesRegex(ApiError, "422 .*hostUsers"):
             self.create(pod("isolated", hostUsers=False))
 
+        def reported():
+            rows = json.loads(self.cluster.ctl("events", "--kind", "pod", "--json").stdout)["items"]
+            return {(row["kind"], row["subject"].split("/")[1]) for row in rows}
+        expected = {("pod.failed", "crash"), ("pod.crashLoop", "crash"), ("pod.oomKilled", "oom"),
+                    ("pod.startFailed", "no-image")}
+        wait_for(lambda: expected <= reported(), 60, "the cluster events of the failures")
+
     @proves()
     def test_probes_and_hooks(self):
         script = ("trap 'echo term >>/shared/hooks; exit 0' TERM; httpd -p 80 -h /shared; "
