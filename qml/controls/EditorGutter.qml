@@ -26,7 +26,8 @@ Item {
         color: Theme.surface
     }
     Repeater {
-        model: Math.max(0, Math.min(gutter.lineCount, Math.ceil(gutter.viewHeight / gutter.step) + 3))
+        model: Math.min(gutter.lineCount,
+                        Math.ceil(Math.max(0, gutter.viewHeight) / gutter.step) + 3)
 
         Item {
             id: line

@@ -5,8 +5,8 @@ import Quarterdeck
 import Quarterdeck.Items
 import Quarterdeck.Models
 
-// The lines of a ScriptOutput. It follows the end until the user scrolls up. A click selects a line,
-// and Shift+click a range.
+// The lines of a ScriptOutput. It follows the end until the user scrolls up. A click selects a
+// line, and Shift+click a range.
 ListView {
     id: lines
 

@@ -31,14 +31,15 @@ FocusScope {
                 [0]: [Tone.Good, qsTr("Done")],
                 [130]: [Tone.Neutral, qsTr("Stopped")],
                 [137]: [Tone.Bad, qsTr("Killed")]
-            })[pane.script.status] ?? [Tone.Bad, qsTr("Failed (status %1)").arg(pane.script.status)];
+            })[pane.script.status]
+            ?? [Tone.Bad, qsTr("Failed (status %1)").arg(pane.script.status)];
     }
 
     signal locationWanted(string file, int line)
 
     function focusPage(page: string): void {
         pane.page = page;
-        ({"output": output, "repl": repl, "extensions": tabs, "alerts": alerts})[page]
+        ({"output": output, "repl": repl.input, "extensions": tabs, "alerts": alerts})[page]
             .forceActiveFocus();
     }
 
@@ -90,8 +91,8 @@ FocusScope {
             }
             UiText {
                 Layout.fillWidth: true
-                text: pane.lines?.dropped ? qsTr("Earlier lines dropped: %1").arg(pane.lines.dropped)
-                                          : ""
+                text: pane.lines?.dropped
+                      ? qsTr("Earlier lines dropped: %1").arg(pane.lines.dropped) : ""
                 color: Theme.textMuted
                 font.pixelSize: Theme.small
             }

@@ -12,6 +12,7 @@ FocusScope {
     required property ScriptCompleter completer
     readonly property ScriptRepl repl: pane.script.repl
     readonly property alias lines: lines
+    readonly property alias input: input
     // How many entries back in the history the input is; 0 is the text that was being typed.
     property int recalled: 0
     property string typedText
@@ -144,9 +145,5 @@ FocusScope {
 
         area: input
         completer: pane.completer
-    }
-    onActiveFocusChanged: {
-        if (pane.activeFocus)
-            input.focus = true;
     }
 }

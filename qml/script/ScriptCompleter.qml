@@ -90,7 +90,7 @@ QtObject {
             const skipped = /^\([\w$]+\s*=>/.test(found[0]) ? 1 : 0;
             const types = completer.expectedTypes(code.slice(0, found.index + skipped), depth);
             const callback = types.find(type => type.startsWith("(") && type.includes("=>"));
-            const first = callback ? completer.typings.parseMember("f" + callback).parameters[0] : "";
+            const first = callback && completer.typings.parseMember("f" + callback).parameters[0];
             const type = first ? completer.typings.parseMember(first).type : "";
             return type.startsWith("AlertRows[") ? completer.alertRowType(found.index) : type;
         }

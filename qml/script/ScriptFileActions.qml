@@ -87,7 +87,8 @@ Item {
         errorText: {
             if (/^\.|\//.test(naming.typed))
                 return qsTr("The name cannot start with a dot or contain a slash.");
-            return naming.taken ? qsTr("%1 already exists. Choose another name.").arg(fileName) : "";
+            return naming.taken ? qsTr("%1 already exists. Choose another name.").arg(fileName)
+                                : "";
         }
         allowed: naming.typed !== "" && naming.errorText === ""
         onSubmitted: {

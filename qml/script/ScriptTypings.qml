@@ -83,7 +83,7 @@ interface string { length: number; endsWith(text: string): boolean;
             starts.push(found.index);
         starts.forEach((at, index) => {
             const item = text.slice(at, starts[index + 1]).trim();
-            const shape = /^interface (\w+)(?:<[^>]+>)?(?: extends ([^{]+))? \{([^]*)\}/m.exec(item);
+            const shape = /^interface (\w+)(?:<.+?>)?(?: extends ([^{]+))? \{([^]*)\}/m.exec(item);
             const alias = /^type (\w+)(?:<\w+>)? =\s([^]*);/m.exec(item);
             if (shape)
                 cache.interfaces.set(shape[1], {"base": shape[2], "body": shape[3]});
@@ -109,8 +109,10 @@ interface string { length: number; endsWith(text: string): boolean;
         const element = typings.elementOf(type);
         if (element)
             return typings.parseBody(known.interfaces.get("List").body.replace(/\bT\b/g, element));
-        if (type.startsWith("{") || type.startsWith("("))
-            return type[0] === "{" ? typings.parseBody(type.slice(1, -1)) : inner(type.slice(1, -1));
+        if (type.startsWith("{"))
+            return typings.parseBody(type.slice(1, -1));
+        if (type.startsWith("("))
+            return inner(type.slice(1, -1));
         const method = /^(ReturnType|Parameters)<Api\["(\w+)"\]\["(\w+)"\]>/.exec(type);
         if (method) {
             const group = inner("Api").find(member => member.name === method[2]);

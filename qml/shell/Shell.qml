@@ -125,6 +125,10 @@ FocusScope {
         }
     }
     SshPromptDialog {}
+    ScriptServices {
+        session: shell.session
+        workspace: shell.workspace
+    }
     Toasts {
         id: toasts
 

@@ -189,6 +189,13 @@ WorkspaceStack {
         shortcut: "Ctrl+5"
         letter: "s"
         kinds: ["script"]
+        badge: extensionStatus.badge
+
+        ExtensionStatus {
+            id: extensionStatus
+
+            extensions: stack.session.script.extensions
+        }
     }
     WorkspaceEntry {
         name: "terminal"

@@ -91,10 +91,11 @@ class Scripts(ConsoleCase):
             print(cluster.unit("plain").name);
             cluster.unit("plain").destroy();
             print(Array.isArray(cluster.events()), Array.isArray(cluster.usageHistory()), cluster.usage().length > 0);
-            try { print(new RegExp("(?<=a)b").test("ab")); } catch (error) { print(error.name); }""")
+            print(/(?<=a)b/.test("ab"));
+            try { new RegExp("(?<=a)b"); } catch (error) { print(error.name); }""")
         self.assertEqual(done.stdout.splitlines(), ['{"a":[1]} [[1,2]]', "SINCE                 NEXT",
                                                     "2023-11-14T22:13:20Z  5", "plain.service", "true true true",
-                                                    "false"], done.stderr)
+                                                    "false", "SyntaxError"], done.stderr)
 
     @proves()
     def test_an_endless_loop_after_a_yield_is_stopped(self):
@@ -161,11 +162,11 @@ class Scripts(ConsoleCase):
             "key Ctrl+R", "type const kept = [", "key Return", "type 6, 7];", "key Return", "gone text: Running",
             "type print('loops'); for (;;) {}", "key Return", "await list item: loops", "key Ctrl+C",
             "await error: Interrupted", "gone text: Running", "type kept[0] * kept[1]", "key Return",
-            "await list item: 42", "picture repl", "click tab Extensions", "click button Enable mine.js",
-            "click tab Alerts (1)", "await list item: First: node-2", "picture fired",
+            "await list item: 42", "picture repl", "click button Extensions", "click button Enable mine.js",
+            "click button Alerts (1)", "await list item: First: node-2", "picture fired",
             "await list item: Second: node-2", "key Ctrl+1", "await node-3", "key End", "key Ctrl+K",
             "type Note the node", "await (makes changes)", "key Return", "await Selected (1)", "picture confirm",
-            "click button Run", "key Ctrl+5", "click tab Extensions", "gone Running \"Note",
+            "click button Run", "key Ctrl+5", "click button Extensions", "gone Running \"Note",
             "click button Disable mine.js", "await Enable mine.js")
         console.await_text("fired")
         save("Second")
