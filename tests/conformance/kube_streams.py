@@ -13,6 +13,7 @@ import subprocess
 import urllib.parse
 
 import qdtest
+from control_client import ControlClient, decode
 from kube_case import IDLE, TIMEOUT, ApiError, KubeCase, container, path_of, pod, wait_for_api
 from qdtest import proves, wait_for
 
@@ -236,6 +237,40 @@ class Streams(KubeCase):
         self.assertEqual(set(usage), {("web", "main"), ("pair", "shell"), ("pair", "idle")})
         self.assertRegex(usage["web", "main"]["memory"], r"^[1-9]\d*Ki$")
 
+    def viewer(self):
+        return ControlClient(self.cluster.addresses[0], self.credentials("viewer")[1:])
+
+    def usage_history(self, method="metrics.history", **query):
+        with self.viewer() as client:
+            history = client.call(method, query)["result"]
+        return {**history, **{series["name"]: series["values"] for series in history["series"]}}
+
+    @proves()
+    def test_usage_history(self):
+        for query in ({"kind": "pod", "name": "default/web"}, {"node": "node-2"}, {}):
+            wait_for(lambda query=query: max(self.usage_history(**query)["cpuMillicores"]) >= 0, 60, "two samples")
+            memory = self.usage_history(**query)["memoryBytes"]
+            self.assertEqual((len(memory), memory[0]), (360, -1))
+            self.assertGreater(max(memory), 0)
+        wait_for(lambda: 2 in self.usage_history("metrics.cluster")["reportingNodes"], 60, "a sum of both nodes")
+        nodes = self.cluster.items("node", "top")
+        self.assertEqual([node["nodeName"] for node in nodes], ["node-1", "node-2"])
+        self.assertIn("default/web", [workload["name"] for workload in nodes[1]["workloads"]])
+        self.assertNotIn("default/web", [workload["name"] for workload in nodes[0]["workloads"]])
+        self.assertRegex(self.cluster.ctl("node", "top").stdout, r"node-2 +\d+m ")
+
+    @proves()
+    def test_usage_pod_groups_follow_failures(self):
+        with self.viewer() as client:
+            self.assertNotIn("error", client.call("subscribe", {"collection": "podGroups"}))
+            self.api.create(pod("broken", container(script="exit 3"), nodeName="node-2", restartPolicy="Never"))
+            frame = ""
+            while "'exitCode': 3" not in frame:
+                client.input.read(4)
+                frame = str(decode(client.input.read))
+            self.assertIn("'failing': 1", frame)
+            self.assertIn("default/broken", frame)
+
     @proves()
     def test_z_lost_node(self):
         """Runs last, because it crashes node 2."""
@@ -249,6 +284,7 @@ class Streams(KubeCase):
             self.assertIn("lost the connection to node node-2", channels.status()["message"])
         for process in (direct, routed):
             self.assertNotEqual(process.wait(TIMEOUT), 0)
+        self.assertIn("node-2", self.usage_history("metrics.cluster")["warnings"][0])
 
 
 if __name__ == "__main__":
