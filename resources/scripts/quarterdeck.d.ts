@@ -868,6 +868,9 @@ interface FleetTask {
     readonly goesBack: boolean;
     readonly reason: string;
     readonly uncordoned: boolean;
+    readonly canary: number;
+    readonly awaitsPromotion: boolean;
+    readonly promoted: boolean;
 }
 
 interface Image {
@@ -1028,6 +1031,26 @@ interface NodeUpdate {
     readonly skippedVersions: string[];
 }
 
+interface NodeUsage {
+    readonly node: string;
+    readonly nodeName: string;
+    readonly stale: boolean;
+    readonly time: Time;
+    readonly sharedHost: string;
+    readonly cpuMillicores: number;
+    readonly cpuCapacityMillicores: number;
+    readonly memoryBytes: number;
+    readonly memoryCapacityBytes: number;
+    readonly diskBytes: number;
+    readonly diskCapacityBytes: number;
+    readonly receivedBytesPerSecond: number;
+    readonly sentBytesPerSecond: number;
+    readonly cpuPressure: number;
+    readonly memoryPressure: number;
+    readonly ioPressure: number;
+    readonly workloads: WorkloadUsage[];
+}
+
 interface OverlayNode {
     readonly state: ("Failed" | "Off" | "Ready" | "Waiting");
     readonly message: string;
@@ -1052,6 +1075,28 @@ interface Placement {
     readonly able: number;
     readonly refused: number;
     readonly machines: MachineVerdict[];
+}
+
+interface PodGroup {
+    readonly id: string;
+    readonly node: string;
+    readonly failing: number;
+    readonly unschedulable: number;
+    readonly starting: number;
+    readonly ready: number;
+    readonly completed: number;
+    readonly pods: PodState[];
+}
+
+interface PodState {
+    readonly name: string;
+    readonly health: ("Completed" | "Failing" | "Ready" | "Starting" | "Unschedulable");
+    readonly status: string;
+    readonly message: string;
+    readonly restarts: number;
+    readonly exitCode: number;
+    readonly cpuRequestMillicores: number;
+    readonly memoryRequestBytes: number;
 }
 
 interface QuorumStatus {
@@ -1213,6 +1258,12 @@ interface Unit {
     readonly startError: string;
     readonly startEnded: Time;
     readonly global: boolean;
+    readonly restarts: number;
+    readonly result: string;
+    readonly exitCode: number;
+    readonly exitSignal: number;
+    readonly crashLooping: boolean;
+    readonly outdated: boolean;
 }
 
 interface UnitDiagnostic {
@@ -1323,6 +1374,13 @@ interface VersionSample {
     readonly counts: VersionCount[];
 }
 
+interface WorkloadUsage {
+    readonly kind: string;
+    readonly name: string;
+    readonly cpuMillicores: number;
+    readonly memoryBytes: number;
+}
+
 interface Collections {
     /** The certificates of nodes and consoles. Role: viewer. */
     access: {row: AccessEntry, parameters: {}};
@@ -1346,6 +1404,12 @@ interface Collections {
     images: {row: Image, parameters: {}};
     /** The images of the connected node. Role: viewer. */
     nodeImages: {row: Image, parameters: {}};
+    /** The current usage of all nodes and their largest workloads. Role: viewer. */
+    nodeUsage: {row: NodeUsage, parameters: {}};
+    /** One row: the current usage of the connected node. Role: viewer. */
+    localUsage: {row: NodeUsage, parameters: {}};
+    /** The number of pods in each state on each node, and the most urgent pods. Role: viewer. */
+    podGroups: {row: PodGroup, parameters: {node?: string}};
     /** The overlay's state on all nodes. Role: viewer. */
     overlayNodes: {row: OverlayNode, parameters: {}};
     /** The overlay's state on the connected node. Role: viewer. */
@@ -1501,6 +1565,14 @@ interface Api {
         /** Get the port and the CA of this node's Kubernetes API. Role: viewer. */
         endpoint(request?: {}, node?: string): {port: number, serverName: string, authority: string};
     };
+    readonly metrics: {
+        /** Get the last hour's usage of a node or workload. Role: viewer. */
+        history(request?: {node?: string, kind?: string, name?: string, stepSeconds?: number}, node?: string): {end: Time, stepSeconds: number, series: {name: string, values: number[]}[], sharedHost: string, cpuCapacityMillicores: number, memoryCapacityBytes: number, diskCapacityBytes: number, nodes: number, warnings: string[]};
+        /** Get the last hour's usage, summed over all nodes. Role: viewer. */
+        cluster(request?: {}, node?: string): {end: Time, stepSeconds: number, series: {name: string, values: number[]}[], sharedHost: string, cpuCapacityMillicores: number, memoryCapacityBytes: number, diskCapacityBytes: number, nodes: number, warnings: string[]};
+        /** List the current usage of all nodes. Role: viewer. */
+        nodes(request?: {}, node?: string): {items: NodeUsage[], warnings: string[]};
+    };
     readonly network: {
         /** Get the overlay's configuration, nodes and leases. Role: viewer. */
         status(request?: {}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
@@ -1518,6 +1590,8 @@ interface Api {
         uncordon(request?: {nodeId?: string}, node?: string): FleetTask;
         /** Cordon a node and move its units. Role: operator. */
         drain(request?: {nodeId?: string, deadline?: number, atOnce?: number}, node?: string): FleetTask;
+        /** Open an interactive shell on a node or inside a unit. Role: admin. */
+        shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
     };
     readonly nodeunit: {
         /** Get a unit's state and processes. Role: viewer. */
@@ -1585,7 +1659,13 @@ interface Api {
     };
     readonly unit: {
         /** Roll out a template or global unit. Role: operator. */
-        rollout(request?: {name?: string, atOnce?: number, pause?: number, rollback?: boolean, text?: string}, node?: string): FleetTask;
+        rollout(request?: {name?: string, atOnce?: number, pause?: number, rollback?: boolean, text?: string, canary?: number, minHealthy?: number}, node?: string): FleetTask;
+        /** Start a rollout that waits after its canaries. Role: operator. */
+        canary(request?: {name?: string, atOnce?: number, pause?: number, rollback?: boolean, text?: string, canary?: number, minHealthy?: number}, node?: string): FleetTask;
+        /** Continue a rollout beyond its canaries. Role: operator. */
+        promote(request?: {name?: string}, node?: string): FleetTask;
+        /** Return a rollout's units to their previous version. Role: operator. */
+        rollback(request?: {name?: string}, node?: string): FleetTask;
         /** List fleet units. Role: viewer. */
         list(request?: {names?: string[]}, node?: string): {revision: number, items: Unit[]};
         /** Store a unit file in the cluster. Role: operator. */
