@@ -7,9 +7,11 @@ import Quarterdeck.Models
 Rectangle {
     id: card
 
+    required property ConsoleSession session
     required property var content // of FleetBoard::cardAt
     property int slots: 10
     property int chipColumns: 2
+    property int chartsHeight: 0 // reserved for the usage charts of a node
     property bool current: false
     property bool focused: false
     property int leaseSeconds: -1 // of the engine that places the units; -1: it is elsewhere
@@ -137,7 +139,9 @@ Rectangle {
 
         x: Theme.md
         y: card.content.kind === FleetBoard.Machine ? 82 : 60
-        columns: card.chipColumns
+        // A short list gets a line for each unit.
+        columns: card.width > 480 && card.units.length * card.chipColumns <= card.slots
+                 ? 1 : card.chipColumns
         columnSpacing: Theme.xs
         rowSpacing: Theme.xs
 
@@ -154,10 +158,23 @@ Rectangle {
                 height: card.chipHeight
                 focusPolicy: Qt.NoFocus
                 name: unit ? unit.label : ""
+                note: unit && width > 240 ? unit.state : ""
                 tone: unit ? unit.tone : 0
                 Accessible.name: unit ? unit.name + ", " + unit.state : ""
                 onClicked: card.unitWanted(unit.name)
             }
+        }
+    }
+    Loader {
+        x: Theme.md
+        anchors.bottom: presenceText.top
+        anchors.bottomMargin: Theme.sm
+        width: parent.width - Theme.md * 2
+        active: card.chartsHeight > 0 && card.content.kind === FleetBoard.Machine
+        sourceComponent: UsageCharts {
+            session: card.session
+            node: card.content.key ?? ""
+            chartHeight: 104
         }
     }
     UiText {

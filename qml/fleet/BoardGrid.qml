@@ -10,7 +10,8 @@ import Quarterdeck.Models
 FocusScope {
     id: grid
 
-    required property Fleet fleet
+    required property ConsoleSession session
+    readonly property Fleet fleet: grid.session.fleet
     readonly property FleetBoard board: grid.fleet.board
     readonly property int gap: Theme.md
     // A few cards grow to fill the view; many keep their minimum size.
@@ -25,7 +26,9 @@ FocusScope {
     readonly property int cardHeight: Math.max(262, Math.min(
         720, Math.floor((flick.height - grid.gap) / Math.max(1, grid.lines)) - grid.gap))
     readonly property int chipColumns: Math.max(2, Math.floor(grid.cardWidth / 230))
-    readonly property int slots: grid.chipColumns * Math.floor((grid.cardHeight - 112) / 30)
+    readonly property int chartsHeight: grid.cardHeight >= 560 && grid.cardWidth >= 440 ? 240 : 0
+    readonly property int slots: grid.chipColumns * Math.floor(
+                                     (grid.cardHeight - grid.chartsHeight - 112) / 30)
     readonly property int pitch: grid.cardHeight + grid.gap
     readonly property int lines: Math.ceil(grid.board.count / grid.columns)
     readonly property int pageLines: Math.max(1, Math.floor(flick.height / grid.pitch))
@@ -110,7 +113,9 @@ FocusScope {
                 y: grid.gap + Math.floor(place / grid.columns) * grid.pitch
                 width: grid.cardWidth
                 height: grid.cardHeight
+                session: grid.session
                 slots: grid.slots
+                chartsHeight: grid.chartsHeight
                 chipColumns: grid.chipColumns
                 content: grid.board.batch >= 0 ? grid.board.cardAt(place, grid.slots) : ({})
                 current: exists && content.key === grid.board.currentKey

@@ -191,7 +191,7 @@ Workspace {
                 anchors.fill: parent
                 focus: true
                 visible: !instead.visible
-                fleet: place.fleet
+                session: place.session
                 onUnitWanted: name => place.fleet.explain(name)
                 onOpened: {
                     const panes = [taskPane, placement, nodeDetails, cardDetails];
@@ -216,7 +216,6 @@ Workspace {
             SplitView.preferredWidth: Math.max(360, Math.min(640, place.width * 0.34))
             SplitView.minimumWidth: 300
             session: place.session
-            onUnitWanted: name => place.session.showObject("unit", name, "")
             onClosed: place.closeDetails()
         }
         CardDetails {

@@ -148,7 +148,7 @@ UiDialog {
                     id: atOnce
 
                     objectName: "planAtOnce"
-                    width: 180
+                    width: 189
                     label: qsTr("Max parallel")
                     validator: IntValidator {
                         bottom: 1
@@ -166,7 +166,7 @@ UiDialog {
                     id: span
 
                     objectName: "planSpan"
-                    width: 180
+                    width: 189
                     label: dialog.drains ? qsTr("Deadline (minutes)") : qsTr("Pause (seconds)")
                     placeholderText: dialog.drains ? qsTr("none") : qsTr("at least 5")
                     validator: IntValidator {
@@ -186,7 +186,7 @@ UiDialog {
                     id: canary
 
                     objectName: "planCanary"
-                    width: 180
+                    width: 189
                     label: qsTr("Canaries")
                     placeholderText: qsTr("none")
                     validator: IntValidator {

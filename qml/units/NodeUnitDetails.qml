@@ -199,6 +199,14 @@ DetailPane {
                     }
                 ]
             }
+            UsageCharts {
+                width: parent.width
+                visible: details.page === "about" && details.unit.mainPid > 0
+                session: details.session
+                kind: "unit"
+                node: details.engine.nodeId
+                name: details.engine.log.unit // follows the selection once it rests
+            }
             SectionTitle {
                 width: parent.width
                 visible: details.page === "about"

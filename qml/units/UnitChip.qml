@@ -9,6 +9,7 @@ AbstractButton {
 
     required property string name
     required property int tone
+    property string note
 
     implicitHeight: 26
     implicitWidth: 34 + Math.min(words.implicitWidth, 240)
@@ -26,12 +27,23 @@ AbstractButton {
             id: words
 
             x: 20
-            width: parent.width - x
+            width: noteText.x - x
             height: parent.height
             text: Format.oneLine(chip.name)
             maximumLineCount: 1
             font.pixelSize: Theme.small
             color: chip.hovered ? Theme.accent : Theme.text
+            Accessible.ignored: true
+        }
+        UiText {
+            id: noteText
+
+            anchors.right: parent.right
+            anchors.rightMargin: chip.note === "" ? 0 : Theme.sm
+            height: parent.height
+            text: chip.note
+            color: Theme.textMuted
+            font.pixelSize: Theme.small
             Accessible.ignored: true
         }
     }

@@ -162,6 +162,16 @@ DetailPane {
                 tone: Tone.Neutral
                 onClicked: details.session.showObject("placement", details.title, "")
             }
+            UsageCharts {
+                width: parent.width
+                // A failure needs the space, unless the window is tall.
+                visible: details.machine !== "" && details.title.endsWith(".service")
+                         && (!details.isFailing || details.height > 900)
+                session: details.session
+                kind: "unit"
+                node: details.machine
+                name: details.session.log.unit // follows the selection once it rests
+            }
             SectionTitle {
                 width: parent.width
                 text: qsTr("Log")

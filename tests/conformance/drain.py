@@ -202,7 +202,7 @@ class Drain(QdctlCase):
     def test_9_a_crash_loop_is_reported_until_the_unit_is_replaced(self):
         self.submit("loop.service", service="[Unit]\nStartLimitIntervalSec=0\n[Service]\n"
                     "ExecStart=/bin/sh -c 'sleep 0.3; exit 3'\nRestart=always\n")
-        self.ctl("unit", "start", "loop.service", "--no-block")
+        self.expect(DONE, "unit", "start", "loop.service", "--no-wait")
         wait_for(lambda: self.cluster.units()["loop.service"]["crashLooping"], 30, "the crash loop")
         status = self.expect(DONE, "unit", "status", "loop.service").stdout
         self.assertIn("Failure: exit-code (status 3)", status)
