@@ -13,6 +13,8 @@ Workspace {
     readonly property bool byMachine: place.board.grouping === FleetBoard.ByMachine
     readonly property bool ofNode: place.byMachine && place.session.nodes.currentCells.length > 0
                                    && place.board.currentKey === place.session.nodes.currentKey
+    // The Node::Cordon of the selected card; empty if it is not a node's.
+    readonly property string cordon: place.ofNode ? place.session.nodes.current.cordon ?? "" : ""
     readonly property bool ofTask: Object.keys(place.fleet.tasks.current).length > 0
     readonly property bool ofUnit: !place.ofTask && place.fleet.placement.unit !== ""
     readonly property bool ofCard: !place.ofTask && !place.ofUnit && place.board.currentKey !== ""
@@ -73,6 +75,24 @@ Workspace {
             shortcut: "B"
             enabled: place.may
             onTriggered: plan.begin("rebalance", "")
+        },
+        Command {
+            text: qsTr("Cordon node")
+            shortcut: "C"
+            enabled: place.may && place.cordon === "None"
+            onTriggered: nodeActions.act("cordon", [place.board.currentKey])
+        },
+        Command {
+            text: qsTr("Uncordon node")
+            shortcut: "U"
+            enabled: place.may && place.cordon !== "" && place.cordon !== "None"
+            onTriggered: nodeActions.act("uncordon", [place.board.currentKey])
+        },
+        Command {
+            text: qsTr("Drain node…")
+            shortcut: "D"
+            enabled: place.may && (place.cordon === "None" || place.cordon === "Cordoned")
+            onTriggered: nodeActions.drain([place.board.currentKey])
         },
         Command {
             text: qsTr("Promote canaries")
@@ -167,6 +187,11 @@ Workspace {
         objectName: "planDialog"
         session: place.session
     }
+    NodeActions {
+        id: nodeActions
+
+        session: place.session
+    }
     TaskStrip {
         id: strip
 
@@ -216,6 +241,7 @@ Workspace {
             SplitView.preferredWidth: Math.max(360, Math.min(640, place.width * 0.34))
             SplitView.minimumWidth: 300
             session: place.session
+            actions: nodeActions
             onClosed: place.closeDetails()
         }
         CardDetails {

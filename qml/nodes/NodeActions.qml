@@ -8,13 +8,15 @@ Item {
     id: actions
 
     required property ConsoleSession session
-    required property DataTable table
+    // Without a table, the row actions are disabled and only the functions are of use.
+    property DataTable table
     readonly property NodesModel nodes: actions.session.nodes
     readonly property bool live: actions.session.link === ConsoleSession.Live
     readonly property bool mayOperate: actions.live && actions.session.mayOperate
     // The values of Node::Cordon among the targets. `current` changes with the current row's data.
     readonly property var cordons: actions.nodes.current
-        ? Array.from(actions.table.targetKeys).map(key => actions.nodes.record(key).cordon) : []
+        ? Array.from(actions.table?.targetKeys ?? []).map(key => actions.nodes.record(key).cordon)
+        : []
 
     readonly property list<RowAction> all: [
         RowAction {
