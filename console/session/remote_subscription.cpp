@@ -79,8 +79,15 @@ void RemoteSubscription::take(const QCborMap &frame)
         malloc_trim(0);
         return;
     }
-    for (const QByteArray &row : std::exchange(m_packedRows, {}))
-        m_rows.append(QCborValue::fromCbor(row).toMap());
+    for (const QByteArray &row : std::exchange(m_packedRows, {})) {
+        QCborParserError error;
+        const QCborValue value = QCborValue::fromCbor(row, &error);
+        if (error.error != QCborError::NoError) {
+            Q_EMIT failed(Error{code::corrupt, QStringLiteral("A row is not valid CBOR"), {}, {}});
+            return;
+        }
+        m_rows.append(value.toMap());
+    }
     auto whole = std::exchange(m_rows, {});
     const auto gone = std::exchange(m_removed, {});
     if (page)

@@ -125,8 +125,10 @@ Result<void> RowDecoder::decode(void *gadget, const QByteArray &bytes)
 {
     if (decodeFlat(gadget, bytes))
         return {};
-    const QCborValue value = QCborValue::fromCbor(bytes);
-    if (!value.isMap())
+    // After an error, Qt returns a partial map that is not safe to read.
+    QCborParserError error;
+    const QCborValue value = QCborValue::fromCbor(bytes, &error);
+    if (error.error != QCborError::NoError || !value.isMap())
         return fail(code::corrupt, QStringLiteral("A row must be a CBOR map"));
     return decode(gadget, value.toMap());
 }

@@ -15,7 +15,10 @@ Finding readTableInput(const QByteArray &input)
     const bool matches = filter && filter->matches("failed\nweb@1.service", fields);
     Unit unit;
     const bool decoded = codec::RowDecoder(Unit::staticMetaObject).decode(&unit, input).has_value();
-    const QCborValue value = QCborValue::fromCbor(input);
+    QCborParserError error;
+    QCborValue value = QCborValue::fromCbor(input, &error);
+    if (error.error != QCborError::NoError)
+        value = {};
     const auto expected = codec::fromCbor<Unit>(value.toMap());
     if (decoded != (value.isMap() && expected) || (decoded && unit != *expected))
         return {"the row decoder differs from the codec", {}};

@@ -129,7 +129,10 @@ private Q_SLOTS:
             QByteArray bytes = codec::toCbor(unit).toCborValue().toCbor();
             if (i % 2 == 1)
                 bytes[random.bounded(int(bytes.size()))] = char(random.generate());
-            const QCborValue value = QCborValue::fromCbor(bytes);
+            QCborParserError error;
+            QCborValue value = QCborValue::fromCbor(bytes, &error);
+            if (error.error != QCborError::NoError)
+                value = {};
             const auto expected = codec::fromCbor<Unit>(value.toMap());
             Unit decoded;
             QCOMPARE(bool(decoder.decode(&decoded, bytes)), value.isMap() && expected);
