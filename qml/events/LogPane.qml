@@ -142,7 +142,8 @@ FocusScope {
             fileMode: FileDialog.SaveFile
             nameFilters: [qsTr("CSV (*.csv)"), qsTr("JSON lines (*.jsonl)")]
             defaultSuffix: files.selectedNameFilter.index === 1 ? "jsonl" : "csv"
-            onAccepted: pane.logs.exportTo(files.selectedFile)
+            // Qt 6.4's own dialog gives a typed name as a URL without a scheme.
+            onAccepted: pane.logs.exportTo(String(files.selectedFile).replace(/^\//, "file:///"))
             Component.onCompleted: files.open()
         }
     }

@@ -37,7 +37,9 @@ FocusScope {
     signal opened(string key)
 
     function refresh(): void {
-        pane.now = Math.max(pane.logs.now(), chart.latest || 0);
+        // Events older than the retention come from a capture or the demo, and would be out of view.
+        const isPast = chart.latest > 0 && pane.logs.now() - chart.latest > pane.maxSpan / 2;
+        pane.now = isPast ? chart.latest : Math.max(pane.logs.now(), chart.latest);
     }
     function choosePreset(span: real): void {
         pane.refresh();
@@ -351,6 +353,8 @@ FocusScope {
             }
         }
         FocusRing {
+            anchors.leftMargin: -Theme.sm
+            anchors.rightMargin: -Theme.sm
             shown: chart.activeFocus
         }
     }
