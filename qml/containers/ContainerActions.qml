@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The buttons that change the selected container, and their confirmations.
+// The buttons that change the current container, and the confirmations for one or several.
 Row {
     id: actions
 
@@ -13,10 +13,17 @@ Row {
     readonly property bool pending: actions.model.pending.includes(actions.container.id ?? "")
     readonly property bool allowed: actions.model.mayChange && !actions.container.stale
                                     && !actions.pending
-    // The container and verb that the open dialog is about. The selection may change meanwhile.
-    property var subject: ({})
+    // The containers and verb that the open dialog is about. The selection may change meanwhile.
+    property var subjects: []
+    readonly property var subject: actions.subjects[0] ?? ({})
+    readonly property bool isMany: actions.subjects.length > 1
     property string verb
     readonly property string unitWarning: {
+        if (actions.isMany) {
+            return actions.subjects.some(one => one.unit && one.runtime !== "native")
+                    ? "\n\n" + qsTr("Units own some of these containers, and may start them again.")
+                    : "";
+        }
         // A native container's unit is only the transient one that runs it.
         if (!actions.subject.unit || actions.subject.runtime === "native")
             return "";
@@ -25,17 +32,36 @@ Row {
                 .arg(actions.subject.unit);
     }
 
+    function applies(verb: string, id: string): bool {
+        const table = actions.model.table;
+        return actions.model.mayChange && Array.from(table.verbsOf(id)).includes(verb)
+                && !actions.model.pending.includes(id) && !table.record(id).stale;
+    }
     function request(verb: string): void {
-        if (!actions.allowed || !actions.verbs.includes(verb))
-            return;
-        actions.subject = actions.container;
+        if (actions.applies(verb, actions.container.id ?? ""))
+            actions.requestMany(verb, [actions.container.id]);
+    }
+    function requestMany(verb: string, ids: var): void {
+        const recordOf = id => actions.model.table.record(id);
+        const skipped = ids.filter(id => !actions.applies(verb, id)).map(id => recordOf(id).name);
+        if (skipped.length > 0) {
+            actions.model.session.failed(qsTr("Containers skipped: %1").arg(skipped.length),
+                                         qsTr("The action does not apply to the state of %1.").arg(
+                                             skipped.slice(0, 20).join(", ")));
+        }
+        actions.subjects = ids.filter(id => actions.applies(verb, id)).map(recordOf);
         actions.verb = verb;
+        const names = actions.subjects.map(one => one.name);
         if (verb === "remove")
-            removeDialog.ask(actions.subject.name);
-        else if (verb === "stop" || verb === "restart")
-            stopDialog.begin(actions.subject.name);
+            removeDialog.askMany(names);
+        else if (names.length > 0 && (verb === "stop" || verb === "restart"))
+            stopDialog.begin(names.join(", "));
         else
-            actions.model.act(verb, actions.subject);
+            actions.perform();
+    }
+    function perform(): void {
+        for (const container of actions.subjects)
+            actions.model.act(actions.verb, container);
     }
     function handleKey(key: int): bool {
         const verb = ({
@@ -80,7 +106,7 @@ Row {
             },
             {
                 "verb": "pause",
-                "glyph": "M5.5 3.5 v9 M10.5 3.5 v9",
+                "glyph": "pause",
                 "text": qsTr("Pause"),
                 "hint": qsTr("Freeze its processes (P)")
             },
@@ -112,13 +138,19 @@ Row {
 
         readonly property bool restarts: actions.verb === "restart"
 
-        title: stopDialog.restarts ? qsTr("Restart this container?") : qsTr("Stop this container?")
-        text: qsTr("Its process on %1 receives SIGTERM, and SIGKILL after 10 seconds.")
-              .arg(actions.subject.nodeName ?? "") + actions.unitWarning
+        title: {
+            if (!actions.isMany)
+                return stopDialog.restarts ? qsTr("Restart this container?") : qsTr("Stop this container?");
+            return (stopDialog.restarts ? qsTr("Restart %1 containers?")
+                                        : qsTr("Stop %1 containers?")).arg(actions.subjects.length);
+        }
+        text: (actions.isMany ? qsTr("Their processes receive SIGTERM, and SIGKILL after 10 seconds.")
+                              : qsTr("Its process on %1 receives SIGTERM, and SIGKILL after 10 seconds.")
+                                .arg(actions.subject.nodeName ?? "")) + actions.unitWarning
         actText: stopDialog.restarts ? qsTr("Restart") : qsTr("Stop")
         danger: true
         allowed: actions.model.mayChange
-        onConfirmed: actions.model.act(actions.verb, actions.subject)
+        onConfirmed: actions.perform()
     }
     ConfirmDialog {
         id: removeDialog
@@ -132,8 +164,11 @@ Row {
                : qsTr("The container is killed and deleted from %1, with the files that it wrote "
                       + "outside volumes.")).arg(actions.subject.nodeName ?? "")
               + actions.unitWarning
+        manyTitle: qsTr("Remove %1 containers?").arg(actions.subjects.length)
+        manyText: qsTr("Running containers are killed. The files that they wrote outside volumes are deleted.")
+                  + actions.unitWarning
         actText: qsTr("Remove")
         allowed: actions.model.mayChange
-        onConfirmed: actions.model.act("remove", actions.subject)
+        onConfirmedMany: actions.perform()
     }
 }

@@ -36,8 +36,7 @@ DetailPane {
     ]
     property string tab: "overview"
     property bool expanded: false
-
-    signal unitWanted(string unit, string nodeId)
+    readonly property alias actions: actions
 
     function showTab(tab: string): void {
         // A hidden item would keep the keyboard, and a hidden shell would receive the keys.
@@ -52,9 +51,10 @@ DetailPane {
     }
     function showUnit(): void {
         const unit = details.container.unit ?? "";
-        if (unit !== "")
-            details.unitWanted(unit, details.model.isClusterUnit(unit) ? ""
-                                                                       : details.container.node);
+        if (details.model.isClusterUnit(unit))
+            details.model.session.showObject("unit", unit, "");
+        else if (unit !== "")
+            details.model.session.showObject("nodeUnit", unit, details.container.node);
     }
     function handleKey(key: int, modifiers: int): bool {
         if (modifiers === (Qt.ControlModifier | Qt.ShiftModifier)) {
@@ -69,6 +69,8 @@ DetailPane {
             details.openTab(details.tabs[key - Qt.Key_1].value);
         else if (key === Qt.Key_F)
             details.expanded = !details.expanded;
+        else if (!details.expanded) // the table's row actions have the other keys
+            return false;
         else if (key === Qt.Key_U)
             details.showUnit();
         else
@@ -133,6 +135,13 @@ DetailPane {
                 width: details.width - Theme.lg * 2
                 spacing: Theme.md
 
+                ContainerFailure {
+                    width: parent.width
+                    visible: details.container.state === "Exited" && details.tone === Tone.Bad
+                    session: details.model.session
+                    container: details.container
+                    onOpenLog: details.openTab("logs")
+                }
                 FieldGrid {
                     width: parent.width
                     labelWidth: 80

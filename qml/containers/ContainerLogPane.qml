@@ -67,7 +67,7 @@ Item {
                 return qsTr("Cannot read the log");
             if (kind === "loading")
                 return qsTr("Loading the log");
-            return log.lines.total > 0 ? qsTr("No line matches") : qsTr("No output received");
+            return log.lines.total > 0 ? qsTr("No matching lines") : qsTr("No output received");
         }
         text: log.errorText
         actionText: kind === "error" ? qsTr("Retry") : ""

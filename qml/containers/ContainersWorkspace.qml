@@ -76,9 +76,23 @@ Workspace {
         }
     ]
 
-    // `nodeId` is empty for a unit of the cluster, and otherwise the node whose own unit it is.
-    signal unitWanted(string unit, string nodeId)
+    component VerbAction: RowAction {
+        required property string verb
 
+        // The check reads `summary`, so that it is repeated when the containers' states change.
+        enabled: workspace.rows.summary !== ""
+                 && (table.targetKeys.length > 100 ? containers.mayChange : table.targetKeys.some(
+                                                         id => details.actions.applies(verb, id)))
+        onTriggered: keys => details.actions.requestMany(verb, keys)
+    }
+
+    function reveal(kind: string, key: string, node: string): void {
+        finder.find(key, node);
+    }
+    function showTab(id: string, tab: string): void {
+        workspace.rows.currentKey = id;
+        details.openTab(tab);
+    }
     function focusFilter(): bool {
         details.expanded = false;
         filter.forceActiveFocus();
@@ -95,27 +109,17 @@ Workspace {
     }
 
     title: qsTr("Containers")
+    mainTable: table
+    commands: [
+        Command {
+            text: qsTr("Run a container…")
+            glyph: "plus"
+            shortcut: "N"
+            enabled: containers.mayChange
+            onTriggered: workspace.beginRun()
+        }
+    ]
     keyHelp: [
-        {
-            "keys": "N",
-            "what": qsTr("Run a container")
-        },
-        {
-            "keys": "S, T, R",
-            "what": qsTr("Start, stop, restart")
-        },
-        {
-            "keys": "P",
-            "what": qsTr("Pause or resume")
-        },
-        {
-            "keys": "Del",
-            "what": qsTr("Remove")
-        },
-        {
-            "keys": "U",
-            "what": qsTr("Go to the unit that owns it")
-        },
         {
             "keys": "1 … 5",
             "what": qsTr("Overview, logs, usage, inspect, shell")
@@ -130,19 +134,19 @@ Workspace {
         },
         {
             "keys": "Esc",
-            "what": qsTr("Close the details")
+            "what": qsTr("Close details")
         }
     ]
     Keys.onEscapePressed: workspace.closeDetails()
     Keys.onPressed: event => {
-        if (event.key === Qt.Key_N && event.modifiers === Qt.NoModifier) {
-            workspace.beginRun();
-            event.accepted = true;
-        } else {
-            event.accepted = workspace.detailed && details.handleKey(event.key, event.modifiers);
-        }
+        event.accepted = workspace.detailed && details.handleKey(event.key, event.modifiers);
     }
 
+    RowFinder {
+        id: finder
+
+        model: workspace.rows
+    }
     ContainersModel {
         id: containers
 
@@ -209,6 +213,80 @@ Workspace {
                 label: workspace.title
                 extraWidth: workspace.rows.unreachableCount > 0 ? 60 : 0 // for "(last known)"
                 columns: workspace.allColumns.filter(column => table.fits(column))
+                rowActions: [
+                    VerbAction {
+                        objectName: "start"
+                        verb: "start"
+                        text: qsTr("Start")
+                        glyph: "play"
+                        shortcut: "S"
+                    },
+                    VerbAction {
+                        objectName: "stop"
+                        verb: "stop"
+                        text: qsTr("Stop")
+                        glyph: "stop"
+                        shortcut: "T"
+                    },
+                    VerbAction {
+                        objectName: "restart"
+                        verb: "restart"
+                        text: qsTr("Restart")
+                        glyph: "refresh"
+                        shortcut: "R"
+                    },
+                    VerbAction {
+                        id: pause
+
+                        objectName: "pause"
+                        verb: "pause"
+                        text: qsTr("Pause")
+                        glyph: "pause"
+                        shortcut: "P"
+                    },
+                    VerbAction {
+                        objectName: "resume"
+                        verb: "unpause"
+                        text: qsTr("Resume")
+                        glyph: "play"
+                        shortcut: pause.enabled ? "" : "P"
+                    },
+                    VerbAction {
+                        objectName: "remove"
+                        verb: "remove"
+                        text: qsTr("Remove")
+                        glyph: "trash"
+                        shortcut: "Del"
+                        danger: true
+                    },
+                    RowAction {
+                        objectName: "logs"
+                        text: qsTr("Show logs")
+                        glyph: "journal"
+                        shortcut: "L"
+                        bulk: false
+                        onTriggered: keys => workspace.showTab(keys[0], "logs")
+                    },
+                    RowAction {
+                        objectName: "shell"
+                        text: qsTr("Open shell")
+                        glyph: "terminal"
+                        bulk: false
+                        enabled: containers.mayChange
+                        onTriggered: keys => workspace.showTab(keys[0], "shell")
+                    },
+                    RowAction {
+                        text: qsTr("Go to unit")
+                        glyph: "link"
+                        shortcut: "U"
+                        bulk: false
+                        enabled: Boolean(workspace.rows.record(table.targetKeys[0] ?? "").unit)
+                        onTriggered: keys => {
+                            workspace.rows.currentKey = keys[0];
+                            details.showUnit();
+                        }
+                    }
+                ]
             }
             CollectionState {
                 id: empty
@@ -217,8 +295,9 @@ Workspace {
 
                 anchors.fill: parent
                 model: workspace.rows
-                noun: qsTr("containers")
-                glyph: workspace.glyph
+                loadingTitle: qsTr("Loading containers")
+                failedTitle: qsTr("Cannot load containers")
+                glyph: "container"
                 emptyTitle: empty.incomplete ? qsTr("No containers reported")
                                              : qsTr("No containers")
                 emptyText: empty.incomplete
@@ -234,10 +313,9 @@ Workspace {
 
             objectName: "containerDetails"
             visible: workspace.detailed
-            SplitView.preferredWidth: Math.max(430, workspace.width * 0.46)
+            SplitView.preferredWidth: Math.max(430, Math.min(760, workspace.width * 0.46))
             SplitView.minimumWidth: 430
             model: containers
-            onUnitWanted: (unit, nodeId) => workspace.unitWanted(unit, nodeId)
             onClosed: workspace.closeDetails()
             onExpandedChanged: {
                 if (!details.expanded && !details.activeFocus)

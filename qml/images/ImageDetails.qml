@@ -11,12 +11,22 @@ DetailPane {
     readonly property var image: details.model.table.current
     readonly property var cells: details.model.table.currentCells
 
-    function askToRemove(everywhere: bool): void {
-        if (!details.visible || !(everywhere ? removeAll : removeOne).enabled)
-            return;
-        removeDialog.image = details.image;
+    function askToRemove(ids: var, everywhere: bool): void {
+        const images = ids.map(id => details.model.table.record(id));
+        const isFirst = (image, index) => images.findIndex(one => one.name === image.name) === index;
+        removeDialog.images = everywhere ? images.filter(isFirst) : images;
         removeDialog.everywhere = everywhere;
-        removeDialog.begin(details.image.name);
+        if (removeDialog.images.length === 1)
+            removeDialog.begin(images[0].name);
+        else
+            removeManyDialog.askMany(removeDialog.images.map(
+                image => everywhere ? image.name : `${image.name} (${image.nodeName}, ${image.runtime})`));
+    }
+    function remove(): void {
+        for (const image of removeDialog.images) {
+            details.model.remove(image.name, removeDialog.everywhere ? "" : image.node,
+                                 removeDialog.everywhere ? "" : image.runtime);
+        }
     }
 
     title: details.image.name ?? ""
@@ -33,25 +43,21 @@ DetailPane {
         spacing: Theme.sm
 
         UiButton {
-            id: removeOne
-
             objectName: "removeImage"
             danger: true
             glyph: "trash"
             text: qsTr("Remove")
             hint: qsTr("Remove the image from this node's runtime (Del)")
             enabled: details.model.mayChange && !details.image.stale
-            onClicked: details.askToRemove(false)
+            onClicked: details.askToRemove([details.image.id], false)
         }
         UiButton {
-            id: removeAll
-
             objectName: "removeImageEverywhere"
             danger: true
             text: qsTr("Remove from all nodes")
             hint: qsTr("Remove the image from both runtimes on all nodes (Shift+Del)")
             enabled: details.model.mayChange
-            onClicked: details.askToRemove(true)
+            onClicked: details.askToRemove([details.image.id], true)
         }
     }
     DetailBody {
@@ -107,7 +113,8 @@ DetailPane {
     AskDialog {
         id: removeDialog
 
-        property var image: ({})
+        property var images: []
+        readonly property var image: removeDialog.images[0] ?? ({})
         property bool everywhere: false
 
         title: removeDialog.everywhere ? qsTr("Remove this image from all nodes?")
@@ -119,11 +126,16 @@ DetailPane {
         actText: qsTr("Remove")
         danger: true
         allowed: details.model.mayChange
-        onConfirmed: name => {
-            if (removeDialog.everywhere)
-                details.model.remove(name, "", "");
-            else
-                details.model.remove(name, removeDialog.image.node, removeDialog.image.runtime);
-        }
+        onConfirmed: details.remove()
+    }
+    ConfirmDialog {
+        id: removeManyDialog
+
+        title: (removeDialog.everywhere ? qsTr("Remove %1 images from all nodes?")
+                                        : qsTr("Remove %1 images?")).arg(removeDialog.images.length)
+        text: qsTr("To get an image back, pull or import it.")
+        actText: qsTr("Remove")
+        allowed: details.model.mayChange
+        onConfirmedMany: details.remove()
     }
 }

@@ -76,6 +76,9 @@ Workspace {
         }
     ]
 
+    function reveal(kind: string, key: string, node: string): void {
+        finder.find(key, node);
+    }
     function focusFilter(): bool {
         filter.forceActiveFocus();
         return true;
@@ -86,39 +89,43 @@ Workspace {
     }
 
     title: qsTr("Images")
+    mainTable: table
+    commands: [
+        Command {
+            text: qsTr("Pull an image…")
+            glyph: "download"
+            shortcut: "P"
+            enabled: images.mayChange
+            onTriggered: pullDialog.begin()
+        },
+        Command {
+            text: qsTr("Import an image archive…")
+            glyph: "upload"
+            shortcut: "I"
+            enabled: images.mayChange
+            onTriggered: importDialog.begin()
+        },
+        Command {
+            text: qsTr("Prune unused images…")
+            glyph: "trash"
+            danger: true
+            enabled: images.mayChange
+            onTriggered: pruneDialog.begin("")
+        }
+    ]
     keyHelp: [
         {
-            "keys": "P",
-            "what": qsTr("Pull an image")
-        },
-        {
-            "keys": "I",
-            "what": qsTr("Import an image archive")
-        },
-        {
-            "keys": "Del",
-            "what": qsTr("Remove the image from its node")
-        },
-        {
-            "keys": "Shift Del",
-            "what": qsTr("Remove the image from all nodes")
-        },
-        {
             "keys": "Esc",
-            "what": qsTr("Close the details")
+            "what": qsTr("Close details")
         }
     ]
     Keys.onEscapePressed: workspace.closeDetails()
-    Keys.onDeletePressed: event => details.askToRemove(event.modifiers === Qt.ShiftModifier)
-    Keys.onPressed: event => {
-        event.accepted = images.mayChange && event.modifiers === Qt.NoModifier
-                && (event.key === Qt.Key_P || event.key === Qt.Key_I);
-        if (event.accepted && event.key === Qt.Key_P)
-            pullDialog.begin();
-        else if (event.accepted)
-            importDialog.begin();
-    }
 
+    RowFinder {
+        id: finder
+
+        model: workspace.rows
+    }
     ImagesModel {
         id: images
 
@@ -151,7 +158,7 @@ Workspace {
         }
         UiButton {
             objectName: "importImage"
-            glyph: "file"
+            glyph: "upload"
             text: qsTr("Import")
             hint: qsTr("Distribute an image archive to every node (I)")
             enabled: images.mayChange
@@ -203,6 +210,26 @@ Workspace {
                 label: workspace.title
                 extraWidth: workspace.rows.unreachableCount > 0 ? 48 : 0 // for "(last known)"
                 columns: workspace.allColumns.filter(column => table.fits(column))
+                rowActions: [
+                    RowAction {
+                        objectName: "remove"
+                        text: qsTr("Remove")
+                        glyph: "trash"
+                        shortcut: "Del"
+                        danger: true
+                        enabled: images.mayChange
+                                 && (table.targetKeys.length > 1 || !workspace.rows.current.stale)
+                        onTriggered: keys => details.askToRemove(keys, false)
+                    },
+                    RowAction {
+                        objectName: "removeEverywhere"
+                        text: qsTr("Remove from all nodes")
+                        shortcut: "Shift+Del"
+                        danger: true
+                        enabled: images.mayChange
+                        onTriggered: keys => details.askToRemove(keys, true)
+                    }
+                ]
             }
             CollectionState {
                 id: empty
@@ -211,12 +238,13 @@ Workspace {
 
                 anchors.fill: parent
                 model: workspace.rows
-                noun: qsTr("images")
-                glyph: workspace.glyph
+                loadingTitle: qsTr("Loading images")
+                failedTitle: qsTr("Cannot load images")
+                glyph: "image"
                 emptyTitle: empty.incomplete ? qsTr("No images reported") : qsTr("No images")
                 emptyText: empty.incomplete
                            ? qsTr("Some nodes cannot list their images. See the warning above.")
-                           : qsTr("Pull an image from a registry, or import an archive.")
+                           : qsTr("Pull an image from a registry, or drop an archive here to import it.")
                 emptyAction: images.mayChange && !empty.incomplete ? qsTr("Import an archive") : ""
                 onCreateWanted: importDialog.begin()
             }
@@ -230,6 +258,31 @@ Workspace {
             SplitView.minimumWidth: 360
             model: images
             onClosed: workspace.closeDetails()
+        }
+    }
+    DropArea {
+        id: drop
+
+        objectName: "imageDrop"
+        anchors.fill: parent
+        enabled: images.mayChange
+        onEntered: drag => drag.accepted = drag.urls.length === 1
+                   && images.localPath(drag.urls[0]) !== ""
+        onDropped: event => importDialog.beginWith(images.localPath(event.urls[0]))
+
+        Rectangle {
+            anchors.fill: parent
+            visible: drop.containsDrag
+            color: Theme.surface
+            border.color: Theme.accent
+            border.width: 2
+
+            StateView {
+                anchors.fill: parent
+                glyph: "upload"
+                title: qsTr("Drop the archive to import it")
+                showsClusterState: false
+            }
         }
     }
     PullImageDialog {

@@ -9,6 +9,10 @@ FormDialog {
 
     required property ImagesModel model
 
+    function beginWith(file: string): void {
+        path.text = file;
+        dialog.begin();
+    }
     function begin(): void {
         dialog.errorText = "";
         dialog.open();

@@ -28,7 +28,7 @@ Workspace {
             "kind": "mono"
         },
         {
-            "title": qsTr("Back end"),
+            "title": qsTr("Backend"),
             "column": OverlayTable.Backend,
             "width": 96,
             "kind": "text"
@@ -77,7 +77,7 @@ Workspace {
             "kind": "mono"
         },
         {
-            "title": qsTr("Back end"),
+            "title": qsTr("Backend"),
             "column": LeaseTable.Backend,
             "width": 96,
             "kind": "text"
@@ -99,6 +99,9 @@ Workspace {
     readonly property bool mayTest: workspace.session.link === ConsoleSession.Live
                                     && !network.testing && network.nodes.total > 0
 
+    function reveal(kind: string, key: string, node: string): void {
+        finder.find("", key || node);
+    }
     function focusFilter(): bool {
         filter.forceActiveFocus();
         return true;
@@ -111,32 +114,38 @@ Workspace {
     }
 
     title: qsTr("Network")
+    mainTable: nodes.table
+    commands: [
+        Command {
+            text: qsTr("Test reachability")
+            glyph: "pulse"
+            shortcut: "T"
+            enabled: workspace.mayTest
+            onTriggered: workspace.runTest()
+        }
+    ]
     keyHelp: [
-        {
-            "keys": "T",
-            "what": qsTr("Test reachability between all nodes")
-        },
         {
             "keys": "Tab",
             "what": qsTr("Move between the tables")
         }
     ]
-    Keys.onPressed: event => {
-        event.accepted = event.key === Qt.Key_T && event.modifiers === Qt.NoModifier;
-        if (event.accepted)
-            workspace.runTest();
-    }
 
+    RowFinder {
+        id: finder
+
+        model: network.nodes
+    }
     NetworkModel {
         id: network
 
         session: workspace.session
         active: workspace.visible
-        onTestFinished: reveal.restart()
+        onTestFinished: showResult.restart()
     }
     // Scrolls to the result once it has been laid out.
     Timer {
-        id: reveal
+        id: showResult
 
         interval: 100
         onTriggered: {
@@ -154,6 +163,7 @@ Workspace {
         TableFilter {
             id: filter
 
+            objectName: "networkFilter"
             width: 240
             label: qsTr("Filter nodes and leases")
             placeholderText: filter.label
@@ -225,6 +235,12 @@ Workspace {
                 extraWidth: network.nodes.unreachableCount > 0 ? 64 : 0 // for "(last known)"
                 columns: workspace.nodeColumns
                 emptyText: qsTr("No node reports its overlay.")
+                table.rowActions: RowAction {
+                    text: qsTr("Go to node")
+                    glyph: "link"
+                    bulk: false
+                    onTriggered: keys => workspace.session.showObject("node", keys[0], "")
+                }
             }
             ReachabilityPanel {
                 id: reachability

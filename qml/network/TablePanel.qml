@@ -11,6 +11,7 @@ FocusScope {
     required property LiveTable model
     required property var columns
     required property string emptyText
+    readonly property alias table: table
     property alias extraWidth: table.extraWidth
     readonly property bool failed: scope.model.phase === LiveTable.Failed
     readonly property bool filled: scope.model.count > 0 && !scope.failed
@@ -31,6 +32,8 @@ FocusScope {
             x: 1 - Theme.lg
             width: panel.width - 2
             height: (Math.min(10, scope.model.count) + 1) * Theme.rowHeight
+                    + (scope.model.selectedCount > 0 ? Theme.barHeight : 0)
+            settingsKey: "tables/" + scope.objectName
             focus: true
             visible: scope.filled
             model: scope.model

@@ -27,7 +27,7 @@ QList<Scene> containerScenes()
         withContainer("containers-remove", "web-1", {"key Delete", "await owns this container"}),
         at("containers-selection", "normal", "containers",
            {"await running", "key Down", "key Shift+Down", "key Shift+Down", "key Menu",
-            "await Copy rows"}),
+            "await 3 selected"}),
         at("containers-run", "normal", "containers", {"key N", "await Restart policy"}),
         at("containers-hostile", "hostile", "containers", {"await last known", "key Down"}),
         at("containers-empty", "empty", "containers", {"await No containers"}),
