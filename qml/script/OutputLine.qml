@@ -51,7 +51,7 @@ Rectangle {
         width: parent.width - x - Theme.md
         text: row.line
         mono: true
-        wrapMode: Text.WrapAnywhere
+        wrapMode: Text.Wrap
         maximumLineCount: 200
         color: {
             if (row.isError || row.isFrame)

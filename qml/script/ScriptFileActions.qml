@@ -30,6 +30,14 @@ Item {
     function save(): void {
         actions.report(actions.documents.save(false));
     }
+    function saveAs(url: string): void {
+        const result = actions.documents.saveAs(url);
+        replacing.url = url;
+        if (result === ScriptDocuments.Exists)
+            replacing.begin(url.replace("file://", ""));
+        else
+            actions.report(result);
+    }
     function askName(): void {
         naming.directory = String(actions.script.library.makeDirectory());
         if (naming.directory === "")
@@ -60,14 +68,15 @@ Item {
 
             title: picker.saving ? qsTr("Save script as") : qsTr("Open script")
             fileMode: picker.saving ? FileDialog.SaveFile : FileDialog.OpenFile
+            acceptLabel: picker.saving ? qsTr("Save") : qsTr("Open")
             defaultSuffix: "js"
             nameFilters: [qsTr("Scripts (*.js *.mjs)"), qsTr("All files (*)")]
             onAccepted: {
                 if (picker.saving)
-                    actions.report(actions.documents.saveAs(files.selectedFile));
+                    actions.saveAs(String(files.selectedFile));
                 else
                     actions.documents.open(files.selectedFile);
-                if (!conflict.visible)
+                if (!conflict.visible && !replacing.visible)
                     actions.finished();
             }
             onRejected: actions.finished()
@@ -93,8 +102,8 @@ Item {
         allowed: naming.typed !== "" && naming.errorText === ""
         onSubmitted: {
             const url = naming.directory + "/" + encodeURIComponent(naming.fileName);
-            if (actions.documents.saveAs(url) === ScriptDocuments.Saved)
-                naming.close();
+            naming.close();
+            actions.saveAs(url);
         }
         fields: [
             FormLabel {
@@ -131,6 +140,17 @@ Item {
         actText: qsTr("Discard")
         danger: true
         onConfirmed: actions.documents.close(discard.index)
+    }
+    AskDialog {
+        id: replacing
+
+        property string url
+
+        title: qsTr("Replace the file?")
+        text: qsTr("A file with this name already exists.")
+        actText: qsTr("Replace")
+        danger: true
+        onConfirmed: actions.documents.saveAs(replacing.url, true)
     }
     UiDialog {
         id: conflict

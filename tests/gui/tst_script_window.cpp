@@ -71,8 +71,9 @@ private Q_SLOTS:
     void maskingKeepsTheLayoutOfAnyText()
     {
         const qd::charts::JavaScriptColors colors;
-        QCOMPARE(colors.mask("a('x') / 2 // c\n/* \n*/ f(/[/]/, `\n`)"),
-                 "a(\"\"\") / 2 ####\n###\n## f(\"\"\"\"\", \"\n\")");
+        QCOMPARE(
+            colors.mask("a('x') / 2 // c\n/* \n*/ f(/[/]/, `\n`)"),
+            "a(\"\"\") / 2 ####\n###\n## f(\"\"\"\"\", \"\n\")");
         QRandomGenerator random(20);
         const QString alphabet = QStringLiteral("a/*\\'\"`[]( \n");
         for (int round = 0; round < 2000; ++round) {
@@ -82,8 +83,9 @@ private Q_SLOTS:
             const QString masked = colors.mask(text);
             QCOMPARE(masked.size(), text.size());
             for (qsizetype i = 0; i < text.size(); ++i)
-                QVERIFY(masked[i] == text[i] ||
-                        (text[i] != u'\n' && (masked[i] == u'"' || masked[i] == u'#')));
+                QVERIFY(
+                    masked[i] == text[i] ||
+                    (text[i] != u'\n' && (masked[i] == u'"' || masked[i] == u'#')));
         }
     }
 
@@ -161,8 +163,18 @@ private Q_SLOTS:
         QCOMPARE(readScriptFile(directory.filePath("scripts/my #1.js")), "1;");
         QVERIFY(desk.item("library:my #1.js"));
 
+        ScriptDocuments &documents = *desk.session().script()->documents();
+        const QString other = directory.filePath("other.js");
+        writeScriptFile(other, "other");
+        QCOMPARE(documents.saveAs(QUrl(other)), ScriptDocuments::Exists);
+        QCOMPARE(readScriptFile(other), "other");
+        QCOMPARE(documents.saveAs(QUrl(other), true), ScriptDocuments::Saved);
+        QCOMPARE(readScriptFile(other), "1;");
+
         const QString path = directory.filePath("windows.js");
-        writeScriptFile(path, "\xEF\xBB\xBF" "1;\r\n");
+        writeScriptFile(
+            path, "\xEF\xBB\xBF"
+                  "1;\r\n");
         Q_EMIT desk.session().showObject("script", path, {});
         QCOMPARE(desk.session().script()->text(), "1;\n");
         replaceEditorText(desk, "2;\n");
@@ -171,7 +183,9 @@ private Q_SLOTS:
         QVERIFY(desk.says("The file has changed on disk"));
         QCOMPARE(readScriptFile(path), "theirs");
         desk.click("overwriteScript");
-        QCOMPARE(readScriptFile(path), "\xEF\xBB\xBF" "2;\r\n");
+        QCOMPARE(
+            readScriptFile(path), "\xEF\xBB\xBF"
+                                  "2;\r\n");
     }
 
     void eachDraftIsRestoredByOneSession()

@@ -214,10 +214,13 @@ ScriptDocuments::SaveResult ScriptDocuments::save(bool overwrite)
     return write(path());
 }
 
-ScriptDocuments::SaveResult ScriptDocuments::saveAs(const QUrl &url)
+ScriptDocuments::SaveResult ScriptDocuments::saveAs(const QUrl &url, bool overwrite)
 {
-    const QString target = QFileInfo(url.toLocalFile()).absoluteFilePath();
-    return target == path() ? save() : write(target);
+    // Qt 6.4's own file dialog omits the scheme of a typed name, and does not ask before replacing.
+    const QFileInfo target(url.scheme().isEmpty() ? url.toString() : url.toLocalFile());
+    if (target.absoluteFilePath() == path())
+        return save();
+    return target.exists() && !overwrite ? Exists : write(target.absoluteFilePath());
 }
 
 ScriptDocuments::SaveResult ScriptDocuments::write(const QString &path)

@@ -22,7 +22,7 @@ class ScriptDocuments : public QObject {
     Q_PROPERTY(QString key READ key NOTIFY changed)
     Q_PROPERTY(bool modified READ isModified NOTIFY changed)
 public:
-    enum SaveResult { Saved, NeedsPath, ChangedOnDisk, Failed };
+    enum SaveResult { Saved, NeedsPath, ChangedOnDisk, Exists, Failed };
     Q_ENUM(SaveResult)
 
     explicit ScriptDocuments(QObject *parent = nullptr);
@@ -54,7 +54,7 @@ public:
     /// Reloads the current script if it is unmodified and its file has changed.
     Q_INVOKABLE void followDisk();
     Q_INVOKABLE SaveResult save(bool overwrite = false);
-    Q_INVOKABLE SaveResult saveAs(const QUrl &url);
+    Q_INVOKABLE SaveResult saveAs(const QUrl &url, bool overwrite = false);
     /// Opens the drafts that no session holds.
     Q_INVOKABLE void restoreDrafts();
 
