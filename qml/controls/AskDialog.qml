@@ -18,6 +18,7 @@ UiDialog {
         ask.subject = subject;
         ask.open();
         cancelButton.forceActiveFocus(Qt.TabFocusReason);
+        cancelButton.focusReason = Qt.TabFocusReason; // also if it had the focus already
     }
     function act(): void {
         ask.close();

@@ -50,7 +50,6 @@ Item {
         }
     }
 
-    width: 420
     height: deck.childrenRect.height
     visible: cards.count > 0
 

@@ -84,7 +84,7 @@ Popup {
         Column {
             id: column
 
-            width: body.width
+            width: body.width - (body.interactive ? Theme.sm : 0)
 
             Repeater {
                 id: rows

@@ -10,7 +10,8 @@ Rectangle {
     required property ActionCatalog catalog
     readonly property WorkspaceStack stack: bar.catalog.stack
     readonly property bool hasActions: bar.stack.online && bar.stack.workspace !== null
-        && bar.stack.workspace.commands.length + bar.catalog.rowActionsOf(bar.stack.entry).length > 0
+        && (bar.stack.workspace.commands.length > 0
+            || bar.catalog.rowActionsOf(bar.stack.entry).length > 0)
     readonly property bool hasTools: bar.catalog.sets.some(
         set => set.menu === "tools" && set.all.length > 0)
     readonly property var names: ["file", "edit", "view", "go", "actions", "tools", "help"]

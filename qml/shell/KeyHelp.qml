@@ -98,7 +98,8 @@ UiDialog {
             Row {
                 id: table
 
-                readonly property real share: (body.width - spacing * (help.columns.length - 1))
+                readonly property real share:
+                    (body.width - Theme.md - spacing * (help.columns.length - 1))
                     / help.columns.reduce((sum, column) => sum + (column.narrow ? 0.75 : 1), 0)
 
                 spacing: Theme.xl + Theme.sm

@@ -134,7 +134,8 @@ QtObject {
                     result.text = qsTr("%1 %2", "action, object").arg(verb).arg(object.name);
                     result.glyph = action.glyph || result.glyph;
                     result.danger = action.danger;
-                    result.score = rest ? (scoreOf(count) + object.score) / 2 : scoreOf(count) - 350;
+                    result.score = rest ? (scoreOf(count) + object.score) / 2
+                                        : scoreOf(count) - 350;
                     result.run = search.requester(object, action.objectName || action.text);
                     results.push(result);
                 }
@@ -189,7 +190,8 @@ QtObject {
         let results = search.selectionActions().concat(search.actions());
         for (const result of results) {
             const names = [search.verbOf(result.text)].concat(result.aliases ?? []);
-            result.score = Math.max(search.index.score(query, result.note + " " + result.text) - 200,
+            const withNote = search.index.score(query, result.note + " " + result.text);
+            result.score = Math.max(withNote - 200,
                                     ...names.map(name => search.index.score(query, name)));
         }
         results = results.filter(result => result.score >= 0);

@@ -134,6 +134,7 @@ FocusScope {
 
         x: shell.width - width - 232
         y: 6
+        width: Math.min(420, shell.width - 580) // between the menus and the search button
         session: shell.session
     }
     ActionCatalog {

@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// One entry of the registry. It compiles and creates its workspace on the first visit, and keeps it.
+// One entry of the registry. It creates its workspace on the first visit, and keeps it.
 Loader {
     id: entry
 
@@ -22,7 +22,7 @@ Loader {
     property string letter
     // The kinds of object that the workspace reveals; see qml/README.md.
     property var kinds: []
-    // The number of problems, for the sidebar. Bind it to a model that exists without the workspace.
+    // The number of problems, for the sidebar. Its model must exist without the workspace.
     property int badge: 0
     property bool current: false
     // The keys to show for it.

@@ -168,6 +168,7 @@ WorkspaceStack {
         file: "AuditWorkspace.qml"
         group: "observe"
         glyph: "audit"
+        letter: "l"
         kinds: ["audit"]
     }
     WorkspaceEntry {
