@@ -8,6 +8,7 @@ FocusScope {
     required property string title
     // Set by the registry; see WorkspaceEntry.
     required property string name
+    property string glyph
     // {keys, what}: shown by `?`.
     property var keyHelp: []
     // The workspace's actions, for the menu bar, the command palette and the keyboard help. The

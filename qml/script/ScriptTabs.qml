@@ -37,7 +37,7 @@ ListView {
         height: tabs.height
         leftPadding: Theme.md
         rightPadding: close.width + Theme.xs
-        focusPolicy: Qt.NoFocus
+        focusPolicy: Qt.TabFocus
         hoverEnabled: true
         Accessible.role: Accessible.PageTab
         Accessible.name: tab.entry.modified ? qsTr("%1, unsaved").arg(tab.entry.name)

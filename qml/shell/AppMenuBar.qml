@@ -81,8 +81,9 @@ Rectangle {
                 focusPolicy: Qt.NoFocus
                 hoverEnabled: true
                 text: bar.titles[button.index]
-                Accessible.role: Accessible.MenuItem
                 Accessible.name: button.text
+                // Qt 6.4 overwrites the role of a button while it is being created.
+                Component.onCompleted: button.Accessible.role = Accessible.MenuItem
                 onClicked: bar.open(button.index, false)
 
                 contentItem: UiText {
@@ -121,8 +122,8 @@ Rectangle {
         focusPolicy: Qt.NoFocus
         hoverEnabled: true
         text: qsTr("Search or run")
-        Accessible.role: Accessible.MenuItem
         Accessible.name: search.text
+        Component.onCompleted: search.Accessible.role = Accessible.MenuItem
         onClicked: bar.paletteRequested()
 
         background: Rectangle {

@@ -34,6 +34,7 @@ Loader {
             entry.setSource(Qt.resolvedUrl(entry.file), {
                 "session": session,
                 "name": entry.name,
+                "glyph": entry.glyph,
                 "focus": true
             });
     }

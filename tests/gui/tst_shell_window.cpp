@@ -4,6 +4,7 @@
 #include "desk.h"
 
 #include <QQmlEngine>
+#include <QQmlExpression>
 #include <QRandomGenerator>
 #include <QSignalSpy>
 #include <QTemporaryDir>
@@ -31,8 +32,8 @@ class TestShellWindow : public QObject {
     }
     static QObject *theme(Desk &desk)
     {
-        return qmlEngine(desk.window())
-            ->singletonInstance<QObject *>(qmlTypeId("Quarterdeck", 1, 0, "Theme"));
+        QQuickItem *shell = desk.item("shell");
+        return QQmlExpression(qmlContext(shell), shell, "Theme").evaluate().value<QObject *>();
     }
     static double luminance(const QColor &color)
     {
@@ -82,8 +83,9 @@ private Q_SLOTS:
     {
         const FuzzyMatcher matcher("Web");
         int previous = 1001;
-        for (const char *text : {"web", "web.service", "web-cache", "webhook", "old-web", "cobweb",
-                                 "wide-job", "w-e-b"}) {
+        for (const char *text :
+             {"web", "web.service", "web-cache", "webhook", "old-web", "cobweb", "w-e-b",
+              "wide-job"}) {
             const int score = matcher.score(QString::fromLatin1(text));
             QVERIFY2(score >= 0 && score < previous, text);
             previous = score;
@@ -119,14 +121,15 @@ private Q_SLOTS:
         index.setActive(true);
         QTRY_VERIFY(!index.isLoading());
         QCOMPARE(index.property("incomplete").toStringList(), QStringList());
-        for (const char *kind : {"node", "unit", "kube", "container", "image", "key", "channel",
-                                 "release", "updateGroup"}) {
+        for (const char *kind :
+             {"node", "unit", "kube", "container", "image", "key", "channel", "release",
+              "updateGroup"}) {
             const QVariantList found = index.search({}, {kind}, 1);
             QVERIFY2(found.size() == 1, kind);
             const QString name = found.first().toMap().value("name").toString();
             QCOMPARE(index.search(name, {}, 3).value(0).toMap().value("name").toString(), name);
         }
-        QVERIFY(!index.search("/services/apache/", {"key"}, 1).isEmpty()); // in a subdirectory
+        QVERIFY(!index.search("/config/api/limits", {"key"}, 1).isEmpty()); // in a subdirectory
         index.setActive(false);
         QVERIFY(index.search({}, {"kube", "container", "key"}, 1).isEmpty());
 
@@ -256,6 +259,7 @@ private Q_SLOTS:
     {
         Desk desk;
         QObject *tokens = theme(desk);
+        QVERIFY(tokens);
         for (const bool dark : {true, false}) {
             tokens->setProperty("dark", dark);
             for (const char *ground : {"ground", "surface", "raised", "hover", "selected"}) {

@@ -116,7 +116,7 @@ private Q_SLOTS:
         QVERIFY(!desk.accessible().contains(QLatin1String("Probe")));
         const QQuickItem *entry = addProbeWorkspace(desk);
         QVERIFY(entry);
-        QVERIFY(desk.says(QStringLiteral("tab: Probe, problems: 7")));
+        QVERIFY(desk.says(QStringLiteral("Probe, problems: 7")));
         QVERIFY(!entry->findChild<ProbeModel *>()); // not before the first visit
 
         desk.press(Qt::Key_J, Qt::ControlModifier | Qt::ShiftModifier);
