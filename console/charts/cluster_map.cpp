@@ -218,8 +218,8 @@ void ClusterMap::paintNode(QPainter &painter, const Cell &cell) const
         drawMapText(painter, line, node.used < 0 ? tr("Usage unknown") : usage, m_textColor);
         if (node.used >= 0)
             drawMapText(
-                painter, line, QStringLiteral("%1%").arg(qRound(share * 100)), m_textColor,
-                Qt::AlignRight);
+                painter, line, QStringLiteral("%1%").arg(share * 100, 0, 'f', share < 0.1 ? 1 : 0),
+                m_textColor, Qt::AlignRight);
     }
     QRectF bar(rect.left() + 6, rect.top() + header - (isLarge ? 10 : 6), rect.width() - 12, 3);
     painter.fillRect(bar, m_gridColor);

@@ -15,6 +15,8 @@ Row {
     readonly property RaftModel raft: strip.session.raft
     readonly property NodesModel nodes: strip.session.nodes
     readonly property int voters: strip.raft.members.filter(member => !member.learner).length
+    readonly property int reachableVoters: Math.min(strip.summary.reachableVoters ?? Infinity,
+                                                    strip.raft.reachableCount)
     readonly property var units: strip.summary.units ?? [0, 0, 0, 0, 0]
     readonly property var pods: strip.summary.pods ?? [0, 0, 0, 0, 0]
     readonly property real tileWidth: Math.floor((width - spacing * 4) / 5.2)
@@ -112,8 +114,8 @@ Row {
         text: qsTr("Quorum")
         figure: strip.session.staleness.noQuorum ? qsTr("Lost")
                 : strip.stale || strip.voters === 0 ? "–"
-                : strip.ratio(strip.raft.reachableCount, strip.voters)
-        counts: strip.upAndDown(strip.raft.reachableCount, strip.voters)
+                : strip.ratio(strip.reachableVoters, strip.voters)
+        counts: strip.upAndDown(strip.reachableVoters, strip.voters)
         note: {
             if (strip.voters === 0)
                 return "";

@@ -160,7 +160,9 @@ Workspace {
                     "key": event.link[1],
                     "node": event.link[2]
                 }))
-                emptyText: qsTr("No events.")
+                emptyText: recent.error ? qsTr("Cannot load events: %1").arg(recent.error)
+                           : overview.summary.loading ?? true ? qsTr("Loading…")
+                                                              : qsTr("No events.")
             }
             MapPanel {
                 id: mapPanel

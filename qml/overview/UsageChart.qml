@@ -17,7 +17,19 @@ Item {
     // Whether to compare the usage with the capacity.
     property bool withCapacity: true
 
-    readonly property var history: chart.model.history
+    // The model's history, cut to the shortest of a few spans that contains all samples.
+    readonly property var history: {
+        const all = chart.model.history;
+        const values = all.memoryBytes ?? [];
+        const first = values.findIndex(value => value >= 0);
+        const kept = [1 / 12, 1 / 6, 1 / 3, 2 / 3].map(share => Math.round(share * values.length))
+            .find(count => first >= 0 && count >= values.length - first);
+        const cut = {};
+        for (const name of Object.keys(all))
+            cut[name] = kept && all[name]?.length === values.length && name !== "warnings"
+                      ? all[name].slice(-kept) : all[name];
+        return cut;
+    }
     readonly property var spec: ({
             "cpu": [qsTr("CPU"), "cpuCapacityMillicores", "cpuPressure", "cpuMillicores"],
             "memory": [qsTr("Memory"), "memoryCapacityBytes", "memoryPressure", "memoryBytes"],
@@ -258,7 +270,8 @@ Item {
             x: Math.round((chart.width - width) * share)
             anchors.bottom: parent.bottom
             anchors.bottomMargin: -2
-            text: Qt.formatTime(new Date(chart.history.end - (1 - share) * 3600000), "HH:mm")
+            text: Qt.formatTime(
+                new Date(chart.history.end - (1 - share) * chart.count * chart.stepMs), "HH:mm")
             color: Theme.textMuted
             font.pixelSize: Theme.caption
             Accessible.ignored: true

@@ -74,6 +74,17 @@ private Q_SLOTS:
         QVERIFY(desk.says("Cluster health: Disconnected"));
     }
 
+    void chartsLoadAsSoonAsTheConnectionIsUp()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        desk.client().loseConnection("Timed out");
+        desk.stage.go("overview");
+        QTRY_VERIFY(desk.client().isSubscribed("podGroups"));
+        desk.client().connectAgain("node-1");
+        QVERIFY(desk.says("chart: Memory: 30.5 GiB of 88 GiB"));
+    }
+
     void nodesShowUsageAndTakeBulkActions()
     {
         Desk desk;

@@ -211,6 +211,8 @@ LiveTable::Put UnitsModel::put(const QCborMap &row, int sortColumn)
     m_counterOfSlot.resize(size_t(slotCount()));
     uncount(done.slot);
     const Unit &unit = *static_cast<const Unit *>(recordAt(done.slot));
+    if (unit.name.contains(QLatin1String("@."))) // a template never runs
+        return done;
     const Tone::Value tone = toneOf(unit);
     ++*(m_counterOfSlot[size_t(done.slot)] = &m_countsByNode[unit.machineId][tone]);
     if (tone >= Tone::Warn)

@@ -95,7 +95,7 @@ public:
     Q_INVOKABLE bool allows(const QVariantMap &unit, const QString &verb) const;
 
     using ToneCounts = std::array<int, Tone::Bad + 1>;
-    /// By machine ID, which is empty for global and unscheduled units. Updated with each row.
+    /// By machine ID, which is empty for global and unscheduled units. Without templates.
     const std::unordered_map<QString, ToneCounts> &countsByNode() const { return m_countsByNode; }
     /// At most `limit` units: the failing ones, then the unscheduled ones.
     QList<Unit> problems(int limit) const;

@@ -31,6 +31,10 @@ public:
                                             : nameOf(node.role);
         m_tile.tone =
             isReady && isCordoned ? Tone::Warn : unlessStale(toneOf(node.state), m_isStale);
+        if (m_isStale && isReady && !state.staleness.isTotal()) {
+            m_tile.state = tr("not responding");
+            m_tile.tone = Tone::Bad;
+        }
         m_tile.capacity = byMemory ? usage.memoryCapacityBytes : usage.cpuCapacityMillicores;
         m_tile.count = std::accumulate(m_unlisted.begin(), m_unlisted.end(), 0);
         if (usage.stale || m_isStale)

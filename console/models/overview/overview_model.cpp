@@ -112,6 +112,11 @@ QVariantMap OverviewModel::summarize(const ClusterState &state, int errors, int 
         pods[Tone::Busy] += group.starting;
         pods[unlessStale(Tone::Good, isStale(group.node))] += group.ready;
     }
+    int reachableVoters = 0;
+    session()->raft()->forEach([&](const RaftStatus &member) {
+        const bool isUp = member.reachable && !state.staleness.ageOf(member.nodeId);
+        reachableVoters += isUp && member.role != Node::Role::Learner ? 1 : 0;
+    });
     const std::array<const LiveTable *, 3> tables{
         session()->nodes(), session()->units(), session()->raft()};
     QStringList unchecked{m_usage.error,        m_pods.error,        m_tasks.error,
@@ -129,6 +134,7 @@ QVariantMap OverviewModel::summarize(const ClusterState &state, int errors, int 
         {"pods", QVariantList(pods.begin(), pods.end())},
         {"errors", errors + units[Tone::Bad] + pods[Tone::Bad]},
         {"warnings", warnings + units[Tone::Warn] + pods[Tone::Warn]},
+        {"reachableVoters", reachableVoters},
         {"loading", isLoading},
         {"unchecked", unchecked.join(u'\n')}};
 }

@@ -16,8 +16,8 @@ class OverviewModel : public qd::models::VisibleModel {
     /// The fields of a Finding each.
     Q_PROPERTY(QVariantList problems MEMBER m_problems NOTIFY problemsChanged)
     Q_PROPERTY(QVariantList operations MEMBER m_operations NOTIFY operationsChanged)
-    /// `units` and `pods` (counts by Tone), `errors`, `warnings`, `loading`, and `unchecked` (why
-    /// some checks are missing).
+    /// `units` and `pods` (counts by Tone), `reachableVoters`, `errors`, `warnings`, `loading`, and
+    /// `unchecked` (why some checks are missing).
     Q_PROPERTY(QVariantMap summary MEMBER m_summary NOTIFY summaryChanged)
     /// For ClusterMap.
     Q_PROPERTY(QVariant map MEMBER m_map NOTIFY mapChanged)

@@ -20,6 +20,9 @@ void UsageHistoryModel::follow(session::Client *client)
 {
     m_client = client;
     ++m_request;
+    disconnect(m_reconnects);
+    if (client)
+        m_reconnects = connect(client, &session::Client::stateChanged, this, invalidator());
     m_history.clear();
     m_error.clear();
     Q_EMIT changed();
@@ -27,7 +30,7 @@ void UsageHistoryModel::follow(session::Client *client)
 
 void UsageHistoryModel::refresh()
 {
-    if (!m_client)
+    if (!m_client || m_client->state() != session::Client::State::Connected)
         return;
     auto reply = m_kind == u"cluster"
                      ? session::call(*m_client, api::kMetricsCluster)
@@ -104,9 +107,14 @@ void RecentEvents::follow(session::Client *client)
 {
     m_throttleMs = 500;
     m_events.clear();
+    m_error.clear();
     m_source = client ? session::subscribe(*client, api::kEvents) : nullptr;
     if (!m_source)
         return;
+    connect(m_source.get(), &session::Subscription::failed, this, [this](const Error &error) {
+        m_error = error.text();
+        Q_EMIT changed();
+    });
     connect(m_source.get(), &session::Subscription::changed, this, &RecentEvents::take);
     connect(m_source.get(), &session::Subscription::reset, this, [this](const auto &rows) {
         m_events.clear();

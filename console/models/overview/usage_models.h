@@ -38,6 +38,7 @@ private:
     session::Client *m_client = nullptr;
     int m_request = 0;
     QTimer m_reloadTimer;
+    QMetaObject::Connection m_reconnects;
 };
 
 /// Fills the usage columns of the session's nodes, and reboots nodes.
@@ -86,6 +87,7 @@ class RecentEvents : public qd::models::VisibleModel {
     Q_PROPERTY(QString kind MEMBER m_kind NOTIFY scopeChanged)
     /// The fields of ClusterEvent, `tone`, and `link` (kind, key and node), newest first.
     Q_PROPERTY(QVariantList rows MEMBER m_rows NOTIFY changed)
+    Q_PROPERTY(QString error MEMBER m_error NOTIFY changed)
 public:
     static constexpr qsizetype kMaxEvents = 100;
 
@@ -99,6 +101,7 @@ private:
 
     QString m_kind;
     QVariantList m_rows;
+    QString m_error;
     QList<ClusterEvent> m_events;
     std::unique_ptr<session::Subscription> m_source;
 };

@@ -2,6 +2,12 @@
 #include "console/models/overview/visible_model.h"
 
 namespace qd::models {
+namespace {
+
+constexpr int kLoadingMs = 1000;
+constexpr int kLoadingThrottleMs = 50;
+
+} // namespace
 
 VisibleModel::VisibleModel(QObject *parent)
     : FeatureModel(parent)
@@ -11,6 +17,7 @@ VisibleModel::VisibleModel(QObject *parent)
     connect(this, &VisibleModel::scopeChanged, &m_followTimer, qOverload<>(&QTimer::start));
     connect(&m_followTimer, &QTimer::timeout, this, [this] {
         follow(m_active ? m_client : nullptr);
+        m_loading.setRemainingTime(kLoadingMs);
         m_refreshTimer.stop();
         invalidate();
     });
@@ -19,7 +26,7 @@ VisibleModel::VisibleModel(QObject *parent)
         if (!std::exchange(m_isDirty, false) || !m_active || !session())
             return;
         refresh();
-        m_refreshTimer.start(m_throttleMs);
+        m_refreshTimer.start(m_loading.hasExpired() ? m_throttleMs : kLoadingThrottleMs);
     });
 }
 

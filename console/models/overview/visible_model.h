@@ -3,6 +3,7 @@
 
 #include "console/models/common/feature_model.h"
 
+#include <QDeadlineTimer>
 #include <QTimer>
 
 namespace qd::models {
@@ -39,6 +40,7 @@ private:
     session::Client *m_client = nullptr;
     bool m_active = false;
     bool m_isDirty = false;
+    QDeadlineTimer m_loading; ///< until then, the first snapshots are shown without delay
     QTimer m_followTimer;
     QTimer m_refreshTimer;
 };

@@ -137,10 +137,12 @@ private Q_SLOTS:
         state.staleness.status.silentNodes = {{"a", 5}};
         QCOMPARE(titlesOf(state), {"node-a is not responding"});
         const charts::MapData map = buildClusterMap(state, true);
-        QCOMPARE(map.nodes[0].tone, Tone::Neutral);
+        QCOMPARE(map.nodes[0].tone, Tone::Bad);
         QCOMPARE(map.nodes[0].used, -1);
         QCOMPARE(map.nodes[0].children[0].tone, Tone::Neutral);
         QCOMPARE(map.nodes[1].tone, Tone::Good);
+        state.staleness.cause = session::Staleness::Cause::NoQuorum;
+        QCOMPARE(buildClusterMap(state, true).nodes[1].tone, Tone::Neutral);
     }
 
     void unitCountsFollowEachChange()
