@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// Before a cluster is open: the clusters that this console is paired with, and pairing.
+// An offline session: the saved profiles, pairing, and the way back to the open clusters.
 FocusScope {
     id: screen
 
@@ -16,7 +16,8 @@ FocusScope {
     signal kubeconfigWanted
 
     Accessible.role: Accessible.Pane
-    Accessible.name: "Connect"
+    Accessible.name: qsTr("Connect")
+    Keys.onEscapePressed: Clusters.cycle(0)
 
     Rectangle {
         anchors.centerIn: parent
@@ -74,15 +75,36 @@ FocusScope {
         }
     }
     UiButton {
+        objectName: "backToClusters"
+        x: Theme.lg
+        y: Theme.lg
+        visible: Clusters.sessions.length > 0
+        glyph: "left"
+        text: qsTr("Back to open clusters")
+        onClicked: Clusters.cycle(0)
+    }
+    Row {
         anchors.right: parent.right
         anchors.top: parent.top
         anchors.margins: Theme.lg
         visible: !screen.hosting
-        ghost: true
-        glyph: "folder"
-        text: qsTr("Open kubeconfig")
-        hint: qsTr("Show the pods of any Kubernetes cluster")
-        onClicked: screen.kubeconfigWanted()
+        spacing: Theme.sm
+
+        UiButton {
+            glyph: "open"
+            text: qsTr("Open capture")
+            hint: qsTr("View a recording of a cluster offline")
+            onClicked: captureFiles.choose(false)
+        }
+        UiButton {
+            glyph: "folder"
+            text: qsTr("Open kubeconfig")
+            hint: qsTr("Show the pods of any Kubernetes cluster")
+            onClicked: screen.kubeconfigWanted()
+        }
+    }
+    CaptureFiles {
+        id: captureFiles
     }
     Connections {
         target: screen.session

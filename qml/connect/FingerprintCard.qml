@@ -18,8 +18,8 @@ Column {
 
     UiText {
         width: parent.width
-        text: "Is this the fingerprint that the administrator sees? "
-              + "Nothing secret has been sent yet."
+        text: qsTr("Compare this fingerprint of the cluster's CA with the one that your "
+                   + "administrator sees. The token has not been sent yet.")
         color: Theme.textMuted
         wrapMode: Text.Wrap
         lineHeight: 1.3
@@ -42,7 +42,7 @@ Column {
             horizontalAlignment: Text.AlignHCenter
             lineHeight: 1.4
             elide: Text.ElideNone
-            Accessible.name: "Fingerprint " + card.grouped
+            Accessible.name: qsTr("Fingerprint %1").arg(card.grouped)
         }
     }
 }

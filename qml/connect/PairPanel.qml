@@ -32,16 +32,21 @@ FocusScope {
         id: column
 
         width: parent.width
-        spacing: Theme.md
+        spacing: Theme.xs
 
         UiText {
             width: parent.width
             visible: !pair.confirming
-            text: "An administrator makes a token: qdctl cluster token --kind console. Paste it "
-                  + "here, with the address of any node and, if needed, an SSH jump host."
+            text: qsTr("To pair, you need a token. An administrator creates one with "
+                       + "\"qdctl cluster token --kind console\".")
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3
+        }
+        FormLabel {
+            topPadding: Theme.sm
+            visible: address.visible
+            text: address.label
         }
         UiField {
             id: address
@@ -50,10 +55,15 @@ FocusScope {
             width: parent.width
             visible: !pair.confirming
             focus: true
-            label: "Address of a node"
-            placeholderText: "Address, such as 127.0.0.11"
+            label: qsTr("Address of a node")
+            placeholderText: "10.0.0.11"
             enabled: !pair.busy
             onAccepted: token.forceActiveFocus()
+        }
+        FormLabel {
+            topPadding: Theme.sm
+            visible: token.visible
+            text: token.label
         }
         UiField {
             id: token
@@ -61,12 +71,17 @@ FocusScope {
             objectName: "pairToken"
             width: parent.width
             visible: !pair.confirming
-            label: "Token"
-            placeholderText: "Token: qd1.…"
+            label: qsTr("Token")
+            placeholderText: "qd1.…"
             mono: true
             enabled: !pair.busy
             wrong: pair.session.pairingTrouble !== "" && via.text === ""
             onAccepted: pair.begin()
+        }
+        FormLabel {
+            topPadding: Theme.sm
+            visible: via.visible
+            text: via.label
         }
         UiField {
             id: via
@@ -74,8 +89,8 @@ FocusScope {
             objectName: "pairVia"
             width: parent.width
             visible: !pair.confirming
-            label: "SSH jump host"
-            placeholderText: "SSH jump host (optional), such as ann@bastion:22"
+            label: qsTr("SSH jump host (optional)")
+            placeholderText: "user@bastion:22"
             enabled: !pair.busy
             onAccepted: pair.begin()
         }
@@ -84,38 +99,45 @@ FocusScope {
             visible: pair.confirming
             fingerprint: pair.session.fingerprint
         }
+        FormLabel {
+            topPadding: Theme.sm
+            visible: profileName.visible
+            text: profileName.label
+        }
         UiField {
             id: profileName
 
             objectName: "pairName"
             width: parent.width
             visible: pair.confirming
-            label: "Name of this cluster here"
-            placeholderText: "Name here (the cluster's own when empty)"
+            label: qsTr("Profile name")
+            placeholderText: qsTr("Default: the cluster's name")
             onAccepted: pair.session.confirmPairing(profileName.text)
         }
         UiText {
             width: parent.width
             visible: pair.session.pairingTrouble !== ""
             text: pair.session.pairingTrouble
+            topPadding: Theme.sm
             color: Theme.bad
             wrapMode: Text.Wrap
             maximumLineCount: 8
         }
         Row {
             anchors.right: parent.right
+            topPadding: Theme.md
             spacing: Theme.sm
 
             UiButton {
                 visible: pair.confirming || pair.mayGoBack
-                text: pair.confirming ? "Cancel" : "Back"
+                text: pair.confirming ? qsTr("Cancel") : qsTr("Back")
                 onClicked: pair.confirming ? pair.session.cancelPairing() : pair.back()
             }
             UiButton {
                 objectName: "pairBegin"
                 visible: !pair.confirming
                 primary: true
-                text: pair.busy ? "Checking …" : "Check the cluster"
+                text: pair.busy ? qsTr("Connecting…") : qsTr("Continue")
                 enabled: !pair.busy && token.text !== "" && address.text !== ""
                 onClicked: pair.begin()
             }
@@ -124,7 +146,7 @@ FocusScope {
                 visible: pair.confirming
                 primary: true
                 enabled: !pair.busy
-                text: pair.busy ? "Pairing …" : "It is the same: pair"
+                text: pair.busy ? qsTr("Pairing…") : qsTr("Trust and pair")
                 onClicked: pair.session.confirmPairing(profileName.text)
             }
         }

@@ -20,7 +20,7 @@ FocusScope {
         spacing: Theme.sm
 
         UiText {
-            text: "Choose a cluster"
+            text: qsTr("Choose a cluster")
             color: Theme.textMuted
         }
         ListView {
@@ -34,13 +34,15 @@ FocusScope {
             model: profiles.session.profiles
             spacing: Theme.xs
             Accessible.role: Accessible.List
-            Accessible.name: "Clusters"
+            Accessible.name: qsTr("Clusters")
             Keys.onReturnPressed: (currentItem as ProfileRow).open()
 
             delegate: ProfileRow {
                 width: list.width
                 current: ListView.isCurrentItem && list.activeFocus
-                onOpened: name => profiles.session.connectTo(name)
+                session: Array.from(Clusters.sessions).find(
+                             open => !open.recorded && open.profile === modelData.name) ?? null
+                onOpened: name => Clusters.open(name)
                 onForgotten: name => forget.ask(name)
             }
         }
@@ -55,16 +57,16 @@ FocusScope {
         UiButton {
             objectName: "pairAnother"
             glyph: "plus"
-            text: "Pair with another cluster"
+            text: qsTr("Pair with another cluster")
             onClicked: profiles.pairWanted()
         }
     }
     ConfirmDialog {
         id: forget
 
-        title: "Forget this cluster?"
-        text: "Its key is deleted from this machine. To come back you need a new token."
-        actText: "Forget"
+        title: qsTr("Remove this profile?")
+        text: qsTr("Its key is deleted from this computer. To connect again, you need a new token.")
+        actText: qsTr("Remove")
         onConfirmed: name => profiles.session.forget(name)
     }
 }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Models
 
 // A cluster that can be opened.
 Rectangle {
     id: row
 
     required property var modelData
+    // The session in which it is open, or null.
+    property ConsoleSession session
     property bool current: false
 
     signal opened(string name)
@@ -34,11 +37,11 @@ Rectangle {
         x: Theme.lg
         anchors.verticalCenter: parent.verticalCenter
         name: "nodes"
-        color: Theme.accent
+        color: row.session ? Theme.clusterColor(row.session.colorIndex) : Theme.textMuted
     }
     Column {
         x: 44
-        width: parent.width - x - 50
+        width: parent.width - x - (row.session ? 110 : 50)
         anchors.verticalCenter: parent.verticalCenter
         spacing: 2
 
@@ -50,22 +53,35 @@ Rectangle {
         }
         UiText {
             readonly property string cluster: row.modelData.clusterName
+            readonly property string route: {
+                const profile = row.modelData;
+                return profile.via ? qsTr("%1 via %2").arg(profile.address).arg(profile.via)
+                                   : profile.address;
+            }
 
             width: parent.width
-            text: (cluster !== row.modelData.name ? cluster + "  ·  " : "") + row.modelData.address
-                  + (row.modelData.via ? " via " + row.modelData.via : "")
+            text: (cluster !== row.modelData.name ? cluster + "  ·  " : "") + route
             color: Theme.textMuted
             font.pixelSize: Theme.small
             Accessible.ignored: true
         }
     }
+    StatePill {
+        anchors.right: parent.right
+        anchors.rightMargin: Theme.md
+        anchors.verticalCenter: parent.verticalCenter
+        visible: row.session !== null
+        tone: Tone.Busy
+        text: qsTr("Open")
+    }
     UiButton {
         anchors.right: parent.right
         anchors.rightMargin: Theme.sm
         anchors.verticalCenter: parent.verticalCenter
+        visible: row.session === null
         ghost: true
         glyph: "trash"
-        hint: "Forget " + row.modelData.name
+        hint: qsTr("Remove %1").arg(row.modelData.name)
         onClicked: row.forgotten(row.modelData.name)
     }
 }

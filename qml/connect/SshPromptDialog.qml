@@ -17,7 +17,7 @@ UiDialog {
         dialog.respond(dialog.prompts.passphrase ? passphrase.text : "yes");
     }
 
-    title: dialog.prompts.passphrase ? "Unlock SSH key" : "Trust this jump host?"
+    title: dialog.prompts.passphrase ? qsTr("Unlock SSH key") : qsTr("Trust this jump host?")
     width: 520
     closePolicy: UiDialog.NoAutoClose
 
@@ -34,9 +34,10 @@ UiDialog {
         UiText {
             width: parent.width
             text: dialog.prompts.passphrase
-                  ? "Enter the passphrase for this key. It is remembered until the console exits."
-                  : "The host key of " + dialog.prompts.subject + " is unknown. Compare its "
-                    + "fingerprint with the one that the host's administrator gives you."
+                  ? qsTr("Enter the passphrase for this key. It is remembered until the console "
+                         + "exits.")
+                  : qsTr("The host key of %1 is unknown. Compare its fingerprint with the one that "
+                         + "the host's administrator gives you.").arg(dialog.prompts.subject)
             color: Theme.textMuted
             wrapMode: Text.Wrap
             lineHeight: 1.3
@@ -60,21 +61,24 @@ UiDialog {
                 maximumLineCount: 5
             }
         }
+        FormLabel {
+            visible: passphrase.visible
+            text: passphrase.label
+        }
         UiField {
             id: passphrase
 
             objectName: "sshPassphrase"
             width: parent.width
             visible: dialog.prompts.passphrase
-            label: "Passphrase"
-            placeholderText: "Passphrase"
+            label: qsTr("Passphrase")
             echoMode: TextInput.Password
             wrong: dialog.prompts.retry
             onAccepted: dialog.submit()
         }
         UiText {
             visible: dialog.prompts.retry
-            text: "Wrong passphrase. Try again."
+            text: qsTr("Wrong passphrase. Try again.")
             color: Theme.bad
         }
         Row {
@@ -84,12 +88,12 @@ UiDialog {
             UiButton {
                 id: cancelButton
 
-                text: "Cancel"
+                text: qsTr("Cancel")
                 onClicked: dialog.respond("")
             }
             UiButton {
                 primary: true
-                text: dialog.prompts.passphrase ? "Unlock" : "Trust and connect"
+                text: dialog.prompts.passphrase ? qsTr("Unlock") : qsTr("Trust and connect")
                 onClicked: dialog.submit()
             }
         }

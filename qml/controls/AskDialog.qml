@@ -8,6 +8,10 @@ UiDialog {
 
     property string subject
     property string text
+    // Set if the action applies to another cluster than the visible one.
+    property string foreignCluster
+    // False if the action changes no cluster.
+    property bool namesCluster: true
     property string actText
     property bool danger: false
     property bool allowed: true
@@ -28,6 +32,10 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
+        ClusterBadge {
+            visible: name !== "" && ask.namesCluster
+            foreignName: ask.foreignCluster
+        }
         UiText {
             width: parent.width
             text: ask.title

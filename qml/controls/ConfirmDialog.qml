@@ -8,6 +8,8 @@ UiDialog {
 
     property string subject
     property string text
+    // Set if the action applies to another cluster than the visible one.
+    property string foreignCluster
     property string actText: qsTr("Destroy")
     property bool allowed: true
     // Shown in place of `title` and `text` for several objects. Optional.
@@ -52,6 +54,9 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
+        ClusterBadge {
+            foreignName: confirm.foreignCluster
+        }
         UiText {
             width: parent.width
             text: confirm.isMany && confirm.manyTitle || confirm.title

@@ -61,6 +61,7 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
+        ClusterBadge {}
         UiText {
             width: parent.width
             text: Format.oneLine(dialog.title)

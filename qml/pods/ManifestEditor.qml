@@ -110,6 +110,7 @@ FocusScope {
     AskDialog {
         id: discardDialog
 
+        namesCluster: false
         title: qsTr("Discard your changes?")
         text: qsTr("The text has not been applied.")
         actText: qsTr("Discard")

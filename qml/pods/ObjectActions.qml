@@ -175,6 +175,7 @@ Flow {
     AskDialog {
         id: restartDialog
 
+        foreignCluster: actions.model.context
         title: qsTr("Restart this workload?")
         text: actions.targetText + " " + qsTr("A rollout replaces all its pods.")
         actText: qsTr("Restart")
@@ -184,6 +185,7 @@ Flow {
     ConfirmDialog {
         id: deleteDialog
 
+        foreignCluster: actions.model.context
         title: qsTr("Delete this object?")
         text: actions.targetText + " " + qsTr("The objects that it owns are deleted too.")
         actText: qsTr("Delete")

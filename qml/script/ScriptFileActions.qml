@@ -133,6 +133,7 @@ Item {
     AskDialog {
         id: discard
 
+        namesCluster: false
         property int index
 
         title: qsTr("Discard unsaved changes?")

@@ -4,13 +4,16 @@ import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
-// The program's window.
+// The program's window. It holds one shell per session and shows the current one.
 Window {
     id: window
 
+    // The first session.
     required property ConsoleSession session
     property bool dark: true
-    property alias shell: shell
+    readonly property string clusterTitle: Clusters.current.recorded
+                                           ? qsTr("%1 (recording)").arg(Clusters.current.profile)
+                                           : Clusters.current.profile
 
     width: 1280
     height: 800
@@ -18,10 +21,15 @@ Window {
     minimumHeight: 600
     visible: true
     color: Theme.ground
-    title: (window.session.clusterName ? window.session.clusterName + " – " : "") + "Quarterdeck"
+    title: (window.clusterTitle ? window.clusterTitle + " – " : "") + "Quarterdeck"
     onDarkChanged: Theme.dark = window.dark
     Component.onCompleted: Theme.dark = window.dark
 
+    Binding {
+        target: Theme
+        property: "stale"
+        value: Clusters.current.staleness.stale
+    }
     Connections {
         target: Theme
 
@@ -29,12 +37,39 @@ Window {
             window.dark = Theme.dark;
         }
     }
-    Shell {
-        id: shell
+    Connections {
+        target: Clusters
 
-        objectName: "shell"
+        function onCreated(session: ConsoleSession): void {
+            frame.createObject(frames, {
+                "session": session
+            });
+        }
+    }
+    Component {
+        id: frame
+
+        ClusterFrame {}
+    }
+    FocusScope {
+        id: frames
+
         anchors.fill: parent
         focus: true
-        session: window.session
+
+        ClusterFrame {
+            session: window.session
+        }
+        SshPromptDialog {}
+    }
+    DropArea {
+        function captures(urls: var): var {
+            return Array.from(urls).filter(url => String(url).endsWith(".qdcapture"));
+        }
+
+        anchors.fill: parent
+        // Other files are left to the drop areas of the views.
+        onEntered: drag => drag.accepted = captures(drag.urls).length > 0
+        onDropped: drop => captures(drop.urls).forEach(url => Clusters.openCapture(url))
     }
 }

@@ -27,11 +27,6 @@ FocusScope {
             goTo.get().open();
     }
 
-    Binding {
-        target: Theme
-        property: "stale"
-        value: shell.session.staleness.stale
-    }
     Notifications {
         id: notificationCenter
 
@@ -124,7 +119,6 @@ FocusScope {
             }
         }
     }
-    SshPromptDialog {}
     ScriptServices {
         session: shell.session
         workspace: shell.workspace

@@ -3,99 +3,170 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The upper edge: the cluster, the connection and the node that it goes to.
+// The cluster switcher, the state of the visible cluster's connection, and a recording's controls.
 Rectangle {
     id: bar
 
     required property ConsoleSession session
     required property NotificationCenter notifications
     readonly property var linkTones: [Tone.Neutral, Tone.Busy, Tone.Good, Tone.Warn]
-    readonly property var linkWords: ["offline", "connecting", "live", "reconnecting"]
+    readonly property var linkWords: [qsTr("offline"), qsTr("connecting"), qsTr("live"),
+        qsTr("reconnecting")]
     readonly property bool lost: bar.session.link === ConsoleSession.Lost
     readonly property bool noQuorum: !bar.lost && bar.session.staleness.noQuorum
+    readonly property bool wide: bar.width > 760 + Clusters.sessions.length * 60
 
-    signal paletteWanted
-    signal helpWanted
-
-    implicitHeight: Theme.barHeight
+    implicitHeight: strip.height + recording.height
     color: Theme.surface
 
-    Row {
-        id: left
+    ClusterCommands {
+        session: bar.session
+    }
+    Loader {
+        id: menu
 
-        x: Theme.lg
-        anchors.verticalCenter: parent.verticalCenter
-        spacing: Theme.md
-
-        UiText {
-            anchors.verticalCenter: parent.verticalCenter
-            width: Math.min(implicitWidth, bar.width * 0.3)
-            text: bar.session.clusterName
-            maximumLineCount: 1
-            font.weight: Font.DemiBold
-        }
-        StatePill {
-            anchors.verticalCenter: parent.verticalCenter
-            tone: bar.noQuorum ? Tone.Bad : bar.linkTones[bar.session.link]
-            text: bar.noQuorum ? "no quorum" : bar.linkWords[bar.session.link]
-        }
-        UiText {
-            anchors.verticalCenter: parent.verticalCenter
-            width: Math.min(implicitWidth, bar.width * 0.22)
-            visible: bar.session.nodeName !== ""
-            text: (bar.lost ? "was on " : "on ") + bar.session.nodeName
-            maximumLineCount: 1
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
-        }
-        UiText {
-            anchors.verticalCenter: parent.verticalCenter
-            visible: bar.session.role !== ""
-            text: "as " + bar.session.role
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
+        function show(tab: ClusterTab): void {
+            menu.setSource(Qt.resolvedUrl("ClusterMenu.qml"), {
+                "session": tab.session
+            });
+            (menu.item as UiMenu).popup(bar, tab.mapToItem(bar, 0, 0).x, strip.height);
         }
     }
-    Row {
-        anchors.right: parent.right
-        anchors.rightMargin: Theme.md
-        anchors.verticalCenter: parent.verticalCenter
-        spacing: 2
+    Item {
+        id: strip
 
-        UiButton {
-            ghost: true
-            glyph: "command"
-            hint: "Commands (Ctrl+K)"
-            onClicked: bar.paletteWanted()
-        }
-        UiButton {
-            ghost: true
-            glyph: "help"
-            hint: "Keys of this view (?)"
-            onClicked: bar.helpWanted()
-        }
-        NotificationBell {
-            center: bar.notifications
-        }
-        UiButton {
-            objectName: "themeToggle"
-            ghost: true
-            glyph: Theme.dark ? "sun" : "moon"
-            hint: Theme.dark ? "Light theme (Ctrl+Shift+T)" : "Dark theme (Ctrl+Shift+T)"
-            onClicked: Theme.dark = !Theme.dark
-        }
-        UiButton {
-            objectName: "disconnect"
-            ghost: true
-            glyph: "exit"
-            hint: "Disconnect from this cluster"
-            onClicked: bar.session.disconnectFrom()
-        }
-    }
-    Rectangle {
         width: parent.width
-        height: 1
-        anchors.bottom: parent.bottom
-        color: Theme.line
+        height: 40
+
+        Row {
+            id: tabs
+
+            readonly property real available: right.x - add.width - Theme.lg
+
+            height: parent.height
+            Accessible.role: Accessible.PageTabList
+            Accessible.name: qsTr("Clusters")
+
+            Repeater {
+                model: Clusters.sessions
+
+                ClusterTab {
+                    id: tab
+
+                    required property ConsoleSession modelData
+                    required property int index
+
+                    objectName: "clusterTab" + tab.index
+                    width: Math.min(implicitWidth, 280, tabs.available / Clusters.sessions.length)
+                    height: tabs.height
+                    clip: true
+                    session: tab.modelData
+                    onMenuRequested: menu.show(tab)
+                }
+            }
+        }
+        UiButton {
+            id: add
+
+            objectName: "addCluster"
+            x: tabs.width + Theme.xs
+            anchors.verticalCenter: parent.verticalCenter
+            ghost: true
+            glyph: "plus"
+            hint: qsTr("Add cluster (Ctrl+T)")
+            onClicked: Clusters.add()
+        }
+        Row {
+            id: right
+
+            anchors.right: parent.right
+            anchors.rightMargin: Theme.md
+            anchors.verticalCenter: parent.verticalCenter
+            spacing: Theme.sm
+
+            StatePill {
+                anchors.verticalCenter: parent.verticalCenter
+                visible: !bar.session.recorded
+                tone: bar.noQuorum ? Tone.Bad : bar.linkTones[bar.session.link]
+                text: bar.noQuorum ? qsTr("no quorum") : bar.linkWords[bar.session.link]
+            }
+            UiText {
+                anchors.verticalCenter: parent.verticalCenter
+                width: Math.min(implicitWidth, bar.width * 0.15)
+                visible: bar.session.nodeName !== "" && bar.wide
+                text: (bar.lost || bar.session.recorded ? qsTr("was on %1")
+                                                        : qsTr("on %1")).arg(bar.session.nodeName)
+                maximumLineCount: 1
+                color: Theme.textMuted
+                font.pixelSize: Theme.small
+            }
+            UiText {
+                anchors.verticalCenter: parent.verticalCenter
+                visible: bar.session.role !== "" && !bar.session.recorded
+                text: bar.session.readOnly ? qsTr("read-only") : qsTr("as %1").arg(bar.session.role)
+                color: bar.session.readOnly ? Theme.warn : Theme.textMuted
+                font.pixelSize: Theme.small
+                font.weight: bar.session.readOnly ? Font.DemiBold : Font.Normal
+            }
+            Row {
+                spacing: 2
+
+                NotificationBell {
+                    center: bar.notifications
+                }
+                UiButton {
+                    objectName: "readOnlyToggle"
+                    visible: !bar.session.readOnlyLocked
+                    ghost: true
+                    glyph: bar.session.readOnly ? "lock" : "unlock"
+                    hint: bar.session.readOnly ? qsTr("Turn off read-only mode")
+                                               : qsTr("Turn on read-only mode")
+                    onClicked: bar.session.readOnly = !bar.session.readOnly
+                }
+                UiButton {
+                    objectName: "rewind"
+                    visible: !bar.session.recorded
+                    ghost: true
+                    glyph: "clock"
+                    hint: qsTr("Rewind this cluster")
+                    onClicked: Clusters.rewind()
+                }
+                UiButton {
+                    objectName: "themeToggle"
+                    ghost: true
+                    glyph: Theme.dark ? "sun" : "moon"
+                    hint: Theme.dark ? qsTr("Light theme (Ctrl+Shift+T)")
+                                     : qsTr("Dark theme (Ctrl+Shift+T)")
+                    onClicked: Theme.choose(Theme.dark ? "light" : "dark")
+                }
+                UiButton {
+                    objectName: "disconnect"
+                    ghost: true
+                    glyph: "exit"
+                    hint: bar.session.recorded ? qsTr("Close recording")
+                                               : qsTr("Disconnect from this cluster")
+                    onClicked: Clusters.close(bar.session)
+                }
+            }
+        }
+        Rectangle {
+            objectName: "clusterColor"
+            width: parent.width
+            height: 2
+            anchors.bottom: parent.bottom
+            color: Theme.clusterColor(bar.session.colorIndex)
+        }
+    }
+    Loader {
+        id: recording
+
+        y: strip.height
+        width: parent.width
+        height: recording.active ? recording.implicitHeight : 0
+        active: bar.session.recorded
+        sourceComponent: RecordingBar {
+            objectName: "recordingBar"
+            session: bar.session
+        }
     }
 }

@@ -85,6 +85,14 @@ WorkspaceStack {
         letter: "a"
     }
     WorkspaceEntry {
+        name: "clusters"
+        title: qsTr("All clusters")
+        file: "AllClustersWorkspace.qml"
+        group: "cluster"
+        glyph: "M2 2.5 h5 v4.5 h-5 z M9 2.5 h5 v4.5 h-5 z M4.5 7 v3 h7 v-3 M8 10 v3.5 M5 13.5 h6"
+        letter: "l"
+    }
+    WorkspaceEntry {
         name: "units"
         title: qsTr("Units")
         file: "UnitsWorkspace.qml"

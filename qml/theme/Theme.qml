@@ -86,6 +86,15 @@ QtObject {
         pick("#d3a4ff", "#7434c4"), pick("#5ed0c4", "#0b6660"), pick("#f0a6c6", "#a5306a"),
         pick("#ccc36a", "#665c00"), pick("#aab4ff", "#474cc2"), pick("#e2b08c", "#8a4a1b")]
 
+    // The colors that tell clusters apart; ConsoleSession.colorIndex chooses one.
+    readonly property var clusterColors: [accent, series[3], sources[3], sources[4],
+        pick("#f09a52", "#c25e00"), green, bad, neutral]
+    readonly property var clusterColorNames: [qsTr("Blue"), qsTr("Purple"), qsTr("Teal"),
+        qsTr("Pink"), qsTr("Orange"), qsTr("Green"), qsTr("Red"), qsTr("Gray")]
+    function clusterColor(index: int): color {
+        return theme.clusterColors[Math.max(0, index)];
+    }
+
     // The sixteen colours that programs in a terminal name; black to white, dull and then bright.
     readonly property var terminal: [pick("#3a4250", "#171c26"), bad, green, warn, busy, series[3],
         pick("#5ed0c4", "#0b6660"), pick("#c3cad5", "#c3c9d3"), textMuted,

@@ -191,6 +191,27 @@ class OnThreeNodes(ConsoleCase):
         console.finish()
 
     @proves()
+    def test_a_capture_opens_beside_a_read_only_cluster(self):
+        path = os.path.join(self.cluster.dir, "incident.qdcapture")
+        self.cluster.ctl("capture", path)
+        self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
+        console = self.console([
+            "await text: live",
+            "await text: read-only",
+            "click button Rewind this cluster",
+            "await local (recording)",
+            "key Alt+2",
+            "await Recording, not live",
+            "key Ctrl+1",
+            f"await {self.cluster.addresses[2]}",
+            "picture nodes",
+            "key Ctrl+4",
+            "await Not recorded in this capture"],
+            "--config", os.path.join(self.cluster.dir, "console"), "--profile", "local", "--open", path, "--read-only")
+        console.finish()
+        self.assertIn("incident (recording)", console.text("nodes"))
+
+    @proves()
     def test_pairing_shows_the_fingerprint_before_the_secret_leaves(self):
         token = self.cluster.ctl("cluster", "token", "--kind", "console", "--role", "operator").stdout.split()[0]
         fingerprint = token.split(".")[2]

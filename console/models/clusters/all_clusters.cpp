@@ -48,9 +48,16 @@ ClusterRow clusterRowOf(const QString &section, const QCborMap &map)
     }
     if (section == QLatin1String("units")) {
         const Unit unit = codec::fromCbor<Unit>(map).value_or(Unit());
-        return {unit.name,     {},           unit.name,        unit.name,
-                stateOf(unit), toneOf(unit), unit.machineName, unit.description,
-                unit.since};
+        return {
+            unit.name,
+            {},
+            unit.name,
+            unit.name,
+            stateOf(unit),
+            toneOf(unit),
+            unit.global ? AllClustersTable::tr("all nodes") : unit.machineName,
+            unit.description,
+            unit.since};
     }
     if (section == QLatin1String("pods")) {
         const ObjectRow pod = ObjectSummary::rowOf(map.toJsonObject());

@@ -30,7 +30,7 @@ QList<Scene> clusterScenes()
         stage.go(QStringLiteral("clusters"));
     };
     return {
-        {"clusters", "normal", openBoth, {"key 2", "await hello.service"}},
+        {"clusters", "normal", openBoth, {"key 2", "await api@1.service"}},
         {"capture",
          "normal",
          rewindAfterEvents,
