@@ -66,45 +66,47 @@ Rectangle {
 
             model: bar.names.length
 
-            AbstractButton {
+            // Not a button, because Qt 6.4 ignores the accessible role of one.
+            MouseArea {
                 id: button
 
                 required property int index
+                readonly property bool offered: bar.isOffered(button.index)
 
                 objectName: bar.names[button.index] + "Menu"
+                width: label.implicitWidth + Theme.lg
                 height: bar.height - 1
-                leftPadding: Theme.sm
-                rightPadding: Theme.sm
                 // The Actions menu keeps its place, so that the menus after it do not move.
-                visible: enabled || bar.names[button.index] === "actions"
-                enabled: bar.isOffered(button.index)
-                focusPolicy: Qt.NoFocus
+                visible: offered || bar.names[button.index] === "actions"
                 hoverEnabled: true
-                text: bar.titles[button.index]
-                Accessible.name: button.text
-                // Qt 6.4 overwrites the role of a button while it is being created.
-                Component.onCompleted: button.Accessible.role = Accessible.MenuItem
+                Accessible.role: Accessible.MenuItem
+                Accessible.name: label.text
+                Accessible.onPressAction: bar.open(button.index, true)
                 onClicked: bar.open(button.index, false)
 
-                contentItem: UiText {
-                    text: button.text
-                    color: button.enabled ? Theme.text : Theme.textMuted
-                    opacity: button.enabled ? 1 : 0.6
-                    font.pixelSize: Theme.small
-                    Accessible.ignored: true
-                }
-                background: Rectangle {
+                Rectangle {
                     anchors.fill: parent
                     anchors.topMargin: 3
                     anchors.bottomMargin: 2
                     radius: Theme.radiusSmall
-                    visible: bar.current === button.index || (bar.current < 0 && button.hovered)
+                    visible: bar.current === button.index
+                             || (bar.current < 0 && button.offered && button.containsMouse)
                     color: Theme.selectedIdle
                 }
+                UiText {
+                    id: label
 
+                    x: Theme.sm
+                    height: parent.height
+                    text: bar.titles[button.index]
+                    color: button.offered ? Theme.text : Theme.textMuted
+                    opacity: button.offered ? 1 : 0.6
+                    font.pixelSize: Theme.small
+                    Accessible.ignored: true
+                }
                 Shortcut {
                     sequence: "Alt+" + bar.names[button.index][0]
-                    enabled: bar.visible && button.enabled
+                    enabled: bar.visible && button.offered
                     onActivated: bar.open(button.index, true)
                 }
             }
@@ -122,8 +124,7 @@ Rectangle {
         focusPolicy: Qt.NoFocus
         hoverEnabled: true
         text: qsTr("Search or run")
-        Accessible.name: search.text
-        Component.onCompleted: search.Accessible.role = Accessible.MenuItem
+        Accessible.name: qsTr("Command palette")
         onClicked: bar.paletteRequested()
 
         background: Rectangle {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/shell/fuzzy_match.h"
 #include "console/models/shell/object_index.h"
+#include "console/window/automation/driver.h"
 #include "desk.h"
 
 #include <QQmlEngine>
@@ -119,6 +120,8 @@ private Q_SLOTS:
         ObjectIndex index;
         index.setSession(&desk.session());
         index.setActive(true);
+        index.setActive(false); // with requests in flight
+        index.setActive(true);
         QTRY_VERIFY(!index.isLoading());
         QCOMPARE(index.property("incomplete").toStringList(), QStringList());
         for (const char *kind :
@@ -166,6 +169,17 @@ private Q_SLOTS:
         QVERIFY(runInPalette(desk, "cordon node-3", "Cordon node-3"));
         QTRY_COMPARE(failed.size(), 1);
         QCOMPARE(failed.first().first().toString(), "Action not available for node-3");
+    }
+
+    void aDriveFileClicksThroughAMenu()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        window::Driver driver(desk.window(), {}, {"click menu item Go", "click menu item Raft"});
+        bool played = false;
+        driver.play([&played](const Result<void> &result) { played = bool(result); });
+        QTRY_VERIFY(played);
+        QTRY_VERIFY(desk.isShown("raft"));
     }
 
     void undoWorksFromTheKeyboardAndTheToast()

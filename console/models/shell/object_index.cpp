@@ -174,9 +174,8 @@ void ObjectIndex::listStore(const QString &directory, const QString &after)
         --m_storePages;
         finishLoading("key", bool(page));
     };
-    session::ClusterApi(*m_client)
-        .storeGet({directory, false, true, false, after})
-        .then(m_requests.get(), take);
+    fromFuture(session::ClusterApi(*m_client).storeGet({directory, false, true, false, after}))
+        .spawn(m_requests.get(), take);
 }
 
 int ObjectIndex::score(const QString &query, const QString &text) const

@@ -106,11 +106,14 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
 
 Result<bool> Driver::clickOn(const QString &what)
 {
-    const QString role = what.section(QLatin1Char(' '), 0, 0);
-    const auto place = placeOf(m_window, role, what.mid(role.size() + 1));
-    if (place)
-        hands::click(m_window, *place);
-    return place.has_value();
+    for (const int lastWord : {0, 1}) { // a role may have two words: "menu item"
+        const QString role = what.section(QLatin1Char(' '), 0, lastWord);
+        if (const auto place = placeOf(m_window, role, what.mid(role.size() + 1))) {
+            hands::click(m_window, *place);
+            return true;
+        }
+    }
+    return false;
 }
 
 void Driver::finish(const Result<void> &result)
