@@ -235,6 +235,8 @@ Result<QCborMap> DemoClient::storeGet(const QCborMap &params) const
     const bool root = key == QLatin1String("/");
     if (!root && !m_data.store.contains(key))
         return fail(QStringLiteral("etcd.100"), QStringLiteral("There is no key %1.").arg(key));
+    const bool isRecursive = params.value(QLatin1String("recursive")).toBool() &&
+                             !params.value(QLatin1String("after")).isString();
     QList<StoreEntry> children;
     bool more = false;
     const QString below = root ? key : key + QLatin1Char('/');
@@ -242,10 +244,11 @@ Result<QCborMap> DemoClient::storeGet(const QCborMap &params) const
         if (!it.key().startsWith(below))
             break;
         const QString rest = it.key().mid(below.size());
-        const bool listed = !rest.contains(QLatin1Char('/')) && !rest.startsWith(QLatin1Char('_'));
+        const bool isHidden = rest.startsWith(u'_') || rest.contains(u"/_");
+        const bool listed = !isHidden && (isRecursive || !rest.contains(u'/'));
         if (!listed || it.key() <= after)
             continue;
-        more = children.size() == kPageRows;
+        more = !isRecursive && children.size() == kPageRows;
         if (more)
             break;
         children.append(*it);

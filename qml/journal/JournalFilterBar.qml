@@ -53,7 +53,7 @@ Item {
             objectName: "journalUnits"
             width: bar.narrow ? (fields.width - bar.gap) / 2 : fields.width * 0.22
             label: qsTr("Units, programs or fields")
-            placeholderText: "web-* /usr/bin/etcd _PID=1"
+            placeholderText: qsTr("Unit: web-* or _PID=1")
             text: bar.filter.units
             trouble: bar.troubles.units ?? ""
             onEdited: bar.filter.units = units.text

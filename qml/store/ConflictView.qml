@@ -106,6 +106,7 @@ FocusScope {
             id: keep
 
             objectName: "conflictKeep"
+            primary: true
             text: qsTr("Keep editing")
             hint: qsTr("Return to the editor (Esc)")
             onClicked: view.draft.keepEditing()

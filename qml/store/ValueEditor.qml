@@ -267,6 +267,7 @@ FocusScope {
         id: discard
 
         title: qsTr("Discard your changes?")
+        namesCluster: false
         text: qsTr("The key is not changed.")
         actText: qsTr("Discard")
         danger: true

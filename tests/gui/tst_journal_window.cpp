@@ -71,11 +71,11 @@ private Q_SLOTS:
     {
         qd::test::Desk desk;
         QVERIFY(desk.connected());
-        Q_EMIT desk.session().showObject("journal", "dns.service", "node-2");
+        Q_EMIT desk.session().showObject("journal", "cadvisor.service", "node-2");
         const qd::models::JournalModel &log = *desk.session().journal();
         const auto isFiltered = [&log] {
             for (int row = 0; row < log.count(); ++row) {
-                if (log.originOf(row).value("unit") != "dns.service" ||
+                if (log.originOf(row).value("unit") != "cadvisor.service" ||
                     !log.textOf(row, row).contains(" node-2 "))
                     return false;
             }

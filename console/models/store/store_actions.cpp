@@ -40,21 +40,16 @@ void StoreActions::readBackup(
     if (m_client == nullptr)
         return;
     // The response is at most one frame, so a huge directory is never transferred.
-    session::ClusterApi(*m_client)
-        .storeGet({.key = key, .recursive = true, .quorum = true})
-        .then(
-            this, [this, then,
-                   calls = QPointer(m_calls.get())](const Result<session::StoreAnswer> &read) {
-                if (!calls)
-                    return;
-                if (!read)
-                    return then(fail(read.error()));
-                const Backup backup = Backup{read->entry} + read->children;
-                if (!fitsInUndo(backup))
-                    return then(
-                        fail(code::limit, tr("It has become too large to undo. Try again.")));
-                then(backup);
-            });
+    fromFuture(
+        session::ClusterApi(*m_client).storeGet({.key = key, .recursive = true, .quorum = true}))
+        .spawn(m_calls.get(), [then](const Result<session::StoreAnswer> &read) {
+            if (!read)
+                return then(fail(read.error()));
+            const Backup backup = Backup{read->entry} + read->children;
+            if (!fitsInUndo(backup))
+                return then(fail(code::limit, tr("It has become too large to undo. Try again.")));
+            then(backup);
+        });
 }
 
 void StoreActions::prepareDelete(const QString &key)
@@ -88,25 +83,25 @@ void StoreActions::deleteKey(const session::StoreWrite &request, const Backup &b
 {
     if (m_client == nullptr)
         return;
-    session::ClusterApi(*m_client).storeDelete(request).then(
-        this, [this, backup, key = request.key,
-               calls = QPointer(m_calls.get())](const Result<session::StoreAnswer> &result) {
-            if (!calls)
-                return;
-            if (!result) {
-                const bool hasChanged = result.error().code == kEtcdCompareFailed;
-                Q_EMIT failed(
-                    tr("Cannot delete %1").arg(key),
-                    hasChanged ? tr("It has changed since it was shown.") : result.error().text());
-            } else if (backup.isEmpty()) {
-                Q_EMIT done(tr("Deleted %1").arg(key));
-            } else {
-                session()->undoStack()->push(
-                    tr("Deleted %1").arg(key), [this, calls, backup](const Done &finish) {
-                        calls ? recreate(backup, finish) : finish(true);
-                    });
-            }
-        });
+    fromFuture(session::ClusterApi(*m_client).storeDelete(request))
+        .spawn(
+            m_calls.get(), [this, backup, key = request.key, calls = QPointer(m_calls.get())](
+                               const Result<session::StoreAnswer> &result) {
+                if (!result) {
+                    const bool hasChanged = result.error().code == kEtcdCompareFailed;
+                    Q_EMIT failed(
+                        tr("Cannot delete %1").arg(key),
+                        hasChanged ? tr("It has changed since it was shown.")
+                                   : result.error().text());
+                } else if (backup.isEmpty()) {
+                    Q_EMIT done(tr("Deleted %1").arg(key));
+                } else {
+                    session()->undoStack()->push(
+                        tr("Deleted %1").arg(key), [this, calls, backup](const Done &finish) {
+                            calls ? recreate(backup, finish) : finish(true);
+                        });
+                }
+            });
 }
 
 void StoreActions::recreate(const Backup &backup, const Done &finish)
@@ -114,10 +109,10 @@ void StoreActions::recreate(const Backup &backup, const Done &finish)
     QList<session::ImportStep> plan;
     for (const StoreEntry &entry : backup)
         plan.append({session::ImportStep::State::New, entry, 0, {}});
-    session::runImport(*m_client, plan)
-        .then(
-            this, [this, finish,
-                   key = backup.first().key](const Result<session::ImportOutcome> &outcome) {
+    fromFuture(session::runImport(*m_client, plan))
+        .spawn(
+            m_calls.get(), [this, finish, key = backup.first().key](
+                               const Result<session::ImportOutcome> &outcome) {
                 if (!outcome) {
                     Q_EMIT failed(tr("Cannot restore %1").arg(key), outcome.error().text());
                 } else if (outcome->failures.isEmpty()) {
