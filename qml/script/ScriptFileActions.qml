@@ -139,6 +139,7 @@ Item {
         title: qsTr("Discard unsaved changes?")
         text: qsTr("Closing this script discards the text that you have not saved.")
         actText: qsTr("Discard")
+        namesCluster: false
         danger: true
         onConfirmed: actions.documents.close(discard.index)
     }
@@ -150,6 +151,7 @@ Item {
         title: qsTr("Replace the file?")
         text: qsTr("A file with this name already exists.")
         actText: qsTr("Replace")
+        namesCluster: false
         danger: true
         onConfirmed: actions.documents.saveAs(replacing.url, true)
     }

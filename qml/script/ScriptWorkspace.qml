@@ -270,7 +270,6 @@ Workspace {
         anchors.top: bar.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        focus: true
 
         ScriptLibraryPane {
             id: library
@@ -285,7 +284,6 @@ Workspace {
             SplitView.fillWidth: true
             SplitView.minimumWidth: 480
             orientation: Qt.Vertical
-            focus: true
 
             Rectangle {
                 SplitView.fillHeight: true
