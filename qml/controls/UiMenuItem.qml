@@ -14,6 +14,9 @@ MenuItem {
                                                : item.danger ? Theme.bad : Theme.text
 
     implicitHeight: Theme.controlHeight
+    Accessible.role: Accessible.MenuItem
+    Accessible.name: item.text
+    Accessible.selected: item.highlighted
     indicator: null
     arrow: null
     contentItem: Item {

@@ -123,8 +123,6 @@ Popup {
                         danger: row.entry.danger === true
                         enabled: row.entry.enabled === true
                         highlighted: popup.current === row.index
-                        Accessible.name: text
-                        Accessible.selected: highlighted
                         Accessible.checked: row.entry.checked === true
                         onHoveredChanged: {
                             if (hovered)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -78,45 +77,50 @@ FocusScope {
         focus: kubernetes.active && visible
         onLoaded: kubernetes.item.closeWanted.connect(() => kubernetes.active = false)
     }
-    RowLayout {
+    // Anchors, unlike layouts, are in place in the first frame.
+    Item {
         anchors.fill: parent
         anchors.topMargin: menuBar.height
         visible: shell.connected
-        spacing: 0
 
         NavRail {
             id: rail
 
-            Layout.fillHeight: true
+            height: parent.height
             stack: workspaces
         }
-        ColumnLayout {
-            spacing: 0
+        Column {
+            id: bars
+
+            anchors.left: rail.right
+            anchors.right: parent.right
 
             TopBar {
-                Layout.fillWidth: true
+                width: parent.width
                 notifications: notificationCenter
                 session: shell.session
             }
             LostBanner {
-                Layout.fillWidth: true
+                width: parent.width
                 session: shell.session
             }
             QuorumBanner {
-                Layout.fillWidth: true
+                width: parent.width
                 session: shell.session
             }
-            Workspaces {
-                id: workspaces
+        }
+        Workspaces {
+            id: workspaces
 
-                objectName: "workspaces"
-                Layout.fillWidth: true
-                Layout.fillHeight: true
-                session: shell.session
-                // The last known state is dimmed while the connection is lost.
-                opacity: shell.session.link === ConsoleSession.Live ? 1 : 0.55
-                onEntryChanged: toasts.leaveView()
-            }
+            objectName: "workspaces"
+            anchors.left: rail.right
+            anchors.right: parent.right
+            anchors.top: bars.bottom
+            anchors.bottom: parent.bottom
+            session: shell.session
+            // The last known state is dimmed while the connection is lost.
+            opacity: shell.session.link === ConsoleSession.Live ? 1 : 0.55
+            onEntryChanged: toasts.leaveView()
         }
     }
     ScriptServices {
@@ -126,8 +130,8 @@ FocusScope {
     Toasts {
         id: toasts
 
-        x: shell.width - width - 232
-        y: 6
+        x: Math.max(348, Math.round((shell.width - width) / 2))
+        y: Theme.xs
         width: Math.min(420, shell.width - 580) // between the menus and the search button
         session: shell.session
     }

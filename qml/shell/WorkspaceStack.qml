@@ -91,36 +91,18 @@ FocusScope {
 
     // Deferred, so that a go() right after connecting creates only its own workspace.
     onOnlineChanged: Qt.callLater(stack.restore)
-    Component.onCompleted: Qt.callLater(stack.restore)
+    Component.onCompleted: {
+        const letters = stack.all.map(entry => entry.letter).filter(letter => letter !== "");
+        if (new Set(letters).size < letters.length)
+            console.warn(`Two workspaces have the same letter: ${letters.sort().join(" ")}`);
+        Qt.callLater(stack.restore);
+    }
 
     Connections {
         target: stack.session
 
         function onShowObject(kind: string, key: string, node: string): void {
             stack.showObject(kind, key, node);
-        }
-    }
-    Connections {
-        target: stack.workspace
-        ignoreUnknownSignals: true
-
-        function onUnitWanted(unit, node) {
-            stack.session.engine.nodeId = node ?? "";
-            const units = node ? stack.session.engine.units : stack.session.units;
-            units.filter = "";
-            units.currentKey = unit;
-            stack.go("units");
-        }
-        function onEditWanted(unit: string): void {
-            stack.session.engine.nodeId = "";
-            stack.session.units.currentKey = unit;
-            stack.go("units");
-            if (!stack.workspace.editing)
-                stack.workspace.openExisting(unit);
-        }
-        function onPlacementWanted(unit: string): void {
-            stack.session.fleet.explain(unit);
-            stack.go("fleet");
         }
     }
 }

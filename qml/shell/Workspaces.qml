@@ -176,7 +176,7 @@ WorkspaceStack {
         file: "AuditWorkspace.qml"
         group: "observe"
         glyph: "audit"
-        letter: "l"
+        letter: "h"
         kinds: ["audit"]
     }
     WorkspaceEntry {

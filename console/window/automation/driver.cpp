@@ -43,6 +43,11 @@ void Driver::play(Done done)
 
 void Driver::step()
 {
+    // The first turn may come before the window has been sized and activated.
+    if (m_at == 0 && m_waitedMs == 0) {
+        m_waitedMs = kTurnMs;
+        return;
+    }
     while (m_at < m_lines.size()) {
         const QString line = m_lines.at(m_at).trimmed();
         if (!line.isEmpty() && !line.startsWith(QLatin1Char('#')))
