@@ -201,7 +201,7 @@ Workspace {
                 "column": EventsModel.EventSubject,
                 "width": 200,
                 "kind": "text",
-                "from": 1000
+                "from": 1300
             },
             {
                 "title": qsTr("Node"),

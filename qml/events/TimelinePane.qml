@@ -37,7 +37,7 @@ FocusScope {
     signal opened(string key)
 
     function refresh(): void {
-        // Events older than the retention come from a capture or the demo, and would be out of view.
+        // Events older than the retention come from a capture or the demo: end the range there.
         const isPast = chart.latest > 0 && pane.logs.now() - chart.latest > pane.maxSpan / 2;
         pane.now = isPast ? chart.latest : Math.max(pane.logs.now(), chart.latest);
     }

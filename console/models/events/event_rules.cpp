@@ -34,7 +34,7 @@ ObjectLink linkOf(const ClusterEvent &event)
     if (group == u"pod")
         return {"kube", "pods/" + event.subject, event.node};
     if (group == u"task" && event.node.isEmpty())
-        return {"placement", event.subject.contains(u'.') ? event.subject : QString(), {}};
+        return {"task", event.subject, {}};
     if (subjectKinds.contains(group) && !event.subject.isEmpty())
         return {subjectKinds.value(group), event.subject, event.node};
     if (event.node.isEmpty())
