@@ -133,7 +133,6 @@ Item {
     AskDialog {
         id: discard
 
-        namesCluster: false
         property int index
 
         title: qsTr("Discard unsaved changes?")
