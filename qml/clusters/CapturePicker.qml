@@ -10,6 +10,7 @@ Item {
     function choose(save: bool): void {
         files.fileMode = save ? FileDialog.SaveFile : FileDialog.OpenFile;
         files.title = save ? qsTr("Save capture") : qsTr("Open capture");
+        files.acceptLabel = save ? qsTr("Save") : qsTr("Open");
         files.open();
     }
 
@@ -19,10 +20,10 @@ Item {
         defaultSuffix: "qdcapture"
         nameFilters: [qsTr("Captures (*.qdcapture)"), qsTr("All files (*)")]
         onAccepted: {
-            // Qt 6.4's own dialog returns a typed name without a scheme.
+            // Qt 6.4's own dialog returns a typed name without a scheme or suffix.
             const file = String(files.selectedFile).replace(/^\//, "file:///");
             if (files.fileMode === FileDialog.SaveFile)
-                Clusters.saveCapture(file);
+                Clusters.saveCapture(/\.[^\/]*$/.test(file) ? file : file + ".qdcapture");
             else
                 Clusters.openCapture(file);
         }

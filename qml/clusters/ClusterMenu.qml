@@ -5,21 +5,19 @@ import Quarterdeck.Models
 
 // The settings of one open cluster.
 UiMenu {
-    id: menu
+    id: root
 
     required property ConsoleSession session
 
     UiMenuItem {
         objectName: "readOnlyItem"
-        text: menu.session.readOnly ? qsTr("Turn off read-only mode")
+        text: root.session.readOnly ? qsTr("Turn off read-only mode")
                                     : qsTr("Turn on read-only mode")
-        glyph: menu.session.readOnly ? "unlock" : "lock"
-        enabled: !menu.session.readOnlyLocked
-        onTriggered: menu.session.readOnly = !menu.session.readOnly
+        glyph: root.session.readOnly ? "unlock" : "lock"
+        enabled: !root.session.readOnlyLocked
+        onTriggered: root.session.readOnly = !root.session.readOnly
     }
     UiMenu {
-        id: colors
-
         title: qsTr("Color")
 
         Repeater {
@@ -32,8 +30,8 @@ UiMenu {
                 required property string modelData
 
                 text: choice.modelData
-                checked: menu.session.colorIndex === choice.index
-                onTriggered: menu.session.colorIndex = choice.index
+                checked: root.session.colorIndex === choice.index
+                onTriggered: root.session.colorIndex = choice.index
 
                 Rectangle {
                     anchors.right: parent.right
@@ -49,8 +47,8 @@ UiMenu {
     }
     UiMenuSeparator {}
     UiMenuItem {
-        text: menu.session.recorded ? qsTr("Close recording") : qsTr("Disconnect")
+        text: root.session.recorded ? qsTr("Close recording") : qsTr("Disconnect")
         glyph: "exit"
-        onTriggered: Clusters.close(menu.session)
+        onTriggered: Clusters.close(root.session)
     }
 }

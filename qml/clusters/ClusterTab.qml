@@ -9,6 +9,7 @@ AbstractButton {
     id: tab
 
     required property ConsoleSession session
+    property bool menuOpen: false
     readonly property bool current: tab.session === Clusters.current
     readonly property color tint: Theme.clusterColor(tab.session.colorIndex)
     readonly property bool known: tab.session.link === ConsoleSession.Live
@@ -58,9 +59,10 @@ AbstractButton {
         }
     }
 
-    TapHandler {
+    MouseArea {
+        anchors.fill: parent
         acceptedButtons: Qt.RightButton
-        onTapped: tab.menuRequested()
+        onClicked: tab.menuRequested()
     }
     Rectangle {
         x: Theme.md
@@ -119,7 +121,7 @@ AbstractButton {
     }
     Loader {
         anchors.fill: parent
-        active: tab.hovered && !tab.pressed
+        active: tab.hovered && !tab.pressed && !tab.menuOpen
         sourceComponent: UiToolTip {
             visible: true
             text: tab.session.clusterName + "  ·  " + tab.health

@@ -61,6 +61,7 @@ Rectangle {
                     height: tabs.height
                     clip: true
                     session: tab.modelData
+                    menuOpen: (menu.item as UiMenu)?.visible ?? false
                     onMenuRequested: menu.show(tab)
                 }
             }
