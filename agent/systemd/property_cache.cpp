@@ -32,12 +32,13 @@ QVariantMap cachedPart(const QVariantMap &values)
     // start resets the restart counter.
     const QString result = values.value(QStringLiteral("Result")).toString();
     const bool hasFailed = !result.isEmpty() && result != u"success";
-    if (hasFailed || (!result.isEmpty() && values.value(QStringLiteral("NRestarts")).toUInt() == 0))
-        part.insert(
-            QStringLiteral("LastFailure"),
-            hasFailed
-                ? QVariantList{result, values.value(QStringLiteral("ExecMainCode")), values.value(QStringLiteral("ExecMainStatus"))}
-                : QVariantList());
+    if (hasFailed) {
+        const QVariant code = values.value(QStringLiteral("ExecMainCode"));
+        const QVariant status = values.value(QStringLiteral("ExecMainStatus"));
+        part.insert(QStringLiteral("LastFailure"), QVariantList{result, code, status});
+    } else if (!result.isEmpty() && values.value(QStringLiteral("NRestarts")).toUInt() == 0) {
+        part.insert(QStringLiteral("LastFailure"), QVariantList());
+    }
     return part;
 }
 

@@ -274,6 +274,7 @@ FocusScope {
     AskDialog {
         id: discard
 
+        namesCluster: false
         danger: true
         title: qsTr("Discard your changes?")
         text: qsTr("The unit file has not been saved.")

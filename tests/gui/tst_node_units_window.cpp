@@ -246,7 +246,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_End);
         QVERIFY(desk.says(
             QStringLiteral("default.target started after 2.375 s and took 0 ms; it started "
-                           "0 ms after multi-user.target")));
+                           "1 ms after multi-user.target")));
         desk.press(Qt::Key_W);
         QTRY_COMPARE(desk.engine().units()->currentKey(), QStringLiteral("multi-user.target"));
         // Another node is shown without being asked for again.

@@ -19,4 +19,4 @@ qd_test(tst_fleet_v1 SOURCES fake_machine.h fleet_node.h tst_fleet_v1.cpp LINKS 
 qd_test(tst_fleet_changes SOURCES fake_machine.h fleet_node.h tst_fleet_changes.cpp LINKS qd_fleet_http qd_replica)
 qd_test(tst_fleet_requests SOURCES fake_machine.h fleet_cluster.h fleet_node.h tst_fleet_requests.cpp
     LINKS qd_fleet qd_replica TIMEOUT 120)
-qd_test(tst_fleet_canary SOURCES tasked_fleet.h tst_fleet_canary.cpp LINKS qd_fleet_engine)
+qd_test(tst_fleet_exits SOURCES tst_fleet_exits.cpp LINKS qd_fleet_engine)

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // How instances, and the copies of a global unit, get another text, as the engine decides on it.
+#include "shared/codec/codec.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/tasked_fleet.h"
+
+#include <QJsonDocument>
 
 using namespace qd;
 using namespace qd::test;
@@ -9,7 +12,85 @@ using namespace qd::test;
 class TestFleetRollout : public QObject {
     Q_OBJECT
 
+    /// Four instances, of which web@1 is only loaded, and a rollout with two canaries.
+    static FleetTask &startCanaries(Fleet &fleet)
+    {
+        for (const char *unit : {"web@1", "web@2", "web@3", "web@4"}) {
+            fleet.add(unit, 1);
+            fleet.view.units[named(unit)].hash = QStringLiteral("old");
+        }
+        fleet.view.units[named("web@1")].desired = Unit::Target::Loaded;
+        FleetTask &task = fleet.rollout(named("web@"), "new");
+        task.canary = 2;
+        runAll(fleet);
+        return task;
+    }
+    static void runAll(Fleet &fleet)
+    {
+        for (int step = 0; step < 5; ++step) {
+            fleet.settle();
+            fleet.start();
+        }
+    }
+
 private Q_SLOTS:
+    void canariesWaitForPromotionAcrossALeaderChange()
+    {
+        Fleet fleet(2);
+        FleetTask &task = startCanaries(fleet);
+        QCOMPARE(fleet.having("new"), (QStringList{named("web@2"), named("web@3")}));
+        QVERIFY(task.awaitsPromotion);
+        fleet.now = fleet.now.addDays(1);
+        task = timedAnew(readTask(encode(task)).value(), fleet.now);
+        runAll(fleet);
+        QCOMPARE(fleet.having("new").size(), 2);
+        QVERIFY(task.awaitsPromotion);
+        task.promoted = true;
+        runAll(fleet);
+        QCOMPARE(fleet.having("new").size(), 4);
+        QCOMPARE(task.stage, Stage::Done);
+    }
+
+    void aCanaryThatFailsLateIsRolledBack()
+    {
+        Fleet fleet(2);
+        const FleetTask &task = startCanaries(fleet);
+        fleet.view.units[named("web@3")].health = Health::Failed;
+        runAll(fleet);
+        QCOMPARE(fleet.having("old").size(), 4);
+        QCOMPARE(task.stage, Stage::Stopped);
+        QVERIFY(!task.awaitsPromotion);
+    }
+
+    void aCanaryThatStartsAgainGetsANewDeadline()
+    {
+        Fleet fleet(2);
+        const FleetTask &task = startCanaries(fleet);
+        fleet.now = fleet.now.addDays(1);
+        fleet.view.units[named("web@2")].health = Health::Pending;
+        fleet.settle();
+        QVERIFY(!task.awaitsPromotion && !task.goesBack);
+        runAll(fleet);
+        QVERIFY(task.awaitsPromotion);
+    }
+
+    void storedTasksAreSafeForBothVersions()
+    {
+        const auto old =
+            readTask(R"({"id":"web@.service","kind":"Rollout","stage":"Running","pause":3})");
+        QVERIFY(old && old->pause == 3 && !old->isInCanaryPhase());
+        FleetTask task = *old;
+        const auto olderAgentReadsIt = [&task] {
+            return codec::fromJson<FleetTask>(QJsonDocument::fromJson(encode(task)).object())
+                .has_value();
+        };
+        task.canary = 1;
+        QVERIFY(!olderAgentReadsIt());
+        QCOMPARE(readTask(encode(task)).value(), task);
+        task.promoted = true;
+        QVERIFY(olderAgentReadsIt());
+    }
+
     void instancesGetTheirTemplatesTextStepByStep()
     {
         Fleet fleet(2);
