@@ -130,6 +130,35 @@ class OnThreeNodes(ConsoleCase):
         self.assertNotIn(name, self.cluster.units())
 
     @proves()
+    def test_a_failed_unit_is_explained_destroyed_and_restored(self):
+        self.addCleanup(self.cluster.ctl, "unit", "destroy", "broken.service", check=False)
+        console = self.open([
+            "await text: live",
+            "key Ctrl+2",
+            "await field: Filter units",
+            "key N",
+            "await field: Unit name",
+            "type broken",
+            "key Return",
+            "key Ctrl+A",
+            "type [Service]",
+            "key Return",
+            "type ExecStart=/bin/sh -c 'exit 7'",
+            "await No problems",
+            "click button Submit and start",
+            "await Exit code: 7",
+            "key Delete",
+            "await Destroy this unit?",
+            "type broken.service",
+            "key Return",
+            "gone Details of broken.service",
+            "await button: Undo",
+            "key Ctrl+Z",
+            "await row: failed, broken.service"])
+        console.finish()
+        self.assertEqual(self.cluster.units()["broken.service"]["desired"], "Launched")
+
+    @proves()
     def test_errors_of_a_unit_file_stand_at_their_line(self):
         console = self.open([
             "await text: live",

@@ -257,7 +257,7 @@ class Units(QdctlCase):
                  f"unit submit --replace {self.units}/edited.service")
         conflict = edit(other + " && sed -i s/howdy/mine/")
         self.assertEqual(conflict.returncode, FAILED, conflict.stderr)
-        with open(re.search(r"is in (.*)\.\n", conflict.stderr)[1], encoding="utf-8") as kept:
+        with open(re.search(r"saved in (.*)\.\n", conflict.stderr)[1], encoding="utf-8") as kept:
             self.assertIn("echo mine", kept.read())
         self.assertNotIn("mine", self.expect(DONE, "unit", "cat", "edited").stdout)
 
