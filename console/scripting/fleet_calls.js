@@ -37,8 +37,10 @@ this.__fleetCalls = function (cluster, checks, freeze) {
             return started;
         const task = waitForEnd(started, method === "unit.canary");
         const failed = task.moves.filter(function (move) { return move.state === "Failed"; });
-        const isExpected = method === "unit.rollback" ? task.goesBack : !task.goesBack;
-        if (task.stage === "Running" || (task.stage === "Done" && isExpected && !failed.length))
+        // A finished rollback leaves its rollout Stopped.
+        const isComplete = method === "unit.rollback" ? task.stage === "Stopped" && task.goesBack
+            : task.stage === "Done" && !task.goesBack;
+        if (task.stage === "Running" || (isComplete && !failed.length))
             return task;
         const reason = task.reason ||
             failed.map(function (move) { return move.unit + " is not running"; }).join(", ");

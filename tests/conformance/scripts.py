@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 
+import sample_images
 from console import ConsoleCase
 from local_cluster import LocalCluster
 from qdtest import SOURCE, main, program, proves, wait_for
@@ -96,6 +97,46 @@ class Scripts(ConsoleCase):
         self.assertEqual(done.stdout.splitlines(), ['{"a":[1]} [[1,2]]', "SINCE                 NEXT",
                                                     "2023-11-14T22:13:20Z  5", "plain.service", "true true true",
                                                     "false", "SyntaxError"], done.stderr)
+
+    @proves()
+    def test_a_canary_is_promoted_or_rolled_back(self):
+        done = self.evaluate("""const names = ["bird@1", "bird@2"];
+            const submit = n => cluster.submit("bird@", `[Service]\\nExecStart=/bin/sleep ${n}\\n`, {replace: true});
+            const versions = () => names.map(name => /\\d+/.exec(cluster.unit(name).cat())[0]).sort().join();
+            submit(1000);
+            names.forEach(name => cluster.api.unit.start({name: name + ".service"}));
+            waitUntil(() => names.every(name => cluster.unit(name).activeState === "active"), 90);
+            for (const end of [cluster.rollBack, cluster.promoteRollout]) {
+                submit(2000);
+                print(cluster.rollout("bird@", {canary: 1, minHealthy: 0}).awaitsPromotion, versions());
+                print(end("bird@").stage, versions());
+            }
+            names.concat("bird@").forEach(name => cluster.unit(name).destroy());""")
+        self.assertEqual(done.stdout.splitlines(),
+                         ["true 1000,2000", "Stopped 1000,1000", "true 1000,2000", "Done 2000,2000"], done.stderr)
+
+    @proves()
+    def test_a_deployment_is_patched_restarted_and_rolled_back(self):
+        done = self.evaluate("""const kube = cluster.kube, labels = {app: "a"};
+            const revisions = n => waitUntil(() => kube.list("replicasets").length === n, 90);
+            kube.apply({apiVersion: "apps/v1", kind: "Deployment", metadata: {name: "a"}, spec: {
+                replicas: 0, selector: {matchLabels: labels},
+                template: {metadata: {labels}, spec: {containers: [{name: "a", image: "a"}]}}}});
+            revisions(1);
+            print(Object.keys(kube.restart("deployment", "a").spec.template.metadata.annotations));
+            revisions(2);
+            print(kube.rollBack("a").spec.template.metadata.annotations);
+            print(kube.patch("deployment", "a", {spec: {paused: true}}).spec.paused);
+            kube.remove("deployment", "a");""")
+        self.assertEqual(done.stdout.splitlines(), ['["kubectl.kubernetes.io/restartedAt"]', "undefined", "true"],
+                         done.stderr)
+
+    @proves()
+    def test_an_image_is_imported(self):
+        image = sample_images.from_layers("tiny:1", [sample_images.tar([sample_images.Entry("a", b"a", 0o644)])])
+        archive = sample_images.save(os.path.join(self.cluster.dir, "image.tar"), image)
+        done = self.evaluate(f"print(cluster.importImage({archive!r}))")
+        self.assertIn("tiny:1", done.stdout, done.stderr)
 
     @proves()
     def test_an_endless_loop_after_a_yield_is_stopped(self):
