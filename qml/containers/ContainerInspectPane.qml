@@ -54,6 +54,8 @@ Item {
         glyph: "key"
         showsClusterState: false
         title: {
+            if (pane.session.readOnly)
+                return qsTr("Inspecting is not available in read-only mode");
             if (!pane.session.mayOperate)
                 return qsTr("Inspecting requires the operator role");
             return kind === "loading" ? qsTr("Loading the configuration")

@@ -13,6 +13,8 @@ Item {
     // The ContainerShell items, by container ID.
     property var items: ({})
     readonly property string obstacle: {
+        if (shells.model.session.readOnly)
+            return qsTr("Shells are not available in read-only mode.");
         if (!shells.model.session.mayOperate)
             return qsTr("A shell requires the operator role.");
         if (!shells.model.mayChange || shells.container.stale)

@@ -17,7 +17,7 @@ Column {
     NoticeStrip {
         width: parent.width
         tone: Tone.Neutral
-        lines: notices.model.session.mayOperate
+        lines: notices.model.session.mayOperate || notices.model.session.readOnly
                ? [] : [qsTr("Your role is viewer. The disabled actions require the operator role.")]
     }
 }

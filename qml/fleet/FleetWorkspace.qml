@@ -135,6 +135,8 @@ Workspace {
             const units = qsTr("%1 units").arg(Format.grouped(place.board.shownUnits));
             if (place.session.staleness.stale)
                 return units + ", " + place.session.staleness.ageText;
+            if (place.session.recorded) // the scheduler's lease is in the store
+                return units;
             const engine = place.session.nodes.nameOfNode(place.fleet.engine.machineId);
             if (engine === "")
                 return qsTr("%1, no active scheduler").arg(units);

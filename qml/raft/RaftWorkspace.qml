@@ -199,6 +199,7 @@ Workspace {
             }
             ElectionPanel {
                 objectName: "electionPanel"
+                visible: !workspace.session.recorded
                 width: parent.width
                 history: workspace.history
             }
@@ -211,6 +212,7 @@ Workspace {
                 readonly property real above: y + Theme.lg * 2
                 readonly property real each: (width - spacing * 2) / 3
 
+                visible: !workspace.session.recorded // sampled only from a live cluster
                 width: parent.width
                 height: Math.max(200, flick.height - above)
                 spacing: Theme.md

@@ -126,7 +126,7 @@ Workspace {
         NoticeStrip {
             width: parent.width
             tone: Tone.Neutral
-            lines: workspace.session.mayAdminister ? [] : [
+            lines: workspace.session.mayAdminister || workspace.session.readOnly ? [] : [
                 qsTr("Your role is %1. Some actions require a higher role.")
                     .arg(workspace.session.role)]
         }

@@ -55,6 +55,7 @@ private Q_SLOTS:
 
         desk.connector.client("staging")->loseConnection("gone");
         QVERIFY(desk.says("staging, Connection lost"));
+        QVERIFY(desk.says("Cluster staging: Connection"));
         QVERIFY(desk.says("harbour, Nodes and units with problems: 1"));
         QSignalSpy reported(&harbour, &ConsoleSession::failed);
         Q_EMIT staging.failed("Cannot stop a", "why");
@@ -76,7 +77,15 @@ private Q_SLOTS:
     {
         Desk desk;
         QVERIFY(desk.connected());
-        desk.click("readOnlyToggle");
+        desk.press(Qt::Key_2, Qt::ControlModifier);
+        QVERIFY(desk.item("units") != nullptr);
+        desk.session().units()->setCurrentKey("hello.service");
+        desk.press(Qt::Key_Delete);
+        QVERIFY(desk.says("Cluster: harbour"));
+        desk.press(Qt::Key_Escape);
+        QTRY_VERIFY(!desk.accessible().contains("Cluster: harbour"));
+        desk.click("clusterTab0");
+        desk.click("readOnlyItem");
         QVERIFY(desk.says("text: read-only"));
         QVERIFY(!desk.session().mayOperate() && !desk.session().mayAdminister());
         QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
