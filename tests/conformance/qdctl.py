@@ -289,7 +289,7 @@ class Qdctl(QdctlCase):
         self.assertEqual([line.split()[0] for line in table if " Leader " in line], [f"node-{leader}"])
         self.assertEqual(len([line for line in table if " replicate " in line]), 2, table)  # as the leader sends
         unhealthy = self.expect(FAILED, "cluster", "health", "--nodes", "4")
-        self.assertIn("there are 3 nodes of 4", unhealthy.stderr)
+        self.assertIn("only 3 of 4 nodes are present", unhealthy.stderr)
 
     @proves("E3")
     def test_another_node_answers_when_the_first_is_gone(self):

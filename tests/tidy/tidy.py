@@ -3,7 +3,7 @@
 """Walks the source tree and fails with the mend named (architecture.md 9).
 
 Layers, banned calls, clocks and files in decision code, sizes, licence lines, QML tokens, accessible
-names, untagged conformance tests, documents that name a file that is gone. tidy-allow.txt holds the
+names, the wording of messages, untagged conformance tests, documents that name a file that is gone. tidy-allow.txt holds the
 exceptions: `rule path reason`.
 """
 import os
@@ -40,6 +40,30 @@ BANS = {
     r"\bqFatal\(": "errors are values; a broken invariant goes through its named check",
     r"\bFIXME\b|\bTODO\b|\bXXX\b": "do it now or write an issue",
 }
+# Nonstandard phrases in the product's string literals, and the standard term for each.
+WORDING = {
+    r"\banew\b": "restart, reload or again",
+    r"\bunder way\b": "in progress or in flight",
+    r"\b[Nn]obody (has|is|can|leads|took|knows|answers|holds)\b|\b[Ss]omebody\b": "name the client, member or leader",
+    r"\bwho (leads|holds|votes)\b": "the leader, the holder or the voters",
+    r"\b(no|has|is) room\b": "disk space or capacity",
+    r"\b(is|was) taken back\b": "rolled back",
+    r"(?<![Tt]here )\bis no (name|time|number|value|file|match|member|property)\b": 'Invalid X "..."; expected ...',
+    r"\b[Cc]annot make the\b": "cannot create",
+    r"\bmakes no sense\b|\bdoes not decode\b": "malformed, or cannot decode",
+    r"\b(does|did) not answer\b|\bno answer\b": "respond or response",
+    r"\b(no|without a) majority\b": "quorum",
+    r"\b(the|state|no) folder\b": "directory",
+    r"\bthe processors?\b": "CPU",
+    r"\bcontrol groups\b": "cgroups",
+    r"\b[Ss]ay (what|which|where)\b": "specify",
+    r"\bNot within the time\b": "Timed out",
+    r"\bof late\b": "recently",
+}
+ANY_WORDING = re.compile("|".join(WORDING))
+WORDING_ROOTS = ("agent/", "shared/", "console/", "qml/", "resources/")
+# A comment, a character literal, or adjacent string literals.
+LITERALS = re.compile(r"""//[^\n]*|/\*.*?\*/|'(?:\\.|[^'\\])'|(?P<text>(?:"(?:\\.|[^"\\\n])*"\s*)+)""", re.S)
 TEXT_TYPES = ("qml/controls/TextBase.qml", "qml/controls/UiText.qml")
 LABELLED_CONTROLS = ("Button", "CheckBox", "CheckDelegate", "ComboBox", "Dialog", "GroupBox", "ItemDelegate", "MenuItem",
                      "RadioButton", "RoundButton", "Switch", "TabButton", "ToolButton", "ToolTip")
@@ -95,6 +119,8 @@ class Tidy:
                     self.complain("line-length", path, number, f"at most {MAX_LINE} columns")
                 if line != line.rstrip():
                     self.complain("trailing-space", path, number, "remove it")
+            if path.startswith(WORDING_ROOTS):
+                self.check_wording(path, text)
         if path.endswith((".cpp", ".h")):
             self.check_cpp(path, lines)
         if path.endswith(".qml") and path.startswith("qml/"):
@@ -103,6 +129,14 @@ class Tidy:
             self.check_conformance(path, lines)
         if path.endswith(".md"):
             self.check_document(path, lines)
+
+    def check_wording(self, path, text):
+        for literal in LITERALS.finditer(text):
+            joined = re.sub(r'(?<!\\)"\s*"', "", literal["text"] or "").strip().strip('"')
+            for pattern, mend in WORDING.items() if " " in joined and ANY_WORDING.search(joined) else ():
+                if found := re.search(pattern, joined):
+                    line = text.count("\n", 0, literal.start()) + 1
+                    self.complain("wording", path, line, f'"{found[0]}": use a standard term ({mend})')
 
     def check_cpp(self, path, lines):
         product = not path.startswith("tests/")

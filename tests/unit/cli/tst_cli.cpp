@@ -352,8 +352,8 @@ private Q_SLOTS:
         QList<RaftStatus> raft{member("n1", Role::Leader), member("n2", Role::Follower)};
         QCOMPARE(ailments(nodes, raft, 0), QStringList());
         QCOMPARE(ailments(nodes, raft, 2), QStringList());
-        QCOMPARE(ailments(nodes, raft, 3), QStringList({s("there are 2 nodes of 3")}));
-        QCOMPARE(ailments({}, {}, 0), QStringList({s("there are 0 nodes of 1")}));
+        QCOMPARE(ailments(nodes, raft, 3), QStringList({s("only 2 of 3 nodes are present")}));
+        QCOMPARE(ailments({}, {}, 0), QStringList({s("only 0 of 1 nodes are present")}));
         QCOMPARE(
             ailments({node("n1"), node("n2", Node::State::Lost)}, raft, 0),
             QStringList({s("n2 is Lost")}));

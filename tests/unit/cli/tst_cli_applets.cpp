@@ -634,7 +634,8 @@ private Q_SLOTS:
         QCOMPARE(sick.await(), 1);
         QCOMPARE(sick.json().value(s("healthy")), QJsonValue(false));
         QCOMPARE(
-            sick.err, QByteArray("qdctl: The cluster is not healthy: there are 1 nodes of 2.\n"));
+            sick.err,
+            QByteArray("qdctl: The cluster is not healthy: only 1 of 2 nodes are present.\n"));
     }
 
     void healthIsAwaitedFromBeforeTheConnection()

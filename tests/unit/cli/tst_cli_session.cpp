@@ -201,7 +201,8 @@ private Q_SLOTS:
         QVERIFY2(denied.err.contains("admin"), denied.err.constData());
         const Ran lost = qdctl(dir.path(), {s("store"), s("set"), s("/a"), s("b")});
         QCOMPARE(lost.status, 3);
-        QVERIFY(lost.err.contains("The connection was lost before store.set was answered."));
+        QVERIFY(
+            lost.err.contains("The connection was lost before the response to store.set arrived."));
         QVERIFY(lost.err.contains("The request may or may not have been applied."));
         const Ran gone = qdctl(dir.path(), {s("node"), s("list")});
         QCOMPARE(gone.status, 3);

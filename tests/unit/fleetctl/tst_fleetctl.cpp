@@ -267,7 +267,7 @@ private Q_SLOTS:
         QVERIFY(m_pages.value(QStringLiteral("/units/new.service")).contains("/bin/true"));
         QCOMPARE(
             m_err, (QStringList{
-                       "WARNING: Unit new.service: deprecated option X-Conflicts, write Conflicts",
+                       "WARNING: Unit new.service: deprecated option X-Conflicts, use Conflicts",
                        "WARNING: Unit new.service: unrecognized requirement in [X-Fleet] "
                        "section: \"Conflict\""}));
         write(path + QStringLiteral(".service"), "[Service\nExecStart=/bin/true\n");
