@@ -19,8 +19,8 @@ Flow {
         "restart": [qsTr("Restart"), "", Qt.Key_R, "R"],
         "pause": [qsTr("Pause"), "", Qt.Key_P, "P"],
         "resume": [qsTr("Resume"), "", Qt.Key_P, "P"],
-        "undo": [qsTr("Undo"), "", Qt.Key_U, "U"],
-        "forward": [qsTr("Forward"), "", Qt.Key_W, "W"],
+        "undo": [qsTr("Roll back"), "", Qt.Key_U, "U"],
+        "forward": [qsTr("Forward port"), "", Qt.Key_W, "W"],
         "edit": [qsTr("Edit"), "", Qt.Key_E, "E"],
         "delete": [qsTr("Delete"), "trash", Qt.Key_Delete, "Del"]
     })
@@ -43,6 +43,27 @@ Flow {
             actions.begin(verb);
         return verb !== undefined;
     }
+    function beginFor(verb: string, keys: var): void {
+        if (keys.length === 1) {
+            actions.model.table.currentKey = keys[0];
+            if (actions.verbs.includes(verb) && actions.isAllowed(verb))
+                actions.begin(verb);
+        } else if (verb === "delete") {
+            removal.prepare(keys);
+            deleteDialog.askMany(keys);
+        } else {
+            restartManyDialog.askMany(keys);
+        }
+    }
+    function restartAll(keys: var): void {
+        for (const key of keys) {
+            if (/^(Deployment|DaemonSet|StatefulSet)\//.test(key))
+                actions.model.restart(key);
+            else
+                actions.model.failed(qsTr("Cannot restart %1").arg(key),
+                                     qsTr("This kind of workload has no rollouts."));
+        }
+    }
     function begin(verb: string): void {
         const target = actions.target = Object.assign({}, actions.object);
         if (verb === "scale") {
@@ -61,6 +82,7 @@ Flow {
         } else if (verb === "restart") {
             restartDialog.begin(target.name);
         } else if (verb === "delete") {
+            removal.prepare([target.key]);
             deleteDialog.ask(target.name);
         } else if (verb === "edit") {
             actions.editWanted(target.key);
@@ -96,7 +118,7 @@ Flow {
 
         function onConnectionChanged(): void {
             for (const dialog of [scaleDialog, forwardDialog, undoDialog, restartDialog,
-                                  deleteDialog])
+                                  restartManyDialog, deleteDialog])
                 dialog.close();
         }
     }
@@ -183,6 +205,21 @@ Flow {
         onConfirmed: actions.model.restart(actions.target.key)
     }
     ConfirmDialog {
+        id: restartManyDialog
+
+        foreignCluster: actions.model.context
+        title: qsTr("Restart these workloads?")
+        text: qsTr("Rollouts replace all their pods in %1.").arg(actions.clusterName)
+        actText: qsTr("Restart")
+        allowed: actions.model.mayChange
+        onConfirmedMany: keys => actions.restartAll(keys)
+    }
+    ObjectRemoval {
+        id: removal
+
+        model: actions.model
+    }
+    ConfirmDialog {
         id: deleteDialog
 
         foreignCluster: actions.model.context
@@ -190,6 +227,10 @@ Flow {
         text: actions.targetText + " " + qsTr("The objects that it owns are deleted too.")
         actText: qsTr("Delete")
         allowed: actions.model.mayChange
-        onConfirmed: actions.model.remove(actions.target.key, actions.target.uid)
+        manyTitle: qsTr("Delete these objects?")
+        manyText: qsTr("They are deleted from %1, with the objects that they own.")
+                  .arg(actions.clusterName)
+        onConfirmed: removal.confirm()
+        onConfirmedMany: removal.confirm()
     }
 }

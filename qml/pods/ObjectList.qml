@@ -9,11 +9,14 @@ FocusScope {
 
     required property PodsModel model
     readonly property ObjectTable rows: list.model.table
-    readonly property string noun: ({
-        "workloads": qsTr("workloads"),
-        "services": qsTr("services"),
-        "config": qsTr("ConfigMaps or Secrets")
-    })[list.model.section] ?? qsTr("pods")
+    property alias table: dataTable
+    property alias rowActions: dataTable.rowActions
+    // [label, title while empty]
+    readonly property var texts: ({
+        "workloads": [qsTr("List of workloads"), qsTr("No workloads")],
+        "services": [qsTr("List of services"), qsTr("No services")],
+        "config": [qsTr("List of ConfigMaps and Secrets"), qsTr("No ConfigMaps or Secrets")]
+    })[list.model.section] ?? [qsTr("List of pods"), qsTr("No pods")]
     readonly property var sectionColumns: ({
         "workloads": [
             list.column(qsTr("Status"), ObjectTable.State, 124, "state", 0),
@@ -54,21 +57,22 @@ FocusScope {
     }
 
     DataTable {
-        id: table
+        id: dataTable
 
         objectName: "objectTable"
         anchors.fill: parent
         focus: true
         visible: list.rows.count > 0
         model: list.rows
-        label: qsTr("List of %1").arg(list.noun)
+        label: list.texts[0]
+        settingsKey: "tables/kube-" + list.model.section
         columns: {
             const own = list.sectionColumns[list.model.section] ?? list.sectionColumns.pods;
             const all = [own[0], list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
             if (list.model.ns === "")
                 all.push(list.column(qsTr("Namespace"), ObjectTable.Namespace, 116, "text", 680));
             const created = list.column(qsTr("Created"), ObjectTable.Created, 80, "number", 760);
-            return all.concat(own.slice(1), [created]).filter(column => table.fits(column));
+            return all.concat(own.slice(1), [created]).filter(column => dataTable.fits(column));
         }
     }
     CollectionState {
@@ -77,10 +81,8 @@ FocusScope {
         anchors.fill: parent
         visible: list.rows.count === 0 && !failure.visible && list.model.connected
         model: list.rows
-        noun: list.noun
-        glyph: "units"
-        emptyTitle: list.model.selector !== "" ? qsTr("No %1 match the selector").arg(list.noun)
-                                               : qsTr("No %1").arg(list.noun)
+        glyph: "pod"
+        emptyTitle: list.model.selector !== "" ? qsTr("Nothing matches the selector") : list.texts[1]
         emptyText: qsTr("Apply a manifest here, or with kubectl.")
         emptyAction: list.model.mayChange ? qsTr("New manifest") : ""
         onCreateWanted: list.createWanted()

@@ -12,6 +12,8 @@ DetailBody {
     readonly property var rollout: overview.details.rollout
     readonly property int tone: overview.diagnosis.tone ?? Tone.Neutral
 
+    signal logsWanted
+
     least: parts.height + Theme.lg
 
     Column {
@@ -21,48 +23,14 @@ DetailBody {
         width: overview.width - Theme.lg * 2
         spacing: Theme.md
 
-        Rectangle {
+        FailureSummary {
             width: parent.width
-            height: finding.height + Theme.md * 2
             visible: overview.diagnosis.title !== undefined
-            radius: Theme.radius
-            color: Theme.toneGround(overview.tone)
-
-            StateMark {
-                x: Theme.md
-                y: Theme.md + 3
-                tone: overview.tone
-            }
-            Column {
-                id: finding
-
-                x: Theme.md + 18
-                y: Theme.md
-                width: parent.width - x - Theme.md
-                spacing: Theme.xs
-
-                UiText {
-                    width: parent.width
-                    text: overview.diagnosis.title ?? ""
-                    font.weight: Font.DemiBold
-                    wrapMode: Text.Wrap
-                }
-                UiText {
-                    width: parent.width
-                    visible: text !== ""
-                    text: overview.diagnosis.text ?? ""
-                    wrapMode: Text.Wrap
-                    maximumLineCount: 10
-                }
-                UiText {
-                    width: parent.width
-                    visible: text !== ""
-                    topPadding: Theme.xs
-                    text: overview.details.lastLines
-                    mono: true
-                    wrapMode: Text.Wrap
-                }
-            }
+            tone: overview.tone
+            title: overview.diagnosis.title ?? ""
+            text: overview.diagnosis.text ?? ""
+            lines: overview.details.lastLines.split("\n").filter(line => line !== "")
+            onOpenLog: overview.logsWanted()
         }
         Column {
             width: parent.width
@@ -86,6 +54,17 @@ DetailBody {
             width: parent.width
             labelWidth: 92
             fields: overview.details.fields
+        }
+        Loader {
+            width: parent.width
+            active: overview.details.object.kind === "Pod" && overview.details.model.context === ""
+                    && overview.details.model.session.link !== ConsoleSession.Offline
+            visible: active
+            sourceComponent: UsageCharts {
+                session: overview.details.model.session
+                kind: "pod"
+                name: `${overview.details.object.ns}/${overview.details.object.name}`
+            }
         }
         SectionTitle {
             width: parent.width

@@ -28,6 +28,7 @@ DetailPane {
     readonly property string tab: pane.tabs.some(entry => entry.value === pane.wantedTab)
                                   ? pane.wantedTab : "overview"
     property bool expanded: false
+    property alias actions: objectActions
 
     signal editWanted(string key)
 
@@ -50,7 +51,7 @@ DetailPane {
         else if (key === Qt.Key_F)
             pane.expanded = !pane.expanded;
         else
-            return actions.handleKey(key);
+            return objectActions.handleKey(key);
         return true;
     }
 
@@ -61,7 +62,7 @@ DetailPane {
     ageText: pane.rows.currentAge
 
     ObjectActions {
-        id: actions
+        id: objectActions
 
         x: Theme.lg
         y: pane.headHeight
@@ -75,7 +76,7 @@ DetailPane {
         id: tabBar
 
         x: Theme.lg
-        anchors.top: actions.bottom
+        anchors.top: objectActions.bottom
         anchors.topMargin: Theme.md
         label: qsTr("Object details")
         choices: pane.tabs
@@ -90,7 +91,6 @@ DetailPane {
         UiButton {
             objectName: "revealSecret"
             visible: pane.object.kind === "Secret"
-            ghost: true
             glyph: "key"
             text: pane.details.revealed ? qsTr("Hide values") : qsTr("Reveal values")
             onClicked: pane.details.revealed = !pane.details.revealed
@@ -115,6 +115,7 @@ DetailPane {
             anchors.fill: parent
             visible: pane.tab === "overview"
             details: pane.details
+            onLogsWanted: pane.openTab("logs")
         }
         CodeEditor {
             id: yaml

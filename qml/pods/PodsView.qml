@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
+import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -14,9 +15,54 @@ FocusScope {
     readonly property bool editing: draft.stage !== ManifestDraft.Closed
     readonly property bool detailed: pane.title !== "" && pods.section !== "graph"
     readonly property string clusterName: pods.context || view.session.clusterName
+    readonly property bool mayCreate: pods.mayChange && !view.editing
+    readonly property DataTable table: list.table
+    // resource: [section, kind]
+    readonly property var resources: ({
+        "pods": ["pods", "Pod"],
+        "deployments": ["workloads", "Deployment"],
+        "statefulsets": ["workloads", "StatefulSet"],
+        "daemonsets": ["workloads", "DaemonSet"],
+        "jobs": ["workloads", "Job"],
+        "replicasets": ["workloads", "ReplicaSet"],
+        "replicationcontrollers": ["workloads", "ReplicationController"],
+        "services": ["services", "Service"],
+        "configmaps": ["config", "ConfigMap"],
+        "secrets": ["config", "Secret"]
+    })
 
     signal closeWanted
 
+    // `path` is RESOURCE/NAMESPACE/NAME in the session's cluster.
+    function reveal(path: string): void {
+        const [resource, ns, name] = path.split("/");
+        const [section, kind] = view.resources[resource] ?? ["pods", ""];
+        if (pods.context !== "")
+            pods.closeContext();
+        if (pods.ns !== ns)
+            pods.ns = "";
+        pods.selector = "";
+        pods.section = section;
+        pods.table.filter = "";
+        pods.table.currentKey = kind && name ? `${kind}/${ns}/${name}` : "";
+        pane.openTab("overview");
+        if (!view.editing)
+            view.focusList();
+    }
+    function showTab(key: string, tab: string): void {
+        pods.table.currentKey = key;
+        pane.openTab(tab);
+    }
+    function newManifest(): void {
+        draft.open("");
+    }
+    function chooseManifest(): void {
+        manifestChooser.active = true;
+        (manifestChooser.item as FileDialog).open();
+    }
+    function chooseKubeconfig(): void {
+        kubeconfig.begin();
+    }
     function focusFilter(): bool {
         pane.expanded = false;
         return !view.editing && toolbar.focusFilter();
@@ -112,7 +158,7 @@ FocusScope {
         }
         UiButton {
             objectName: "newManifest"
-            enabled: pods.mayChange && !view.editing
+            enabled: view.mayCreate
             primary: true
             glyph: "plus"
             text: qsTr("New")
@@ -169,6 +215,59 @@ FocusScope {
                     focus: true
                     model: pods
                     onCreateWanted: draft.open("")
+                    rowActions: [
+                        RowAction {
+                            objectName: "logs"
+                            text: qsTr("Show logs")
+                            glyph: "journal"
+                            bulk: false
+                            enabled: pane.hasPods
+                            onTriggered: keys => view.showTab(keys[0], "logs")
+                        },
+                        RowAction {
+                            objectName: "shell"
+                            text: qsTr("Open shell")
+                            glyph: "terminal"
+                            bulk: false
+                            enabled: pane.hasPods && pods.mayChange
+                            onTriggered: keys => view.showTab(keys[0], "shell")
+                        },
+                        ObjectRowAction {
+                            objectName: "scale"
+                            actions: pane.actions
+                        },
+                        ObjectRowAction {
+                            objectName: "restart"
+                            actions: pane.actions
+                            bulk: true
+                        },
+                        ObjectRowAction {
+                            objectName: "pause"
+                            actions: pane.actions
+                        },
+                        ObjectRowAction {
+                            objectName: "resume"
+                            actions: pane.actions
+                        },
+                        ObjectRowAction {
+                            objectName: "undo"
+                            actions: pane.actions
+                        },
+                        ObjectRowAction {
+                            objectName: "forward"
+                            actions: pane.actions
+                        },
+                        ObjectRowAction {
+                            objectName: "edit"
+                            actions: pane.actions
+                        },
+                        ObjectRowAction {
+                            objectName: "delete"
+                            actions: pane.actions
+                            bulk: true
+                            danger: true
+                        }
+                    ]
                 }
                 PodGraphView {
                     id: graph
@@ -211,6 +310,24 @@ FocusScope {
         anchors.bottom: parent.bottom
         width: parent.width
         forwards: forwards
+    }
+    DropArea {
+        anchors.fill: parent
+        enabled: pods.mayChange
+        onEntered: drag => drag.accepted = drag.urls.length === 1
+        onDropped: drop => draft.openFile(drop.urls[0])
+    }
+    Loader {
+        id: manifestChooser
+
+        active: false
+        sourceComponent: FileDialog {
+            id: chooser
+
+            title: qsTr("Open manifest file")
+            nameFilters: [qsTr("Manifests") + " (*.yaml *.yml *.json)", qsTr("All files") + " (*)"]
+            onAccepted: draft.openFile(chooser.selectedFile)
+        }
     }
     KubeconfigDialog {
         id: kubeconfig

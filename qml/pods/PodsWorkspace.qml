@@ -2,42 +2,54 @@
 import QtQuick
 import Quarterdeck
 
-// Kubernetes workloads. The view is created, and the API first contacted, when it is first shown.
+// Kubernetes workloads.
 Workspace {
     id: workspace
 
-    readonly property var keys: [
-        ["[, ]", qsTr("Previous or next section")],
-        ["N", qsTr("Apply a new manifest")],
-        ["O", qsTr("Open a kubeconfig")],
-        ["1 … 4", qsTr("Overview, YAML, logs, shell")],
-        ["E, S, W", qsTr("Edit, scale, forward a port")],
-        ["R, P, U", qsTr("Restart, pause or resume, undo a rollout")],
-        ["Del", qsTr("Delete")],
-        ["F", qsTr("Expand the details, or restore the list")],
-        ["Ctrl Enter", qsTr("Review the changes in the editor")]
-    ]
-
     function focusFilter(): bool {
-        return (view.item as PodsView)?.focusFilter() ?? false;
+        return view.focusFilter();
+    }
+    function reveal(kind: string, key: string, node: string): void {
+        view.reveal(key);
     }
 
     title: qsTr("Pods")
-    keyHelp: workspace.keys.map(entry => ({
-        "keys": entry[0],
-        "what": entry[1]
-    }))
-    onVisibleChanged: view.active = view.active || workspace.visible
+    mainTable: view.table
+    keyHelp: [
+        { "keys": "[, ]", "what": qsTr("Previous or next section") },
+        { "keys": "1 … 4", "what": qsTr("Overview, YAML, logs, shell") },
+        { "keys": "F", "what": qsTr("Expand the details, or restore the list") },
+        { "keys": "Ctrl Enter", "what": qsTr("Review the changes in the editor") }
+    ]
+    commands: [
+        Command {
+            text: qsTr("New manifest")
+            glyph: "plus"
+            shortcut: "N"
+            enabled: view.mayCreate
+            onTriggered: view.newManifest()
+        },
+        Command {
+            text: qsTr("Open manifest file…")
+            glyph: "open"
+            shortcut: "Ctrl+O"
+            enabled: view.mayCreate
+            onTriggered: view.chooseManifest()
+        },
+        Command {
+            text: qsTr("Open kubeconfig…")
+            glyph: "folder"
+            shortcut: "O"
+            enabled: !view.editing
+            onTriggered: view.chooseKubeconfig()
+        }
+    ]
 
-    Loader {
+    PodsView {
         id: view
 
         anchors.fill: parent
-        active: false
+        session: workspace.session
         focus: true
-        sourceComponent: PodsView {
-            session: workspace.session
-            focus: true
-        }
     }
 }

@@ -13,7 +13,20 @@ Item {
         && (!keeper.focused.visible || keeper.focused === keeper.Window.contentItem
             || keeper.focused === keeper.parent || keeper.focused === keeper.stack
             || keeper.focused === keeper.stack.workspace)
+    // The innermost item that lost the focus by being hidden, such as a table that is loading.
+    property Item displaced
+    readonly property bool reappeared: keeper.displaced?.visible ?? false
 
+    function focusSurrounds(item: Item): bool {
+        return item !== null && (item === keeper.focused || keeper.focusSurrounds(item.parent));
+    }
+    function restore(): void {
+        if (!keeper.reappeared)
+            return;
+        if (keeper.focusSurrounds(keeper.displaced))
+            keeper.displaced.forceActiveFocus();
+        keeper.displaced = null;
+    }
     function recover(): void {
         const workspace = keeper.stack.workspace;
         if (!keeper.lost || !workspace)
@@ -22,11 +35,15 @@ Item {
             workspace.mainTable.forceActiveFocus();
             return;
         }
-        if (!keeper.focused.visible)
+        if (!keeper.focused.visible) {
+            if (!keeper.focusSurrounds(keeper.displaced))
+                keeper.displaced = keeper.focused;
             keeper.focused.focus = false;
+        }
         workspace.forceActiveFocus();
     }
 
+    onReappearedChanged: Qt.callLater(keeper.restore)
     onLostChanged: Qt.callLater(keeper.recover)
     onFocusedChanged: Qt.callLater(keeper.recover)
 }

@@ -10,6 +10,7 @@ UiSplit {
 
     required property UpdateActions actions
     readonly property NodeUpdateTable rows: page.actions.model.nodes
+    property alias table: dataTable
 
     // `from` is the minimum table width at which the column is shown.
     function column(title: string, column: int, width: int, kind: string, from: int): var {
@@ -18,13 +19,13 @@ UiSplit {
 
     function closeDetails(): void {
         page.rows.currentKey = "";
-        table.forceActiveFocus();
+        dataTable.forceActiveFocus();
     }
 
     Keys.onEscapePressed: page.closeDetails()
 
     DataTable {
-        id: table
+        id: dataTable
 
         objectName: "nodeUpdateTable"
         SplitView.fillWidth: true
@@ -35,7 +36,7 @@ UiSplit {
         label: qsTr("Node updates")
         extraWidth: page.rows.unreachableCount > 0 ? 56 : 0 // for "(last known)"
         columns: Array.of(
-            page.column(qsTr("State"), NodeUpdateTable.State, 148 + table.extraWidth, "state", 0),
+            page.column(qsTr("State"), NodeUpdateTable.State, 148 + extraWidth, "state", 0),
             page.column(qsTr("Node"), NodeUpdateTable.Name, 104, "text", 0),
             page.column(qsTr("Version"), NodeUpdateTable.Version, 80, "mono", 0),
             page.column(qsTr("New"), NodeUpdateTable.NewVersion, 72, "mono", 800),
@@ -43,12 +44,27 @@ UiSplit {
             page.column(qsTr("Group"), NodeUpdateTable.Group, 76, "text", 560),
             page.column(qsTr("Reason"), NodeUpdateTable.Reason, 0, "text", 480),
             page.column(qsTr("Checked"), NodeUpdateTable.LastCheck, 84, "number", 900)
-        ).filter(column => table.fits(column))
+        ).filter(column => dataTable.fits(column))
+        rowActions: [
+            RowAction {
+                text: qsTr("Check for updates")
+                glyph: "refresh"
+                shortcut: "C"
+                enabled: page.actions.model.mayChange
+                onTriggered: keys => page.actions.check(keys)
+            },
+            RowAction {
+                text: qsTr("Show node")
+                glyph: "nodes"
+                bulk: false
+                onTriggered: keys => page.actions.model.session.showObject("node", keys[0], "")
+            }
+        ]
 
         CollectionState {
             anchors.fill: parent
             model: page.rows
-            noun: qsTr("nodes")
+            emptyTitle: qsTr("No nodes")
         }
     }
     NodeUpdateDetails {

@@ -11,12 +11,25 @@ UiSplit {
     required property UpdateActions actions
     readonly property UpdatesModel model: page.actions.model
     readonly property var release: page.model.releases.current
+    property alias table: releases
 
     // [title, width, kind, minimum table width] each, in the order of the model's columns.
     function columnsOf(table: DataTable, specs: var): var {
         return specs.map(([title, width, kind, from], column) => ({
             title, column, width, kind, from
         })).filter(column => table.fits(column));
+    }
+
+    function remove(): void {
+        page.actions.confirmCall("release.remove", {
+            "version": page.release.version, "board": page.release.board
+        }, {
+            "title": qsTr("Remove this release?"), "actText": qsTr("Remove"), "danger": true,
+            "text": qsTr("Its file is deleted from %1. Nodes that run it keep it.")
+                .arg(page.release.copies.join(", ") || qsTr("the cluster")),
+            "subject": `${page.release.version} (${page.release.board})`,
+            "done": qsTr("Removed %1").arg(page.release.version)
+        });
     }
 
     function closeDetails(): void {
@@ -45,15 +58,28 @@ UiSplit {
                 [qsTr("Channels"), 124, "text"], [qsTr("Size"), 88, "number", 820],
                 [qsTr("Copies"), 72, "number", 480], [qsTr("Age"), 72, "number", 700],
                 [qsTr("Notes"), 0, "text", 600]])
+            rowActions: RowAction {
+                objectName: "remove"
+                text: qsTr("Remove")
+                glyph: "trash"
+                shortcut: "Del"
+                danger: true
+                bulk: false
+                enabled: page.model.mayAdminister
+                onTriggered: keys => {
+                    page.model.releases.currentKey = keys[0];
+                    page.remove();
+                }
+            }
 
             CollectionState {
                 anchors.fill: parent
                 model: releases.model
-                noun: qsTr("releases")
+                emptyTitle: qsTr("No releases")
                 glyph: "download"
                 emptyText: qsTr("Build one with ./qd release VERSION, and then publish the file.")
                 emptyAction: page.model.mayAdminister ? qsTr("Publish a release") : ""
-                onCreateWanted: page.actions.publish()
+                onCreateWanted: page.actions.publish("")
             }
         }
         WorkspaceBar {
@@ -110,15 +136,7 @@ UiSplit {
                     glyph: "trash"
                     text: qsTr("Remove")
                     enabled: page.model.mayAdminister
-                    onClicked: page.actions.confirmCall("release.remove", {
-                        "version": page.release.version, "board": page.release.board
-                    }, {
-                        "title": qsTr("Remove this release?"), "actText": text, "danger": true,
-                        "text": qsTr("Its file is deleted from %1. Nodes that run it keep it.")
-                            .arg(page.release.copies.join(", ") || qsTr("the cluster")),
-                        "subject": `${page.release.version} (${page.release.board})`,
-                        "done": qsTr("Removed %1").arg(page.release.version)
-                    })
+                    onClicked: page.remove()
                 }
                 FieldGrid {
                     width: parent.width

@@ -47,18 +47,21 @@ Item {
         return actions.choices(names, none);
     }
 
-    function checkAll(): void {
-        actions.model.submit("update.check", {}, ["*"], qsTr("All nodes have checked"));
+    // `nodes` are machine IDs, or "*" for all.
+    function check(nodes: var): void {
+        actions.model.submit("update.check", {}, nodes, nodes[0] === "*"
+                             ? qsTr("All nodes have checked") : qsTr("The nodes have checked"));
         dialogs.active = true; // the form reports failures
     }
 
-    function publish(): void {
+    function publish(path: string): void {
         const payloadOnly = qsTr("only for a Flatcar payload");
         actions.edit({
             "title": qsTr("Publish a release"), "actText": qsTr("Publish"),
             "text": qsTr("If you choose a channel, the nodes that follow it start to update."),
             "fields": [
-                { "key": "path", "label": qsTr("File"), "wide": true, "browse": true },
+                { "key": "path", "label": qsTr("File"), "value": path, "wide": true,
+                  "browse": true },
                 { "key": "channel", "label": qsTr("Channel"), "wide": true,
                   "choices": actions.channelChoices(qsTr("None: only store the release")) },
                 { "key": "version", "label": qsTr("Version"), "example": payloadOnly },

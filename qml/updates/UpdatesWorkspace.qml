@@ -19,10 +19,32 @@ Workspace {
     // The editor needs none of the collections.
     readonly property bool blocked: workspace.page !== "config"
                                     && (updates.loading || updates.loadError !== "")
+    // The node or release to select once its table has loaded.
+    property string wanted
 
     function show(page: string): void {
         workspace.page = page;
         view.forceActiveFocus();
+    }
+
+    function reveal(kind: string, key: string, node: string): void {
+        const page = ({ "nodeUpdate": "nodes", "release": "releases" })[kind] ?? "rollout";
+        workspace.show(page);
+        workspace.wanted = page === "rollout" ? "" : key;
+        workspace.selectWanted();
+    }
+
+    function selectWanted(): void {
+        const rows = workspace.page === "nodes" ? updates.nodes : updates.releases;
+        if (workspace.wanted === "" || rows.phase !== LiveTable.Ready)
+            return;
+        rows.filter = "";
+        const column = workspace.page === "nodes" ? NodeUpdateTable.Name : 0;
+        let row = rows.rowOf(workspace.wanted);
+        for (let other = 0; row < 0 && other < rows.count; ++other)
+            row = rows.cellAt(other, column) === workspace.wanted ? other : -1;
+        rows.currentKey = row < 0 ? "" : rows.keyAt(row);
+        workspace.wanted = "";
     }
 
     function focusFilter(): bool {
@@ -34,19 +56,50 @@ Workspace {
     title: qsTr("Updates")
     keyHelp: [
         { "keys": "1 … 5", "what": qsTr("Go to a page") },
-        { "keys": "P", "what": qsTr("Publish a release") },
         { "keys": "Esc", "what": qsTr("Close the details") }
+    ]
+    mainTable: (view.item as NodeUpdatesPage)?.table ?? (view.item as ReleasesPage)?.table ?? null
+    commands: [
+        Command {
+            text: qsTr("Publish a release…")
+            glyph: "upload"
+            shortcut: "P"
+            enabled: updates.mayAdminister
+            onTriggered: updateActions.publish("")
+        },
+        Command {
+            text: qsTr("Check all nodes for updates")
+            glyph: "refresh"
+            enabled: updates.mayChange && updates.nodes.total > 0
+            onTriggered: updateActions.check(["*"])
+        },
+        Command {
+            text: qsTr("New channel…")
+            glyph: "plus"
+            enabled: updates.mayAdminister
+            onTriggered: updateActions.editChannel(null)
+        }
     ]
     Keys.onPressed: event => {
         const page = workspace.pages[event.key - Qt.Key_1];
-        const publish = event.key === Qt.Key_P && updates.mayAdminister;
-        event.accepted = event.modifiers === Qt.NoModifier && (publish || page !== undefined);
-        if (event.accepted && publish)
-            updateActions.publish();
-        else if (event.accepted)
+        event.accepted = event.modifiers === Qt.NoModifier && page !== undefined;
+        if (event.accepted)
             workspace.show(page.value);
     }
 
+    Connections {
+        target: workspace.page === "nodes" ? updates.nodes : updates.releases
+
+        function onApplied(): void {
+            workspace.selectWanted();
+        }
+    }
+    DropArea {
+        anchors.fill: parent
+        enabled: updates.mayAdminister && workspace.page !== "config"
+        onEntered: drag => drag.accepted = drag.urls.length === 1
+        onDropped: drop => updateActions.publish(updates.localPath(drop.urls[0]))
+    }
     UpdatesModel {
         id: updates
 
@@ -97,7 +150,7 @@ Workspace {
             text: qsTr("Check all")
             hint: qsTr("Make every node check for an update now")
             enabled: updates.mayChange && updates.nodes.total > 0
-            onClicked: updateActions.checkAll()
+            onClicked: updateActions.check(["*"])
         }
         UiButton {
             objectName: "publishRelease"
@@ -106,7 +159,7 @@ Workspace {
             text: qsTr("Publish")
             hint: qsTr("Upload a release file (P)")
             enabled: updates.mayAdminister
-            onClicked: updateActions.publish()
+            onClicked: updateActions.publish("")
         }
     }
     Segmented {
@@ -156,7 +209,6 @@ Workspace {
                 }
                 UiButton {
                     height: 26
-                    ghost: true
                     text: upload.report.failed ? qsTr("Dismiss") : qsTr("Cancel upload")
                     onClicked: updates.dismissUpload()
                 }

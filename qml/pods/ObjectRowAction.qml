@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// A verb of ObjectActions as a row action. The verb is its objectName.
+RowAction {
+    id: action
+
+    required property ObjectActions actions
+    readonly property var entry: action.actions.catalog[action.objectName]
+
+    text: action.entry[0]
+    glyph: action.entry[1]
+    shortcut: action.entry[3]
+    bulk: false
+    enabled: action.actions.verbs.includes(action.objectName)
+             && action.actions.isAllowed(action.objectName)
+    onTriggered: keys => action.actions.beginFor(action.objectName, keys)
+}
