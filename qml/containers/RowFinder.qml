@@ -3,21 +3,32 @@ import QtQuick
 import Quarterdeck.Models
 
 // Makes a row of a per-node table current as soon as it has arrived, for Workspace.reveal().
-Connections {
+QtObject {
     id: finder
 
     required property LiveTable model
     // {name, node}, or null. Either may be empty.
     property var wanted: null
+    readonly property Connections connections: Connections {
+        target: finder.model
+
+        function onApplied(): void {
+            finder.search();
+        }
+        function onCurrentChanged(): void {
+            if (finder.model.currentKey !== "")
+                finder.wanted = null;
+        }
+    }
 
     function find(name: string, node: string): void {
         finder.model.filter = "";
         finder.model.clearSelection();
         finder.model.currentKey = "";
         finder.wanted = { "name": name, "node": node };
-        finder.onApplied();
+        finder.search();
     }
-    function onApplied(): void {
+    function search(): void {
         const wanted = finder.wanted;
         if (!wanted)
             return;
@@ -30,11 +41,4 @@ Connections {
         if (key !== undefined)
             finder.model.currentKey = key;
     }
-    function onCurrentChanged(): void {
-        if (finder.model.currentKey !== "")
-            finder.wanted = null;
-    }
-
-    target: finder.model
-    ignoreUnknownSignals: true
 }

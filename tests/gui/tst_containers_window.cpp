@@ -91,6 +91,7 @@ private Q_SLOTS:
         QVERIFY(desk.says("Details of web@2.service"));
         QVERIFY(!desk.client().isSubscribed("containers"));
         QVERIFY(desk.open("containers", "Details of web-2"));
+        desk.table("containerTable").setFilter({}); // a hidden row is never acted on
         desk.select("containerTable", "node-probe");
         desk.press(Qt::Key_U);
         QTRY_COMPARE(desk.session().engine()->nodeName(), QString("node-2"));
@@ -145,8 +146,7 @@ private Q_SLOTS:
         QVERIFY(desk.client().lastRequest("container.act").isEmpty());
         desk.press(Qt::Key_Backspace);
         desk.type("2\n");
-        QTRY_COMPARE(desk.table("containerTable").count(), 0);
-        QCOMPARE(desk.table("containerTable").total(), 6);
+        QVERIFY(desk.says("Rows hidden by the filter: 6"));
     }
 
     void rowsAreSelectedAndCopiedWithMouseAndKeyboard()
@@ -190,6 +190,7 @@ private Q_SLOTS:
     {
         WorkloadDesk desk;
         QVERIFY(desk.open("containers", "5 of 8 running"));
+        models::LiveTable &rows = desk.table("containerTable");
         desk.press(Qt::Key_Slash);
         for (const char *start : {"runt", "dock"}) {
             desk.type(start);
@@ -199,9 +200,9 @@ private Q_SLOTS:
         desk.press(Qt::Key_D, Qt::ControlModifier);
         desk.type(" /(/");
         QVERIFY(desk.textOf("filterError").contains("missing closing parenthesis"));
-        desk.table("containerTable").setFilter({});
+        rows.setFilter({});
         desk.click("filterSuggestion");
-        QCOMPARE(desk.table("containerTable").filter(), "runtime:docker");
+        QCOMPARE(rows.filter(), "runtime:docker");
     }
 
     void aFailedContainerShowsItsExitCodeAndLogFirst()
