@@ -29,7 +29,7 @@ Shell {
                 Clusters.current.failed(what, why);
         }
         function onNotify(tone: int, title: string, text: string): void {
-            if (tone === Tone.Bad)
+            if (tone === Tone.Bad || tone === Tone.Warn)
                 frame.report(title, text);
         }
     }

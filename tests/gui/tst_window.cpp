@@ -111,7 +111,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("ready, draining")));
         QVERIFY(!desk.isShown("nodeDrain"));
         desk.click("nodeUncordon");
-        QVERIFY(desk.says(QStringLiteral("node-2 takes units again")));
+        QVERIFY(desk.says(QStringLiteral("Uncordoned node-2")));
         QTRY_VERIFY(desk.isShown("nodeCordon"));
     }
 
@@ -265,8 +265,7 @@ private Q_SLOTS:
         QVERIFY(openUnits(desk));
         const int rows = desk.session().units()->count();
         desk.client().loseConnection(QStringLiteral("The node does not answer."));
-        QVERIFY(
-            desk.says(QStringLiteral("Connection lost. Showing the last known state.")));
+        QVERIFY(desk.says(QStringLiteral("Connection lost. Showing the last known state.")));
         QVERIFY(desk.says(QStringLiteral("The node does not answer.")));
         QCOMPARE(desk.session().units()->count(), rows);
         desk.session().units()->setCurrentKey(QStringLiteral("hello.service"));
