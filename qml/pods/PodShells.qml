@@ -18,10 +18,8 @@ Item {
     // The terminals, by "namespace/pod/container".
     property var items: ({})
     readonly property string obstacle: {
-        if (!shells.details.model.mayChange && shells.details.model.session.readOnly)
-            return qsTr("Shells are not available in read-only mode.");
         if (!shells.details.model.mayChange)
-            return qsTr("A shell requires the operator role and a live connection.");
+            return qsTr("A shell requires write access and a live connection.");
         return shells.object.shellPod ? "" : qsTr("No pod is running.");
     }
 
