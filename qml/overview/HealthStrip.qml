@@ -122,7 +122,8 @@ Row {
             if (strip.stale)
                 return qsTr("Needs %1 of %2 voters").arg(strip.raft.needed).arg(strip.voters);
             const leader = strip.raft.leader.nodeName;
-            return leader === undefined ? qsTr("No leader") : qsTr("Leader: %1").arg(leader);
+            return leader === undefined ? qsTr("No leader")
+                                        : qsTr("Leader: %1").arg(leader || qsTr("(no name)"));
         }
         onClicked: strip.session.showObject("member", "", "")
     }

@@ -37,9 +37,8 @@ public:
         }
         m_tile.capacity = byMemory ? usage.memoryCapacityBytes : usage.cpuCapacityMillicores;
         m_tile.count = std::accumulate(m_unlisted.begin(), m_unlisted.end(), 0);
-        if (usage.stale || m_isStale)
-            return;
-        m_tile.used = byMemory ? usage.memoryBytes : usage.cpuMillicores;
+        if (!usage.stale && !m_isStale)
+            m_tile.used = byMemory ? usage.memoryBytes : usage.cpuMillicores;
         for (const WorkloadUsage &each : usage.workloads) {
             if (each.kind != u"container")
                 m_used.insert(each.name, byMemory ? each.memoryBytes : each.cpuMillicores);
@@ -111,6 +110,8 @@ private:
     {
         tile.used = m_used.value(usageName, -1);
         tile.weight = double(std::max(tile.used >= 0 ? tile.used : tile.capacity, 0LL));
+        if (m_tile.used < 0) // A stale sample keeps the layout steady, but is not shown.
+            tile.used = -1;
         tile.state = lastKnownIf(m_isStale, tile.state);
         tile.tone = unlessStale(Tone::Value(tile.tone), m_isStale);
         m_tile.children.append(std::move(tile));

@@ -6,6 +6,7 @@
 #include "shared/api/methods/events.h"
 #include "shared/api/methods/metrics.h"
 #include "shared/api/methods/reboots.h"
+#include "shared/base/task.h"
 
 namespace qd::models {
 
@@ -35,21 +36,22 @@ void UsageHistoryModel::refresh()
     auto reply = m_kind == u"cluster"
                      ? session::call(*m_client, api::kMetricsCluster)
                      : session::call(*m_client, api::kMetricsHistory, {m_node, m_kind, m_name});
-    reply.then(this, [this, request = ++m_request](const Result<api::UsageHistory> &history) {
-        if (request != m_request)
-            return;
-        m_error = history ? QString() : history.error().text();
-        if (history) {
-            m_history = api::toMap(*history).toVariantMap();
-            m_history.remove(QStringLiteral("series"));
-            m_history.insert(QStringLiteral("end"), history->end.toMSecsSinceEpoch());
-            for (const api::UsageSeries &series : history->series)
-                m_history.insert(
-                    series.name, QVariantList(series.values.begin(), series.values.end()));
-        }
-        m_reloadTimer.start(std::clamp(history ? history->stepSeconds : 0, 10, 600) * 1000);
-        Q_EMIT changed();
-    });
+    fromFuture(reply).spawn(
+        this, [this, request = ++m_request](const Result<api::UsageHistory> &history) {
+            if (request != m_request)
+                return;
+            m_error = history ? QString() : history.error().text();
+            if (history) {
+                m_history = api::toMap(*history).toVariantMap();
+                m_history.remove(QStringLiteral("series"));
+                m_history.insert(QStringLiteral("end"), history->end.toMSecsSinceEpoch());
+                for (const api::UsageSeries &series : history->series)
+                    m_history.insert(
+                        series.name, QVariantList(series.values.begin(), series.values.end()));
+            }
+            m_reloadTimer.start(std::clamp(history ? history->stepSeconds : 0, 10, 600) * 1000);
+            Q_EMIT changed();
+        });
 }
 
 void NodesController::reboot(const QString &nodeId)
@@ -57,8 +59,8 @@ void NodesController::reboot(const QString &nodeId)
     if (!session() || !session()->client())
         return;
     const QString name = shownName(session()->nodes()->nameOfNode(nodeId), nodeId);
-    session::call(*session()->client(), api::kUpdateReboot, {nodeId})
-        .then(this, [this, name](const Result<void> &queued) {
+    fromFuture(session::call(*session()->client(), api::kUpdateReboot, {nodeId}))
+        .spawn(this, [this, name](const Result<void> &queued) {
             if (queued)
                 Q_EMIT done(tr("Reboot of %1 queued").arg(name));
             else
