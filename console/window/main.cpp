@@ -104,6 +104,8 @@ int show(models::Connector &connector, const window::Options &options, window::L
     window::Stage stage(connector, clock);
     window::Look look(options.configFolder);
     const bool isScripted = !options.driveFile.isEmpty();
+    if (!isScripted) // a drive file names items by their English text
+        stage.translate(QLocale::system().uiLanguages());
     const QSize size = options.size.value_or(isScripted ? kScriptedSize : look.size());
     if (const auto opened = stage.open(options.dark.value_or(look.dark()), size); !opened)
         return complain(opened.error());

@@ -3,6 +3,7 @@
 
 #include "console/models/clusters/clusters.h"
 #include "console/terminal/shells.h"
+#include "console/window/language.h"
 #include "shared/base/clock.h"
 
 #include <QQmlApplicationEngine>
@@ -20,6 +21,8 @@ public:
 
     /// What every window draws by; before the application object is made.
     static void prepare();
+    /// Call it before open(). Without it, the window is in English. See Language for `fallback`.
+    void translate(const QStringList &fallback) { m_language.emplace(m_engine, fallback); }
     /// Makes the window. code::internal when the QML does not load.
     Result<void> open(bool dark, const QSize &size);
     models::Clusters &clusters() { return m_clusters; }
@@ -38,6 +41,7 @@ private:
     models::Clusters m_clusters;
     QQmlApplicationEngine m_engine;   // goes before the session that its items show
     QQuickWindow *m_window = nullptr; // the engine's
+    std::optional<Language> m_language;
 };
 
 } // namespace qd::window

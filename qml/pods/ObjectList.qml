@@ -82,7 +82,8 @@ FocusScope {
         visible: list.rows.count === 0 && !failure.visible && list.model.connected
         model: list.rows
         glyph: "pod"
-        emptyTitle: list.model.selector !== "" ? qsTr("Nothing matches the selector") : list.texts[1]
+        emptyTitle: list.model.selector !== "" ? qsTr("Nothing matches the selector")
+                                               : list.texts[1]
         emptyText: qsTr("Apply a manifest here, or with kubectl.")
         emptyAction: list.model.mayChange ? qsTr("New manifest") : ""
         onCreateWanted: list.createWanted()

@@ -37,7 +37,8 @@ Rectangle {
         text: {
             if (!foot.shell)
                 return "";
-            return foot.ended ? foot.shell.trouble : qsTr("Connecting to %1…").arg(foot.shell.place);
+            return foot.ended ? foot.shell.trouble
+                              : qsTr("Connecting to %1…").arg(foot.shell.place);
         }
     }
     Row {

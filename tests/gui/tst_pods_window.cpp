@@ -91,6 +91,9 @@ private Q_SLOTS:
         QVERIFY(count > 1);
         desk.client().dataSet() = demo::DataSet("normal");
         QVERIFY(desk.client().dataSet().add(R"({"replies": {
+            "kube.get": [{"reply": {"lines": [{"resources": [
+                {"name": "configmaps", "kind": "ConfigMap", "namespaced": true},
+                {"name": "secrets", "kind": "Secret", "namespaced": true}]}]}}],
             "kube.delete": [{"reply": {"text": "{}"}}], "kube.post": [{"reply": {"text": "{}"}}]}})"));
         desk.press(Qt::Key_A, Qt::ControlModifier);
         desk.press(Qt::Key_Delete);

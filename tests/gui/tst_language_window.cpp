@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "desk.h"
+
+using namespace qd;
+using qd::test::Desk;
+
+class TestLanguageWindow : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void init() { QTest::failOnWarning(QRegularExpression(QStringLiteral("qrc:.*"))); }
+
+    void theFirstSupportedLanguageIsChosen()
+    {
+        using window::Language;
+        QCOMPARE(Language::match({"de-DE", "zh-Hans-CN", "en"}), "zh_CN");
+        QCOMPARE(Language::match({"zh_CN"}), "zh_CN");
+        QCOMPARE(Language::match({"en-US", "zh-CN"}), "en");
+        QCOMPARE(Language::match({"zh-TW"}), "en");
+        QCOMPARE(Language::match({"C"}), "en");
+    }
+
+    void theLanguageChangesWhileTheWindowIsOpen()
+    {
+        Desk desk;
+        desk.stage.translate({});
+        QVERIFY(desk.connected("nodes"));
+        QVERIFY(desk.says("Audit log"));
+        models::Preferences::instance().setValue("language", "zh_CN");
+        QVERIFY(desk.says("审计日志"));
+        QVERIFY(!desk.accessible().contains("Audit log"));
+        // Created after the change, with text from C++.
+        Q_EMIT desk.session().showObject("kube", "deployments/shop/billing", {});
+        QVERIFY(desk.says("退出码 1"));
+        models::Preferences::instance().setValue("language", "en");
+        QVERIFY(desk.says("Audit log"));
+    }
+};
+
+QD_GUI_TEST_MAIN(TestLanguageWindow)
+#include "tst_language_window.moc"
