@@ -139,14 +139,17 @@ Row {
         readonly property bool restarts: actions.verb === "restart"
 
         title: {
-            if (!actions.isMany)
-                return stopDialog.restarts ? qsTr("Restart this container?") : qsTr("Stop this container?");
+            if (!actions.isMany) {
+                return stopDialog.restarts ? qsTr("Restart this container?")
+                                           : qsTr("Stop this container?");
+            }
             return (stopDialog.restarts ? qsTr("Restart %1 containers?")
                                         : qsTr("Stop %1 containers?")).arg(actions.subjects.length);
         }
-        text: (actions.isMany ? qsTr("Their processes receive SIGTERM, and SIGKILL after 10 seconds.")
-                              : qsTr("Its process on %1 receives SIGTERM, and SIGKILL after 10 seconds.")
-                                .arg(actions.subject.nodeName ?? "")) + actions.unitWarning
+        text: (actions.isMany
+               ? qsTr("Their processes receive SIGTERM, and SIGKILL after 10 seconds.")
+               : qsTr("Its process on %1 receives SIGTERM, and SIGKILL after 10 seconds.")
+                 .arg(actions.subject.nodeName ?? "")) + actions.unitWarning
         actText: stopDialog.restarts ? qsTr("Restart") : qsTr("Stop")
         danger: true
         allowed: actions.model.mayChange
@@ -165,7 +168,7 @@ Row {
                       + "outside volumes.")).arg(actions.subject.nodeName ?? "")
               + actions.unitWarning
         manyTitle: qsTr("Remove %1 containers?").arg(actions.subjects.length)
-        manyText: qsTr("Running containers are killed. The files that they wrote outside volumes are deleted.")
+        manyText: qsTr("Running containers are killed. Files outside volumes are deleted.")
                   + actions.unitWarning
         actText: qsTr("Remove")
         allowed: actions.model.mayChange

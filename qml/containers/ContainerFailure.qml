@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The exit status and last output of a failed container. The log is read only while this is visible.
+// The exit status and last output of a failed container. It reads the log while it is visible.
 FailureSummary {
     id: failure
 

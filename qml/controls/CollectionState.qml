@@ -8,11 +8,9 @@ StateView {
     id: state
 
     required property LiveTable model
-    property string noun // deprecated: set the three titles
-    property string loadingTitle: state.noun ? "Loading " + state.noun : qsTr("Loading…")
-    property string failedTitle: state.noun ? "The " + state.noun + " cannot be read"
-                                            : qsTr("Cannot load the list")
-    property string emptyTitle: state.noun ? "No " + state.noun : qsTr("No items")
+    property string loadingTitle: qsTr("Loading…")
+    property string failedTitle: qsTr("Cannot load the list")
+    property string emptyTitle: qsTr("No items")
     property string emptyText
     property string emptyAction
     readonly property bool failed: state.model.phase === LiveTable.Failed

@@ -157,7 +157,8 @@ FocusScope {
     function copyRows(): void {
         const lines = table.targetKeys.map(key => {
             const cells = table.model.cellsOf(key);
-            return table.shownColumns.map(one => (cells[one.column] ?? "").replace(/[\t\r\n]/g, " "));
+            return table.shownColumns.map(
+                one => (cells[one.column] ?? "").replace(/[\t\r\n]/g, " "));
         });
         if (lines.length > 1)
             lines.unshift(table.shownColumns.map(one => one.title));
@@ -410,7 +411,8 @@ FocusScope {
                     table.openMenu(mouse.x, mouse.y + header.height, rows.columnAt(mouse.x));
                 }
                 onDoubleClicked: mouse => {
-                    const isPlain = mouse.button === Qt.LeftButton && mouse.modifiers === Qt.NoModifier;
+                    const isPlain = mouse.button === Qt.LeftButton
+                            && mouse.modifiers === Qt.NoModifier;
                     mouse.accepted = isPlain && rows.rowAt(mouse.y) >= 0
                             && rows.rowAt(mouse.y) === table.model.currentRow;
                     if (mouse.accepted)

@@ -51,7 +51,8 @@ Item {
                     focusPolicy: Qt.NoFocus
                     glyph: "filter"
                     text: modelData.label
-                    keys: index === 0 && !root.showsSyntax ? modelData.note + " · Tab" : modelData.note
+                    keys: index === 0 && !root.showsSyntax ? modelData.note + " · Tab"
+                                                           : modelData.note
                     highlighted: hovered
                     onClicked: root.chosen(modelData.text)
                 }

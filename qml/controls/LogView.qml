@@ -47,7 +47,8 @@ Item {
         } else if (event.key === Qt.Key_Escape && view.cursorRow >= 0) {
             view.select(-1, -1);
         } else if (step !== 0 && event.modifiers === Qt.ShiftModifier && last >= 0) {
-            const row = view.cursorRow < 0 ? last : Math.max(0, Math.min(last, view.cursorRow + step));
+            const row = view.cursorRow < 0 ? last
+                                           : Math.max(0, Math.min(last, view.cursorRow + step));
             view.select(view.anchorRow < 0 ? row : view.anchorRow, row);
             lines.positionViewAtIndex(row, ListView.Contain);
         } else {
@@ -186,7 +187,8 @@ Item {
             preventStealing: true
             onPressed: mouse => {
                 const row = rowAt(mouse.y);
-                const extend = (mouse.modifiers & Qt.ShiftModifier) && view.anchorRow >= 0 && row >= 0;
+                const extend = (mouse.modifiers & Qt.ShiftModifier)
+                        && view.anchorRow >= 0 && row >= 0;
                 const isInside = row >= view.firstSelected && row <= view.lastSelected;
                 lines.forceActiveFocus();
                 if (mouse.button === Qt.LeftButton || !isInside)

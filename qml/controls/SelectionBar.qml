@@ -28,7 +28,7 @@ Rectangle {
         text: qsTr("%1 selected").arg(bar.table.model.selectedCount)
         font.weight: Font.DemiBold
     }
-    // The buttons that do not fit wrap out of sight; the menu has them all.
+    // Actions that do not apply or do not fit are only in the menu.
     Flow {
         anchors.left: count.right
         anchors.right: tools.left
@@ -49,7 +49,7 @@ Rectangle {
                 text: modelData.text
                 glyph: modelData.glyph
                 danger: modelData.danger
-                enabled: bar.table.allows(modelData)
+                visible: bar.table.allows(modelData)
                 focusPolicy: y === 0 ? Qt.TabFocus : Qt.NoFocus
                 onClicked: bar.table.trigger(modelData)
             }

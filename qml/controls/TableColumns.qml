@@ -4,7 +4,7 @@ import Quarterdeck
 import Quarterdeck.Models
 
 // The widths of a DataTable's columns. Spare width goes first to the flexible columns, then to the
-// others whose text is elided. No column grows far beyond its text, so a row's values stay together.
+// others whose text is elided. No column grows far beyond its text.
 QtObject {
     id: layout
 

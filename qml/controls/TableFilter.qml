@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The filter of a table, with completion and saved filters. Others may change the model's filter too.
+// The filter of a table, with completion and saved filters. It follows the model's filter.
 SearchField {
     id: filter
 
@@ -22,7 +22,8 @@ SearchField {
                     "note": qsTr("Saved"),
                     "text": one
                 }));
-        const term = /(?:^|\s)!?(?:([^\s:=!<>"|]+)(?::|!?=)(?:[^\s"]*\|)?)?([^\s:=!<>"|]*)$/.exec(text);
+        const lastTerm = /(?:^|\s)!?(?:([^\s:=!<>"|]+)(?::|!?=)(?:[^\s"]*\|)?)?([^\s:=!<>"|]*)$/;
+        const term = lastTerm.exec(text);
         if (!term || (!term[1] && term[2].length < 2))
             return saved;
         const typed = term[2].toLowerCase();
@@ -30,7 +31,8 @@ SearchField {
         const words = term[1] ? filter.model.commonValues(term[1]) : filter.model.fieldNames();
         return saved.concat(Array.from(words).filter(word => {
             const folded = word.toLowerCase();
-            return folded.startsWith(typed) && !(term[1] && folded === typed) && !/["\n]/.test(word);
+            return folded.startsWith(typed) && !(term[1] && folded === typed)
+                    && !/["\n]/.test(word);
         }).slice(0, 6).map(word => ({
                     "label": term[1] ? word : word + ":",
                     "note": term[1] ? qsTr("Value") : qsTr("Field"),
@@ -56,7 +58,7 @@ SearchField {
         if (event.key === Qt.Key_D && event.modifiers === Qt.ControlModifier) {
             filter.toggleSaved();
             event.accepted = true;
-        } else if (event.key === Qt.Key_Tab && filter.text !== "" && filter.suggestions.length > 0) {
+        } else if (event.key === Qt.Key_Tab && filter.text && filter.suggestions.length > 0) {
             filter.model.filter = filter.suggestions[0].text;
             event.accepted = true;
         }

@@ -21,7 +21,8 @@ AbstractButton {
     Accessible.name: {
         if (!cell.sorted)
             return cell.title;
-        return (cell.descending ? qsTr("%1, sorted descending") : qsTr("%1, sorted")).arg(cell.title);
+        const text = cell.descending ? qsTr("%1, sorted descending") : qsTr("%1, sorted");
+        return text.arg(cell.title);
     }
 
     contentItem: Item {

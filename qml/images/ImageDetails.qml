@@ -13,14 +13,16 @@ DetailPane {
 
     function askToRemove(ids: var, everywhere: bool): void {
         const images = ids.map(id => details.model.table.record(id));
-        const isFirst = (image, index) => images.findIndex(one => one.name === image.name) === index;
+        const names = images.map(image => image.name);
+        const isFirst = (image, index) => names.indexOf(image.name) === index;
         removeDialog.images = everywhere ? images.filter(isFirst) : images;
         removeDialog.everywhere = everywhere;
         if (removeDialog.images.length === 1)
             removeDialog.begin(images[0].name);
         else
             removeManyDialog.askMany(removeDialog.images.map(
-                image => everywhere ? image.name : `${image.name} (${image.nodeName}, ${image.runtime})`));
+                image => everywhere ? image.name
+                                    : `${image.name} (${image.nodeName}, ${image.runtime})`));
     }
     function remove(): void {
         for (const image of removeDialog.images) {

@@ -244,7 +244,7 @@ Workspace {
                 emptyTitle: empty.incomplete ? qsTr("No images reported") : qsTr("No images")
                 emptyText: empty.incomplete
                            ? qsTr("Some nodes cannot list their images. See the warning above.")
-                           : qsTr("Pull an image from a registry, or drop an archive here to import it.")
+                           : qsTr("Pull an image from a registry, or drop an archive here.")
                 emptyAction: images.mayChange && !empty.incomplete ? qsTr("Import an archive") : ""
                 onCreateWanted: importDialog.begin()
             }
