@@ -35,7 +35,7 @@ QtObject {
         grow(i => titles[i] + 14); // the sort arrow
         grow(i => columns[i].width === 0 ? Math.min(content(i), 280) : 0);
         grow(i => content(i));
-        grow(i => columns[i].width === 0 ? 240 : 0);
+        grow(i => columns[i].width === 0 ? 180 : 0);
         grow(i => widths[i] + Theme.xxl);
         grow(i => i === columns.length - 1 && columns[i].kind !== "number" ? layout.available : 0);
         return widths.map(Math.floor);
