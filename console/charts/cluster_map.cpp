@@ -2,6 +2,7 @@
 #include "console/charts/cluster_map.h"
 
 #include "console/charts/treemap.h"
+#include "console/items/plain_text.h"
 #include "console/items/state_mark.h"
 
 #include <QLocale>
@@ -46,7 +47,8 @@ void drawMapText(
     painter.drawText(
         rect, int(alignment | Qt::AlignVCenter) | Qt::TextSingleLine,
         painter.fontMetrics().elidedText(
-            text.left(kMaxLength).simplified(), Qt::ElideRight, int(rect.width())));
+            PlainText::visible(text.left(kMaxLength).simplified()), Qt::ElideRight,
+            int(rect.width())));
 }
 
 } // namespace

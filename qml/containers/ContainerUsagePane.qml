@@ -21,18 +21,27 @@ Item {
     DetailBody {
         anchors.fill: parent
         visible: !placeholder.visible
-        least: 3 * 120 + Theme.sm * 2 + Theme.lg
+        least: charts.height + Theme.lg
 
         Column {
             id: charts
 
             readonly property real chartHeight: Math.max(
-                120, Math.min(220, (pane.height - Theme.sm * 2 - Theme.lg) / 3))
+                120, Math.min(220, (pane.height - lastHour.height - Theme.sm * 3 - Theme.lg) / 3))
 
             x: Theme.lg
             width: pane.width - Theme.lg * 2
             spacing: Theme.sm
 
+            UsageCharts {
+                id: lastHour
+
+                width: parent.width
+                session: pane.session
+                kind: "container"
+                node: pane.container.node ?? ""
+                name: pane.container.name ?? ""
+            }
             UseChart {
                 width: parent.width
                 height: charts.chartHeight

@@ -45,7 +45,7 @@ Item {
     readonly property real ceiling: {
         if (chart.capacity > 0 && chart.peak > chart.capacity * 0.4)
             return Math.max(chart.capacity, chart.peak);
-        const wanted = Math.max(chart.peak * 1.1, 10);
+        const wanted = Math.max(chart.peak * 1.4, 10);
         const unit = chart.resource === "cpu"
                    ? 1 : Math.pow(1024, Math.floor(Math.log(wanted) / Math.log(1024)));
         const power = unit * Math.pow(10, Math.floor(Math.log10(wanted / unit)));

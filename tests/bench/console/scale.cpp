@@ -92,10 +92,18 @@ int measureChangingUnits(int units)
         fprintf(stderr, "%s\n", qPrintable(ready.error().text()));
         return 1;
     }
-    return measureTable("units", stage, *stage.session().units(), units, [&stage] {
+    const int status = measureTable("units", stage, *stage.session().units(), units, [&stage] {
         stage.session().connectTo(QStringLiteral("bench"));
         stage.go(QStringLiteral("units"));
     });
+    stage.go(QStringLiteral("overview"));
+    FrameMeter meter(stage.window());
+    QTest::qWait(1500); // its first frames lay out the page
+    QList<Cost> costs;
+    for (const QDeadlineTimer end(kChangingMs); !end.hasExpired();)
+        costs.append(meter.measure([] {}));
+    printf("%s\n", qPrintable(summary(QStringLiteral("  frame, Overview"), costs)));
+    return status;
 }
 
 int measureChangingPods(int pods, const QString &kubeconfig)
