@@ -24,7 +24,7 @@ Flow {
         verbs.prompts.run(verb, [verbs.name]);
     }
 
-    spacing: Theme.sm
+    spacing: verbs.width < 420 ? Theme.xs : Theme.sm
 
     UiButton {
         objectName: "unitNewInstance"

@@ -458,7 +458,7 @@ private Q_SLOTS:
         nowhere.reason = s("no machine has zone=b");
         QCOMPARE(sentenceOf(nowhere), s("a.service is not scheduled. no machine has zone=b"));
         nowhere.global = true;
-        QVERIFY(sentenceOf(nowhere).contains(s("every node")));
+        QVERIFY(sentenceOf(nowhere).contains(s("every eligible node")));
     }
 };
 

@@ -138,7 +138,7 @@ private Q_SLOTS:
         QCOMPARE(shell.await(), 1);
         QCOMPARE(
             shell.lines(), QStringList{s("web.service is not running on n2: the unit failed")});
-        QVERIFY(shell.err.contains("has stopped"));
+        QVERIFY(shell.err.contains("stopped because"));
     }
 
     void aDrainIsShownBeforeItIsDone()
