@@ -110,6 +110,8 @@ void Recorder::record(
     const QString &source, Kind kind, const QList<QCborMap> &rows, const QStringList &removed)
 {
     m_awaited.remove(source);
+    if (!m_usesKube && !rows.isEmpty() && source == QLatin1String("podGroups"))
+        startKube();
     m_worker.start([this, time = m_clock.wallUs() / 1000, source, kind, pending = rows,
                     removed]() mutable {
         const bool isLarge = pending.size() >= kLargeSnapshotRows;
@@ -132,8 +134,13 @@ void Recorder::recordSession()
     for (const QLatin1String field : {QLatin1String("cluster"), QLatin1String("node")})
         row.insert(field, welcome.value(field));
     record(kSessionSource, Kind::Reset, {row});
-    if (!connected || !m_started)
-        return;
+    if (connected && m_usesKube)
+        startKube();
+}
+
+void Recorder::startKube()
+{
+    m_usesKube = true;
     for (const kube::Kind kind : kRecordedKinds)
         probe(kube::resourceOf(kind));
 }
@@ -171,7 +178,6 @@ void Recorder::start()
         if (!m_tapped.contains(collection))
             tap(collection, *m_subscriptions.emplace_back(m_client.subscribe(collection)));
     }
-    recordSession();
 }
 
 void Recorder::recordObjects(
@@ -258,6 +264,12 @@ Task<Capture> Recorder::snapshot()
     if (m_client.welcome().isEmpty())
         co_return fail(code::unreachable, QStringLiteral("Not connected to a cluster"));
     start();
+    if (!m_usesKube) {
+        const QCborMap params{{QStringLiteral("key"), QStringLiteral("/registry/namespaces")}};
+        const auto registry = co_await fromFuture(m_client.call("store.get", params));
+        if (registry)
+            startKube();
+    }
     const auto isConnected = [this] {
         return m_client.state() == session::Client::State::Connected;
     };
@@ -278,7 +290,7 @@ Task<Capture> Recorder::snapshot()
     const kubeclient::Query everything;
     for (const kube::Kind kind : kRecordedKinds) {
         const kube::Resource type = kube::resourceOf(kind);
-        if (m_informers.contains(type.plural) || !isConnected())
+        if (!m_usesKube || m_informers.contains(type.plural) || !isConnected())
             continue;
         const auto listing = co_await m_kube.list(type, everything);
         if (listing)

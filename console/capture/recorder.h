@@ -40,6 +40,7 @@ private:
     void recordObjects(
         const kube::Resource &type, Capture::Kind kind, const QList<QJsonObject> &objects,
         const QList<QJsonObject> &removed = {});
+    void startKube();
     void probe(const kube::Resource &type);
     void watch(const kube::Resource &type);
     Task<> recordReplies();
@@ -48,6 +49,8 @@ private:
     const Clock &m_clock;
     kubeclient::Client m_kube;
     bool m_started = false;
+    /// The first request activates a cluster's Kubernetes API, so none is sent until it is in use.
+    bool m_usesKube = false;
     QSet<QString> m_tapped;
     QSet<QString> m_oversized; ///< too large to keep; read when a capture is saved
     QSet<QString> m_awaited;   ///< sources that have not reported yet

@@ -222,7 +222,9 @@ class OnThreeNodes(ConsoleCase):
     @proves()
     def test_a_capture_opens_beside_a_read_only_cluster(self):
         path = os.path.join(self.cluster.dir, "incident.qdcapture")
+        used_kubernetes = "/registry" in self.cluster.ctl("store", "ls", "/").stdout
         self.cluster.ctl("capture", path)
+        self.assertEqual("/registry" in self.cluster.ctl("store", "ls", "/").stdout, used_kubernetes)
         self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
         console = self.console([
             "await text: live",

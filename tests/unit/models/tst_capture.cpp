@@ -142,6 +142,18 @@ private Q_SLOTS:
         QVERIFY(!capture->save(directory.filePath("missing/a")));
     }
 
+    void recordingDoesNotActivateKubernetes()
+    {
+        demo::DemoClient cluster("empty");
+        const demo::DemoClock clock;
+        capture::Recorder recorder(cluster, clock);
+        const auto capture = snapshotOf(recorder);
+        QVERIFY(capture.has_value());
+        QCOMPARE(capture->at("podGroups", capture->end()).kind, Kind::Reset);
+        QCOMPARE(capture->at("kube.pods", capture->end()).kind, Kind::Missing);
+        QVERIFY(!cluster.isSubscribed("kube.pods"));
+    }
+
     void podsFollowThePosition()
     {
         demo::DemoClient cluster("normal");
