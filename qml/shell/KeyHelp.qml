@@ -10,12 +10,9 @@ UiDialog {
     required property ActionCatalog catalog
     // {title, lines: [{keys, what}]}
     property var columns: []
-    readonly property var tableLines: [["J, K", qsTr("Next or previous row")],
+    readonly property var tableKeys: [["J, K", qsTr("Next or previous row")],
         ["Space", qsTr("Select or deselect the row")], ["Ctrl+A", qsTr("Select all rows")],
-        ["Ctrl+C", qsTr("Copy the selected rows")]].map(line => ({
-                "keys": line[0],
-                "what": line[1]
-            }))
+        ["Ctrl+C", qsTr("Copy the selected rows")]]
 
     function linesOf(actions: var): var {
         return actions.filter(action => action.shortcut !== "").map(action => ({
@@ -29,7 +26,11 @@ UiDialog {
         const normalized = keys => keys.replace(/[ +]/g, "").replace("Delete", "Del")
             .replace("Return", "Enter");
         const declared = lines.map(line => normalized(line.keys));
-        const tableLines = workspace.mainTable?.visible ? help.tableLines : [];
+        const tableKeys = workspace.mainTable?.visible ? help.tableKeys : [];
+        const tableLines = tableKeys.map(line => ({
+                    "keys": line[0],
+                    "what": line[1]
+                }));
         return lines.concat(workspace.keyHelp.concat(tableLines).filter(line => {
             const known = declared.includes(normalized(line.keys));
             declared.push(normalized(line.keys));
@@ -66,7 +67,8 @@ UiDialog {
                             "what": entry.title
                         }))
             }
-        ].filter(column => column.lines.length > 0);
+        ];
+        help.columns = help.columns.filter(column => column.lines.length > 0);
         help.open();
     }
 

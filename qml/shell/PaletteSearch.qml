@@ -68,7 +68,7 @@ QtObject {
     function ofObject(object: var): var {
         const type = search.typeName(object.type);
         return {
-            "id": [object.kind, object.key, object.node].join("/"),
+            "id": `${object.kind}/${object.key}/${object.node}`,
             "text": object.name,
             "note": object.detail ? type + " · " + object.detail : type,
             "glyph": search.stack.entryOf(object.kind)?.glyph ?? "",

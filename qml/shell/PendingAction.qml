@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
 
 // Reveals an object, waits until its row has loaded, and triggers one of its row actions.
 Item {

@@ -75,7 +75,14 @@ FocusScope {
         active: false
         visible: !shell.connected
         focus: kubernetes.active && visible
-        onLoaded: kubernetes.item.closeWanted.connect(() => kubernetes.active = false)
+
+        Connections {
+            target: kubernetes.item
+
+            function onCloseWanted(): void {
+                kubernetes.active = false;
+            }
+        }
     }
     // Anchors, unlike layouts, are in place in the first frame.
     Item {

@@ -12,6 +12,11 @@ Item {
     required property WorkspaceStack stack
     required property NavRail sidebar
     property string language: Preferences.value("language", "")
+    readonly property var themes: [["system", qsTr("System")], ["dark", qsTr("Dark")],
+        ["light", qsTr("Light")]]
+    // Each language is named in itself, so that it can be found from any other.
+    readonly property var languages: [["", qsTr("System")], ["en", "English"],
+        ["zh_CN", qsTr("%1 (machine-translated)").arg("简体中文")]]
 
     signal paletteRequested
     signal helpRequested
@@ -89,19 +94,16 @@ Item {
     GlobalCommands {
         menu: "view"
         title: qsTr("Theme")
-        dynamic: [["system", qsTr("System")], ["dark", qsTr("Dark")], ["light", qsTr("Light")]]
-            .map(choice => ({
+        dynamic: root.themes.map(choice => ({
                     "text": choice[1],
                     "checked": Theme.mode === choice[0],
                     "triggered": () => Theme.choose(choice[0])
                 }))
     }
-    // Each language is named in itself, so that it can be found from any other.
     GlobalCommands {
         menu: "view"
         title: qsTr("Language")
-        dynamic: [["", qsTr("System")], ["en", "English"],
-            ["zh_CN", qsTr("%1 (machine-translated)").arg("简体中文")]].map(choice => ({
+        dynamic: root.languages.map(choice => ({
                     "text": choice[1],
                     "checked": root.language === choice[0],
                     "triggered": () => Preferences.setValue("language", choice[0])

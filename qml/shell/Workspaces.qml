@@ -58,7 +58,7 @@ WorkspaceStack {
         letter: "d"
         kinds: ["channel", "release", "updateGroup", "nodeUpdate"]
         badge: stack.session.staleness.stale
-               ? 0 : rollouts.groups.filter(group => group.state === "Halted").length
+               ? 0 : Array.from(rollouts.groups).filter(group => group.state === "Halted").length
 
         UpdatesModel {
             id: rollouts

@@ -18,7 +18,9 @@ namespace qd::test {
 /// A window over an invented cluster, and the hands that drive it.
 class Desk {
 public:
-    explicit Desk(const QString &kind = QStringLiteral("normal"), const QSize &size = {1280, 800}, const QString &preferencesDirectory = {})
+    explicit Desk(
+        const QString &kind = QStringLiteral("normal"), const QSize &size = {1280, 800},
+        const QString &preferencesDirectory = {})
         : connector(kind)
         , stage(connector, connector.clock())
     {

@@ -59,6 +59,8 @@ def main():
                 continue
             if warning["type"] == "info" and not unqualified:
                 continue
+            if warning["message"].startswith('Property "callLater" is a QJSValue'):
+                continue  # qmllint 6.4 reports this for every Qt.callLater()
             place = f"{os.path.relpath(file['filename'], ROOT)}:{warning.get('line', 0)}"
             print(f"{place}: {warning['message']}")
             bad += 1
