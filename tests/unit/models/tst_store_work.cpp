@@ -164,7 +164,7 @@ private Q_SLOTS:
         QSignalSpy failed(&desk.model, &StoreDraft::failed);
         desk.model.edit(QStringLiteral("/secrets/blob"));
         QTRY_COMPARE(failed.count(), 1);
-        QVERIFY(failed.first().at(1).toString().contains(QStringLiteral("no text")));
+        QVERIFY(failed.first().at(1).toString().contains(QStringLiteral("is binary")));
         desk.model.edit(QStringLiteral("/config"));
         QTRY_COMPARE(failed.count(), 2);
         QVERIFY(!desk.model.isOpen());
@@ -344,7 +344,7 @@ private Q_SLOTS:
         desk.model.setText(QString(890'000, QLatin1Char('x')));
         QVERIFY(desk.model.wrong().isEmpty());
         desk.model.setText(QString(310'000, QChar(0x4e2d))); // three bytes each
-        QVERIFY(desk.model.wrong().contains(QStringLiteral("too long")));
+        QVERIFY(desk.model.wrong().contains(QStringLiteral("too large")));
     }
 
     void aFileThatIsNoneIsSaid()
