@@ -12,6 +12,8 @@ QtObject {
     property bool danger: false
     // Whether the action accepts several rows.
     property bool bulk: true
+    // The types of object that the palette offers it for, such as "Deployment". Empty: all.
+    property var types: []
 
     // `keys` is an array of at least one row key.
     signal triggered(var keys)

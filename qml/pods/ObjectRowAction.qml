@@ -8,11 +8,19 @@ RowAction {
 
     required property ObjectActions actions
     readonly property var entry: action.actions.catalog[action.objectName]
+    readonly property var typesByVerb: ({
+            "scale": ["Deployment", "ReplicaSet", "ReplicationController"],
+            "restart": ["Deployment", "DaemonSet"],
+            "pause": ["Deployment"],
+            "resume": ["Deployment"],
+            "undo": ["Deployment"]
+        })
 
     text: action.entry[0]
     glyph: action.entry[1]
     shortcut: action.entry[3]
     bulk: false
+    types: action.typesByVerb[action.objectName] ?? []
     enabled: action.actions.verbs.includes(action.objectName)
              && action.actions.isAllowed(action.objectName)
     onTriggered: keys => action.actions.beginFor(action.objectName, keys)

@@ -3,8 +3,8 @@ import QtQuick
 import Quarterdeck
 
 // Lists commands and row actions in one form for the menus, the palette and the keyboard help:
-// {text, glyph, shortcut, enabled, checked, danger, section, group, run}. `section` is a heading,
-// and `group` tells where separators go.
+// {text, fullText, glyph, shortcut, enabled, checked, danger, section, group, run}. `section` is a
+// heading, which `fullText` includes. Menus separate entries of different `group`s.
 QtObject {
     id: catalog
 
@@ -15,6 +15,7 @@ QtObject {
     function describe(source: var, section: string, group: string, run: var): var {
         return {
             "text": source.text,
+            "fullText": section ? qsTr("%1: %2").arg(section).arg(source.text) : source.text,
             "glyph": source.glyph ?? "",
             "shortcut": source.shortcut ?? "",
             "enabled": source.enabled !== false,

@@ -142,6 +142,8 @@ UiDialog {
 
                 width: list.width
                 height: dialog.rowHeight
+                // The software renderer does not clip an icon that is wholly outside the list.
+                opacity: y < list.contentY + list.height && y + height > list.contentY ? 1 : 0
                 result: dialog.results[index] ?? ({})
                 current: index === dialog.current
                 onChosen: dialog.run(index)

@@ -17,7 +17,7 @@ UiDialog {
     function linesOf(actions: var): var {
         return actions.filter(action => action.shortcut !== "").map(action => ({
                     "keys": action.shortcut,
-                    "what": action.text
+                    "what": action.fullText
                 }));
     }
     function workspaceLines(): var {

@@ -96,9 +96,7 @@ QtObject {
             result.aliases = [action.text, action.name];
             return result;
         });
-        add(search.catalog.ofMenu(""), action => search.ofAction(
-            action, action.section ? qsTr("%1: %2").arg(action.section).arg(action.text)
-                                   : action.text, ""));
+        add(search.catalog.ofMenu(""), action => search.ofAction(action, action.fullText, ""));
         if (search.stack.online)
             search.stack.all.filter(entry => !entry.current).forEach(addCommands);
         return results;
@@ -127,15 +125,16 @@ QtObject {
                 if (count === 0 || (words[0].length < 2 && verb.length > 3))
                     continue;
                 const rest = words.slice(count).join(" ");
-                found[rest] = found[rest] ?? search.index.search(rest, entry.kinds, 10);
-                for (const object of found[rest]) {
+                found[rest] = found[rest] ?? search.index.search(rest, entry.kinds, 30);
+                const applies = one => action.types.length === 0 || action.types.includes(one.type);
+                for (const object of found[rest].filter(applies).slice(0, 10)) {
                     const result = search.ofObject(object);
                     result.id += "/" + verb;
                     result.text = qsTr("%1 %2", "action, object").arg(verb).arg(object.name);
                     result.glyph = action.glyph || result.glyph;
                     result.danger = action.danger;
                     result.score = rest ? (scoreOf(count) + object.score) / 2
-                                        : scoreOf(count) - 350;
+                                        : scoreOf(count) - 110;
                     result.run = search.requester(object, action.objectName || action.text);
                     results.push(result);
                 }

@@ -15,6 +15,9 @@ Item {
                                                       : null
     readonly property bool ready: pending.table !== null && pending.object !== null
         && pending.table.shownKey === pending.object.rowKey
+    readonly property RowAction rowAction: Array.from(pending.table?.rowActions ?? []).find(
+        one => (one.objectName || one.text) === pending.action) ?? null
+    readonly property bool allowed: pending.ready && pending.table.allows(pending.rowAction)
 
     function start(object: var, action: string): void {
         pending.object = null;
@@ -22,25 +25,25 @@ Item {
         pending.action = action;
         pending.object = object;
     }
-    function finish(): void {
+    function advance(): void {
         if (!pending.ready)
             return;
-        const object = pending.object;
-        const table = pending.table;
-        const action = Array.from(table.rowActions).find(
-            one => (one.objectName || one.text) === pending.action);
-        // Whether an action is enabled depends on the selection, so it must be this row alone.
-        table.model.clearSelection();
+        // The action must apply to this row alone.
+        pending.table.model.clearSelection();
+        if (!pending.allowed)
+            return;
+        const [table, action] = [pending.table, pending.rowAction];
         pending.object = null;
-        if (action && table.allows(action))
-            table.trigger(action);
-        else
-            pending.stack.session.failed(
-                qsTr("Action not available for %1").arg(object.name),
-                qsTr("Its state, your role or the connection does not allow it."));
+        table.trigger(action);
+    }
+    function fail(reason: string): void {
+        const name = pending.object.name;
+        pending.object = null;
+        pending.stack.session.failed(qsTr("Action not available for %1").arg(name), reason);
     }
 
-    onReadyChanged: Qt.callLater(pending.finish)
+    onReadyChanged: Qt.callLater(pending.advance)
+    onAllowedChanged: Qt.callLater(pending.advance)
 
     Connections {
         target: pending.stack
@@ -49,14 +52,15 @@ Item {
             pending.object = null;
         }
     }
+    // A view may enable its actions a moment after it has selected the row.
+    Timer {
+        running: pending.ready && !pending.allowed
+        interval: 800
+        onTriggered: pending.fail(qsTr("Its state, your role or the connection does not allow it."))
+    }
     Timer {
         running: pending.object !== null
         interval: 15000
-        onTriggered: {
-            const name = pending.object.name;
-            pending.object = null;
-            pending.stack.session.failed(qsTr("Cannot run the action on %1").arg(name),
-                                         qsTr("It did not appear in the list."));
-        }
+        onTriggered: pending.fail(qsTr("It did not appear in the list."))
     }
 }

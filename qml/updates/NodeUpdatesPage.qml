@@ -48,6 +48,7 @@ UiSplit {
         rowActions: [
             RowAction {
                 text: qsTr("Check for updates")
+                types: ["nodeUpdate"]
                 glyph: "refresh"
                 shortcut: "C"
                 enabled: page.actions.model.mayChange
@@ -55,6 +56,7 @@ UiSplit {
             },
             RowAction {
                 text: qsTr("Show node")
+                types: ["nodeUpdate"]
                 glyph: "nodes"
                 bulk: false
                 onTriggered: keys => page.actions.model.session.showObject("node", keys[0], "")

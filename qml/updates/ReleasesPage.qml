@@ -61,6 +61,7 @@ UiSplit {
             rowActions: RowAction {
                 objectName: "remove"
                 text: qsTr("Remove")
+                types: ["release"]
                 glyph: "trash"
                 shortcut: "Del"
                 danger: true

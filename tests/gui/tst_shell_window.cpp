@@ -163,6 +163,10 @@ private Q_SLOTS:
         QVERIFY(desk.client().calls().filter("node.drain ").isEmpty());
         desk.press(Qt::Key_Escape);
 
+        QVERIFY(runInPalette(desk, "scale web", "Scale web, Deployment")); // Pods has to load first
+        QVERIFY(desk.says("Deployment web in namespace shop"));
+        desk.press(Qt::Key_Escape);
+
         QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
         desk.client().setRole(QStringLiteral("viewer"));
         desk.client().connectAgain(QStringLiteral("node-1"));
