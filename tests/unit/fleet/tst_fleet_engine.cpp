@@ -177,7 +177,7 @@ private Q_SLOTS:
             QList<int>({cluster.load(kA), cluster.load(kB), cluster.load(kC)}),
             QList<int>({3, 2, 2}));
         QVERIFY(cluster.reasons.value(u(7)).contains(
-            QStringLiteral("On core-01: the fewest units (2) of the 3 machines")));
+            QStringLiteral("On core-01: the fewest units (2) of 3 eligible nodes")));
         // Two of one machine go: the next one comes there.
         cluster.view.units.remove(u(2));
         cluster.view.units.remove(u(5));
@@ -363,8 +363,9 @@ private Q_SLOTS:
         cluster.settle();
         QCOMPARE(cluster.of(QStringLiteral("new.service")), kA);
         QCOMPARE(cluster.of(QStringLiteral("old.service")), kB);
-        QVERIFY(cluster.reasons.value(QStringLiteral("old.service"))
-                    .startsWith(QStringLiteral("Left core-01: replaced by Unit(new.service).")));
+        QVERIFY(
+            cluster.reasons.value(QStringLiteral("old.service"))
+                .startsWith(QStringLiteral("Moved from core-01: replaced by Unit(new.service).")));
         // Mutual replacement is ignored.
         cluster.view.units[QStringLiteral("old.service")].need.replaces = {
             QStringLiteral("new.service")};

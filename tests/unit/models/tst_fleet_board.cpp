@@ -176,7 +176,7 @@ private Q_SLOTS:
         QCOMPARE(placement.counts(), QStringLiteral("1 of 3 eligible"));
         const QVariantMap best = placement.machines().first().toMap();
         QCOMPARE(best.value(QStringLiteral("name")).toString(), QStringLiteral("node-3"));
-        QCOMPARE(best.value(QStringLiteral("tag")).toString(), QStringLiteral("here"));
+        QCOMPARE(best.value(QStringLiteral("tag")).toString(), QStringLiteral("current"));
         const auto asked = [&desk] {
             return desk.client().calls().count(QStringLiteral("unit.explain api@3.service"));
         };

@@ -124,8 +124,8 @@ private Q_SLOTS:
                                 << s("entry 1 has no key");
         QTest::newRow("no value") << QByteArray(head + R"({"key":"x"}]})")
                                   << s("entry 1 has no value");
-        QTest::newRow("elsewhere")
-            << QByteArray(head + R"({"key":"a/../../b","value":""}]})") << s("leads elsewhere");
+        QTest::newRow("elsewhere") << QByteArray(head + R"({"key":"a/../../b","value":""}]})")
+                                   << s("outside the exported directory");
         QTest::newRow("number") << QByteArray(head + R"({"key":"a","value":5}]})")
                                 << s("entry 1 has no value");
     }
