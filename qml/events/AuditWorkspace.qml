@@ -25,8 +25,8 @@ Workspace {
         });
     }
     function applyTimes(): void {
-        const times = [since, until].map(field => field.text.trim() === ""
-                                         ? ({}) : logs.parseTime(field.text));
+        const times = Array.from([since, until]).map(field => field.text.trim() === ""
+                                                     ? ({}) : logs.parseTime(field.text));
         workspace.timeError = times[0].error ?? times[1].error ?? "";
         if (times[0].time > times[1].time)
             workspace.timeError = qsTr("The end time is before the start time.");

@@ -11,6 +11,7 @@ Workspace {
     property string severity: "Info"
     property bool showsTimeline: Preferences.value("events/timeline", true)
     readonly property var severities: ["Info", "Warning", "Error"]
+    readonly property var severityNames: [qsTr("All"), qsTr("Warning"), qsTr("Error")]
 
     function focusFilter(): bool {
         filter.forceActiveFocus();
@@ -123,7 +124,7 @@ Workspace {
             anchors.verticalCenter: parent.verticalCenter
             label: qsTr("Minimum severity")
             value: workspace.severity
-            choices: [qsTr("All"), qsTr("Warning"), qsTr("Error")].map((text, index) => ({
+            choices: workspace.severityNames.map((text, index) => ({
                         "value": workspace.severities[index],
                         "text": text
                     }))

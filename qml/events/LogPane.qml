@@ -42,7 +42,7 @@ FocusScope {
     signal scopeCleared
 
     function openObject(key: string): void {
-        const link = pane.logs.linkOf(key);
+        const link = Object(pane.logs.linkOf(key));
         if (link.kind)
             pane.logs.session.showObject(link.kind, link.key, link.node);
     }
@@ -73,7 +73,7 @@ FocusScope {
                 model: pane.model
                 label: pane.label
                 columns: pane.columns.filter(one => table.width >= (one.from ?? 0))
-                rowActions: [pane.openAction].concat(Array.from(pane.extraActions))
+                rowActions: Array.of(pane.openAction).concat(Array.from(pane.extraActions))
                 onActivated: key => pane.openObject(key)
             }
             CollectionState {

@@ -6,6 +6,7 @@ import Quarterdeck.Models
 NotificationCenter {
     id: center
 
+    required property bool isWindowActive
     property bool allowsDesktop: Preferences.value("notifications/desktop", true)
     readonly property Connections settings: Connections {
         target: Preferences
@@ -16,6 +17,6 @@ NotificationCenter {
     }
 
     objectName: "notifications"
-    useDesktop: center.allowsDesktop && Qt.application.state !== Qt.ApplicationActive
+    useDesktop: center.allowsDesktop && !center.isWindowActive
                 && Qt.platform.pluginName !== "offscreen"
 }

@@ -22,6 +22,9 @@ FocusScope {
     property var selection: null
     property var dragged: null
     property var hovered: ({})
+    // The minutes and the label of each preset.
+    readonly property var presets: [["15", qsTr("15 min")], ["60", qsTr("1 h")],
+        ["360", qsTr("6 h")], ["1440", qsTr("24 h")], ["0", qsTr("All")]]
     readonly property real minSpan: 10000
     readonly property real maxSpan: 14 * 86400000
     readonly property real shownSpan: pane.span || Math.min(pane.maxSpan, Math.max(
@@ -36,6 +39,9 @@ FocusScope {
 
     signal opened(string key)
 
+    function summaryOf(key: string): var {
+        return pane.logs.summaryOf(key);
+    }
     function refresh(): void {
         // Events older than the retention come from a capture or the demo: end the range there.
         const isPast = chart.latest > 0 && pane.logs.now() - chart.latest > pane.maxSpan / 2;
@@ -58,7 +64,7 @@ FocusScope {
     }
     // Zooms around the selected event if it is visible.
     function zoomBy(factor: real): void {
-        const time = pane.logs.summaryOf(chart.currentKey).time ?? 0;
+        const time = pane.summaryOf(chart.currentKey).time ?? 0;
         const isVisible = time >= chart.from && time <= chart.to;
         const anchor = pane.pinnedTo ? (chart.from + chart.to) / 2 : chart.to;
         pane.zoom(factor, isVisible ? time : anchor);
@@ -73,7 +79,7 @@ FocusScope {
         };
     }
     function choose(key: string): void {
-        const time = pane.logs.summaryOf(key).time;
+        const time = pane.summaryOf(key).time;
         if (time < pane.range.from || (pane.range.to > 0 && time > pane.range.to)) {
             pane.selection = null;
             pane.preset = pane.presetFrom = 0;
@@ -83,7 +89,7 @@ FocusScope {
         pane.logs.events.currentKey = key;
     }
     function step(by: int, acrossLanes: bool): void {
-        const next = chart.neighbor(by, acrossLanes);
+        const next = Object(chart.neighbor(by, acrossLanes));
         if (next.key === undefined)
             return;
         pane.choose(next.key);
@@ -113,7 +119,7 @@ FocusScope {
             return text.arg(item.node).arg(length).arg(pane.timeText(item.from));
         }
         const lines = Array.from(item.keys ?? []).map(key => {
-            const event = pane.logs.summaryOf(key);
+            const event = pane.summaryOf(key);
             return pane.timeText(event.time) + "  "
                     + Format.oneLine((event.message ?? "").slice(0, 160));
         });
@@ -153,8 +159,7 @@ FocusScope {
                 anchors.verticalCenter: parent.verticalCenter
                 label: qsTr("Time range")
                 value: String(pane.preset / 60000)
-                choices: [["15", qsTr("15 min")], ["60", qsTr("1 h")], ["360", qsTr("6 h")],
-                    ["1440", qsTr("24 h")], ["0", qsTr("All")]].map(pair => ({
+                choices: pane.presets.map(pair => ({
                             "value": pair[0],
                             "text": pair[1]
                         }))
@@ -232,7 +237,7 @@ FocusScope {
         fontSize: Theme.small
         Accessible.role: Accessible.Chart
         Accessible.name: qsTr("Event timeline")
-        Accessible.description: pane.logs.summaryOf(chart.currentKey).message ?? ""
+        Accessible.description: pane.summaryOf(chart.currentKey).message ?? ""
         onLanesChanged: pane.refresh()
         Keys.onPressed: event => {
             const pans = event.modifiers & Qt.ShiftModifier;

@@ -33,7 +33,7 @@ Workspace {
     }
     // The nodes may be listed only after reveal().
     function chooseWantedNode(): void {
-        const sources = place.log.sources;
+        const sources = Array.from(place.log.sources);
         const source = sources.find(one => [one.id, one.name].includes(place.wantedNode));
         if (place.wantedNode === "" || sources.length === 0)
             return;

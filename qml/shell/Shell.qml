@@ -29,6 +29,7 @@ FocusScope {
     Notifications {
         id: notificationCenter
 
+        isWindowActive: shell.Window.active
         session: shell.session
     }
     Rectangle {

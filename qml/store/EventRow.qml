@@ -29,8 +29,8 @@ Item {
     ListView.onPooled: row.visible = false
     ListView.onReused: row.visible = true
     Accessible.role: Accessible.ListItem
-    Accessible.name: [qsTr("index %1").arg(Format.grouped(row.eventIndex)), row.action, row.key,
-        row.change].filter(Boolean).join(", ")
+    Accessible.name: qsTr("index %1").arg(Format.grouped(row.eventIndex)) + ", " + row.action + ", "
+                     + row.key + (row.change === "" ? "" : ", " + row.change)
     Accessible.selected: row.current
 
     Rectangle {
