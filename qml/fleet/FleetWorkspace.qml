@@ -13,8 +13,10 @@ Workspace {
     readonly property bool byMachine: place.board.grouping === FleetBoard.ByMachine
     readonly property bool ofNode: place.byMachine && place.session.nodes.currentCells.length > 0
                                    && place.board.currentKey === place.session.nodes.currentKey
+    readonly property var node: place.session.nodes.current
+    readonly property var task: place.fleet.tasks.current
     // The Node::Cordon of the selected card; empty if it is not a node's.
-    readonly property string cordon: place.ofNode ? place.session.nodes.current.cordon ?? "" : ""
+    readonly property string cordon: place.ofNode ? place.node.cordon ?? "" : ""
     readonly property bool ofTask: Object.keys(place.fleet.tasks.current).length > 0
     readonly property bool ofUnit: !place.ofTask && place.fleet.placement.unit !== ""
     readonly property bool ofCard: !place.ofTask && !place.ofUnit && place.board.currentKey !== ""
@@ -97,14 +99,14 @@ Workspace {
         Command {
             text: qsTr("Promote canaries")
             glyph: "check"
-            enabled: place.may && place.fleet.tasks.current.awaitsPromotion === true
+            enabled: place.may && place.task.awaitsPromotion === true
             onTriggered: place.fleet.tasks.promote(place.fleet.tasks.currentId)
         },
         Command {
             text: qsTr("Roll back…")
             glyph: "undo"
             danger: true
-            enabled: place.may && place.fleet.tasks.current.canRollBack === true
+            enabled: place.may && place.task.canRollBack === true
             onTriggered: taskPane.askRollBack()
         }
     ]

@@ -323,7 +323,7 @@ FocusScope {
                         text: qsTr("Send a signal…")
                         shortcut: "Shift+X"
                         bulk: false
-                        enabled: details.verbs.may && list.units.current.mainPid > 0
+                        enabled: details.verbs.may && details.unit.mainPid > 0
                         onTriggered: keys => details.kill()
                     },
                     RowAction {

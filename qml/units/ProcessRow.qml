@@ -23,8 +23,8 @@ Item {
 
     height: 40
     Accessible.role: Accessible.ListItem
-    Accessible.name: [qsTr("Process %1").arg(row.pid), Format.oneLine(row.command), row.who,
-        row.cpuText, Format.bytes(row.memory)].join(", ")
+    Accessible.name: qsTr("Process %1").arg(row.pid) + ", " + Format.oneLine(row.command) + ", "
+                     + row.who + ", " + row.cpuText + ", " + Format.bytes(row.memory)
     Accessible.selected: row.current
     Accessible.onPressAction: row.chosen()
 

@@ -280,7 +280,7 @@ FocusScope {
                         text: qsTr("Open shell")
                         glyph: "terminal"
                         bulk: false
-                        enabled: (list.units.current.machineId ?? "") !== ""
+                        enabled: details.machine !== ""
                         onTriggered: keys => details.openShell()
                     },
                     RowAction {

@@ -7,7 +7,7 @@
 namespace qd::models {
 
 /// Actions on one or more cluster units. Destroying units can be undone.
-class UnitActions : public FeatureModel {
+class UnitActions : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
 
