@@ -53,7 +53,7 @@ QString shown(const Argument &argument)
 QString optionsInUsage(const Applet &applet)
 {
     constexpr qsizetype kMost = 12;
-    if (applet.options.size() > kMost)
+    if (applet.hidden || applet.options.size() > kMost)
         return QStringLiteral(" [OPTIONS]");
     QString out;
     for (const Option &option : applet.options) {

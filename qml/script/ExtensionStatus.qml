@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import Quarterdeck
 import Quarterdeck.Models
 
 // What the enabled extensions add up to, for the sidebar badge and the Scripts workspace.

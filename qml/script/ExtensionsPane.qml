@@ -12,17 +12,18 @@ FocusScope {
     required property ScriptConsole script
     required property ExtensionStatus status
     readonly property ScriptExtensions extensions: pane.script.extensions
+    readonly property var library: pane.script.library.entries
     readonly property alias lines: lines
     // An enabled extension stays listed when its file is gone, so that it can be disabled.
     readonly property var keys: Array.from(new Set(
-        pane.script.library.entries.filter(entry => entry.extension).map(entry => entry.key)
+        pane.library.filter(entry => entry.extension).map(entry => entry.key)
             .concat(pane.status.items.map(item => item.key))))
 
     signal locationWanted(string file, int line)
 
     function describe(key: string, item: var): string {
         if (!item)
-            return pane.script.library.entries.find(entry => entry.key === key)?.summary ?? "";
+            return pane.library.find(entry => entry.key === key)?.summary ?? "";
         if (item.runningAction !== "")
             return qsTr("Running \"%1\"").arg(item.runningAction);
         return pane.status.problemOf(item)

@@ -62,7 +62,7 @@ Item {
         property bool saving: false
 
         active: false
-        onLoaded: picker.item.open()
+        onLoaded: (picker.item as FileDialog).open()
         sourceComponent: FileDialog {
             id: files
 
@@ -88,7 +88,7 @@ Item {
         property string directory
         readonly property string typed: nameField.text.trim()
         readonly property string fileName: /\.m?js$/.test(typed) ? typed : typed + ".js"
-        readonly property bool taken: actions.script.library.entries.some(
+        readonly property bool taken: Array.from(actions.script.library.entries).some(
                                           entry => entry.key === naming.fileName)
 
         title: qsTr("Save to the script library")

@@ -10,7 +10,8 @@ Rectangle {
 
     required property ScriptConsole script
     required property ExtensionStatus status
-    readonly property var entries: pane.script.library.entries.filter(entry => {
+    readonly property var all: pane.script.library.entries
+    readonly property var entries: pane.all.filter(entry => {
         return entry.name.toLowerCase().includes(filter.text.toLowerCase());
     })
     readonly property alias filter: filter
@@ -129,7 +130,7 @@ Rectangle {
                 return qsTr("Scripts not listed: %1").arg(pane.script.library.omitted);
             if (pane.entries.length === 0)
                 return qsTr("No script matches the filter.");
-            return pane.script.library.entries.some(entry => !entry.example)
+            return pane.all.some(entry => !entry.example)
                  ? "" : qsTr("Scripts that you save to the library appear here.");
         }
         color: Theme.textMuted

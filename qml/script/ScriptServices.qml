@@ -43,7 +43,9 @@ Item {
         confirmation.item.title = action.title;
         confirmation.item.text = qsTr("This action of %1 can change the cluster.").arg(key);
         confirmation.run = run;
-        const names = selection.keys.slice(0, 20).join(", ");
+        const names = selection.keys.slice(0, 20).map(key => {
+            return selection.workspace === "nodes" ? services.session.nodes.nameOfNode(key) : key;
+        }).join(", ");
         confirmation.item.begin(action.workspace === "" ? ""
             : qsTr("Selected (%1): %2").arg(selection.keys.length).arg(names));
     }
@@ -66,7 +68,7 @@ Item {
     GlobalCommands {
         menu: "tools"
         title: qsTr("Open script")
-        dynamic: services.script.library.entries.map(entry => ({
+        dynamic: Array.from(services.script.library.entries).map(entry => ({
             "text": entry.key,
             "glyph": "script",
             "triggered": () => services.session.showObject("script", entry.key, "")
@@ -74,7 +76,8 @@ Item {
     }
     GlobalCommands {
         menu: "tools"
-        dynamic: services.extensions.items.filter(item => item.state !== ScriptExtensions.Failed)
+        dynamic: Array.from(services.extensions.items)
+            .filter(item => item.state !== ScriptExtensions.Failed)
             .reduce((all, item) => all.concat(
                 Array.from(item.actions).map(action => services.command(item.key, action))), [])
     }

@@ -318,7 +318,7 @@ Workspace {
                         label: qsTr("Arguments")
                         mono: true
                         text: workspace.script.arguments
-                        placeholderText: workspace.script.library.entries.find(
+                        placeholderText: Array.from(workspace.script.library.entries).find(
                             entry => entry.key === workspace.documents.key)?.usage ?? ""
                         onTextEdited: workspace.script.arguments = text
                         onAccepted: workspace.run()

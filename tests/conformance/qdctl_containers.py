@@ -234,6 +234,12 @@ class ContainerCommands(ContainerCommandCase):
         self.assertNotIn("hunter2", self.expect(DONE, "audit", "-n", "1000", "--json").stdout)
 
     @proves()
+    def test_a_script_imports_an_image(self):
+        archive = os.path.join(self.cluster.dir, "tool.tar")
+        done = self.cluster.ctl("run", "-e", "print(cluster.importImage(args[0]))", archive, timeout=240)
+        self.assertIn("tool:1", done.stdout)
+
+    @proves()
     def test_scripts(self):
         def check(runtime):
             printed = self.script("""

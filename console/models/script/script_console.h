@@ -18,7 +18,7 @@ class ScriptLibrary;
 class ScriptRepl;
 
 /// Runs the editor's current document and holds its output. Owns a session's other script models.
-class ScriptConsole : public ScriptOutput {
+class ScriptConsole : public qd::models::ScriptOutput {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by the session")

@@ -13,7 +13,7 @@ class ScriptConsole;
 ///
 /// Each has a read-only process that evaluates its alert rules and sends its status (see
 /// extensions.js). An action runs in a second process, so that it cannot delay the rules.
-class ScriptExtensions : public ScriptOutput {
+class ScriptExtensions : public qd::models::ScriptOutput {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by ScriptConsole")

@@ -9,7 +9,7 @@ class ScriptConsole;
 
 /// The window's REPL. Its process starts with the first input, and again when the session's
 /// read-only mode or the dry-run option has changed.
-class ScriptRepl : public ScriptOutput {
+class ScriptRepl : public qd::models::ScriptOutput {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by ScriptConsole")

@@ -189,7 +189,7 @@ private Q_SLOTS:
         follow(script, ran);
         script.startText(s("print(1);"), s("test.js"), {});
         QTRY_COMPARE_WITH_TIMEOUT(ran.status, 1, 20'000);
-        QVERIFY2(ran.all().startsWith(s("This user is not paired")), qPrintable(ran.all()));
+        QVERIFY2(ran.all().startsWith(s("Not paired with a cluster")), qPrintable(ran.all()));
     }
 
     void aProgramThatIsNotThereIsASentence()
@@ -199,7 +199,7 @@ private Q_SLOTS:
         follow(script, ran);
         script.startText(s("print(1);"), s("test.js"), {});
         QTRY_COMPARE_WITH_TIMEOUT(ran.status, 1, 20'000);
-        QVERIFY(ran.all().startsWith(s("cannot start /nonexistent/qdctl")));
+        QVERIFY(ran.all().startsWith(s("Cannot start /nonexistent/qdctl")));
     }
 };
 
