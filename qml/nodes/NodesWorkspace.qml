@@ -159,7 +159,7 @@ Workspace {
                 model: place.nodes
                 label: qsTr("Nodes")
                 columns: place.allColumns.filter(one => table.fits(one))
-                rowActions: actions.all
+                rowActions: Array.from(actions.all)
             }
             CollectionState {
                 id: empty

@@ -56,6 +56,7 @@ Panel {
 
             required property int index
             readonly property var row: panel.rows[item.index] ?? {"tone": 0, "title": ""}
+            readonly property var texts: [title.text, detail.text, aside.text]
             readonly property bool hasProgress: item.row.total > 0
 
             width: list.width - 6
@@ -63,7 +64,7 @@ Panel {
             radius: Theme.radiusSmall
             color: pointer.hovered ? Theme.hover : "transparent"
             Accessible.role: Accessible.Link
-            Accessible.name: [title.text, detail.text, aside.text].filter(text => text).join(", ")
+            Accessible.name: item.texts.filter(text => text).join(", ")
             Accessible.onPressAction: panel.open(item.index)
 
             StateMark {

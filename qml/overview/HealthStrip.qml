@@ -14,12 +14,17 @@ Row {
     readonly property bool loading: strip.summary.loading ?? true
     readonly property RaftModel raft: strip.session.raft
     readonly property NodesModel nodes: strip.session.nodes
-    readonly property int voters: strip.raft.members.filter(member => !member.learner).length
+    readonly property var members: strip.raft.members
+    readonly property int voters: strip.members.filter(member => !member.learner).length
     readonly property int reachableVoters: Math.min(strip.summary.reachableVoters ?? Infinity,
                                                     strip.raft.reachableCount)
     readonly property var units: strip.summary.units ?? [0, 0, 0, 0, 0]
     readonly property var pods: strip.summary.pods ?? [0, 0, 0, 0, 0]
     readonly property real tileWidth: Math.floor((width - spacing * 4) / 5.2)
+    readonly property var noteFormats: [
+        [Tone.Bad, qsTr("%1 failing")], [Tone.Warn, qsTr("%1 pending")],
+        [Tone.Busy, qsTr("%1 changing")], [Tone.Neutral, qsTr("%1 other")]
+    ]
     // [tone, headline, explanation]
     readonly property var verdict: {
         const errors = strip.summary.errors ?? 0;
@@ -51,11 +56,10 @@ Row {
     function workloadNote(counts: var): string {
         if (strip.stale || strip.loading)
             return strip.stale ? qsTr("Last known") : "";
-        const notes = [[Tone.Bad, qsTr("%1 failing")], [Tone.Warn, qsTr("%1 pending")],
-                       [Tone.Busy, qsTr("%1 changing")], [Tone.Neutral, qsTr("%1 other")]]
-            .filter(note => counts[note[0]] > 0)
+        const notes = strip.noteFormats.filter(note => counts[note[0]] > 0)
             .map(note => note[1].arg(Format.grouped(counts[note[0]])));
-        return notes.slice(0, strip.tileWidth > 300 ? 4 : 2).join(" · ")
+        return notes.slice(0, strip.tileWidth > 300 ? 4 : strip.tileWidth > 170 ? 2 : 1)
+            .join(" · ")
                || (counts[Tone.Good] > 0 ? qsTr("All running") : qsTr("None"));
     }
     function worstTone(counts: var): int {

@@ -76,8 +76,8 @@ Panel {
         anchors.bottomMargin: 22
         activeFocusOnTab: true
         map: panel.model.map
-        colors: [0, 1, 2, 3, 4].map(tone => Theme.toneFill(tone))
-        grounds: [0, 1, 2, 3, 4].map(tone => Theme.toneGround(tone))
+        colors: Theme.tones.map((color, tone) => Theme.toneFill(tone))
+        grounds: Theme.tones.map((color, tone) => Theme.toneGround(tone))
         nodeColor: Theme.sunken
         labelColor: Theme.text
         gridColor: Theme.line
@@ -152,6 +152,7 @@ Panel {
 
                 required property var modelData
 
+                visible: entry.modelData[0] >= 0 || panel.width > 500
                 spacing: 5
 
                 StateMark {

@@ -8,14 +8,18 @@ import Quarterdeck.Models
 Workspace {
     id: workspace
 
+    readonly property var summary: overview.summary
+    readonly property var problems: overview.problems
+    readonly property var history: usageModel.history
+    readonly property var events: recent.rows
     readonly property int gap: Theme.md
-    readonly property int problemCount: (overview.summary.errors ?? 0)
-                                        + (overview.summary.warnings ?? 0)
+    readonly property int problemCount: (workspace.summary.errors ?? 0)
+                                        + (workspace.summary.warnings ?? 0)
     readonly property bool stale: workspace.session.staleness.stale
-    readonly property string unchecked: overview.summary.unchecked ?? ""
+    readonly property string unchecked: workspace.summary.unchecked ?? ""
 
     function eventTime(time: real): string {
-        const isRecent = (usageModel.history.end ?? Date.now()) - time < 20 * 3600000;
+        const isRecent = (workspace.history.end ?? Date.now()) - time < 20 * 3600000;
         return Qt.formatDateTime(new Date(time), isRecent ? "HH:mm" : "MM-dd HH:mm");
     }
 
@@ -96,7 +100,7 @@ Workspace {
 
                 width: parent.width
                 session: workspace.session
-                summary: overview.summary
+                summary: workspace.summary
             }
             FindingList {
                 id: problems
@@ -113,17 +117,18 @@ Workspace {
                     2, Math.floor((space - headHeight - Theme.md) / rowHeight)))
                 session: workspace.session
                 title: qsTr("Needs attention")
-                note: workspace.problemCount > overview.problems.length
-                      ? qsTr("%1 of %2").arg(overview.problems.length)
+                note: workspace.problemCount > workspace.problems.length
+                      ? qsTr("%1 of %2").arg(workspace.problems.length)
                         .arg(Format.grouped(workspace.problemCount))
                       : workspace.problemCount || ""
-                rows: workspace.unchecked === "" ? overview.problems : overview.problems.concat([{
+                rows: workspace.unchecked === "" ? workspace.problems
+                                                 : workspace.problems.concat([{
                     "tone": Tone.Neutral,
                     "title": qsTr("Some checks could not run"),
                     "detail": workspace.unchecked
                 }])
-                emptyText: overview.summary.loading ?? true ? qsTr("Checking…")
-                                                            : qsTr("Nothing needs attention.")
+                emptyText: workspace.summary.loading ?? true ? qsTr("Checking…")
+                                                             : qsTr("Nothing needs attention.")
             }
             FindingList {
                 id: operations
@@ -152,7 +157,7 @@ Workspace {
                 session: workspace.session
                 title: qsTr("Recent events")
                 rowHeight: 24
-                rows: recent.rows.map(event => ({
+                rows: workspace.events.map(event => ({
                     "tone": event.tone,
                     "title": event.message,
                     "aside": workspace.eventTime(event.time),
@@ -161,8 +166,8 @@ Workspace {
                     "node": event.link[2]
                 }))
                 emptyText: recent.error ? qsTr("Cannot load events: %1").arg(recent.error)
-                           : overview.summary.loading ?? true ? qsTr("Loading…")
-                                                              : qsTr("No events.")
+                           : workspace.summary.loading ?? true ? qsTr("Loading…")
+                                                               : qsTr("No events.")
             }
             MapPanel {
                 id: mapPanel
@@ -207,7 +212,7 @@ Workspace {
                             height: chartRow.height
                             resource: modelData
                             model: usageModel
-                            events: recent.rows.filter(event => event.tone !== Tone.Neutral
+                            events: workspace.events.filter(event => event.tone !== Tone.Neutral
                                                        || event.kind === "leader.changed")
                             stale: workspace.session.link !== ConsoleSession.Live
                         }

@@ -65,6 +65,7 @@ Item {
         const index = chart.indexOf(event.time);
         return chart.count > 0 && index >= 0 && index < chart.count + 6;
     })
+    readonly property int ticks: chart.width > 380 ? 5 : chart.width > 130 ? 3 : 2
     // The sample that the readout shows: under the pointer, or chosen with the arrow keys.
     property int keyIndex: -1
     readonly property int shownIndex: {
@@ -152,6 +153,7 @@ Item {
     UiText {
         id: figure
 
+        visible: heading.width + width + Theme.xs <= chart.width
         anchors.right: parent.right
         height: 20
         text: {
@@ -261,11 +263,11 @@ Item {
         }
     }
     Repeater {
-        model: chart.count > 0 ? chart.width > 380 ? 5 : 3 : 0
+        model: chart.count > 0 ? chart.ticks : 0
 
         UiText {
             required property int index
-            readonly property real share: index / (chart.width > 380 ? 4 : 2)
+            readonly property real share: index / (chart.ticks - 1)
 
             x: Math.round((chart.width - width) * share)
             anchors.bottom: parent.bottom

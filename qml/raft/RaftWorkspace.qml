@@ -28,7 +28,7 @@ Workspace {
     }
 
     function reveal(kind: string, key: string, node: string): void {
-        const member = workspace.raft.members.find(
+        const member = Array.from(workspace.raft.members).find(
             one => [one.nodeId, one.nodeName].includes(key || node));
         if (member)
             workspace.raft.currentKey = member.nodeId;
