@@ -30,6 +30,7 @@ DetailPane {
         boundsBehavior: Flickable.StopAtBounds
         model: pane.fields
         Accessible.role: Accessible.List
+        cacheBuffer: 2000 // screen readers also find the fields that are scrolled out of view
         Accessible.name: qsTr("Fields of the entry")
 
         ScrollBar.vertical: UiScrollBar {}

@@ -88,7 +88,7 @@ FocusScope {
             objectName: "oldValue"
             width: (parent.width - parent.spacing) / 2
             height: parent.height
-            title: qsTr("Old")
+            title: qsTr("Old value")
             text: view.shownEvent.before ?? ""
             absent: view.shownEvent.hasBefore === true ? "" : qsTr("No previous value.")
         }
@@ -96,7 +96,7 @@ FocusScope {
             objectName: "newValue"
             width: (parent.width - parent.spacing) / 2
             height: parent.height
-            title: qsTr("New")
+            title: qsTr("New value")
             text: view.shownEvent.after ?? ""
             absent: view.shownEvent.hasAfter === true ? "" : qsTr("The key was deleted.")
         }

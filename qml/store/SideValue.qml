@@ -73,7 +73,7 @@ Item {
                 font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
-                Accessible.name: qsTr("%1 value").arg(side.title)
+                Accessible.name: side.title
             }
         }
         UiText {
