@@ -114,7 +114,7 @@ Workspace {
         focus: true
         label: qsTr("All clusters")
         model: rows
-        columns: [
+        columns: Array.from([
             workspace.column(workspace.problems ? qsTr("Event") : qsTr("State"),
                              AllClustersTable.State, 160, "state"),
             workspace.column(qsTr("Cluster"), AllClustersTable.Cluster, 120, "text"),
@@ -122,7 +122,7 @@ Workspace {
             workspace.column(qsTr("Node"), AllClustersTable.NodeName, 110, "text"),
             workspace.column(workspace.detailTitle, AllClustersTable.Detail, 0, "text"),
             workspace.column(qsTr("Since"), AllClustersTable.Since, 80, "number")
-        ].filter((one, index) => workspace.section !== "nodes" || (index !== 3 && index !== 5))
+        ]).filter((one, index) => workspace.section !== "nodes" || (index !== 3 && index !== 5))
         rowActions: RowAction {
             objectName: "open"
             text: qsTr("Open in its cluster")

@@ -58,7 +58,7 @@ Item {
     GlobalCommands {
         menu: "file"
         title: qsTr("Connect to")
-        dynamic: root.session.profiles.map(profile => ({
+        dynamic: Array.from(root.session.profiles).map(profile => ({
                     "text": profile.name,
                     "glyph": "plug",
                     "triggered": () => Clusters.open(profile.name)
@@ -76,13 +76,13 @@ Item {
                 }))
 
         Command {
-            text: qsTr("Next")
+            text: qsTr("Next cluster")
             shortcut: "Ctrl+PgDown"
             enabled: root.hasOthers
             onTriggered: Clusters.cycle(1)
         }
         Command {
-            text: qsTr("Previous")
+            text: qsTr("Previous cluster")
             shortcut: "Ctrl+PgUp"
             enabled: root.hasOthers
             onTriggered: Clusters.cycle(-1)

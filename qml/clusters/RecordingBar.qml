@@ -13,8 +13,9 @@ Rectangle {
     readonly property real duration: playback.end - playback.start
     readonly property var speeds: [1, 10, 60, 600]
     property int speed: 1
+    readonly property var marks: playback.marks
     // The newest event up to the position.
-    readonly property var mark: playback.marks.filter(one => one.time <= playback.position).pop()
+    readonly property var mark: bar.marks.filter(one => one.time <= playback.position).pop()
 
     function togglePlay(): void {
         if (!player.running && playback.position >= playback.end)

@@ -22,7 +22,7 @@ class Clusters : public QObject {
     QML_ELEMENT
     QML_SINGLETON
     Q_PROPERTY(qd::models::ConsoleSession *current READ current WRITE setCurrent NOTIFY changed)
-    Q_PROPERTY(QList<QObject *> sessions READ openObjects NOTIFY sessionsChanged)
+    Q_PROPERTY(QVariant sessions READ openObjects NOTIFY sessionsChanged)
 
 public:
     static constexpr size_t kMaxSessions = 16;
@@ -41,7 +41,10 @@ public:
     void setCurrent(ConsoleSession *session);
     /// The sessions that are not offline, in the order in which they were opened.
     const QList<ConsoleSession *> &sessions() const { return m_open; }
-    QList<QObject *> openObjects() const { return {m_open.begin(), m_open.end()}; }
+    QVariant openObjects() const
+    {
+        return QVariant::fromValue(QObjectList(m_open.begin(), m_open.end()));
+    }
 
     /// Shows the profile's cluster, and connects to it unless it is open.
     Q_INVOKABLE void open(const QString &profile);

@@ -6,7 +6,7 @@
 namespace qd::models {
 
 /// The position in a session's capture. Times are milliseconds since 1970; 0 in a live session.
-class Playback : public FeatureModel {
+class Playback : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(double start MEMBER m_start NOTIFY loaded)
