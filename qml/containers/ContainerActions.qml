@@ -35,7 +35,7 @@ Row {
     function applies(verb: string, id: string): bool {
         const table = actions.model.table;
         return actions.model.mayChange && Array.from(table.verbsOf(id)).includes(verb)
-                && !actions.model.pending.includes(id) && !table.record(id).stale;
+                && !Array.from(actions.model.pending).includes(id) && !table.record(id).stale;
     }
     function request(verb: string): void {
         if (actions.applies(verb, actions.container.id ?? ""))

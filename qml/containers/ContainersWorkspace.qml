@@ -276,11 +276,13 @@ Workspace {
                         onTriggered: keys => workspace.showTab(keys[0], "shell")
                     },
                     RowAction {
+                        readonly property var row: workspace.rows.record(table.targetKeys[0] ?? "")
+
                         text: qsTr("Go to unit")
                         glyph: "link"
                         shortcut: "U"
                         bulk: false
-                        enabled: Boolean(workspace.rows.record(table.targetKeys[0] ?? "").unit)
+                        enabled: Boolean(row.unit)
                         onTriggered: keys => {
                             workspace.rows.currentKey = keys[0];
                             details.showUnit();

@@ -24,14 +24,21 @@ Rectangle {
     property string linesState
     property int maxLines: 6
     readonly property var shownLines: Array.from(summary.lines ?? []).slice(-summary.maxLines)
-    readonly property var figures: [
+    readonly property var allFigures: [
         [qsTr("Exit code"), summary.exitCode < 0 ? "" : String(summary.exitCode)],
         [qsTr("Signal"), summary.signalName],
         [qsTr("Result"), summary.result],
         [qsTr("Restarts"), summary.restarts < 0 ? "" : String(summary.restarts)]
-    ].filter(figure => figure[1] !== "")
+    ]
+    readonly property var figures: summary.allFigures.filter(figure => figure[1] !== "")
 
     signal openLog
+
+    function copy(): void {
+        const figures = summary.figures.map(figure => figure.join(": "));
+        const heading = summary.text === "" ? summary.title : summary.title + "\n" + summary.text;
+        PlainText.copy(heading + "\n" + figures.concat(summary.shownLines).join("\n"));
+    }
 
     objectName: "failureSummary"
     implicitHeight: content.height + Theme.md * 2
@@ -79,9 +86,7 @@ Rectangle {
                     ghost: true
                     glyph: "copy"
                     hint: qsTr("Copy summary")
-                    onClicked: PlainText.copy([summary.title, summary.text].filter(Boolean).concat(
-                        summary.figures.map(figure => figure.join(": ")),
-                        summary.shownLines).join("\n"))
+                    onClicked: summary.copy()
                 }
                 UiButton {
                     objectName: "openFailureLog"

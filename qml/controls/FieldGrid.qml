@@ -35,7 +35,7 @@ Column {
                 acceptedButtons: Qt.RightButton
                 onClicked: {
                     menu.active = true;
-                    menu.item.popup();
+                    (menu.item as UiMenu).popup();
                 }
             }
             Loader {

@@ -5,6 +5,7 @@
 #include "shared/api/methods/images.h"
 
 #include <QClipboard>
+#include <QSignalSpy>
 #include <QTemporaryFile>
 
 using namespace qd;
@@ -140,13 +141,17 @@ private Q_SLOTS:
         QVERIFY(desk.says("8 selected"));
         desk.table("containerTable").setFilter("name:/^web-[12]$/");
         QVERIFY(desk.says("2 selected"));
+        const QSignalSpy done(&desk.session(), &models::ConsoleSession::done);
         desk.click("bulk-remove");
         QVERIFY(desk.says("Remove 2 containers?"));
         desk.type("8\n");
         QVERIFY(desk.client().lastRequest("container.act").isEmpty());
         desk.press(Qt::Key_Backspace);
         desk.type("2\n");
-        QVERIFY(desk.says("Rows hidden by the filter: 6"));
+        QTRY_COMPARE(done.size(), 2);
+        QStringList messages{done[0][0].toString(), done[1][0].toString()};
+        messages.sort();
+        QCOMPARE(messages, QStringList({"Removed web-1", "Removed web-2"}));
     }
 
     void rowsAreSelectedAndCopiedWithMouseAndKeyboard()

@@ -45,13 +45,13 @@ QString stateOf(const Unit &unit)
     if (!unit.activeState.isEmpty())
         return unit.activeState;
     if (waitsForNode(unit))
-        return QStringLiteral("not placed");
+        return QCoreApplication::translate("Units", "not placed");
     return nameOf(unit.current);
 }
 
 QString lastKnownIf(bool stale, const QString &state)
 {
-    return stale ? state + QStringLiteral(" (last known)") : state;
+    return stale ? QCoreApplication::translate("Tables", "%1 (last known)").arg(state) : state;
 }
 
 QString nameOf(Node::State state)
@@ -91,7 +91,7 @@ QString ageText(const QDateTime &when, const QDateTime &now)
         return {};
     const qint64 seconds = when.secsTo(now);
     if (seconds < 2)
-        return QStringLiteral("now");
+        return QCoreApplication::translate("Tables", "now");
     if (seconds < 120)
         return QStringLiteral("%1 s").arg(seconds);
     if (seconds < 7200)
