@@ -140,7 +140,8 @@ class RollingRestart(QdctlCase):
             self.assertFalse(each.is_alive(), "it has ended in time")
         self.assertEqual(re.sub(r"[0-9.]+ s\n", "T\n", told).splitlines(),
                          [f"{plan[0]} is restarting", f"{plan[0]} is back after T", f"{plan[1]} is restarting",
-                          f"{plan[1]} is back after T", f"{leader} is transferring leadership", f"{leader} is restarting",
+                          f"{plan[1]} is back after T", f"{leader} is transferring leadership",
+                          f"{leader} is restarting",
                           f"{leader} is back after T"])
         self.assertEqual([self.lives(number) for number in (1, 2, 3)], [lives + 1 for lives in before])
         self.assertEqual([self.cluster.agent_pid(number) for number in (1, 2, 3)], agents)
