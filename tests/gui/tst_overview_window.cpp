@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/charts/treemap.h"
+#include "console/models/overview/usage_models.h"
 #include "desk.h"
 
 #include <QRandomGenerator>
@@ -39,11 +40,15 @@ private Q_SLOTS:
         QVERIFY(desk.says("Cluster health: Degraded"));
         QVERIFY(desk.says("CrashLoopBackOff · Exit code 1 · Restarts: 7"));
         QVERIFY(desk.says(" of 88 GiB"));
+        models::FailingPods failingPods;
+        failingPods.setSession(&desk.session());
+        failingPods.setProperty("active", true);
+        QTRY_COMPARE(failingPods.property("count").toInt(), 1);
         desk.press(Qt::Key_A);
         desk.press(Qt::Key_Return);
         QTRY_COMPARE(shown.size(), 1);
         QCOMPARE(shown[0].mid(0, 2), QVariantList({"unit", "billing-worker.service"}));
-        QTRY_VERIFY(!desk.client().isSubscribed("podGroups")); // no work while hidden
+        QTRY_VERIFY(!desk.client().isSubscribed("nodeUsage")); // no work while hidden
 
         desk.stage.go("overview");
         QVERIFY(desk.says(" of 32.0 GiB"));
@@ -65,8 +70,8 @@ private Q_SLOTS:
         QVERIFY(desk.connected("overview"));
         QVERIFY(desk.says("Cluster health: Healthy"));
         desk.stage.go("raft");
-        QTRY_VERIFY(!desk.client().isSubscribed("podGroups"));
-        desk.client().failNext("podGroups", {code::unsupported, "Old agent", {}, {}});
+        QTRY_VERIFY(!desk.client().isSubscribed("nodeUsage"));
+        desk.client().failNext("nodeUsage", {code::unsupported, "Old agent", {}, {}});
         desk.stage.go("overview");
         QVERIFY(desk.says("Cluster health: Unknown"));
         QVERIFY(desk.says("Some checks could not run, Old agent"));
@@ -80,7 +85,7 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         desk.client().loseConnection("Timed out");
         desk.stage.go("overview");
-        QTRY_VERIFY(desk.client().isSubscribed("podGroups"));
+        QTRY_VERIFY(desk.client().isSubscribed("nodeUsage"));
         desk.client().connectAgain("node-1");
         QVERIFY(desk.says("chart: Memory: 30.5 GiB of 88 GiB"));
     }

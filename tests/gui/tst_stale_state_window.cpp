@@ -113,7 +113,8 @@ private Q_SLOTS:
         desk.client().publishRaft();
         desk.stage.go(QStringLiteral("raft"));
         QVERIFY(desk.says(QStringLiteral("list item: node-1, leader")));
-        QCOMPARE(desk.accessible().count(QStringLiteral(", leads")), 1);
+        QCOMPARE(
+            desk.accessible().count(QStringLiteral(", leader")), 2); // its log and its member row;
         QCOMPARE(desk.session().raft()->members().at(0).toMap().value("lag").toInt(), 0);
     }
 

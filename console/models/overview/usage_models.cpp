@@ -105,6 +105,19 @@ void NodePods::refresh()
     Q_EMIT changed();
 }
 
+void FailingPods::follow(session::Client *client)
+{
+    m_groups.follow(client, api::kPodGroups, invalidator());
+}
+
+void FailingPods::refresh()
+{
+    m_count = 0;
+    for (const PodGroup &group : std::as_const(m_groups.rows))
+        m_count += group.failing;
+    Q_EMIT changed();
+}
+
 void RecentEvents::follow(session::Client *client)
 {
     m_throttleMs = 500;

@@ -79,6 +79,23 @@ private:
     QMetaObject::Connection m_staleness;
 };
 
+/// The number of failing pods in the cluster, for badges.
+class FailingPods : public qd::models::VisibleModel {
+    Q_OBJECT
+    QML_ELEMENT
+    Q_PROPERTY(int count MEMBER m_count NOTIFY changed)
+
+Q_SIGNALS:
+    void changed();
+
+private:
+    void follow(session::Client *client) override;
+    void refresh() override;
+
+    int m_count = 0;
+    CollectionMirror<PodGroup> m_groups;
+};
+
 /// The newest rows of the collection `events`.
 class RecentEvents : public qd::models::VisibleModel {
     Q_OBJECT
