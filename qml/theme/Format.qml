@@ -21,14 +21,14 @@ QtObject {
     // A span of whole seconds: "42 s", "3 min 05 s", "2 h 07 min", "5 d 3 h".
     function span(seconds: real): string {
         const s = Math.max(0, Math.floor(seconds));
+        const padded = number => String(Math.floor(number)).padStart(2, "0");
         if (s < 60)
-            return s + " s";
+            return qsTr("%1 s").arg(s);
         if (s < 3600)
-            return Math.floor(s / 60) + " min " + String(s % 60).padStart(2, "0") + " s";
+            return qsTr("%1 min %2 s").arg(Math.floor(s / 60)).arg(padded(s % 60));
         if (s < 86400)
-            return Math.floor(s / 3600) + " h " + String(Math.floor(s % 3600 / 60)).padStart(2, "0")
-                    + " min";
-        return Math.floor(s / 86400) + " d " + Math.floor(s % 86400 / 3600) + " h";
+            return qsTr("%1 h %2 min").arg(Math.floor(s / 3600)).arg(padded(s % 3600 / 60));
+        return qsTr("%1 d %2 h").arg(Math.floor(s / 86400)).arg(Math.floor(s % 86400 / 3600));
     }
     // "18 Dec 2025, 19:20:11" of milliseconds since 1970; nothing for none.
     function moment(ms: var): string {

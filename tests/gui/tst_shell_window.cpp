@@ -149,7 +149,7 @@ private Q_SLOTS:
         QTRY_VERIFY(desk.isShown("nodeDetails"));
         QCOMPARE(desk.session().nodes()->current().value("name").toString(), "node-2");
 
-        QVERIFY(runInPalette(desk, "start billing", "Start billing-worker.service"));
+        QVERIFY(runInPalette(desk, "start billing serv", "Start billing-worker.service"));
         QTRY_VERIFY(desk.client().calls().contains("unit.start billing-worker.service"));
         // The object is recent; its action is not.
         QVERIFY(runInPalette(desk, "", "billing-worker.service, Unit"));
