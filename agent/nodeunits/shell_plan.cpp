@@ -69,8 +69,11 @@ Result<UnitRun> shellCommand(
             "--setgid",
             QString::number(target->gid),
             "--"};
-    run.command +=
-        QStringList{"/bin/sh", "-c", "command -v bash >/dev/null && exec bash -l; exec sh -l"};
+    // The unit engine reads $$ as $, and sets HOME only together with User=.
+    run.command += QStringList{
+        "/bin/sh", "-c",
+        "export HOME=$${HOME:-$$(getent passwd $$(id -u) | cut -d: -f6)}; "
+        "command -v bash >/dev/null && exec bash -l; exec sh -l"};
     run.settings = QStringList{
         "Description=Shell of " + QString(caller).replace(special, "_"),
         "Environment=TERM=" + request.terminalType,

@@ -148,7 +148,7 @@ Flow {
         width: 460
         title: qsTr("Forward a port")
         text: actions.targetText + " " + qsTr("Any local user can connect to the port.")
-        actText: qsTr("Forward")
+        actText: qsTr("Forward port")
         allowed: /^\d{1,5}$/.test(remotePort.text) && /^\d{0,5}$/.test(localPort.text)
         fields: [
             FormField {

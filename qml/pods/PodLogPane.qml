@@ -34,7 +34,7 @@ Item {
 
         Segmented {
             anchors.verticalCenter: parent.verticalCenter
-            label: qsTr("Run of the containers")
+            label: qsTr("Container instance")
             choices: [
                 {
                     "value": "current",

@@ -39,11 +39,11 @@ UiSplit {
             page.column(qsTr("State"), NodeUpdateTable.State, 148 + extraWidth, "state", 0),
             page.column(qsTr("Node"), NodeUpdateTable.Name, 104, "text", 0),
             page.column(qsTr("Version"), NodeUpdateTable.Version, 80, "mono", 0),
-            page.column(qsTr("New"), NodeUpdateTable.NewVersion, 72, "mono", 800),
+            page.column(qsTr("New version"), NodeUpdateTable.NewVersion, 104, "mono", 832),
             page.column(qsTr("Progress"), NodeUpdateTable.Progress, 80, "text", 640),
             page.column(qsTr("Group"), NodeUpdateTable.Group, 76, "text", 560),
             page.column(qsTr("Reason"), NodeUpdateTable.Reason, 0, "text", 480),
-            page.column(qsTr("Checked"), NodeUpdateTable.LastCheck, 84, "number", 900)
+            page.column(qsTr("Checked"), NodeUpdateTable.LastCheck, 84, "number", 932)
         ).filter(column => dataTable.fits(column))
         rowActions: [
             RowAction {

@@ -292,8 +292,8 @@ class NodeUnits(QdctlCase):
 
         process, expect, terminal = self.shell()
         expect(rb"[#$] $")
-        os.write(terminal, b"stty size; exit 7\r")
-        expect(rb"31 101\r")
+        os.write(terminal, b"echo $(stty size) $HOME; exit 7\r")
+        expect(rb"31 101 /root\r")
         self.assertEqual(process.wait(), 7)
 
         self.expect(DONE, "systemd-run", "--node", self.other, "--unit", "private", "--uid", "nobody", "-p",

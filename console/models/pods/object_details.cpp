@@ -184,7 +184,7 @@ void ObjectDetails::updateRollout()
                                  .arg(rollout.desired)
                                  .arg(rollout.ready);
         if (rollout.old > 0)
-            text += tr(", %1 old").arg(rollout.old);
+            text = tr("%1, %2 old").arg(text).arg(rollout.old);
         // Ready pods of earlier revisions are not progress.
         const qint64 done =
             std::min({rollout.updated, rollout.desired, rollout.ready - rollout.old});
@@ -278,7 +278,7 @@ void ObjectDetails::updateDiagnosis(const QList<QJsonObject> &events)
             (tr("Pod %1").arg(stringAt(worstPod, "metadata.name")) + u'\n' + worst.text).trimmed();
     const Rollout rollout =
         ObjectSummary::isWorkload(m_object) ? ObjectSummary::rolloutOf(m_object) : Rollout();
-    if (worstPod.isEmpty() && !rollout.problem.isEmpty())
+    if ((worstPod.isEmpty() || worst.tone == Tone::Neutral) && !rollout.problem.isEmpty())
         worst = {rollout.state, rollout.problem, Tone::Bad};
     else if (m_key.startsWith("Job/") && kube::isConditionTrue(m_object, "Complete"))
         worst = {};

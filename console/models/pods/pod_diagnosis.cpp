@@ -61,14 +61,31 @@ PodDiagnosis diagnoseContainer(const QJsonObject &status, const QString &lastWar
     return {};
 }
 
+/// A ready pod may be between two crashes, so the last one stays visible.
+PodDiagnosis earlierFailure(const QJsonObject &pod)
+{
+    for (const QJsonObject &status : kube::objectsAt(pod, "status.containerStatuses")) {
+        const QJsonObject ended = kube::objectAt(status, "lastState.terminated");
+        const QString name = kube::stringAt(status, "name");
+        if (kube::integerAt(ended, "exitCode") != 0)
+            return {
+                PodDiagnosis::tr("Container %1 was restarted after a failure").arg(name),
+                terminationText(ended, kube::integerAt(status, "restartCount")), Tone::Neutral,
+                name, true};
+    }
+    return {};
+}
+
 } // namespace
 
 PodDiagnosis PodDiagnosis::of(const QJsonObject &pod, const QList<QJsonObject> &events)
 {
     const QString phase = kube::stringAt(pod, "status.phase");
-    if (phase == QLatin1String("Succeeded") || kube::isPodReady(pod) ||
+    if (phase == QLatin1String("Succeeded") ||
         !kube::stringAt(pod, "metadata.deletionTimestamp").isEmpty())
         return {};
+    if (kube::isPodReady(pod))
+        return earlierFailure(pod);
     const auto warning = std::ranges::find(events, QLatin1String("Warning"), [](const auto &event) {
         return kube::stringAt(event, "type");
     });

@@ -59,6 +59,11 @@ private Q_SLOTS:
                                << "Cannot get the image i|m|";
         QTest::newRow("probe") << container.arg("state: {running: {}}")
                                << "Container c is running but not ready|warned|c";
+        QTest::newRow("between crashes")
+            << "conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: c, "
+               "restartCount: 2, lastState: {terminated: {exitCode: 1}}}]"
+            << "Container c was restarted after a failure|Exit code 1. Restarted 2 times.|c "
+               "previous";
         QTest::newRow("mount") << "phase: Pending"
                                << "The pod is starting|warned|";
     }
