@@ -122,6 +122,14 @@ WorkspaceStack {
         shortcut: "Ctrl+Shift+P"
         letter: "p"
         kinds: ["kube"]
+        badge: stack.session.staleness.stale ? 0 : failingPods.count
+
+        FailingPods {
+            id: failingPods
+
+            session: stack.session
+            active: true
+        }
     }
     WorkspaceEntry {
         name: "containers"
