@@ -34,8 +34,9 @@ Row {
 
     function applies(verb: string, id: string): bool {
         const table = actions.model.table;
+        const row = Object.assign({}, table.record(id));
         return actions.model.mayChange && Array.from(table.verbsOf(id)).includes(verb)
-                && !Array.from(actions.model.pending).includes(id) && !table.record(id).stale;
+                && !Array.from(actions.model.pending).includes(id) && !row.stale;
     }
     function request(verb: string): void {
         if (actions.applies(verb, actions.container.id ?? ""))

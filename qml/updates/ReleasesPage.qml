@@ -92,6 +92,7 @@ UiSplit {
         DataTable {
             id: machines
 
+            settingsKey: "tables/otherMachines"
             width: parent.width
             height: page.height - y
             visible: machines.model.count > 0

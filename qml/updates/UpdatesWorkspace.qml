@@ -139,6 +139,7 @@ Workspace {
         TableFilter {
             id: filter
 
+            settingsKey: "filters/nodeUpdates"
             width: workspace.width < 900 ? 110 : 220
             visible: workspace.page === "nodes"
             label: qsTr("Filter nodes")
