@@ -17,9 +17,10 @@ AbstractButton {
                                   && tab.session.units.phase === LiveTable.Ready
     readonly property bool unavailable: tab.session.link === ConsoleSession.Lost
                                         || tab.session.staleness.noQuorum
-    readonly property int problems: !tab.known || tab.session.staleness.stale ? 0
-                                    : tab.session.nodes.total - tab.session.nodes.readyCount
-                                      + tab.session.units.failedCount
+    readonly property int failing: tab.session.nodes.total - tab.session.nodes.readyCount
+                                   + tab.session.units.failedCount
+    readonly property int problems: !tab.known || tab.session.staleness.stale
+                                    ? 0 : tab.failing + pods.count
     readonly property int tone: tab.unavailable || tab.problems > 0 ? Tone.Bad
                                 : tab.known && !tab.session.staleness.stale ? Tone.Good : Tone.Busy
     readonly property string health: {
@@ -29,8 +30,11 @@ AbstractButton {
             return qsTr("Quorum lost");
         if (tab.tone === Tone.Busy)
             return qsTr("State unknown");
-        return tab.problems > 0 ? qsTr("Nodes and units with problems: %1").arg(tab.problems)
-                                : qsTr("All nodes ready, no failed units");
+        if (tab.problems === 0)
+            return qsTr("All nodes ready, no failing units or pods");
+        const parts = [qsTr("Nodes and units with problems: %1").arg(tab.failing),
+            qsTr("Failing pods: %1").arg(pods.count)];
+        return parts.join(". ");
     }
 
     signal menuRequested
@@ -59,6 +63,12 @@ AbstractButton {
         }
     }
 
+    FailingPods {
+        id: pods
+
+        session: tab.session
+        active: true
+    }
     MouseArea {
         anchors.fill: parent
         acceptedButtons: Qt.RightButton
