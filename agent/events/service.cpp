@@ -23,12 +23,15 @@ ClusterEvent quorumEvent(const QuorumStatus &status)
     event.severity = status.quorum ? Severity::Info : Severity::Error;
     event.kind = status.quorum ? QStringLiteral("quorum.restored") : QStringLiteral("quorum.lost");
     event.subject = status.nodeName;
-    event.message = status.quorum
-                        ? status.nodeName + " has regained quorum"
-                        : QStringLiteral("%1 has no quorum: %2 of %3 voters are reachable")
-                              .arg(status.nodeName)
-                              .arg(status.reachableVoters)
-                              .arg(status.voters);
+    if (status.quorum)
+        event.message = status.nodeName + " has regained quorum";
+    else if (status.reachableVoters * 2 > status.voters)
+        event.message = status.nodeName + " has no quorum: it has no leader yet";
+    else
+        event.message = QStringLiteral("%1 has no quorum: %2 of %3 voters are reachable")
+                            .arg(status.nodeName)
+                            .arg(status.reachableVoters)
+                            .arg(status.voters);
     return event;
 }
 
