@@ -205,7 +205,16 @@ UnitsModel::UnitsModel(QObject *parent)
 
 LiveTable::Put UnitsModel::put(const QCborMap &row, int sortColumn)
 {
-    const Put done = LiveTableModel::put(row, sortColumn);
+    return counted(LiveTableModel::put(row, sortColumn));
+}
+
+LiveTable::Put UnitsModel::putEncoded(const QByteArray &row, int sortColumn)
+{
+    return counted(LiveTableModel::putEncoded(row, sortColumn));
+}
+
+LiveTable::Put UnitsModel::counted(const Put &done)
+{
     if (!done.ok)
         return done;
     m_counterOfSlot.resize(size_t(slotCount()));

@@ -104,10 +104,12 @@ protected:
     Tone::Value toneOfRow(const Unit &row) const override;
     QString reporterOf(const Unit &row) const override { return row.machineId; }
     Put put(const QCborMap &row, int sortColumn) override;
+    Put putEncoded(const QByteArray &row, int sortColumn) override;
     void drop(Slot slot) override;
     void clearSlots() override;
 
 private:
+    Put counted(const Put &done);
     void uncount(Slot slot);
 
     std::unordered_map<QString, ToneCounts> m_countsByNode;

@@ -152,6 +152,10 @@ int measure(window::Stage &stage, int units, int frames, bool check)
             qPrintable(stage.session().trouble()));
         return 1;
     }
+    if (model->failedCount() > 0 && model->problems(1).isEmpty()) {
+        fprintf(stderr, "The Overview's index lacks failed units of the snapshot.\n");
+        return 1;
+    }
     const double loaded = double(clock.elapsed()) / 1000;
     stage.go(QStringLiteral("units"));
     auto *table = qobject_cast<QQuickItem *>(stage.item(QStringLiteral("unitTable")));
