@@ -8,6 +8,7 @@ DetailBody {
     id: overview
 
     required property ObjectDetails details
+    readonly property var object: overview.details.object
     readonly property var diagnosis: overview.details.diagnosis
     readonly property var rollout: overview.details.rollout
     readonly property int tone: overview.diagnosis.tone ?? Tone.Neutral
@@ -57,13 +58,13 @@ DetailBody {
         }
         Loader {
             width: parent.width
-            active: overview.details.object.kind === "Pod" && overview.details.model.context === ""
+            active: overview.object.kind === "Pod" && overview.details.model.context === ""
                     && overview.details.model.session.link !== ConsoleSession.Offline
             visible: active
             sourceComponent: UsageCharts {
                 session: overview.details.model.session
                 kind: "pod"
-                name: `${overview.details.object.ns}/${overview.details.object.name}`
+                name: `${overview.object.ns}/${overview.object.name}`
             }
         }
         SectionTitle {

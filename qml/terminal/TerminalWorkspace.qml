@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
 import Quarterdeck.Terminal
 
 // Shells on nodes and inside units, one per tab.

@@ -94,7 +94,8 @@ private Q_SLOTS:
             "kube.get": [{"reply": {"lines": [{"resources": [
                 {"name": "configmaps", "kind": "ConfigMap", "namespaced": true},
                 {"name": "secrets", "kind": "Secret", "namespaced": true}]}]}}],
-            "kube.delete": [{"reply": {"text": "{}"}}], "kube.post": [{"reply": {"text": "{}"}}]}})"));
+            "kube.delete": [{"reply": {"text": "{}"}}],
+            "kube.post": [{"reply": {"text": "{}"}}]}})"));
         desk.press(Qt::Key_A, Qt::ControlModifier);
         desk.press(Qt::Key_Delete);
         QVERIFY(desk.says("Delete these objects?"));
