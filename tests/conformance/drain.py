@@ -217,15 +217,18 @@ class Drain(QdctlCase):
         wait_for(is_healthy, 30, "the new version to run")
 
     @proves()
-    def test_9b_destroy_confirms_on_a_terminal(self):
-        for name, answer, options, status in (("a", b"\n", [], FAILED), ("b", b"y\n", [], DONE),
-                                              ("c", b"n\n", ["--yes"], DONE)):
+    def test_9b_destroy_confirms_at_a_prompt_but_not_in_a_script(self):
+        # With -m, bash controls jobs as it does at a prompt.
+        for name, mode, answer, options, status in (
+                ("a", "-m", b"\n", [], FAILED), ("b", "-m", b"y\n", [], DONE), ("c", "-m", b"n\n", ["--yes"], DONE),
+                ("d", "+m", b"n\n", [], DONE)):
             self.submit(name + ".service")
             keyboard, terminal = pty.openpty()
             self.addCleanup(os.close, keyboard)
             self.addCleanup(os.close, terminal)
             os.write(keyboard, answer)
-            run = subprocess.run([program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), "unit",
+            run = subprocess.run(["setsid", "--wait", "--ctty", "bash", mode, "-c", '"$@"; exit $?', "bash",
+                                  program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), "unit",
                                   "destroy", name, *options],
                                  stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, timeout=60)
             self.assertEqual(run.returncode, status)

@@ -2,6 +2,7 @@ qd_python_test(tidy SCRIPT tidy.py LABEL tidy)
 qd_python_test(tidy_wording SCRIPT test_wording.py LABEL tidy)
 qd_python_test(format SCRIPT format.py LABEL tidy)
 qd_python_test(qmllint SCRIPT qmllint.py LABEL tidy)
+qd_python_test(translations SCRIPT ../../tools/translations.py LABEL tidy ARGS --check)
 qd_python_test(lint_tool SCRIPT test_lint.py TIMEOUT 120 LABEL tidy)
 
 # The linter's plug-in, built against the headers of the installed clang-tidy. The linter also works without it.

@@ -25,11 +25,17 @@ void destroyNext(Invocation &run, QStringList names)
     });
 }
 
-/// Asks only if a user can both see the question and answer it.
+/// An interactive shell makes each command the leader of the foreground process group. A command
+/// in a script shares the script's group, and must not wait for an answer.
+bool wasTypedAtPrompt()
+{
+    return tcgetpgrp(STDIN_FILENO) == getpid() && getsid(0) != getpid() &&
+           isatty(STDERR_FILENO) != 0;
+}
+
 bool confirmDestroy(Invocation &run, const QStringList &names)
 {
-    if (run.values().has(QStringLiteral("yes")) || isatty(STDIN_FILENO) == 0 ||
-        isatty(STDERR_FILENO) == 0)
+    if (run.values().has(QStringLiteral("yes")) || run.json() || !wasTypedAtPrompt())
         return true;
     run.out().errorBytes(
         QStringLiteral("Destroy %1? [y/N] ").arg(names.join(QStringLiteral(", "))).toUtf8());
@@ -56,7 +62,7 @@ Applet unitDestroyApplet()
     applet.words = QStringList{"unit", "destroy"};
     applet.summary = "Stop units and remove them from the cluster.";
     applet.arguments = {{"UNIT", "unit file, e.g. hello.service", Argument::Count::Many}};
-    applet.details = "Asks for confirmation when run on a terminal.";
+    applet.details = "Asks for confirmation when typed at a shell prompt, but never in a script.";
     applet.options = {{"yes", {}, "do not ask for confirmation"}};
     applet.examples = QStringList{"qdctl unit destroy hello.service"};
     applet.run = destroy;
