@@ -49,7 +49,15 @@ qint64 numberAfter(const QByteArray &text, const QByteArray &label = {})
 {
     bool isNumber = false;
     const qint64 number = wordsAfter(text, label).value(0).toLongLong(&isNumber);
-    return isNumber ? number : -1;
+    return isNumber && number >= 0 ? number : -1;
+}
+
+/// `total + amount * factor`; -1 if an operand is unknown or the result overflows.
+qint64 addScaled(qint64 total, qint64 amount, qint64 factor = 1)
+{
+    if (total < 0 || amount < 0 || amount > (std::numeric_limits<qint64>::max() - total) / factor)
+        return -1;
+    return total + amount * factor;
 }
 
 /// Where the controllers are mounted.
@@ -136,6 +144,7 @@ QHash<QString, CgroupCounters> readWorkloads(const Hierarchies &mounts)
 void readTraffic(const QByteArray &devices, KernelCounters &counters)
 {
     constexpr qsizetype kSentColumn = 8;
+    bool isFirst = true;
     for (const QByteArray &line : devices.split('\n')) {
         const qsizetype colon = line.indexOf(':');
         const QByteArray name = line.left(std::max<qsizetype>(colon, 0)).trimmed();
@@ -145,16 +154,18 @@ void readTraffic(const QByteArray &devices, KernelCounters &counters)
             continue;
         const QByteArrayList columns = line.mid(colon + 1).simplified().split(' ');
         counters.receivedBytes =
-            std::max<qint64>(counters.receivedBytes, 0) + columns.value(0).toLongLong();
+            addScaled(isFirst ? 0 : counters.receivedBytes, columns.value(0).toLongLong());
         counters.sentBytes =
-            std::max<qint64>(counters.sentBytes, 0) + columns.value(kSentColumn).toLongLong();
+            addScaled(isFirst ? 0 : counters.sentBytes, columns.value(kSentColumn).toLongLong());
+        isFirst = false;
     }
 }
 
 qint64 readPressure(const QByteArray &path)
 {
     const QByteArrayList words = wordsAfter(readKernelText(path), "some avg10=");
-    return words.isEmpty() ? -1 : qRound64(words.first().toDouble() * 100);
+    const double percent = words.isEmpty() ? -1 : words.first().toDouble();
+    return percent >= 0 && percent <= 100 ? qRound64(percent * 100) : -1;
 }
 
 } // namespace
@@ -166,7 +177,7 @@ Result<KernelCounters> readKernelCounters(const CounterSource &source)
     const QByteArray stat = readKernelText(source.root + "/proc/stat");
     const QByteArray memory = readKernelText(source.root + "/proc/meminfo");
     const qint64 totalKiB = numberAfter(memory, "MemTotal:");
-    node.memoryCapacityBytes = totalKiB < 0 ? -1 : totalKiB * 1024;
+    node.memoryCapacityBytes = addScaled(0, totalKiB, 1024);
     node.cpuCapacityMillicores = stat.isEmpty() ? -1 : stat.count("\ncpu") * 1000;
 
     const Hierarchies mounts(source.root + "/sys/fs/cgroup");
@@ -186,11 +197,12 @@ Result<KernelCounters> readKernelCounters(const CounterSource &source)
         if (const QByteArrayList ticks = wordsAfter(stat, "cpu "); ticks.size() >= 7) {
             counters.cpuUs = 0;
             for (const int busy : {0, 1, 2, 5, 6})
-                counters.cpuUs += ticks[busy].toLongLong() * (1'000'000 / sysconf(_SC_CLK_TCK));
+                counters.cpuUs = addScaled(
+                    counters.cpuUs, ticks[busy].toLongLong(), 1'000'000 / sysconf(_SC_CLK_TCK));
         }
         if (const qint64 available = numberAfter(memory, "MemAvailable:");
             available >= 0 && available <= totalKiB)
-            node.memoryBytes = (totalKiB - available) * 1024;
+            node.memoryBytes = addScaled(0, totalKiB - available, 1024);
     }
     const auto pressure = [&](const char *name) {
         return readPressure(

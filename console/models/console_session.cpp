@@ -4,6 +4,9 @@
 #include "console/capture/recorder.h"
 #include "console/capture/replay_client.h"
 #include "console/models/clusters/guarded_client.h"
+#include "console/models/common/while_alive.h"
+#include "console/models/script/script_extensions.h"
+#include "console/models/script/script_repl.h"
 #include "console/models/shell/preferences.h"
 #include "console/session/renewal.h"
 #include "shared/api/methods/cluster.h"
@@ -29,6 +32,25 @@ std::pair<QString, QString> outcomeTexts(const QString &verb)
         {"cordon", {Session::tr("Cordoned %1"), Session::tr("Cannot cordon %1")}},
         {"uncordon", {Session::tr("Uncordoned %1"), Session::tr("Cannot uncordon %1")}}};
     return texts.value(verb, {Session::tr("Changed %1"), Session::tr("Cannot change %1")});
+}
+
+} // namespace
+
+namespace {
+
+/// Scripts have their own connections, which GuardedClient does not cover. Returns true if a script
+/// or an action was running.
+bool stopScripts(ScriptConsole &scripts)
+{
+    bool wasRunning = scripts.isRunning();
+    scripts.stop();
+    scripts.repl()->enforceReadOnly();
+    for (const QVariant &item : scripts.extensions()->items()) {
+        const QVariantMap extension = item.toMap();
+        wasRunning = wasRunning || !extension.value("runningAction").toString().isEmpty();
+        scripts.extensions()->stopAction(extension.value("key").toString());
+    }
+    return wasRunning;
 }
 
 } // namespace
@@ -164,6 +186,11 @@ void ConsoleSession::setReadOnly(bool readOnly)
     if (!m_client || readOnly == m_readOnly || isReadOnlyLocked())
         return;
     applyReadOnly(readOnly);
+    if (readOnly && stopScripts(m_script))
+        Q_EMIT notify(
+            Tone::Warn, tr("Running scripts were stopped"),
+            tr("The cluster is now in read-only mode. Changes that they have made remain."), {}, {},
+            {});
     Preferences::instance().setValue(preferenceKey("readOnly"), readOnly);
     Q_EMIT readOnlyChanged();
     Q_EMIT linkChanged();
@@ -370,7 +397,7 @@ void ConsoleSession::act(const QString &verb, const QString &unit)
         return;
     const QCborMap params{{QStringLiteral("name"), unit}};
     m_client->call(QStringLiteral("unit.") + verb, params)
-        .then(this, [this, verb, unit](const Result<QCborMap> &answer) {
+        .then(whileAlive(this, [this, verb, unit](const Result<QCborMap> &answer) {
             if (!answer) {
                 Q_EMIT failed(outcomeTexts(verb).second.arg(unit), answer.error().text());
                 return;
@@ -378,7 +405,7 @@ void ConsoleSession::act(const QString &verb, const QString &unit)
             if (verb == QLatin1String("destroy") && m_units.currentKey() == unit)
                 m_units.setCurrentKey({});
             Q_EMIT done(outcomeTexts(verb).first.arg(unit));
-        });
+        }));
 }
 
 void ConsoleSession::actOnNode(const QString &verb, const QString &nodeId, const QString &name)
@@ -387,12 +414,12 @@ void ConsoleSession::actOnNode(const QString &verb, const QString &nodeId, const
         return;
     const QCborMap params{{QStringLiteral("nodeId"), nodeId}};
     m_client->call(QStringLiteral("node.") + verb, params)
-        .then(this, [this, verb, name](const Result<QCborMap> &answer) {
+        .then(whileAlive(this, [this, verb, name](const Result<QCborMap> &answer) {
             if (answer)
                 Q_EMIT done(outcomeTexts(verb).first.arg(name));
             else
                 Q_EMIT failed(outcomeTexts(verb).second.arg(name), answer.error().text());
-        });
+        }));
 }
 
 void ConsoleSession::transferLeadership(const QString &nodeId, const QString &name)
@@ -400,13 +427,13 @@ void ConsoleSession::transferLeadership(const QString &nodeId, const QString &na
     if (!m_client || nodeId.isEmpty())
         return;
     session::ClusterApi(*m_client).raftTransfer(nodeId).then(
-        this, [this, name](const Result<QString> &leader) {
+        whileAlive(this, [this, name](const Result<QString> &leader) {
             if (leader)
                 Q_EMIT done(tr("%1 is now the leader").arg(name));
             else
                 Q_EMIT failed(
                     tr("Cannot transfer leadership to %1").arg(name), leader.error().text());
-        });
+        }));
 }
 
 void ConsoleSession::setRestarting(bool restarting)
@@ -431,7 +458,7 @@ void ConsoleSession::restart(const session::RestartScope &scope)
         return;
     setRestarting(true);
     session::surveyMembers(*m_client)
-        .then(
+        .then(whileAlive(
             this,
             [this, scope](const Result<QList<RaftStatus>> &members) {
                 const auto plan =
@@ -441,7 +468,7 @@ void ConsoleSession::restart(const session::RestartScope &scope)
                 setRestarting(false);
                 if (!plan)
                     Q_EMIT failed(tr("Cannot restart the members"), plan.error().text());
-            })
+            }))
         .onCanceled(this, [this] { setRestarting(false); }); // the console has left the cluster
 }
 
@@ -449,13 +476,13 @@ void ConsoleSession::restartInOrder(const QList<session::RestartStep> &plan)
 {
     const auto told = [this](const QString &sentence) { Q_EMIT done(sentence); };
     session::runRestart(*m_client, {plan}, told)
-        .then(
+        .then(whileAlive(
             this,
             [this](const Result<void> &restarted) {
                 setRestarting(false);
                 if (!restarted)
                     Q_EMIT failed(tr("Rolling restart stopped"), restarted.error().text());
-            })
+            }))
         .onCanceled(this, [this] { setRestarting(false); }); // the console has left the cluster
 }
 
@@ -464,12 +491,12 @@ void ConsoleSession::promote(const QString &nodeId, const QString &name)
     if (!m_client || nodeId.isEmpty())
         return;
     session::ClusterApi(*m_client).raftPromote(nodeId).then(
-        this, [this, name](const Result<void> &votes) {
+        whileAlive(this, [this, name](const Result<void> &votes) {
             if (votes)
                 Q_EMIT done(tr("Promoted %1 to voter").arg(name));
             else
                 Q_EMIT failed(tr("Cannot promote %1").arg(name), votes.error().text());
-        });
+        }));
 }
 
 /// The one that leads is there; any other would do.
@@ -491,12 +518,12 @@ void ConsoleSession::removeNode(const QString &nodeId, const QString &name)
     if (!m_client || nodeId.isEmpty())
         return;
     session::ClusterApi(*m_client).nodeRemove(nodeId).then(
-        this, [this, name](const Result<void> &removed) {
+        whileAlive(this, [this, name](const Result<void> &removed) {
             if (removed)
                 Q_EMIT done(tr("Removed %1 from the cluster").arg(name));
             else
                 Q_EMIT failed(tr("Cannot remove %1").arg(name), removed.error().text());
-        });
+        }));
 }
 
 } // namespace qd::models

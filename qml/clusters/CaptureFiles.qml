@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
 
-// Loads CapturePicker on first use, because file dialogs slow down the start.
-Loader {
-    id: loader
+// Opens a capture, or saves one of the visible cluster.
+FilePicker {
+    id: picker
 
     function choose(save: bool): void {
-        loader.source = Qt.resolvedUrl("CapturePicker.qml");
-        const picker = loader.children[0];
-        picker.choose(save);
+        picker.saving = save;
+        picker.open();
     }
+
+    title: picker.saving ? qsTr("Save capture") : qsTr("Open capture")
+    suffix: "qdcapture"
+    nameFilters: [qsTr("Captures (*.qdcapture)")]
+    onChosen: file => picker.saving ? Clusters.saveCapture(file) : Clusters.openCapture(file)
 }

@@ -19,10 +19,13 @@ AbstractButton {
                                         || tab.session.staleness.noQuorum
     readonly property int failing: tab.session.nodes.total - tab.session.nodes.readyCount
                                    + tab.session.units.failedCount
+    readonly property int failingPods: Math.max(0, pods.count)
+    readonly property int alarms: tab.session.raft.alarms.length
     readonly property int problems: !tab.known || tab.session.staleness.stale
-                                    ? 0 : tab.failing + pods.count
+                                    ? 0 : tab.failing + tab.failingPods + tab.alarms
     readonly property int tone: tab.unavailable || tab.problems > 0 ? Tone.Bad
-                                : tab.known && !tab.session.staleness.stale ? Tone.Good : Tone.Busy
+                                : !tab.known || tab.session.staleness.stale ? Tone.Busy
+                                : pods.count < 0 ? Tone.Neutral : Tone.Good
     readonly property string health: {
         if (tab.session.link === ConsoleSession.Lost)
             return qsTr("Connection lost");
@@ -30,10 +33,14 @@ AbstractButton {
             return qsTr("Quorum lost");
         if (tab.tone === Tone.Busy)
             return qsTr("State unknown");
-        if (tab.problems === 0)
+        if (tab.tone === Tone.Good)
             return qsTr("All nodes ready, no failing units or pods");
-        const parts = [qsTr("Nodes and units with problems: %1").arg(tab.failing),
-            qsTr("Failing pods: %1").arg(pods.count)];
+        const parts = [
+            tab.failing > 0 ? qsTr("Nodes and units with problems: %1").arg(tab.failing)
+                            : qsTr("All nodes ready, no failing units"),
+            pods.count < 0 ? qsTr("Pod state unknown") : qsTr("Failing pods: %1").arg(pods.count)];
+        if (tab.alarms > 0)
+            parts.push(qsTr("Raft alarm"));
         return parts.join(". ");
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
-import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -47,8 +46,7 @@ FocusScope {
             pane.logs.session.showObject(link.kind, link.key, link.node);
     }
     function beginExport(): void {
-        picker.active = false;
-        picker.active = true;
+        picker.open();
     }
 
     Keys.onEscapePressed: event => {
@@ -131,20 +129,13 @@ FocusScope {
             }
         }
     }
-    Loader {
+    FilePicker {
         id: picker
 
-        active: false
-        sourceComponent: FileDialog {
-            id: files
-
-            title: qsTr("Export the filtered rows")
-            fileMode: FileDialog.SaveFile
-            nameFilters: [qsTr("CSV (*.csv)"), qsTr("JSON lines (*.jsonl)")]
-            defaultSuffix: files.selectedNameFilter.index === 1 ? "jsonl" : "csv"
-            // Qt 6.4's own dialog gives a typed name as a URL without a scheme.
-            onAccepted: pane.logs.exportTo(String(files.selectedFile).replace(/^\//, "file:///"))
-            Component.onCompleted: files.open()
-        }
+        title: qsTr("Export the filtered rows")
+        saving: true
+        nameFilters: [qsTr("CSV (*.csv)"), qsTr("JSON lines (*.jsonl)")]
+        suffix: picker.filterIndex === 1 ? "jsonl" : "csv"
+        onChosen: file => pane.logs.exportTo(file)
     }
 }

@@ -48,25 +48,15 @@ FormDialog {
                 anchors.bottom: parent.bottom
                 glyph: "folder"
                 text: qsTr("Browse…")
-                onClicked: {
-                    picker.source = "";
-                    picker.source = "ArchivePicker.qml";
-                }
+                onClicked: picker.open()
             }
-            // Loaded on demand, because Qt's dialogs take long to load.
-            Loader {
+            FilePicker {
                 id: picker
-            }
-            Connections {
-                target: picker.item
-                ignoreUnknownSignals: true
 
-                function onChosen(file: url): void {
-                    path.text = dialog.model.localPath(file);
-                }
-                function onDismissed(): void {
-                    path.edit();
-                }
+                title: qsTr("Choose an image archive")
+                nameFilters: [qsTr("Image archives (*.tar *.tar.gz *.tgz)")]
+                onChosen: file => path.text = dialog.model.localPath(file)
+                onFinished: path.edit()
             }
         },
         FormField {

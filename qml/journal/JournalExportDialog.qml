@@ -71,7 +71,6 @@ UiDialog {
             width: parent.width
             saves: true
             onAccepted: dialog.work.begin(path.text, dialog.form)
-            onPicked: dialog.work.begin(path.text, dialog.form)
         }
         UiText {
             objectName: "journalExported"
@@ -107,7 +106,7 @@ UiDialog {
                 primary: true
                 enabled: !dialog.work.busy && path.text.trim() !== ""
                 text: qsTr("Export")
-                onClicked: dialog.work.begin(path.text, dialog.form)
+                onClicked: path.accept()
             }
         }
     }

@@ -18,6 +18,18 @@ Workspace {
     readonly property bool stale: workspace.session.staleness.stale
     readonly property string unchecked: workspace.summary.unchecked ?? ""
 
+    // The list has no columns for the kind and the node, so the title adds what the message omits.
+    function eventTitle(event: var): string {
+        const actions = {
+            "reboot.queued": qsTr("Reboot queued: %1"),
+            "reboot.started": qsTr("Preparing to reboot: %1"),
+            "reboot.postponed": qsTr("Reboot postponed: %1"),
+            "reboot.rebooting": event.message.startsWith("Rebooting") ? "" : qsTr("Rebooting: %1")
+        };
+        const text = actions[event.kind] ? actions[event.kind].arg(event.message) : event.message;
+        const words = event.message.split(/[^\w.-]+/).map(word => word.replace(/\.$/, ""));
+        return !event.node || words.includes(event.node) ? text : event.node + ": " + text;
+    }
     function eventTime(time: real): string {
         const isRecent = (workspace.history.end ?? Date.now()) - time < 20 * 3600000;
         return Qt.formatDateTime(new Date(time), isRecent ? "HH:mm" : "MM-dd HH:mm");
@@ -159,7 +171,7 @@ Workspace {
                 rowHeight: 24
                 rows: workspace.events.map(event => ({
                     "tone": event.tone,
-                    "title": event.message,
+                    "title": workspace.eventTitle(event),
                     "aside": workspace.eventTime(event.time),
                     "kind": event.link[0] || "events",
                     "key": event.link[1],

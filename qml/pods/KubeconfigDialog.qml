@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -56,26 +55,13 @@ FormDialog {
 
                 anchors.bottom: parent.bottom
                 text: qsTr("Browse")
-                onClicked: picker.active = true
+                onClicked: picker.open()
             }
-            Loader {
+            FilePicker {
                 id: picker
 
-                active: false
-                sourceComponent: Item {
-                    Component.onCompleted: files.open()
-
-                    FileDialog {
-                        id: files
-
-                        title: qsTr("Choose a kubeconfig")
-                        onAccepted: {
-                            dialog.read(String(files.selectedFile));
-                            picker.active = false;
-                        }
-                        onRejected: picker.active = false
-                    }
-                }
+                title: qsTr("Choose a kubeconfig")
+                onChosen: file => dialog.read(String(file))
             }
         },
         FormChoice {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
-import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -57,8 +56,7 @@ FocusScope {
         draft.open("");
     }
     function chooseManifest(): void {
-        manifestChooser.active = true;
-        (manifestChooser.item as FileDialog).open();
+        manifestChooser.open();
     }
     function chooseKubeconfig(): void {
         kubeconfig.begin();
@@ -317,17 +315,12 @@ FocusScope {
         onEntered: drag => drag.accepted = drag.urls.length === 1
         onDropped: drop => draft.openFile(drop.urls[0])
     }
-    Loader {
+    FilePicker {
         id: manifestChooser
 
-        active: false
-        sourceComponent: FileDialog {
-            id: chooser
-
-            title: qsTr("Open manifest file")
-            nameFilters: [qsTr("Manifests") + " (*.yaml *.yml *.json)", qsTr("All files") + " (*)"]
-            onAccepted: draft.openFile(chooser.selectedFile)
-        }
+        title: qsTr("Open manifest file")
+        nameFilters: [qsTr("Manifests") + " (*.yaml *.yml *.json)"]
+        onChosen: file => draft.openFile(file)
     }
     KubeconfigDialog {
         id: kubeconfig

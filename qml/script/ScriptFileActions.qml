@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -15,9 +14,8 @@ Item {
     signal finished
 
     function pick(saving: bool): void {
-        picker.active = false;
         picker.saving = saving;
-        picker.active = true;
+        picker.open();
     }
     function report(result: int): void {
         if (result === ScriptDocuments.ChangedOnDisk) {
@@ -31,12 +29,8 @@ Item {
         actions.report(actions.documents.save(false));
     }
     function saveAs(url: string): void {
-        const result = actions.documents.saveAs(url);
-        replacing.url = url;
-        if (result === ScriptDocuments.Exists)
-            replacing.begin(url.replace("file://", ""));
-        else
-            actions.report(result);
+        picker.saving = true;
+        picker.select(url);
     }
     function askName(): void {
         naming.directory = String(actions.script.library.makeDirectory());
@@ -56,31 +50,19 @@ Item {
             actions.documents.close(index);
     }
 
-    Loader {
+    FilePicker {
         id: picker
 
-        property bool saving: false
-
-        active: false
-        onLoaded: (picker.item as FileDialog).open()
-        sourceComponent: FileDialog {
-            id: files
-
-            title: picker.saving ? qsTr("Save script as") : qsTr("Open script")
-            fileMode: picker.saving ? FileDialog.SaveFile : FileDialog.OpenFile
-            acceptLabel: picker.saving ? qsTr("Save") : qsTr("Open")
-            defaultSuffix: "js"
-            nameFilters: [qsTr("Scripts (*.js *.mjs)"), qsTr("All files (*)")]
-            onAccepted: {
-                if (picker.saving)
-                    actions.saveAs(String(files.selectedFile));
-                else
-                    actions.documents.open(files.selectedFile);
-                if (!conflict.visible && !replacing.visible)
-                    actions.finished();
-            }
-            onRejected: actions.finished()
+        title: picker.saving ? qsTr("Save script as") : qsTr("Open script")
+        suffix: "js"
+        nameFilters: [qsTr("Scripts (*.js *.mjs)")]
+        onChosen: file => {
+            if (picker.saving)
+                actions.report(actions.documents.saveAs(file, true));
+            else
+                actions.documents.open(file);
         }
+        onFinished: actions.finished()
     }
     FormDialog {
         id: naming
@@ -141,18 +123,6 @@ Item {
         namesCluster: false
         danger: true
         onConfirmed: actions.documents.close(discard.index)
-    }
-    AskDialog {
-        id: replacing
-
-        property string url
-
-        title: qsTr("Replace the file?")
-        text: qsTr("A file with this name already exists.")
-        actText: qsTr("Replace")
-        namesCluster: false
-        danger: true
-        onConfirmed: actions.documents.saveAs(replacing.url, true)
     }
     UiDialog {
         id: conflict

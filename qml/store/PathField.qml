@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Dialogs
 import Quarterdeck
 
 // A labelled field for the path of a local file, with a button that opens a file dialog.
@@ -13,10 +12,12 @@ Column {
     property var nameFilters: []
 
     signal edited
+    // The path was entered or chosen. If it is for saving, the file may be overwritten.
     signal accepted
-    // A file was chosen in the dialog.
-    signal picked
 
+    function accept(): void {
+        picker.confirm(input.text, () => field.accepted());
+    }
     function edit(): void {
         input.forceActiveFocus();
         input.selectAll();
@@ -41,35 +42,25 @@ Column {
             label: qsTr("File")
             mono: true
             onTextEdited: field.edited()
-            onAccepted: field.accepted()
+            onAccepted: field.accept()
         }
         UiButton {
             id: browse
 
             glyph: "open"
             text: qsTr("Browse…")
-            onClicked: {
-                picker.active = false;
-                picker.active = true;
-            }
+            onClicked: picker.open()
         }
     }
-    Loader {
+    FilePicker {
         id: picker
 
-        active: false
-        visible: false
-        sourceComponent: FileDialog {
-            id: files
-
-            title: qsTr("Choose a file")
-            fileMode: field.saves ? FileDialog.SaveFile : FileDialog.OpenFile
-            nameFilters: field.nameFilters.concat([qsTr("All files (*)")])
-            onAccepted: {
-                field.setUrl(files.selectedFile);
-                field.picked();
-            }
-            Component.onCompleted: files.open()
+        title: qsTr("Choose a file")
+        saving: field.saves
+        nameFilters: field.nameFilters
+        onChosen: file => {
+            field.setUrl(file);
+            field.accepted();
         }
     }
 }

@@ -82,7 +82,6 @@ UiDialog {
             nameFilters: [qsTr("JSON files (*.json)")]
             onEdited: transfer.model.forget()
             onAccepted: transfer.act()
-            onPicked: transfer.act()
         }
         FormLabel {
             visible: target.visible
@@ -98,7 +97,7 @@ UiDialog {
             placeholderText: qsTr("Default: the exported path")
             mono: true
             onTextEdited: transfer.model.forget()
-            onAccepted: transfer.act()
+            onAccepted: path.accept()
         }
         UiText {
             objectName: "transferTrouble"
@@ -178,7 +177,7 @@ UiDialog {
                             ? qsTr("Write 1 key")
                             : qsTr("Write %1 keys").arg(transfer.model.writes);
                 }
-                onClicked: transfer.act()
+                onClicked: path.accept()
             }
         }
     }

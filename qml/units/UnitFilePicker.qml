@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Dialogs
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -10,17 +9,16 @@ Item {
 
     required property ConsoleSession session
     property bool acceptsDrops: false
-    property bool saving: false
 
     signal chosen(url file)
 
     function open(): void {
-        picker.saving = false;
-        dialog.active = true;
+        files.saving = false;
+        files.open();
     }
     function save(): void {
-        picker.saving = true;
-        dialog.active = true;
+        files.saving = true;
+        files.open();
     }
 
     DropArea {
@@ -53,26 +51,16 @@ Item {
             font.pixelSize: Theme.heading
         }
     }
-    Loader {
-        id: dialog
+    FilePicker {
+        id: files
 
-        active: false
-        sourceComponent: FileDialog {
-            id: files
-
-            title: picker.saving ? qsTr("Save unit file") : qsTr("Open unit file")
-            fileMode: picker.saving ? FileDialog.SaveFile : FileDialog.OpenFile
-            nameFilters: [qsTr("Unit files (*.service *.socket *.timer *.path *.mount *.target)"),
-                qsTr("All files (*)")]
-            onAccepted: {
-                if (!picker.saving)
-                    picker.chosen(files.selectedFile);
-                else if (picker.session.draft.saveFile(files.selectedFile))
-                    picker.session.done(qsTr("Unit file saved"));
-                dialog.active = false;
-            }
-            onRejected: dialog.active = false
-            Component.onCompleted: files.open()
+        title: files.saving ? qsTr("Save unit file") : qsTr("Open unit file")
+        nameFilters: [qsTr("Unit files (*.service *.socket *.timer *.path *.mount *.target)")]
+        onChosen: file => {
+            if (!files.saving)
+                picker.chosen(file);
+            else if (picker.session.draft.saveFile(file))
+                picker.session.done(qsTr("Unit file saved"));
         }
     }
 }

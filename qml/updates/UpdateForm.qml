@@ -88,24 +88,14 @@ FormDialog {
                     visible: row.field.browse === true
                     glyph: "folder"
                     text: qsTr("Browse…")
-                    onClicked: picker.setSource("ArchivePicker.qml", {
-                        "title": form.title,
-                        "nameFilters": [qsTr("All files (*)")]
-                    })
+                    onClicked: picker.open()
 
-                    Loader {
+                    FilePicker {
                         id: picker
-                    }
-                    Connections {
-                        target: picker.item
-                        ignoreUnknownSignals: true
 
-                        function onChosen(file: url): void {
-                            input.text = form.model.localPath(file);
-                        }
-                        function onDismissed(): void {
-                            input.edit();
-                        }
+                        title: form.title
+                        onChosen: file => input.text = form.model.localPath(file)
+                        onFinished: input.edit()
                     }
                 }
             }

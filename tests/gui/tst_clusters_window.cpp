@@ -2,11 +2,15 @@
 // Several clusters in one window, read-only mode and recordings.
 #include "console/capture/recorder.h"
 #include "console/models/clusters/all_clusters.h"
+#include "console/models/common/while_alive.h"
 #include "console/models/shell/preferences.h"
 #include "console/window/look.h"
 #include "tests/gui/desk.h"
 
 #include <QMimeData>
+#include <QPromise>
+#include <QQmlComponent>
+#include <QQmlEngine>
 #include <QSignalSpy>
 #include <QTemporaryDir>
 
@@ -102,6 +106,55 @@ private Q_SLOTS:
         desk.session().connectTo("staging");
         desk.session().setReadOnly(false);
         QVERIFY(desk.session().isReadOnly());
+    }
+
+    void aReplyForADestroyedModelIsDropped()
+    {
+        QPromise<Result<int>> first;
+        QPromise<Result<int>> second;
+        auto model = std::make_unique<QObject>();
+        QList<int> received;
+        for (auto *promise : {&first, &second}) {
+            promise->start();
+            promise->future().then(whileAlive(
+                model.get(), [&received](const Result<int> &reply) { received.append(*reply); }));
+        }
+        first.addResult(Result<int>(1));
+        first.finish();
+        model.reset();
+        second.addResult(Result<int>(2));
+        second.finish();
+        QCOMPARE(received, QList<int>{1});
+    }
+
+    void theFilePickerResolvesTypedNamesAndAsksBeforeReplacing()
+    {
+        const QTemporaryDir directory;
+        Desk desk;
+        QQmlComponent component(qmlEngine(desk.window()));
+        component.setData("import Quarterdeck\nFilePicker { saving: true; suffix: 'js' }", {});
+        const std::unique_ptr<QObject> picker(component.createWithInitialProperties(
+            {{"parent", QVariant::fromValue(desk.window()->contentItem())}}));
+        QVERIFY2(picker, qPrintable(component.errorString()));
+        QSignalSpy chosen(picker.get(), SIGNAL(chosen(QUrl)));
+        const auto select = [&picker](const QString &typed) {
+            return QMetaObject::invokeMethod(picker.get(), "select", Q_ARG(QUrl, QUrl(typed)));
+        };
+        QFile file(directory.filePath("a b#1.js"));
+        const QUrl url = QUrl::fromLocalFile(file.fileName());
+        QVERIFY(select(directory.filePath("a b#1")));
+        QVERIFY(select("/elsewhere/" + file.fileName()));
+        QCOMPARE(chosen.size(), 2);
+        QCOMPARE(chosen[0][0].toUrl(), url);
+        QCOMPARE(chosen[1][0].toUrl(), url);
+
+        QVERIFY(file.open(QIODevice::WriteOnly));
+        QVERIFY(select(directory.filePath("a b#1")));
+        QVERIFY(desk.says("Replace the file?"));
+        QCOMPARE(chosen.size(), 2);
+        desk.click("askButton");
+        QTRY_COMPARE(chosen.size(), 3);
+        QCOMPARE(chosen[2][0].toUrl(), url);
     }
 
     void oneListCoversAllClusters()

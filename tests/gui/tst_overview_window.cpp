@@ -79,6 +79,38 @@ private Q_SLOTS:
         QVERIFY(desk.says("Cluster health: Disconnected"));
     }
 
+    void theTabDoesNotReportUnknownPodsAsHealthy()
+    {
+        Desk desk(QStringLiteral("empty"));
+        QVERIFY(desk.connected());
+        QVERIFY(desk.says("harbour, All nodes ready, no failing units or pods"));
+        desk.client().publish("podGroups", {codec::toCbor(PodGroup{.id = "a", .failing = 2})}, {});
+        QVERIFY(desk.says("Failing pods: 2"));
+
+        desk.session().connectTo("harbour");
+        desk.client().failNext("podGroups", {code::unsupported, "Old agent", {}, {}});
+        QVERIFY(desk.says("harbour, All nodes ready, no failing units. Pod state unknown"));
+    }
+
+    void recentEventsNameTheirNode()
+    {
+        Desk desk(QStringLiteral("empty"));
+        QVERIFY(desk.connected("overview"));
+        QVERIFY(desk.says("Cluster health: Healthy"));
+        const auto publish = [&desk](const char *kind, const char *message) {
+            const ClusterEvent event{
+                message, QDateTime::currentDateTimeUtc(), {}, kind, {}, "node-1", message};
+            desk.client().publish("events", {codec::toCbor(event)}, {});
+        };
+        publish("update.staged", "Version 1.0.0 is installed");
+        QVERIFY(desk.says("node-1: Version 1.0.0 is installed"));
+        publish("reboot.queued", "Update to 1.0.0");
+        QVERIFY(desk.says("node-1: Reboot queued: Update to 1.0.0"));
+        publish("node.joined", "node-1 has joined");
+        QVERIFY(desk.says("node-1 has joined"));
+        QVERIFY(!desk.accessible().contains("node-1: node-1"));
+    }
+
     void chartsLoadAsSoonAsTheConnectionIsUp()
     {
         Desk desk;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/pods/pods_model.h"
 #include "desk.h"
 
 #include <QSignalSpy>
+#include <QTcpServer>
+#include <QTemporaryFile>
 
 using namespace qd;
 using qd::test::Desk;
@@ -147,6 +150,40 @@ private Q_SLOTS:
         QVERIFY(desk.select("ConfigMap/shop/api-settings"));
         QVERIFY(desk.select("Secret/shop/database"));
         QVERIFY(!desk.accessible().contains("demo-password"));
+    }
+
+    void readOnlyModeCoversAKubeconfigContext_data()
+    {
+        QTest::addColumn<bool>("isConnected");
+        QTest::newRow("switch") << true;
+        QTest::newRow("flag, without a cluster") << false;
+    }
+
+    void readOnlyModeCoversAKubeconfigContext()
+    {
+        QFETCH(bool, isConnected);
+        QTcpServer server; // never responds
+        QTemporaryFile file;
+        QVERIFY(server.listen(QHostAddress::LocalHost) && file.open());
+        file.write(
+            "contexts: [{name: c, context: {cluster: c}}]\n"
+            "clusters: [{name: c, cluster: {server: 'http://127.0.0.1:" +
+            QByteArray::number(server.serverPort()) + "'}}]\n");
+        file.close();
+        demo::DemoConnector connector("normal");
+        models::ConsoleSession session(connector, connector.clock());
+        isConnected ? session.connectTo("harbour") : session.lockReadOnly();
+        models::PodsModel pods;
+        pods.setSession(&session);
+        QCOMPARE(pods.readKubeconfig(file.fileName()).value("error").toString(), QString());
+        QCOMPARE(pods.openContext("c", {}), QString());
+        QCOMPARE(pods.mayChange(), isConnected);
+        session.setReadOnly(true);
+        QVERIFY(!pods.mayChange());
+        const QSignalSpy failed(&pods, &models::PodsModel::failed);
+        pods.restart("Deployment/shop/web");
+        QTRY_COMPARE(failed.size(), 1);
+        QVERIFY(failed[0][1].toString().contains("read-only mode"));
     }
 
     void aRefusalIsNotAnEmptyList()

@@ -6,6 +6,9 @@
 #include "desk.h"
 
 #include <QClipboard>
+#include <QQmlComponent>
+#include <QQmlEngine>
+#include <QQmlExpression>
 #include <QRandomGenerator>
 #include <QSignalSpy>
 #include <QTemporaryDir>
@@ -75,7 +78,8 @@ private Q_SLOTS:
             colors.mask("a('x') / 2 // c\n/* \n*/ f(/[/]/, `\n`)"),
             "a(\"\"\") / 2 ####\n###\n## f(\"\"\"\"\", \"\n\")");
         QRandomGenerator random(20);
-        const QString alphabet = QStringLiteral("a/*\\'\"`[]( \n");
+        const QString alphabet =
+            QStringLiteral("a/*\\'\"`[]( \n${})0.e\r\té") + QChar(0xD83D) + QChar(0);
         for (int round = 0; round < 2000; ++round) {
             QString text;
             for (int left = random.bounded(30); left > 0; --left)
@@ -166,9 +170,9 @@ private Q_SLOTS:
         ScriptDocuments &documents = *desk.session().script()->documents();
         const QString other = directory.filePath("other.js");
         writeScriptFile(other, "other");
-        QCOMPARE(documents.saveAs(QUrl(other)), ScriptDocuments::Exists);
+        QCOMPARE(documents.saveAs(QUrl::fromLocalFile(other)), ScriptDocuments::Exists);
         QCOMPARE(readScriptFile(other), "other");
-        QCOMPARE(documents.saveAs(QUrl(other), true), ScriptDocuments::Saved);
+        QCOMPARE(documents.saveAs(QUrl::fromLocalFile(other), true), ScriptDocuments::Saved);
         QCOMPARE(readScriptFile(other), "1;");
 
         const QString path = directory.filePath("windows.js");
@@ -239,6 +243,82 @@ private Q_SLOTS:
         extensions.runAction("examples/actions.js", "b", {});
         QCOMPARE(started.size(), 5);
         QVERIFY(started[4]->options().readOnly); // it is not declared as making changes
+    }
+
+    void readOnlyModeStopsRunningScripts()
+    {
+        RecordingRunner::List started;
+        qd::demo::DemoConnector connector("normal");
+        ConsoleSession session(connector, connector.clock());
+        session.connectTo("harbour");
+        QTRY_VERIFY(session.link() == ConsoleSession::Live && session.mayOperate());
+        ScriptConsole &script = *session.script();
+        script.setRunner(std::make_unique<RecordingRunner>(started));
+        script.run();
+        script.extensions()->setProfile("p");
+        script.extensions()->setEnabled("examples/actions.js", true);
+        Q_EMIT started[1]->output(
+            R"({"actions": [{"title": "a", "changes": true}]})", ScriptRunner::Kind::Message);
+        script.extensions()->runAction("examples/actions.js", "a", {});
+        QCOMPARE(started.size(), 3);
+        const QSignalSpy notified(&session, &ConsoleSession::notify);
+        session.setReadOnly(true);
+        QVERIFY(started[0]->isStopped && started[2]->isStopped);
+        QVERIFY(!started[1]->isStopped); // the alert rules are read-only anyway
+        QCOMPARE(notified.value(0).value(1), "Running scripts were stopped");
+    }
+
+    void aDamagedDraftIsRestoredOrReportedButNeverDeleted()
+    {
+        const QTemporaryDir directory;
+        Preferences::instance().setDirectory(directory.path());
+        QVERIFY(QDir(directory.path()).mkdir("script-drafts"));
+        const QString path = directory.filePath("script-drafts/a.json");
+        QRandomGenerator random(20);
+        for (int round = 0; round < 200; ++round) {
+            QByteArray bytes = R"({"version":1,"name":"a.js","path":"","text":"one","bom":true})";
+            for (int left = round % 3; left > 0; --left)
+                bytes[random.bounded(int(bytes.size()))] = char(random.bounded(256));
+            writeScriptFile(path, bytes);
+            ScriptDocuments documents;
+            const QSignalSpy failed(&documents, &ScriptDocuments::failed);
+            documents.restoreDrafts();
+            QCOMPARE(documents.isModified(), failed.isEmpty());
+            QVERIFY(round % 3 != 0 || documents.text() == "one");
+            QCOMPARE(readScriptFile(path), bytes);
+        }
+    }
+
+    void theTypingsReaderResolvesMembers()
+    {
+        const Desk desk;
+        QQmlComponent component(qmlEngine(desk.window()));
+        component.setData("import Quarterdeck\nScriptTypings {}", {});
+        const QString source = "// comment\n"
+                               "interface Base { id: string; }\n"
+                               "interface Item extends Base {\n"
+                               "    /** Finds; or not. */\n"
+                               "    find(test: (a: X, b: Y) => boolean, n?: number): Item[];\n"
+                               "}\n"
+                               "type Either = Readonly<Item> | {other: number};\n"
+                               "type Loop = Loop;\n"
+                               "declare const item: Item;\n";
+        const std::unique_ptr<QObject> typings(
+            component.createWithInitialProperties({{"source", source}}));
+        QVERIFY2(typings, qPrintable(component.errorString()));
+        const auto value = [&typings](const QString &code) {
+            QQmlExpression expression(qmlContext(typings.get()), typings.get(), code);
+            const QString result = expression.evaluate().toString();
+            return expression.hasError() ? expression.error().toString() : result;
+        };
+        QCOMPARE(value("membersOf('Either', 0).map(m => m.name).join()"), "find,id,other");
+        QCOMPARE(value("membersOf('Item', 0)[0].doc"), "Finds; or not.");
+        QCOMPARE(
+            value("membersOf('Item', 0)[0].parameters.join('|')"),
+            "test: (a: X, b: Y) => boolean|n?: number");
+        QCOMPARE(value("membersOf('Item[]', 0).find(m => m.name === 'at').type"), "Item");
+        QCOMPARE(value("membersOf('Loop', 0).length + membersOf('Unknown', 0).length"), "0");
+        QCOMPARE(value("declarations().globals[0].type"), "Item");
     }
 
     void aSilentOrCrashedExtensionIsNotShownAsHealthy()

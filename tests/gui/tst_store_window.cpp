@@ -343,8 +343,12 @@ private Q_SLOTS:
         desk.press(Qt::Key_X);
         QVERIFY(desk.hasFocus("transferPath"));
         QCOMPARE(desk.textOf("transferPath"), QStringLiteral("~/services.json"));
+        QVERIFY(QFile(path).open(QIODevice::WriteOnly));
         desk.item("transferPath")->setProperty("text", path);
         desk.press(Qt::Key_Return);
+        QVERIFY(desk.says(QStringLiteral("Replace the file?")));
+        QCOMPARE(QFile(path).size(), 0);
+        desk.click("askButton");
         QVERIFY(desk.says(QStringLiteral("Exported /services to ")));
         desk.client().setKey(QStringLiteral("/services/queue"), "changed");
         desk.client().removeKey(QStringLiteral("/services/postgres"));

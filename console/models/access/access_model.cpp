@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/access/access_model.h"
 
+#include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
 #include "shared/api/methods/access.h"
 #include "shared/api/methods/cluster.h"
@@ -75,7 +76,7 @@ void AccessModel::subscribe()
 void AccessModel::loadWarnings(const Node &node)
 {
     session::call(*m_client, api::kAgentAbout, {}, {.node = node.id})
-        .then(
+        .then(whileAlive(
             this, [this, requests = QPointer(m_requests.get()),
                    name = node.name](const Result<api::AgentInfo> &about) {
                 if (!requests)
@@ -88,7 +89,7 @@ void AccessModel::loadWarnings(const Node &node)
                     m_warnings.append(name + ": " + warning);
                 m_warnings.sort();
                 Q_EMIT warningsChanged();
-            });
+            }));
 }
 
 void AccessModel::revoke(const QString &id, const QString &name)
@@ -96,13 +97,13 @@ void AccessModel::revoke(const QString &id, const QString &name)
     if (m_client == nullptr)
         return;
     session::call(*m_client, api::kAccessRevoke, {id})
-        .then(this, [this, name](const Result<api::Revocation> &result) {
+        .then(whileAlive(this, [this, name](const Result<api::Revocation> &result) {
             if (result)
                 Q_EMIT done(tr("Revoked the access of %1").arg(name));
             else
                 Q_EMIT failed(
                     tr("Cannot revoke the access of %1").arg(name), result.error().text());
-        });
+        }));
 }
 
 } // namespace qd::models

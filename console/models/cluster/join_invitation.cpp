@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "join_invitation.h"
 
+#include "console/models/common/while_alive.h"
+
 namespace qd::models {
 
 void JoinInvitation::setClient(session::Client *client)
@@ -18,10 +20,11 @@ void JoinInvitation::issue(const QString &peer)
     Q_EMIT changed();
     session::ClusterApi(*m_client)
         .clusterToken(QStringLiteral("node"))
-        .then(this, [this, peer, round = m_round](const Result<session::IssuedToken> &issued) {
-            if (round == m_round)
-                take(peer, issued);
-        });
+        .then(whileAlive(
+            this, [this, peer, round = m_round](const Result<session::IssuedToken> &issued) {
+                if (round == m_round)
+                    take(peer, issued);
+            }));
 }
 
 void JoinInvitation::take(const QString &peer, const Result<session::IssuedToken> &issued)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/common/cluster_view_model.h"
 
+#include "console/models/common/while_alive.h"
+
 namespace qd::models {
 namespace {
 
@@ -109,15 +111,16 @@ void ClusterViewModel::poll()
     if (!m_pollTimer.isActive() || m_polling || session()->link() != ConsoleSession::Live)
         return;
     m_polling = true;
-    fetchWarnings().then(this, [this, calls = QPointer(calls())](const Result<QStringList> &lines) {
-        if (!calls)
-            return;
-        m_polling = false;
-        if (lines)
-            setWarnings(*lines);
-        else if (lines.error().code != code::unreachable) // the shell reports a lost connection
-            setWarnings({tr("Cannot check the nodes: %1").arg(lines.error().text())});
-    });
+    fetchWarnings().then(
+        whileAlive(this, [this, calls = QPointer(calls())](const Result<QStringList> &lines) {
+            if (!calls)
+                return;
+            m_polling = false;
+            if (lines)
+                setWarnings(*lines);
+            else if (lines.error().code != code::unreachable) // the shell reports a lost connection
+                setWarnings({tr("Cannot check the nodes: %1").arg(lines.error().text())});
+        }));
 }
 
 void ClusterViewModel::setWarnings(const QStringList &warnings)

@@ -2,6 +2,7 @@
 #include "console/models/containers/container_inspection.h"
 
 #include "console/models/common/value_text.h"
+#include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
 #include "shared/api/methods/containers.h"
 
@@ -22,16 +23,17 @@ void ContainerInspection::clear()
 void ContainerInspection::load(session::Client &client)
 {
     session::call(client, api::kContainerInspect, {field("id"), field("node")})
-        .then(this, [this, generation = m_generation](const Result<api::ContainerDetails> &reply) {
-            if (generation != m_generation)
-                return;
-            if (reply) {
-                const QString indented = prettyJson(reply->json.toUtf8());
-                m_text = indented.isEmpty() ? reply->json : indented;
-                Q_EMIT textChanged();
-            }
-            setStatus(false, reply ? QString() : reply.error().text());
-        });
+        .then(whileAlive(
+            this, [this, generation = m_generation](const Result<api::ContainerDetails> &reply) {
+                if (generation != m_generation)
+                    return;
+                if (reply) {
+                    const QString indented = prettyJson(reply->json.toUtf8());
+                    m_text = indented.isEmpty() ? reply->json : indented;
+                    Q_EMIT textChanged();
+                }
+                setStatus(false, reply ? QString() : reply.error().text());
+            }));
 }
 
 } // namespace qd::models

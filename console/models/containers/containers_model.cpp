@@ -2,6 +2,7 @@
 #include "console/models/containers/containers_model.h"
 
 #include "console/api/workload_streams.h"
+#include "console/models/common/while_alive.h"
 #include "console/models/containers/run_form.h"
 #include "console/session/calls.h"
 
@@ -62,7 +63,7 @@ void ContainersModel::act(const QString &verb, const QVariantMap &container)
     m_pending.append(id);
     Q_EMIT changed();
     session::call(*client(), api::kContainerAct, request, {session::kWorkloadDeadlineMs, {}})
-        .then(
+        .then(whileAlive(
             this, [this, calls = QPointer(calls()), id, messages = messagesOf(verb),
                    name = container.value("name").toString()](const Result<void> &result) {
                 if (!calls)
@@ -73,7 +74,7 @@ void ContainersModel::act(const QString &verb, const QVariantMap &container)
                     Q_EMIT done(messages.done.arg(name));
                 else
                     Q_EMIT failed(messages.failed.arg(name), result.error().text());
-            });
+            }));
 }
 
 void ContainersModel::run(const QVariantMap &form)
@@ -87,12 +88,12 @@ void ContainersModel::run(const QVariantMap &form)
     if (!request)
         return;
     session::call(*client(), api::kContainerRun, *request, {session::kWorkloadDeadlineMs, {}})
-        .then(
+        .then(whileAlive(
             this, [this, calls = QPointer(calls()),
                    image = request->image](const Result<Container> &container) {
                 if (calls)
                     finishRun(image, container);
-            });
+            }));
 }
 
 void ContainersModel::finishRun(const QString &image, const Result<Container> &container)

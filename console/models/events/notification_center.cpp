@@ -281,6 +281,11 @@ void NotificationCenter::load()
     }
     for (QVariant &entry : m_history) {
         QVariantMap fields = entry.toMap();
+        for (const char *name : {"title", "text", "kind", "key", "node", "eventKind"})
+            fields.insert(name, fields.value(name).toString().left(kMaxTextLength));
+        fields.insert("tone", std::clamp(fields.value("tone").toInt(), 0, int(Tone::Bad)));
+        fields.insert("time", fields.value("time").toLongLong());
+        fields.insert("unread", fields.value("unread").toBool());
         fields.insert("id", ++m_lastId);
         entry = fields;
     }

@@ -2,6 +2,7 @@
 #include "fleet_tasks.h"
 
 #include "console/api/cluster_api.h"
+#include "console/models/common/while_alive.h"
 #include "shared/api/methods/fleet.h"
 
 namespace qd::models {
@@ -155,10 +156,10 @@ void FleetTasks::rollBack(const QString &id)
 
 void FleetTasks::reportFailure(QFuture<Result<FleetTask>> request, const QString &title)
 {
-    request.then(this, [this, title](const Result<FleetTask> &task) {
+    request.then(whileAlive(this, [this, title](const Result<FleetTask> &task) {
         if (!task)
             Q_EMIT failed(title, task.error().text());
-    });
+    }));
 }
 
 QVariantMap FleetTasks::current() const

@@ -2,6 +2,7 @@
 #include "task_plan.h"
 
 #include "console/api/cluster_api.h"
+#include "console/models/common/while_alive.h"
 
 #include <QMetaEnum>
 
@@ -58,10 +59,10 @@ void TaskPlan::ask(const QString &kind, const QString &id, const QString &text)
     const int question = ++m_question;
     session::ClusterApi(*m_client)
         .fleetPlan(m_plan.id, m_text)
-        .then(this, [this, question](const Result<FleetTask> &plan) {
+        .then(whileAlive(this, [this, question](const Result<FleetTask> &plan) {
             if (question == m_question)
                 take(plan);
-        });
+        }));
 }
 
 void TaskPlan::take(const Result<FleetTask> &plan)
@@ -84,14 +85,14 @@ void TaskPlan::begin(int deadlineS, int atOnce, int pauseS, int canary)
             ? api.unitRollout(
                   m_plan.id, {.atOnce = atOnce, .pauseS = pauseS, .text = m_text, .canary = canary})
             : api.fleetRebalance();
-    asked.then(this, [this, question = m_question](const Result<FleetTask> &task) {
+    asked.then(whileAlive(this, [this, question = m_question](const Result<FleetTask> &task) {
         if (question != m_question)
             return;
         // What was planned stands still, and may be begun once more.
         setPhase(task ? Idle : Known, task ? QString() : task.error().text());
         if (task)
             Q_EMIT begun(m_plan.id);
-    });
+    }));
 }
 
 QString TaskPlan::summary() const

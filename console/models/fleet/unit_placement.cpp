@@ -2,6 +2,7 @@
 #include "unit_placement.h"
 
 #include "console/api/cluster_api.h"
+#include "console/models/common/while_alive.h"
 
 namespace qd::models {
 namespace {
@@ -92,10 +93,10 @@ void UnitPlacement::ask()
         return;
     m_asked = markOf(m_units.find(m_unit));
     session::ClusterApi(*m_client).unitExplain(m_unit).then(
-        this, [this, question](const Result<Placement> &answer) {
+        whileAlive(this, [this, question](const Result<Placement> &answer) {
             if (question == m_question)
                 take(answer);
-        });
+        }));
 }
 
 void UnitPlacement::take(const Result<Placement> &answer)

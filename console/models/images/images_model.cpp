@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/images/images_model.h"
 
+#include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
 
 #include <QDir>
@@ -176,7 +177,7 @@ void ImagesModel::prune()
 void ImagesModel::reportRemoval(
     QFuture<Result<api::ClusterListing<Image>>> reply, const QString &failure)
 {
-    reply.then(
+    reply.then(whileAlive(
         this, [this, calls = QPointer(calls()),
                failure](const Result<api::ClusterListing<Image>> &removed) {
             if (!calls)
@@ -197,7 +198,7 @@ void ImagesModel::reportRemoval(
                 Q_EMIT failed(
                     tr("%1 on some nodes").arg(failure),
                     (removed->warnings + QStringList{outcome}).join(u'\n'));
-        });
+        }));
 }
 
 } // namespace qd::models

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/network/network_model.h"
 
+#include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
 
 namespace qd::models {
@@ -21,7 +22,7 @@ NetworkModel::NetworkModel(QObject *parent)
 QFuture<Result<QStringList>> NetworkModel::fetchWarnings()
 {
     return session::call(*client(), api::kNetworkStatus)
-        .then(this, [this, calls = QPointer(calls())](const Result<api::NetworkStatus> &status) {
+        .then([this, calls = QPointer(calls())](const Result<api::NetworkStatus> &status) {
             if (calls && status)
                 setConfig(
                     status->config.isEmpty() ? tr("/coreos.com/network/config is not set")
@@ -56,7 +57,7 @@ void NetworkModel::test()
             names.append(node.nodeName);
     });
     session::call(*client(), api::kNetworkTest, {}, {kNetworkTestDeadlineMs, {}})
-        .then(
+        .then(whileAlive(
             this, [this, calls = QPointer(calls()),
                    names](const Result<api::Items<api::NetworkProbe>> &probes) {
                 if (!calls)
@@ -67,7 +68,7 @@ void NetworkModel::test()
                 if (result.pairs == 0)
                     return showTest({}, tr("The test needs two nodes with the overlay on."));
                 showTest(std::move(result), {});
-            });
+            }));
 }
 
 void NetworkModel::showTest(Reachability result, const QString &error)

@@ -108,13 +108,18 @@ void NodePods::refresh()
 void FailingPods::follow(session::Client *client)
 {
     m_groups.follow(client, api::kPodGroups, invalidator());
+    m_count = -1;
+    Q_EMIT changed();
 }
 
 void FailingPods::refresh()
 {
+    const bool isKnown = m_groups.isSettled && m_groups.error.isEmpty();
     m_count = 0;
     for (const PodGroup &group : std::as_const(m_groups.rows))
         m_count += group.failing;
+    if (!isKnown)
+        m_count = -1;
     Q_EMIT changed();
 }
 

@@ -79,7 +79,7 @@ private:
     QMetaObject::Connection m_staleness;
 };
 
-/// The number of failing pods in the cluster, for badges.
+/// The number of failing pods in the cluster, for badges; -1 while it is unknown.
 class FailingPods : public qd::models::VisibleModel {
     Q_OBJECT
     QML_ELEMENT

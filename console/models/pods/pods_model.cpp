@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/pods_model.h"
 
+#include "console/models/clusters/guarded_client.h"
 #include "shared/kube/status.h"
 
 #include <QDir>
@@ -131,7 +132,9 @@ QString PodsModel::openContext(const QString &name, const QString &confirmedPlug
         return transport.error().text();
     m_context = context->name;
     m_server = context->server();
-    connectTo(*transport, context->ns);
+    auto *const guard = qobject_cast<GuardedClient *>(m_sessionClient);
+    const bool isGuarded = guard || (session() && session()->isReadOnlyLocked());
+    connectTo(isGuarded ? guardKubeTransport(*transport, guard) : *transport, context->ns);
     return {};
 }
 
@@ -355,6 +358,8 @@ void PodsModel::updateStatus()
 bool PodsModel::mayChange() const
 {
     if (!m_client || !m_interruption.isEmpty())
+        return false;
+    if (session() && (m_sessionClient ? session()->isReadOnly() : session()->isReadOnlyLocked()))
         return false;
     return !m_context.isEmpty() ||
            (session() && session()->mayOperate() && !session()->staleness()->isStale());

@@ -216,8 +216,7 @@ ScriptDocuments::SaveResult ScriptDocuments::save(bool overwrite)
 
 ScriptDocuments::SaveResult ScriptDocuments::saveAs(const QUrl &url, bool overwrite)
 {
-    // Qt 6.4's own file dialog omits the scheme of a typed name, and does not ask before replacing.
-    const QFileInfo target(url.scheme().isEmpty() ? url.toString() : url.toLocalFile());
+    const QFileInfo target(url.toLocalFile());
     if (target.absoluteFilePath() == path())
         return save();
     return target.exists() && !overwrite ? Exists : write(target.absoluteFilePath());

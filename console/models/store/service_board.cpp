@@ -3,6 +3,7 @@
 
 #include "console/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
+#include "console/models/common/while_alive.h"
 
 #include <algorithm>
 
@@ -108,13 +109,14 @@ void ServiceBoard::read()
     m_isReading = true;
     session::ClusterApi(*m_client)
         .storeRead({m_folder, true})
-        .then(this, [this, round = ++m_round](const Result<session::StoreAnswer> &answer) {
-            if (round != m_round)
-                return;
-            m_isReading = false;
-            takeReading(answer);
-            refresh();
-        });
+        .then(
+            whileAlive(this, [this, round = ++m_round](const Result<session::StoreAnswer> &answer) {
+                if (round != m_round)
+                    return;
+                m_isReading = false;
+                takeReading(answer);
+                refresh();
+            }));
 }
 
 void ServiceBoard::takeReading(const Result<session::StoreAnswer> &answer)

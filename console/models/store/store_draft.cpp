@@ -2,6 +2,7 @@
 #include "store_draft.h"
 
 #include "console/models/common/value_text.h"
+#include "console/models/common/while_alive.h"
 
 #include <QJsonDocument>
 
@@ -161,7 +162,7 @@ void StoreDraft::edit(const QString &key)
     session::StoreGet request;
     request.key = key;
     request.quorum = true;
-    session::ClusterApi(*m_client).storeRead(request).then(
+    session::ClusterApi(*m_client).storeRead(request).then(whileAlive(
         this, [this, key, round = ++m_round](const Result<session::StoreAnswer> &answer) {
             if (round != m_round)
                 return;
@@ -179,7 +180,7 @@ void StoreDraft::edit(const QString &key)
                              "`qdctl store set --stdin`."));
             else
                 show(answer->entry);
-        });
+        }));
 }
 
 void StoreDraft::create(const QString &folder)
@@ -227,10 +228,10 @@ void StoreDraft::save()
         return;
     setBusy(true);
     session::ClusterApi(*m_client).storeSet(write()).then(
-        this, [this, round = m_round](const Result<session::StoreAnswer> &answer) {
+        whileAlive(this, [this, round = m_round](const Result<session::StoreAnswer> &answer) {
             if (round == m_round)
                 takeAnswer(answer);
-        });
+        }));
 }
 
 void StoreDraft::takeAnswer(const Result<session::StoreAnswer> &answer)
@@ -265,7 +266,7 @@ void StoreDraft::readTheirs(const QString &kind)
     request.key = m_key;
     request.quorum = true;
     session::ClusterApi(*m_client).storeRead(request).then(
-        this, [this, kind, round = m_round](const Result<session::StoreAnswer> &answer) {
+        whileAlive(this, [this, kind, round = m_round](const Result<session::StoreAnswer> &answer) {
             if (round != m_round)
                 return;
             setBusy(false);
@@ -276,7 +277,7 @@ void StoreDraft::readTheirs(const QString &kind)
                 setConflict({{QStringLiteral("kind"), QStringLiteral("gone")}});
             else
                 Q_EMIT failed(tr("Cannot read %1").arg(m_key), answer.error().text());
-        });
+        }));
 }
 
 void StoreDraft::takeTheirs()

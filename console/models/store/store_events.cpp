@@ -3,6 +3,7 @@
 
 #include "console/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
+#include "console/models/common/while_alive.h"
 #include "console/models/common/words.h"
 
 namespace qd::models {
@@ -89,19 +90,20 @@ void StoreEvents::load(const QString &key, bool recursive)
     begin(key, recursive, Loading);
     session::ClusterApi(*m_client)
         .storeHistory(key, recursive)
-        .then(this, [this, round = m_round](const Result<session::StoreHistory> &history) {
-            if (round != m_round)
-                return;
-            if (!history) {
-                setPhase(Failed, history.error().text());
-                return;
-            }
-            m_from = history->from;
-            m_to = history->to;
-            m_pending = withRemembered(history->events);
-            showPending();
-            setPhase(Loaded);
-        });
+        .then(
+            whileAlive(this, [this, round = m_round](const Result<session::StoreHistory> &history) {
+                if (round != m_round)
+                    return;
+                if (!history) {
+                    setPhase(Failed, history.error().text());
+                    return;
+                }
+                m_from = history->from;
+                m_to = history->to;
+                m_pending = withRemembered(history->events);
+                showPending();
+                setPhase(Loaded);
+            }));
 }
 
 void StoreEvents::remember(const session::StoreEvent &event)

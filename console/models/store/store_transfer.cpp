@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "store_transfer.h"
 
+#include "console/models/common/while_alive.h"
 #include "console/models/common/words.h"
 #include "shared/base/text_file.h"
 
@@ -96,7 +97,7 @@ void StoreTransfer::exportTo(const QString &path, const QString &key)
     request.key = key;
     request.recursive = true;
     request.quorum = true;
-    session::ClusterApi(*m_client).storeRead(request).then(
+    session::ClusterApi(*m_client).storeRead(request).then(whileAlive(
         this, [this, key, file = wholePath(path),
                round = m_round](const Result<session::StoreAnswer> &answer) {
             if (round != m_round)
@@ -114,7 +115,7 @@ void StoreTransfer::exportTo(const QString &path, const QString &key)
                 Q_EMIT done(tr("Exported %2 to %3 (entries: %1)")
                                 .arg(exported.entries.size())
                                 .arg(key, file));
-        });
+        }));
 }
 
 void StoreTransfer::plan(const QString &path, const QString &target)
@@ -131,14 +132,15 @@ void StoreTransfer::plan(const QString &path, const QString &target)
     m_target = target.trimmed().isEmpty() ? parsed->key : target.trimmed();
     setBusy(true);
     session::plannedImport(*m_client, *parsed, m_target)
-        .then(this, [this, round = m_round](const Result<QList<session::ImportStep>> &plan) {
-            if (round != m_round)
-                return;
-            if (plan)
-                takePlan(*plan);
-            else
-                refuse(plan.error().text());
-        });
+        .then(whileAlive(
+            this, [this, round = m_round](const Result<QList<session::ImportStep>> &plan) {
+                if (round != m_round)
+                    return;
+                if (plan)
+                    takePlan(*plan);
+                else
+                    refuse(plan.error().text());
+            }));
 }
 
 void StoreTransfer::takePlan(const QList<session::ImportStep> &plan)
@@ -177,14 +179,15 @@ void StoreTransfer::apply()
         return;
     setBusy(true);
     session::runImport(*m_client, m_plan)
-        .then(this, [this, round = m_round](const Result<session::ImportOutcome> &outcome) {
-            if (round != m_round)
-                return;
-            if (outcome)
-                takeOutcome(*outcome);
-            else
-                refuse(outcome.error().text());
-        });
+        .then(whileAlive(
+            this, [this, round = m_round](const Result<session::ImportOutcome> &outcome) {
+                if (round != m_round)
+                    return;
+                if (outcome)
+                    takeOutcome(*outcome);
+                else
+                    refuse(outcome.error().text());
+            }));
 }
 
 void StoreTransfer::takeOutcome(const session::ImportOutcome &outcome)

@@ -3,6 +3,7 @@
 
 #include "console/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
+#include "console/models/common/while_alive.h"
 
 namespace qd::models {
 namespace {
@@ -173,10 +174,10 @@ void StoreTree::loadPage(const Entry &entry, const QString &after)
         return;
     session::ClusterApi(*m_client)
         .storeGet({entry.data.key, false, true, false, after})
-        .then(
+        .then(whileAlive(
             this,
             [this, key = entry.data.key, round = entry.round](
-                const Result<session::StoreAnswer> &answer) { takePage(key, round, answer); });
+                const Result<session::StoreAnswer> &answer) { takePage(key, round, answer); }));
 }
 
 void StoreTree::takePage(
@@ -621,7 +622,7 @@ void StoreTree::readLease(const QString &key)
     m_readingLease = key;
     session::ClusterApi(*m_client)
         .storeGet({key, false, true, false, QString()}) // a page is bounded; the value is not
-        .then(this, [this, key](const Result<session::StoreAnswer> &answer) {
+        .then(whileAlive(this, [this, key](const Result<session::StoreAnswer> &answer) {
             m_readingLease.clear();
             Entry *entry = find(key);
             if (!answer || !entry || answer->entry.dir)
@@ -630,7 +631,7 @@ void StoreTree::readLease(const QString &key)
             touched(entry);
             Q_EMIT currentChanged();
             Q_EMIT ticked();
-        });
+        }));
 }
 
 QString StoreTree::keyAt(int row) const

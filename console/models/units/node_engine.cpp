@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "node_engine.h"
 
+#include "console/models/common/while_alive.h"
+
 namespace qd::models {
 namespace {
 
@@ -165,22 +167,24 @@ void NodeEngine::readDetails()
         return;
     session::NodeUnitsApi(*m_client, m_nodeId)
         .status(unit)
-        .then(this, [this, round = ++m_round](const Result<session::NodeUnitDetails> &details) {
-            if (round != m_round)
-                return;
-            m_properties.clear();
-            m_processes.clear();
-            m_detailsTrouble = details ? QString() : details.error().text();
-            if (details) {
-                for (auto it = details->properties.begin(); it != details->properties.end(); ++it)
-                    m_properties.insert(it.key(), it.value());
-                for (const NodeProcess &process : details->processes)
-                    m_processes.append(QVariantMap{
-                        {QStringLiteral("pid"), process.pid},
-                        {QStringLiteral("command"), process.command}});
-            }
-            Q_EMIT detailsChanged();
-        });
+        .then(whileAlive(
+            this, [this, round = ++m_round](const Result<session::NodeUnitDetails> &details) {
+                if (round != m_round)
+                    return;
+                m_properties.clear();
+                m_processes.clear();
+                m_detailsTrouble = details ? QString() : details.error().text();
+                if (details) {
+                    for (auto it = details->properties.begin(); it != details->properties.end();
+                         ++it)
+                        m_properties.insert(it.key(), it.value());
+                    for (const NodeProcess &process : details->processes)
+                        m_processes.append(QVariantMap{
+                            {QStringLiteral("pid"), process.pid},
+                            {QStringLiteral("command"), process.command}});
+                }
+                Q_EMIT detailsChanged();
+            }));
 }
 
 void NodeEngine::act(const QString &verb, const QString &unit)
@@ -189,12 +193,12 @@ void NodeEngine::act(const QString &verb, const QString &unit)
         return;
     session::NodeUnitsApi(*m_client, m_nodeId)
         .act(verb, unit, false)
-        .then(this, [this, verb, unit](const Result<session::UnitActed> &acted) {
+        .then(whileAlive(this, [this, verb, unit](const Result<session::UnitActed> &acted) {
             if (acted)
                 Q_EMIT done(doneText(verb, unit, *acted));
             else
                 Q_EMIT failed(tr("%1: %2 failed").arg(unit, verb), acted.error().text());
-        });
+        }));
 }
 
 void NodeEngine::kill(const QString &unit, const QString &signal, int pid)
@@ -204,12 +208,12 @@ void NodeEngine::kill(const QString &unit, const QString &signal, int pid)
     const QString whom = pid > 0 ? tr("process %1").arg(pid) : tr("all processes of %1").arg(unit);
     session::NodeUnitsApi(*m_client, m_nodeId)
         .kill(unit, signal, pid)
-        .then(this, [this, signal, whom](const Result<void> &sent) {
+        .then(whileAlive(this, [this, signal, whom](const Result<void> &sent) {
             if (sent)
                 Q_EMIT done(tr("Sent SIG%1 to %2").arg(signal, whom));
             else
                 Q_EMIT failed(tr("Cannot signal %1").arg(whom), sent.error().text());
-        });
+        }));
 }
 
 void NodeEngine::cancelJob(const QString &job)
@@ -218,12 +222,12 @@ void NodeEngine::cancelJob(const QString &job)
         return;
     session::NodeUnitsApi(*m_client, m_nodeId)
         .cancel(job)
-        .then(this, [this, job](const Result<void> &cancelled) {
+        .then(whileAlive(this, [this, job](const Result<void> &cancelled) {
             if (cancelled)
                 Q_EMIT done(tr("Cancelled job %1").arg(job));
             else
                 Q_EMIT failed(tr("Cannot cancel job %1").arg(job), cancelled.error().text());
-        });
+        }));
 }
 
 } // namespace qd::models

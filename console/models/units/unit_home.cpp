@@ -2,6 +2,7 @@
 #include "unit_home.h"
 
 #include "console/api/unit_edit.h"
+#include "console/models/common/while_alive.h"
 #include "shared/unitfile/unit_file.h"
 
 namespace qd::models {
@@ -15,23 +16,26 @@ public:
     }
     void read(QObject *who, const QString &name, Read done) override
     {
-        api().unitCat(name).then(who, [name, done](const Result<session::UnitSource> &unit) {
-            done(
-                unit ? Result<KeptText>(KeptText{name, unit->text, {}, unit->hash, {}})
-                     : fail(unit.error()));
-        });
+        api().unitCat(name).then(
+            whileAlive(who, [name, done](const Result<session::UnitSource> &unit) {
+                done(
+                    unit ? Result<KeptText>(KeptText{name, unit->text, {}, unit->hash, {}})
+                         : fail(unit.error()));
+            }));
     }
     void write(
         QObject *who, const QString &name, const QString &text, const KeptText &over, bool isNew,
         Written done) override
     {
-        api().unitSubmit(name, text, !isNew, over.sum).then(who, [done](const Result<Unit> &unit) {
-            done(unit ? Result<void>() : fail(unit.error()));
-        });
+        api()
+            .unitSubmit(name, text, !isNew, over.sum)
+            .then(whileAlive(who, [done](const Result<Unit> &unit) {
+                done(unit ? Result<void>() : fail(unit.error()));
+            }));
     }
     void check(QObject *who, const QString &name, const QString &text, Checked done) override
     {
-        api().unitCheck(name, text).then(who, done);
+        api().unitCheck(name, text).then(whileAlive(who, done));
     }
 
 private:
@@ -55,7 +59,7 @@ public:
     }
     void read(QObject *who, const QString &name, Read done) override
     {
-        m_api.files(name).then(
+        m_api.files(name).then(whileAlive(
             who,
             [full = m_full, kept = m_files, done](const Result<session::NodeUnitFiles> &files) {
                 if (!files)
@@ -67,7 +71,7 @@ public:
                 if (full && own.sum.isEmpty() && !kept->isEmpty())
                     out.text = kept->first().text;
                 done(out);
-            });
+            }));
     }
     void write(
         QObject *who, const QString &name, const QString &text, const KeptText &over, bool,
@@ -75,9 +79,9 @@ public:
     {
         const bool isEmpty = !m_full && saysNothing(text);
         m_api.save({name, m_full, isEmpty ? QString() : text, over.sum, true})
-            .then(who, [done](const Result<UnitText> &file) {
+            .then(whileAlive(who, [done](const Result<UnitText> &file) {
                 done(file ? Result<void>() : fail(file.error()));
-            });
+            }));
     }
     /// As the agent would, but at once: the rules are shared.
     void check(QObject *, const QString &name, const QString &text, Checked done) override

@@ -2,6 +2,7 @@
 #include "unit_pictures.h"
 
 #include "console/api/startup_plan.h"
+#include "console/models/common/while_alive.h"
 #include "layered_layout.h"
 #include "node_unit_models.h"
 
@@ -143,7 +144,7 @@ void UnitPictures::readNext(quint64 round)
     m_unread = m_unread.mid(names.size());
     session::NodeUnitsApi(*m_client, m_nodeId)
         .links(names)
-        .then(this, [this, round](const Result<QList<UnitLinks>> &found) {
+        .then(whileAlive(this, [this, round](const Result<QList<UnitLinks>> &found) {
             if (round != m_round)
                 return;
             if (!found) {
@@ -159,7 +160,7 @@ void UnitPictures::readNext(quint64 round)
             setPhase(Ready);
             drawGraph();
             drawStartup();
-        });
+        }));
 }
 
 void UnitPictures::drawGraph()

@@ -2,6 +2,7 @@
 #include "console/models/updates/cloud_config_draft.h"
 
 #include "console/models/common/value_text.h"
+#include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
 #include "shared/base/text_file.h"
 
@@ -96,22 +97,24 @@ void CloudConfigDraft::check()
         return;
     if (m_keys.isEmpty()) {
         session::call(*m_client, api::kCloudConfigKeys)
-            .then(this, [this](const Result<api::Items<api::CloudConfigKey>> &keys) {
+            .then(whileAlive(this, [this](const Result<api::Items<api::CloudConfigKey>> &keys) {
                 if (keys)
                     m_keys = keys->items;
-            });
+            }));
     }
     session::call(*m_client, api::kCloudConfigPreview, {m_node, m_text})
-        .then(this, [this, revision = m_revision](const Result<api::CloudConfigPreview> &preview) {
-            if (revision != m_revision)
-                return;
-            const QVariantMap lists = preview ? api::toMap(*preview).toVariantMap() : QVariantMap();
-            m_findings = lists.value("findings").toList();
-            m_steps = lists.value("steps").toList();
-            m_checkError = preview ? QString() : preview.error().text();
-            m_checking = false;
-            Q_EMIT previewChanged();
-        });
+        .then(whileAlive(
+            this, [this, revision = m_revision](const Result<api::CloudConfigPreview> &preview) {
+                if (revision != m_revision)
+                    return;
+                const QVariantMap lists =
+                    preview ? api::toMap(*preview).toVariantMap() : QVariantMap();
+                m_findings = lists.value("findings").toList();
+                m_steps = lists.value("steps").toList();
+                m_checkError = preview ? QString() : preview.error().text();
+                m_checking = false;
+                Q_EMIT previewChanged();
+            }));
 }
 
 Result<void> CloudConfigDraft::load(const QByteArray &bytes, const QString &origin)
@@ -140,18 +143,19 @@ void CloudConfigDraft::loadFromNode(const QString &name)
     if (m_client == nullptr)
         return;
     session::call(*m_client, api::kCloudConfigGet, {m_node})
-        .then(this, [this, name, before = m_text](const Result<api::StoredCloudConfig> &stored) {
-            const QString failure = tr("Cannot load the user data of %1").arg(name);
-            if (!stored)
-                Q_EMIT failed(failure, stored.error().text());
-            else if (stored->text.isEmpty())
-                Q_EMIT done(tr("%1 has no user data").arg(name));
-            else if (m_text != before)
-                Q_EMIT failed(failure, tr("You edited the text while it was loading."));
-            else if (const auto loaded = load(stored->text.toUtf8(), name + ':' + stored->path);
-                     !loaded)
-                Q_EMIT failed(failure, loaded.error().text());
-        });
+        .then(whileAlive(
+            this, [this, name, before = m_text](const Result<api::StoredCloudConfig> &stored) {
+                const QString failure = tr("Cannot load the user data of %1").arg(name);
+                if (!stored)
+                    Q_EMIT failed(failure, stored.error().text());
+                else if (stored->text.isEmpty())
+                    Q_EMIT done(tr("%1 has no user data").arg(name));
+                else if (m_text != before)
+                    Q_EMIT failed(failure, tr("You edited the text while it was loading."));
+                else if (const auto loaded = load(stored->text.toUtf8(), name + ':' + stored->path);
+                         !loaded)
+                    Q_EMIT failed(failure, loaded.error().text());
+            }));
 }
 
 void CloudConfigDraft::saveToNode(const QString &id, const QString &name, bool apply)
@@ -160,7 +164,7 @@ void CloudConfigDraft::saveToNode(const QString &id, const QString &name, bool a
         return;
     session::call(
         *m_client, api::kCloudConfigSet, {id, m_text, apply}, {kCloudConfigApplyDeadlineMs, {}})
-        .then(
+        .then(whileAlive(
             this, [this, name, apply, text = m_text](const Result<api::StoredCloudConfig> &stored) {
                 if (!stored) {
                     Q_EMIT failed(
@@ -171,7 +175,7 @@ void CloudConfigDraft::saveToNode(const QString &id, const QString &name, bool a
                 Q_EMIT done((apply ? tr("Applied the user data on %1")
                                    : tr("Saved. %1 applies the user data at its next boot"))
                                 .arg(name));
-            });
+            }));
 }
 
 QString CloudConfigDraft::openFile(const QString &path)

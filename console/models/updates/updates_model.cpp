@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/updates/updates_model.h"
 
+#include "console/models/common/while_alive.h"
 #include "shared/api/methods/reboots.h"
 #include "shared/api/methods/releases.h"
 
@@ -264,9 +265,9 @@ void UpdatesModel::send(
                            {kUpdateCallDeadlineMs, {}})
                      : QtFuture::makeReadyFuture(Result<QCborMap>(
                            fail(code::unreachable, tr("Not connected to a cluster."))));
-    reply.then(this, [finished = std::move(finished)](const Result<QCborMap> &result) {
+    reply.then(whileAlive(this, [finished = std::move(finished)](const Result<QCborMap> &result) {
         finished(result ? QString() : result.error().text());
-    });
+    }));
 }
 
 void UpdatesModel::act(

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/events/engine/segment.h"
+#include "agent/fleet/engine/exit_record.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -23,19 +24,32 @@ Finding decodeLogSegment(const QByteArray &input)
     return {{}, QByteArray::number(decoded->entries.size()) + (decoded->isDamaged ? "!" : "")};
 }
 
+/// Exit records, from which events are derived, share this target.
+Finding decodeSegmentOrExitRecord(const QByteArray &input)
+{
+    const auto record = fleet::readExitRecord(input);
+    if (!record)
+        return decodeLogSegment(input);
+    const QByteArray encoded = fleet::encode(*record);
+    // Encoding adds the missing fields, which can exceed the size limit.
+    if (encoded.size() <= 1024 && fleet::readExitRecord(encoded) != record)
+        return {"the exit record does not survive encoding", {}};
+    return {{}, "exit" + QByteArray::number(2 * record->crashLooping + record->result.isEmpty())};
+}
+
 QByteArrayList logSegmentSeeds()
 {
     QByteArray segment = events::emptySegment();
     events::appendEntry(segment, events::makeEntry({{"id", "a"}, {"time", 1'766'000'000'000LL}}));
     events::appendEntry(segment, events::makeEntry({{"id", "b"}, {"pending", false}}, true));
-    return {segment};
+    return {segment, fleet::encode(fleet::ExitRecord{3, "exit-code", 1, 9, true})};
 }
 
 } // namespace
 
 Target logSegmentTarget()
 {
-    return {"log-segment", logSegmentSeeds, decodeLogSegment};
+    return {"log-segment", logSegmentSeeds, decodeSegmentOrExitRecord};
 }
 
 } // namespace qd::fuzz

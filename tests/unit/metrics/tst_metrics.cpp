@@ -142,6 +142,37 @@ private Q_SLOTS:
         }
     }
 
+    void invalidNumbersGiveUnknownOrPlausibleValues()
+    {
+        const QByteArrayList words{
+            "0", "7", "-5", "9223372036854775807", "4611686018427387904", "1e300", "nan", "x", ""};
+        QRandomGenerator random(2);
+        FakeKernel kernel;
+        kernel.cgroup("cgroup.controllers", "cpu memory");
+        const auto write = [&](const char *path, QByteArray text) {
+            for (qsizetype at = text.indexOf('#'); at >= 0; at = text.indexOf('#'))
+                text.replace(at, 1, words[random.bounded(int(words.size()))]);
+            kernel.write(path, text);
+        };
+        for (int round = 0; round < 200; ++round) {
+            write("proc/stat", "cpu  # # # 1 1 # # 0\ncpu0 #\nbtime #\n");
+            write("proc/meminfo", "MemTotal: # kB\nMemAvailable: # kB\n");
+            write("proc/pressure/io", "some avg10=# avg60=#\n");
+            write("proc/net/dev", "eth0:# 0 0 0 0 0 0 0 #\neth1: # 0 0 0 0 0 0 0 #\n");
+            write("sys/fs/cgroup/a.service/cpu.stat", "usage_usec #\n");
+            write("sys/fs/cgroup/a.service/memory.current", "#\n");
+            write("sys/fs/cgroup/a.service/memory.stat", "inactive_file #\n");
+            const KernelCounters read = kernel.read();
+            const CgroupCounters service = read.cgroups.value("a.service");
+            for (const qint64 value : Values{
+                     read.cpuUs, read.receivedBytes, read.sentBytes, read.gauges.memoryBytes,
+                     read.gauges.memoryCapacityBytes, read.gauges.ioPressure, service.cpuUs,
+                     service.memoryBytes})
+                QVERIFY2(value >= -1, qPrintable(QString::number(round)));
+            QVERIFY(read.gauges.ioPressure <= 10'000);
+        }
+    }
+
     void workloadSumsItsCgroupsAndOutlivesThem()
     {
         Recorder recorder;

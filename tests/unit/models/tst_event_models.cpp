@@ -211,6 +211,36 @@ private Q_SLOTS:
         QCOMPARE(Watched().center.history().size(), 0);
     }
 
+    void anyHistoryFileGivesWellFormedEntries()
+    {
+        const QTemporaryDir directory;
+        Preferences::instance().setDirectory(directory.path());
+        QVERIFY(QDir(directory.path()).mkdir("notifications"));
+        const QByteArrayList values{"null", "-1",   "1e99", "77",
+                                    "true", "[[]]", "{}",   '"' + QByteArray(2000, 'x') + '"'};
+        QRandomGenerator random(20);
+        Watched cluster;
+        for (int round = 0; round < 100; ++round) {
+            QByteArray text = R"({"version": 1, "entries": [#, {"tone": #, "title": #, "id": #}]})";
+            for (qsizetype at = text.indexOf('#'); at >= 0; at = text.indexOf('#'))
+                text.replace(at, 1, values[random.bounded(int(values.size()))]);
+            const bool isDamaged = round % 2 != 0;
+            if (isDamaged)
+                text[random.bounded(int(text.size()))] = char(random.bounded(256));
+            QFile file(directory.filePath("notifications/harbour.json"));
+            QVERIFY(file.open(QIODevice::WriteOnly) && file.write(text) > 0 && file.flush());
+            NotificationCenter center;
+            center.setSession(&cluster.session);
+            QVERIFY(isDamaged || center.history().size() == 2);
+            for (const QVariant &entry : center.history()) {
+                const QVariantMap fields = entry.toMap();
+                QCOMPARE(fields.value("title").typeId(), QMetaType::QString);
+                QVERIFY(fields["title"].toString().size() <= NotificationCenter::kMaxTextLength);
+                QVERIFY(fields["tone"].toInt() >= 0 && fields["tone"].toInt() <= Tone::Bad);
+            }
+        }
+    }
+
     void desktopNotificationsAreEscapedAndOptional()
     {
         const QTemporaryDir directory;

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QObject>
+#include <QUrl>
+#include <qqmlregistration.h>
+
+namespace qd::charts {
+
+/// The file system queries of FilePicker.qml.
+class LocalFiles : public QObject {
+    Q_OBJECT
+    QML_ELEMENT
+    QML_SINGLETON
+
+public:
+    /// Converts a file dialog's selection to a `file:` URL. A name without a suffix gets `suffix`.
+    Q_INVOKABLE static QUrl resolve(const QUrl &selection, const QString &suffix);
+    Q_INVOKABLE static QString path(const QUrl &file) { return file.toLocalFile(); }
+    /// Accepts a typed path, which may start with `~/`.
+    Q_INVOKABLE static bool exists(const QString &path);
+};
+
+} // namespace qd::charts
