@@ -122,7 +122,7 @@ WorkspaceStack {
         shortcut: "Ctrl+Shift+P"
         letter: "p"
         kinds: ["kube"]
-        badge: stack.session.staleness.stale ? 0 : failingPods.count
+        badge: stack.session.staleness.stale ? 0 : Math.max(0, failingPods.count)
 
         FailingPods {
             id: failingPods

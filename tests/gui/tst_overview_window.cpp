@@ -87,8 +87,13 @@ private Q_SLOTS:
         desk.client().publish("podGroups", {codec::toCbor(PodGroup{.id = "a", .failing = 2})}, {});
         QVERIFY(desk.says("Failing pods: 2"));
 
-        desk.session().connectTo("harbour");
+        auto *const pods = desk.item("clusterTab0")->findChild<models::FailingPods *>();
+        QVERIFY(pods);
+        pods->setSession(nullptr);
         desk.client().failNext("podGroups", {code::unsupported, "Old agent", {}, {}});
+        pods->setSession(&desk.session());
+        const QSignalSpy changed(pods, &models::FailingPods::changed);
+        QTRY_VERIFY(changed.size() >= 2); // the subscription and its first refresh
         QVERIFY(desk.says("harbour, All nodes ready, no failing units. Pod state unknown"));
     }
 
