@@ -2,6 +2,7 @@
 #include "console/api/staleness.h"
 
 #include <QCborArray>
+#include <QCoreApplication>
 
 namespace qd::session {
 namespace {
@@ -65,8 +66,9 @@ QString durationText(qint64 seconds)
 
 QString lastKnownText(qint64 seconds)
 {
-    return seconds > 0 ? QStringLiteral("last known %1 ago").arg(durationText(seconds))
-                       : QStringLiteral("last known");
+    return seconds > 0 ? QCoreApplication::translate("Tables", "last known %1 ago")
+                             .arg(durationText(seconds))
+                       : QCoreApplication::translate("Tables", "last known");
 }
 
 QString noQuorumDetail(const Staleness &staleness)

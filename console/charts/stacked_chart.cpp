@@ -60,7 +60,9 @@ void StackedChart::paintAxes(QPainter *painter, const QRectF &plot, int maximum)
             QString::number(count));
     }
     const double minutes = (m_to - m_from) / 60'000;
-    const QString format = minutes > 24 * 60 ? "d MMM HH:mm" : minutes > 10 ? "HH:mm" : "HH:mm:ss";
+    const QString format = minutes > 24 * 60 ? tr("d MMM HH:mm")
+                           : minutes > 10    ? "HH:mm"
+                                             : "HH:mm:ss";
     constexpr int kIntervals = 4;
     for (int tick = 0; tick <= kIntervals; ++tick) {
         const double part = double(tick) / kIntervals;

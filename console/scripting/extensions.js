@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Defines registerAction() and registerAlert(). The window's request selects what they do:
-//   none                  rules are evaluated and reported as alerts; actions are only checked
-//   {}                    rules are evaluated; {actions, rules, alerts} is posted on each change
-//                         and as a heartbeat, and {alert, firing} when an alert fires or resolves
+// Defines registerAction(), registerAlert() and registerView(). The window's request selects what
+// they do:
+//   none                  rules are evaluated and reported as alerts; the rest is only checked
+//   {}                    rules are evaluated; {actions, views, rules, alerts} is posted on each
+//                         change and as a heartbeat, and {alert, firing} when an alert fires or
+//                         resolves
+//   {view}                that view's {rows, omitted} or {problem} is posted at its interval
 //   {action, selection}   that action runs, and the script exits
 (function (global) {
     "use strict";
@@ -12,11 +15,16 @@
     const optional = is.optional;
     const request = JSON.parse(__host.extensionRequest() || "null");
     const isAction = request !== null && request.action !== undefined;
+    const isView = request !== null && request.view !== undefined;
     const TICK_MS = 1000;
     const HEARTBEAT_MS = 5000;
     const MAX_REGISTRATIONS = 100;
     const MAX_ALERTS_PER_RULE = 100;
     const MAX_TEXT = 500;
+    const MAX_COLUMNS = 12;
+    const MAX_ROWS = 1000;
+    const MAX_CELL = 200;
+    const TONES = ["neutral", "good", "busy", "warn", "bad"];
 
     // `collection` is subscribed to, `read` is polled. `link` is the object that an alert opens.
     const SOURCES = {
@@ -41,6 +49,7 @@
 
     const actions = [];
     const rules = [];
+    const views = [];
     let clusterProblem = "";
     let postedStatus = "";
 
@@ -62,6 +71,7 @@
                 title: action.title, workspace: action.workspace || "",
                 changes: Boolean(action.changes)
             })),
+            views: views.map(view => ({ title: view.title, columns: view.columns })),
             rules: rules.map(rule => ({
                 title: rule.title, problem: rule.problem, known: rule.isKnown,
                 pending: rule.pending, firing: rule.firing
@@ -73,7 +83,20 @@
         postedStatus = status;
     }
 
-    function announce(alert, firing) {
+    /** Returns false if the rule's handler suppresses the notification. One that fails does not. */
+    function route(rule, alert, firing) {
+        const handler = firing ? rule.onFire : rule.onResolve;
+        try {
+            return !handler || handler(Object.freeze(Object.assign({}, alert))) !== false;
+        } catch (error) {
+            __host.fail(error);
+            return true;
+        }
+    }
+
+    function announce(rule, alert, firing) {
+        if (!route(rule, alert, firing))
+            return;
         if (request !== null)
             __host.post(JSON.stringify({ alert, firing }));
         else if (firing)
@@ -122,12 +145,13 @@
         });
     }
 
-    function makeAlert(rule, row, since) {
+    function makeAlert(rule, id, since) {
+        const row = rule.rows.get(id);
         const subject = clip((rule.from.name || rule.from.key)(row));
         const [kind, key] = rule.from.link(row);
         const text = rule.message ? clip(rule.message(row)) : subject;
         const severity = rule.severity || "warning";
-        return { title: rule.title, severity, subject, text, since, kind, key };
+        return { title: rule.title, id: clip(id), severity, subject, text, since, kind, key };
     }
 
     /** Returns the keys that match now, and those for which that is not known. */
@@ -158,7 +182,7 @@
             if (matching.has(key) || unknown.has(key) || (!isCurrent && rule.alerts.has(key)))
                 return;
             if (rule.alerts.has(key))
-                announce(rule.alerts.get(key), false);
+                announce(rule, rule.alerts.get(key), false);
             rule.alerts.delete(key);
             rule.since.delete(key);
         });
@@ -173,8 +197,8 @@
                 return;
             }
             try {
-                rule.alerts.set(key, makeAlert(rule, rule.rows.get(key), since));
-                announce(rule.alerts.get(key), true);
+                rule.alerts.set(key, makeAlert(rule, key, since));
+                announce(rule, rule.alerts.get(key), true);
             } catch (error) {
                 errors.push(String(error));
             }
@@ -227,7 +251,7 @@
             isKnown: false, pending: 0, firing: 0
         }, declared);
         rules.push(rule);
-        if (isAction)
+        if (isAction || isView)
             return;
         if (rules.length === 1)
             repeat(HEARTBEAT_MS, probeCluster);
@@ -235,6 +259,58 @@
             subscribe(rule);
         repeat(TICK_MS, function () { tick(rule); });
     };
+
+    global.registerView = function (view) {
+        checkNew("registerView", views, view.title);
+        const columns = view.columns.map(column => ({
+            title: column.title ?? column, numeric: Boolean(column.numeric)
+        }));
+        if (new Set(columns.map(column => column.title)).size < columns.length)
+            checks.reject("registerView: the column titles must be distinct");
+        views.push(Object.assign({}, view, { columns }));
+    };
+
+    function cellText(value) {
+        const text = String(value ?? "");
+        const shown = text.length > MAX_CELL ? text.slice(0, MAX_CELL - 1) + "…" : text;
+        return shown.replace(/[\x00-\x1f\u2028\u2029]/g, " ");
+    }
+
+    /** `counts` has the keys so far, so that rows with the same key all stay. */
+    function viewRow(view, given, index, counts) {
+        const row = Array.isArray(given) ? { cells: given } : given;
+        const reject = problem => checks.reject(`row ${index + 1}: ${problem}`);
+        if (!Array.isArray(row?.cells) || row.cells.length !== view.columns.length)
+            reject(`expected a list of ${view.columns.length} cells`);
+        const tone = TONES.indexOf(row.tone ?? "neutral");
+        if (tone < 0)
+            reject(`tone must be one of ${TONES.join(", ")}`);
+        if (row.link && (typeof row.link.kind !== "string" || typeof row.link.key !== "string"))
+            reject("link must have the strings kind and key");
+        const key = cellText(row.key ?? row.cells[0]);
+        counts.set(key, (counts.get(key) ?? 0) + 1);
+        return {
+            key: `${key}#${counts.get(key)}`, cells: Array.from(row.cells, cellText), tone,
+            link: row.link ? [row.link.kind, row.link.key, row.link.node ?? ""].map(clip) : []
+        };
+    }
+
+    function refreshView() {
+        const view = views.find(candidate => candidate.title === request.view);
+        try {
+            if (!view)
+                throw new Error(`The view "${request.view}" is not registered`);
+            const all = view.rows();
+            if (!Array.isArray(all))
+                checks.reject("rows must return a list");
+            const counts = new Map();
+            const rows = all.slice(0, MAX_ROWS).map((row, i) => viewRow(view, row, i, counts));
+            __host.post(JSON.stringify({ rows, omitted: all.length - rows.length }));
+        } catch (error) {
+            __host.post(JSON.stringify({ problem: clip(error) }));
+        }
+        __host.delay(Math.min(3600, Math.max(1, view?.intervalSeconds ?? 5)) * 1000, refreshView);
+    }
 
     function runAction() {
         const action = actions.find(candidate => candidate.title === request.action);
@@ -274,6 +350,11 @@
         expected: "a number that is not negative",
         accepts: value => Number.isFinite(value) && value >= 0
     });
+    const columns = {
+        expected: `a list of 1 to ${MAX_COLUMNS} titles or {title, numeric} objects`,
+        accepts: list => Array.isArray(list) && list.length > 0 && list.length <= MAX_COLUMNS
+            && list.every(column => title.accepts(column?.title ?? column))
+    };
     checks.guard(global, "", {
         registerAction: {
             action: record("registerAction", {
@@ -285,8 +366,14 @@
             rule: record("registerAlert", {
                 title, source: is.either(oneOf(Object.keys(SOURCES)), is.callback),
                 when: is.callback, message: optional(is.callback),
+                onFire: optional(is.callback), onResolve: optional(is.callback),
                 severity: optional(oneOf(["warning", "error"])),
                 holdSeconds: seconds, intervalSeconds: seconds, windowSeconds: seconds
+            })
+        },
+        registerView: {
+            view: record("registerView", {
+                title, columns, rows: is.callback, intervalSeconds: seconds
             })
         }
     });
@@ -294,6 +381,9 @@
     // A delay ends only after the script's top level has run.
     if (isAction) {
         __host.delay(0, runAction);
+    } else if (isView) {
+        __host.delay(0, refreshView);
+        repeat(HEARTBEAT_MS, function () { __host.post("{}"); });
     } else if (request !== null) {
         __host.delay(0, function () { postStatus(true); });
         repeat(HEARTBEAT_MS, function () { postStatus(true); });

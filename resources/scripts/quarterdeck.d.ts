@@ -33,6 +33,8 @@ declare function formatTime(time: Time | Date): string;
 declare function registerAction(action: ExtensionAction): void;
 /** Starts to evaluate an alert rule. The script then runs until it is stopped. */
 declare function registerAlert<Source extends keyof AlertRows>(rule: AlertRule<Source>): void;
+/** Adds a table to the console's Tools menu and palette, if the script is an enabled extension. */
+declare function registerView(view: ExtensionView): void;
 
 // --- Extensions ---------------------------------------------------------------------------------
 
@@ -80,6 +82,46 @@ interface AlertRule<Source extends keyof AlertRows> {
     intervalSeconds?: number;
     /** How long an event counts; 300 by default. */
     windowSeconds?: number;
+    /** Runs when an alert fires, even if it is silenced. Return false to suppress the notification. */
+    onFire?: (alert: RuleAlert) => unknown;
+    /** Runs when an alert resolves. Return false to suppress the notification. */
+    onResolve?: (alert: RuleAlert) => unknown;
+}
+
+interface RuleAlert {
+    /** The title of the rule. */
+    readonly title: string;
+    /** Identifies the row within the rule. */
+    readonly id: string;
+    readonly severity: "warning" | "error";
+    /** The name of the row. */
+    readonly subject: string;
+    /** The result of the rule's `message`. */
+    readonly text: string;
+    /** When the condition began to hold, in milliseconds since 1970. */
+    readonly since: number;
+}
+
+interface ExtensionView {
+    /** The name of the view; unique within the script. */
+    title: string;
+    /** 1 to 12 columns. A numeric column is aligned to the right. */
+    columns: readonly (string | { title: string; numeric?: boolean })[];
+    /** Returns the rows, of which the first 1,000 are shown. A row may be just its cells. */
+    rows: () => readonly (ViewRow | readonly unknown[])[];
+    /** The time between refreshes while the view is shown, from 1 to 3,600; 5 by default. */
+    intervalSeconds?: number;
+}
+
+interface ViewRow {
+    /** One value per column, shown as plain text of at most 200 characters. */
+    cells: readonly unknown[];
+    /** Identifies the row across refreshes; by default, the first cell. */
+    key?: string;
+    /** The mark beside the first cell. */
+    tone?: "neutral" | "good" | "busy" | "warn" | "bad";
+    /** The object that the row opens, such as {kind: "unit", key: "web.service"}. */
+    link?: { kind: string; key: string; node?: string };
 }
 
 // --- Additions to ECMAScript 2016 ---------------------------------------------------------------

@@ -29,9 +29,16 @@ private Q_SLOTS:
         models::Preferences::instance().setValue("language", "zh_CN");
         QVERIFY(desk.says("审计日志"));
         QVERIFY(!desk.accessible().contains("Audit log"));
+        QVERIFY(desk.says("就绪"));
+        QVERIFY(desk.says("跟随者"));
+        // The Raft view still recognizes the leader, and shows no role in English.
+        desk.stage.go("raft");
+        QVERIFY(desk.says("领导者"));
+        QVERIFY(!desk.accessible().contains("follower"));
         // Created after the change, with text from C++.
         Q_EMIT desk.session().showObject("kube", "deployments/shop/billing", {});
         QVERIFY(desk.says("退出码 1"));
+        QVERIFY(desk.says("年"));
         models::Preferences::instance().setValue("language", "en");
         QVERIFY(desk.says("Audit log"));
     }

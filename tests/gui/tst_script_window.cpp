@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/items/javascript_colors.h"
+#include "console/models/script/extension_view.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"
@@ -319,6 +320,98 @@ private Q_SLOTS:
         QCOMPARE(value("membersOf('Item[]', 0).find(m => m.name === 'at').type"), "Item");
         QCOMPARE(value("membersOf('Loop', 0).length + membersOf('Unknown', 0).length"), "0");
         QCOMPARE(value("declarations().globals[0].type"), "Item");
+    }
+
+    void aSilencedAlertStaysListedButNeedsNoAttention()
+    {
+        RecordingRunner::List started;
+        Desk desk;
+        QVERIFY(desk.connected("overview"));
+        ScriptConsole &script = *desk.session().script();
+        script.setRunner(std::make_unique<RecordingRunner>(started));
+        script.extensions()->setEnabled("examples/alerts.js", true);
+        const QString alert = R"({"title": "Tank", "id": "a", "severity": "error",
+            "subject": "a", "text": "is full", "since": 1, "kind": "", "key": ""})";
+        Q_EMIT started[0]->output(
+            R"({"rules": [{"title": "Tank", "problem": "", "known": true}], "alerts": [)" + alert +
+                "]}",
+            ScriptRunner::Kind::Message);
+        const auto needsAttention = [&desk] {
+            desk.stage.go("overview");
+            QQuickItem *const list = desk.item("attentionList");
+            const QString code = "rows.some(row => row.title === 'Tank')";
+            return QQmlExpression(qmlContext(list), list, code).evaluate().toBool();
+        };
+        QTRY_VERIFY(needsAttention());
+
+        Q_EMIT desk.session().showObject("script", ":alerts", {});
+        desk.click("silence:0");
+        desk.click("submitButton");
+        QVERIFY(desk.says("Silenced until"));
+        QVERIFY(desk.says("Tank: is full"));
+        QVERIFY(!needsAttention());
+        const QString key = "script/silences-harbour";
+        const QString stored = Preferences::instance().value(key, QString()).toString();
+        QVERIFY(stored.contains("Tank"));
+        const QSignalSpy notified(&desk.session(), &ConsoleSession::notify);
+        const QString fired = R"({"firing": true, "alert": )" + alert + u'}';
+        Q_EMIT started[0]->output(fired, ScriptRunner::Kind::Message);
+        QCOMPARE(notified.size(), 0);
+
+        const QString soon = QString::number(QDateTime::currentMSecsSinceEpoch() + 200);
+        Preferences::instance().setValue(
+            key, QString(stored).replace(QRegularExpression("\\d{13}"), soon));
+        QTRY_VERIFY(needsAttention());
+        for (const char *damaged : {"{", "null", R"({"version":1,"silences":[null,3]})"}) {
+            Preferences::instance().setValue(key, QString(damaged));
+            QVERIFY(needsAttention());
+        }
+    }
+
+    void anExtensionViewIsBoundedSortedAndMarkedWhenItFails()
+    {
+        RecordingRunner::List started;
+        Desk desk;
+        QVERIFY(desk.connected("nodes"));
+        ScriptConsole &script = *desk.session().script();
+        script.setRunner(std::make_unique<RecordingRunner>(started));
+        script.extensions()->setEnabled("examples/views.js", true);
+        Q_EMIT started[0]->output(
+            R"({"views": [{"title": "Tanks", "columns": [{"title": "Level"}]}]})",
+            ScriptRunner::Kind::Message);
+        desk.press(Qt::Key_K, Qt::ControlModifier);
+        desk.type("Tanks");
+        QVERIFY(desk.says("Tanks (extension view)"));
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(started.size(), 2);
+        QVERIFY(started[1]->options().readOnly);
+        const auto post = [&started](const QString &json) {
+            Q_EMIT started[1]->output(json, ScriptRunner::Kind::Message);
+        };
+        auto *const view = desk.item("extensionTable")->property("model").value<LiveTable *>();
+        QStringList rows;
+        for (int i = 0; i < ExtensionView::kMaxRows + 5; ++i)
+            rows.append(QStringLiteral(R"({"key": "%1", "cells": ["%1"], "tone": 1})").arg(i));
+        post(R"({"rows": [)" + rows.join(u',') + "]}");
+        QCOMPARE(view->count(), ExtensionView::kMaxRows);
+        QCOMPARE(view->cellAt(2, 0), "2");
+        QVERIFY(desk.says("Rows not shown: 5"));
+        view->setFilter("level:999");
+        QCOMPARE(view->count(), 1);
+        view->setFilter({});
+        post(R"({"rows": [{"key": "a", "tone": 99, "cells": [")" + QString(900, u'x') + "\"]}]}");
+        QCOMPARE(view->count(), 1);
+        QCOMPARE(view->cellAt(0, 0).size(), ExtensionView::kMaxCellLength);
+        QVERIFY(!view->hasStaleRows());
+
+        post(R"({"problem": "Error: no gauge"})");
+        QVERIFY(desk.says("Error: no gauge"));
+        QVERIFY(view->hasStaleRows());
+        view->setProperty("silenceLimitMs", 1);
+        post("{}");
+        QVERIFY(desk.says("The extension is not responding."));
+        desk.stage.go("nodes");
+        QTRY_VERIFY(!started[1] || started[1]->isStopped);
     }
 
     void aSilentOrCrashedExtensionIsNotShownAsHealthy()

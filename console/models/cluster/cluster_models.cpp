@@ -363,7 +363,7 @@ QVariantList RaftModel::members() const
     for (const RaftStatus &member : std::as_const(all)) {
         QVariantMap row = codec::toJson(member).toVariantMap();
         row.insert(QStringLiteral("lag"), session::lagOf(member, all).value_or(-1));
-        row.insert(QStringLiteral("role"), nameOf(member.role));
+        row.insert(QStringLiteral("role"), identifierOf(member.role));
         row.insert(QStringLiteral("tone"), int(toneOfRow(member)));
         row.remove(QStringLiteral("peers"));
         row.insert(progressRow(member, leader));

@@ -176,7 +176,7 @@ QVariantList RaftHistory::lanes() const
             spans.append(QVariantMap{
                 {QStringLiteral("from"), fraction(span.fromMs, now)},
                 {QStringLiteral("to"), fraction(span.toMs, now)},
-                {QStringLiteral("role"), lost ? QStringLiteral("lost") : nameOf(span.role)},
+                {QStringLiteral("role"), lost ? QStringLiteral("lost") : identifierOf(span.role)},
                 {QStringLiteral("term"), span.term},
                 {QStringLiteral("tone"), int(span.tone)}});
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "live_table.h"
 
+#include "console/models/shell/preferences.h"
 #include "console/session/remote_subscription.h"
 
 #include <QDeadlineTimer>
@@ -34,6 +35,16 @@ LiveTable::LiveTable(QObject *parent)
     m_frame.setSingleShot(true);
     m_frame.setInterval(kFrameMs);
     connect(&m_frame, &QTimer::timeout, this, &LiveTable::flush);
+    const auto retranslate = [this](const QString &key) {
+        if (key != u"language" || count() == 0)
+            return;
+        Q_EMIT dataChanged(index(0), index(count() - 1));
+        Q_EMIT currentChanged();
+        Q_EMIT applied();
+    };
+    // Queued, so that the translator is installed first.
+    connect(
+        &Preferences::instance(), &Preferences::changed, this, retranslate, Qt::QueuedConnection);
 }
 
 LiveTable::~LiveTable() = default;

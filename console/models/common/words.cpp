@@ -45,7 +45,7 @@ QString stateOf(const Unit &unit)
     if (!unit.activeState.isEmpty())
         return unit.activeState;
     if (waitsForNode(unit))
-        return QCoreApplication::translate("Units", "not placed");
+        return QCoreApplication::translate("Units", "not scheduled");
     return nameOf(unit.current);
 }
 
@@ -56,15 +56,52 @@ QString lastKnownIf(bool stale, const QString &state)
 
 QString nameOf(Node::State state)
 {
-    return QString::fromLatin1(QMetaEnum::fromType<Node::State>().valueToKey(int(state))).toLower();
+    switch (state) {
+    case Node::State::Ready:
+        return QCoreApplication::translate("Nodes", "ready");
+    case Node::State::Lost:
+        return QCoreApplication::translate("Nodes", "lost");
+    case Node::State::Joining:
+        break;
+    }
+    return QCoreApplication::translate("Nodes", "joining");
 }
 
 QString stateOf(const Node &node)
 {
-    return node.stateText().toLower();
+    switch (node.cordon) {
+    case Node::Cordon::Cordoned:
+        return QCoreApplication::translate("Nodes", "%1, cordoned").arg(nameOf(node.state));
+    case Node::Cordon::Draining:
+        return QCoreApplication::translate("Nodes", "%1, draining").arg(nameOf(node.state));
+    case Node::Cordon::Drained:
+        return QCoreApplication::translate("Nodes", "%1, drained").arg(nameOf(node.state));
+    case Node::Cordon::None:
+        break;
+    }
+    return nameOf(node.state);
 }
 
 QString nameOf(Node::Role role)
+{
+    switch (role) {
+    case Node::Role::Leader:
+        return QCoreApplication::translate("Nodes", "leader");
+    case Node::Role::Follower:
+        return QCoreApplication::translate("Nodes", "follower");
+    case Node::Role::Candidate:
+        return QCoreApplication::translate("Nodes", "candidate");
+    case Node::Role::Learner:
+        return QCoreApplication::translate("Nodes", "learner");
+    case Node::Role::Proxy:
+        return QCoreApplication::translate("Nodes", "proxy");
+    case Node::Role::None:
+        break;
+    }
+    return identifierOf(role);
+}
+
+QString identifierOf(Node::Role role)
 {
     if (role == Node::Role::None)
         return QStringLiteral("–");
@@ -93,12 +130,12 @@ QString ageText(const QDateTime &when, const QDateTime &now)
     if (seconds < 2)
         return QCoreApplication::translate("Tables", "now");
     if (seconds < 120)
-        return QStringLiteral("%1 s").arg(seconds);
+        return QCoreApplication::translate("Tables", "%1 s").arg(seconds);
     if (seconds < 7200)
-        return QStringLiteral("%1 min").arg(seconds / 60);
+        return QCoreApplication::translate("Tables", "%1 min").arg(seconds / 60);
     if (seconds < 172800)
-        return QStringLiteral("%1 h").arg(seconds / 3600);
-    return QStringLiteral("%1 d").arg(seconds / 86400);
+        return QCoreApplication::translate("Tables", "%1 h").arg(seconds / 3600);
+    return QCoreApplication::translate("Tables", "%1 d").arg(seconds / 86400);
 }
 
 } // namespace qd::models

@@ -31,6 +31,8 @@ QString nameOf(Node::State state);
 /// "ready", "ready, draining"
 QString stateOf(const Node &node);
 QString nameOf(Node::Role role);
+/// The untranslated name, for code that compares it.
+QString identifierOf(Node::Role role);
 QString nameOf(Unit::Target target);
 /// "az=eu-1  disk=ssd", keys in order.
 QString metadataText(const QMap<QString, QString> &metadata);

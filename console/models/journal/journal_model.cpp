@@ -484,7 +484,7 @@ QVariant JournalModel::data(const QModelIndex &index, int role) const
         const QDate day = localTime(line.realtimeUs).date();
         const bool isNew =
             index.row() == 0 || localTime(m_pages.at(index.row() - 1).realtimeUs).date() != day;
-        return isNew ? day.toString(QStringLiteral("ddd yyyy-MM-dd")) : QString();
+        return isNew ? day.toString(tr("ddd yyyy-MM-dd")) : QString();
     }
     case NodeRole:
         return shownName(line.nodeName, line.nodeId);

@@ -215,7 +215,7 @@ QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
         gridField(tr("Labels"), row.labels, true),
         gridField(
             tr("Created"),
-            QLocale::c().toString(row.created.toLocalTime(), "d MMM yyyy, HH:mm:ss"))};
+            QLocale::c().toString(row.created.toLocalTime(), tr("d MMM yyyy, HH:mm:ss")))};
 }
 
 QVariantList ObjectSummary::entriesOf(const QJsonObject &object, bool reveal)

@@ -57,7 +57,7 @@ QVariantList ScriptExtensions::items() const
             {"state", int(extension.state)},
             {"problem", extension.problem},
             {"runningAction", extension.action ? extension.actionTitle : QString()}};
-        for (const char *list : {"actions", "rules", "alerts"})
+        for (const char *list : {"actions", "views", "rules", "alerts"})
             item.insert(list, extension.status.value(list).toList());
         out.append(item);
     }
@@ -118,6 +118,7 @@ void ScriptExtensions::start(Extension &extension)
     retireRunner(std::move(extension.monitor), this);
     extension.retry.stop();
     extension.status.remove(QStringLiteral("actions"));
+    extension.status.remove(QStringLiteral("views"));
     const auto file = ScriptFile::read(ScriptLibrary::pathOf(extension.key));
     extension.text = file.value_or(ScriptFile()).text;
     if (!file)
@@ -178,7 +179,9 @@ void ScriptExtensions::takeMessage(Extension &extension, const QString &json)
 {
     const QVariantMap message = QJsonDocument::fromJson(json.toUtf8()).object().toVariantMap();
     if (message.contains(QStringLiteral("alert"))) {
-        Q_EMIT alertChanged(message.value("alert").toMap(), message.value("firing").toBool());
+        QVariantMap alert = message.value("alert").toMap();
+        alert.insert(QStringLiteral("extension"), extension.key);
+        Q_EMIT alertChanged(alert, message.value("firing").toBool());
         return;
     }
     extension.silence.start(m_silenceMs);

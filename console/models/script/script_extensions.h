@@ -29,8 +29,8 @@ public:
     QString profile() const { return m_profile; }
     /// Starts the extensions that are enabled for it.
     void setProfile(const QString &profile);
-    /// {key, state, problem, runningAction, actions, rules, alerts} each. Unless the state is
-    /// Running, the rules and alerts are the last known ones.
+    /// {key, state, problem, runningAction, actions, views, rules, alerts} each. Unless the state
+    /// is Running, the rules and alerts are the last known ones.
     QVariantList items() const;
     void setSilenceLimit(int milliseconds) { m_silenceMs = milliseconds; }
 

@@ -34,7 +34,7 @@ QVariantMap libraryEntry(const QString &key)
 {
     static const QRegularExpression header(R"(\A(?:// SPDX.*\n)?((?://.*\n){0,20}))");
     static const QRegularExpression usage(R"(qdctl run \S+ +(.*))");
-    static const QRegularExpression registers(R"(\bregister(Action|Alert)\b)");
+    static const QRegularExpression registers(R"(\bregister(Action|Alert|View)\b)");
     const QString text = ScriptFile::read(ScriptLibrary::pathOf(key)).value_or(ScriptFile()).text;
     const QString comment = header.match(text).captured(1);
     const QString prose = QString(u'\n' + comment).replace(u"\n//"_qs, u" "_qs).simplified();

@@ -3,6 +3,7 @@
 
 #include "shared/unitfile/unit_name.h"
 
+#include <QCoreApplication>
 #include <QLocale>
 
 namespace qd::models {
@@ -18,7 +19,7 @@ QString momentText(const QDateTime &when)
 {
     if (!when.isValid())
         return {};
-    return when.toLocalTime().toString(QStringLiteral("d MMM, HH:mm:ss"));
+    return when.toLocalTime().toString(QCoreApplication::translate("Dates", "d MMM, HH:mm:ss"));
 }
 
 /// Of a socket that hands each connection to a service of its own.
