@@ -3,16 +3,16 @@
 
 #include "console/capture/recorder.h"
 #include "console/capture/replay_client.h"
+#include "console/models/clusters/clusters.h"
 #include "console/models/clusters/guarded_client.h"
 #include "console/models/common/while_alive.h"
+#include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"
 #include "console/models/shell/preferences.h"
 #include "console/session/renewal.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/units.h"
-
-#include <QUrl>
 
 namespace qd::models {
 namespace {
@@ -172,7 +172,7 @@ void ConsoleSession::openRecording(
 
 QString ConsoleSession::preferenceKey(const char *name) const
 {
-    return QStringLiteral("clusters/%1/%2").arg(QUrl::toPercentEncoding(m_profile), name);
+    return Preferences::clusterKey(m_profile, name);
 }
 
 void ConsoleSession::applyReadOnly(bool readOnly)
@@ -264,6 +264,8 @@ void ConsoleSession::attachModels()
     m_journal.setClient(m_client.get());
     m_engine.setClient(m_client.get());
     m_draft.setClient(m_client.get());
+    m_script.documents()->setProfile(m_profile);
+    m_script.repl()->setProfile(m_profile);
     m_script.setRunner(isRecorded() ? nullptr : m_connector.scriptRunner(m_profile));
     Q_EMIT clientChanged(m_client.get());
 }
@@ -380,7 +382,10 @@ void ConsoleSession::confirmPairing(const QString &profileName)
         if (!profile)
             return;
         Q_EMIT self->profilesChanged();
-        self->connectTo(*profile);
+        if (auto *const clusters = qobject_cast<Clusters *>(self->parent()))
+            clusters->openPaired(*profile);
+        else
+            self->connectTo(*profile);
     });
 }
 

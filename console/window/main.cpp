@@ -63,7 +63,7 @@ Result<void> drive(window::Stage &stage, const QString &file)
         if (!result)
             complain(result.error());
         stage.window()->setProperty("driven", bool(result));
-        if (!stage.window()->close()) // an editor has unsaved text
+        if (!stage.window()->close()) // the close guard is asking
             Q_EMIT qApp->lastWindowClosed();
     });
     return {};
@@ -99,19 +99,23 @@ openSources(models::Clusters &clusters, const window::Options &options, window::
 int show(models::Connector &connector, const window::Options &options, window::LocalNodes *nodes)
 {
     const SystemClock clock;
-    if (options.demoKind.isEmpty())
+    const bool isScripted = !options.driveFile.isEmpty();
+    if (options.demoKind.isEmpty() && isScripted)
+        models::Preferences::instance().setScriptedDirectory(options.configFolder);
+    else if (options.demoKind.isEmpty())
         models::Preferences::instance().setDirectory(options.configFolder);
     window::Stage stage(connector, clock);
     window::Look look(options.configFolder);
-    const bool isScripted = !options.driveFile.isEmpty();
     if (!isScripted) // a drive file names items by their English text
         stage.translate(QLocale::system().uiLanguages());
     const QSize size = options.size.value_or(isScripted ? kScriptedSize : look.size());
-    if (const auto opened = stage.open(options.dark.value_or(look.dark()), size); !opened)
+    if (const auto opened = stage.open(options.dark.value_or(isScripted || look.dark()), size);
+        !opened)
         return complain(opened.error());
     if (auto *const remote = dynamic_cast<window::RemoteConnector *>(&connector))
         remote->setPrompter(stage.shells().prompts()->prompter());
-    look.follow(stage.window());
+    if (!isScripted)
+        look.follow(stage.window());
     if (!isScripted && !options.size)
         look.followGeometry(stage.window());
     stage.window()->requestActivate();

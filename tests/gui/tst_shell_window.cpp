@@ -36,6 +36,31 @@ class TestShellWindow : public QObject {
         QQuickItem *shell = desk.item("shell");
         return QQmlExpression(qmlContext(shell), shell, "Theme").evaluate().value<QObject *>();
     }
+    struct Binding {
+        bool isOfWorkspace = false;
+        bool isEnabled = false;
+        bool operator==(const Binding &) const = default;
+    };
+    /// The Shortcut objects of the visible items.
+    static void collectBindings(
+        const QQuickItem *item, const QObject *workspace, QMultiHash<QKeySequence, Binding> &out)
+    {
+        if (!item->isVisible())
+            return;
+        const QObject *owner = item->property("command").value<QObject *>();
+        for (owner = owner ? owner : item; owner && owner != workspace;) {
+            const auto *const visual = qobject_cast<const QQuickItem *>(owner);
+            owner = visual ? visual->parentItem() : owner->parent();
+        }
+        for (const QObject *child : item->children()) {
+            const QKeySequence keys(child->property("sequence").toString());
+            if (child->inherits("QQuickShortcut") && !keys.isEmpty())
+                out.insert(keys, {owner != nullptr, child->property("enabled").toBool()});
+        }
+        const QList<QQuickItem *> children = item->childItems();
+        for (const QQuickItem *child : children)
+            collectBindings(child, workspace, out);
+    }
     static double luminance(const QColor &color)
     {
         const auto linear = [](double c) {
@@ -168,11 +193,65 @@ private Q_SLOTS:
         desk.press(Qt::Key_Escape);
 
         QSignalSpy failed(&desk.session(), &ConsoleSession::failed);
-        desk.client().setRole(QStringLiteral("viewer"));
-        desk.client().connectAgain(QStringLiteral("node-1"));
-        QVERIFY(runInPalette(desk, "cordon node-3", "Cordon node-3"));
+        QVERIFY(runInPalette(desk, "uncordon node-3", "Uncordon node-3"));
         QTRY_COMPARE(failed.size(), 1);
         QCOMPARE(failed.first().first().toString(), "Action not available for node-3");
+    }
+
+    void thePaletteOffersNoForbiddenChange()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        const auto offers = [&desk](const char *query, const char *result) {
+            desk.press(Qt::Key_K, Qt::ControlModifier);
+            desk.type(QString::fromLatin1(query));
+            const bool isOffered = desk.accessible().contains(QString("list item: ") + result);
+            desk.press(Qt::Key_Escape);
+            return isOffered;
+        };
+        QTRY_VERIFY(offers("destroy hello", "Destroy hello") && offers("drain node-3", "Drain"));
+        desk.session().setReadOnly(true);
+        QVERIFY(!offers("drain node-3", "Drain"));
+        desk.session().setReadOnly(false);
+        desk.client().setRole(QStringLiteral("viewer"));
+        desk.client().connectAgain(QStringLiteral("node-1"));
+        QTRY_VERIFY(!desk.session().mayOperate());
+        QVERIFY(!offers("destroy hello", "Destroy hello"));
+    }
+
+    void noShortcutIsBoundTwice()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        const QStringList names = desk.stage.workspaces();
+        QStringList conflicts;
+        for (const QString &name : names) {
+            desk.stage.go(name);
+            QQuickItem *const shell = desk.item("shell");
+            QMultiHash<QKeySequence, Binding> bindings;
+            collectBindings(shell, shell->property("workspace").value<QObject *>(), bindings);
+            QVERIFY(bindings.size() > names.size());
+            for (const QKeySequence &keys : bindings.uniqueKeys()) {
+                // A workspace may share a key among actions that are never enabled together.
+                const QList<Binding> all = bindings.values(keys);
+                const bool isGlobal =
+                    all.contains(Binding{false, true}) || all.contains(Binding{false, false});
+                if ((isGlobal ? all.size() : all.count(Binding{true, true})) > 1)
+                    conflicts.append(name + ": " + keys.toString());
+            }
+        }
+        QVERIFY2(conflicts.isEmpty(), qPrintable(conflicts.join(", ")));
+    }
+
+    void aToastLeavesTheClusterBarVisible()
+    {
+        Desk desk("normal", {960, 600});
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().failed("Cannot stop a.service", "The request timed out.");
+        const QQuickItem *const toasts = desk.item("toasts");
+        const QQuickItem *const bar = desk.item("clusterColor");
+        QVERIFY(toasts && bar);
+        QTRY_VERIFY(toasts->mapToScene({}).y() > bar->mapToScene({}).y());
     }
 
     void aDriveFileClicksThroughAMenu()

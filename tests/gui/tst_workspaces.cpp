@@ -592,7 +592,7 @@ private Q_SLOTS:
         const QString text = desk.textOf("userDataText");
 
         desk.window()->close();
-        QVERIFY(desk.says("Discard your changes?"));
+        QVERIFY(desk.says("harbour: Unsaved cloud-config"));
         QVERIFY(desk.window()->isVisible());
         desk.press(Qt::Key_Escape);
         QTRY_VERIFY(!desk.isShown("askButton"));

@@ -3,6 +3,8 @@
 
 #include "console/capture/recorder.h"
 #include "console/capture/replay_client.h"
+#include "console/models/clusters/guarded_client.h"
+#include "console/models/shell/preferences.h"
 
 #include <QFileInfo>
 #include <QQmlEngine>
@@ -11,6 +13,11 @@ namespace qd::models {
 namespace {
 
 constexpr const char *kClustersProperty = "qdClusters";
+
+QString sessionOwner(const QString &name, bool isCapture)
+{
+    return (isCapture ? QStringLiteral("capture/") : QStringLiteral("profile/")) + name;
+}
 
 } // namespace
 
@@ -41,12 +48,10 @@ Clusters *Clusters::create(QQmlEngine *engine, QJSEngine *)
 ConsoleSession &Clusters::createSession()
 {
     ConsoleSession *const session =
-        m_sessions.emplace_back(std::make_unique<ConsoleSession>(m_connector, m_clock)).get();
+        m_sessions.emplace_back(std::make_unique<ConsoleSession>(m_connector, m_clock, this)).get();
     QQmlEngine::setObjectOwnership(session, QQmlEngine::CppOwnership);
     connect(session, &ConsoleSession::linkChanged, this, [=, this] { update(*session); });
     connect(session, &ConsoleSession::aboutToConnect, this, [=, this](const QString &profile) {
-        if (ConsoleSession *const twin = find(profile); twin && twin != session)
-            twin->disconnectFrom(); // it has been paired again
         if (m_readOnlyLocked)
             session->lockReadOnly();
         m_lastProfiles.insert(session, profile);
@@ -63,6 +68,7 @@ void Clusters::update(ConsoleSession &session)
     if (isOpen == m_open.contains(&session))
         return;
     if (isOpen) {
+        m_owners.insert(&session, sessionOwner(session.profile(), session.isRecorded()));
         assignColor(session);
         m_open.append(&session);
     } else {
@@ -71,18 +77,27 @@ void Clusters::update(ConsoleSession &session)
     Q_EMIT sessionsChanged();
 }
 
-/// A cluster without a remembered color gets the first one that no open cluster has.
+/// A cluster without a remembered color gets the one that other clusters use least.
 void Clusters::assignColor(ConsoleSession &session)
 {
     if (session.colorIndex() >= 0)
         return;
-    QSet<int> used;
-    for (const ConsoleSession *other : std::as_const(m_open))
-        used.insert(other->colorIndex());
-    int index = 0;
-    while (used.contains(index) && index < ConsoleSession::kColorCount - 1)
-        ++index;
-    session.setColorIndex(index);
+    QList<int> used;
+    for (const ConsoleSession *other : std::as_const(m_open)) {
+        if (other->isRecorded())
+            used.append(other->colorIndex());
+    }
+    const QList<ProfileEntry> profiles = m_connector.profiles();
+    for (const ProfileEntry &profile : profiles) {
+        const QString key = Preferences::clusterKey(profile.name, "color");
+        used.append(Preferences::instance().value(key, -1).toInt());
+    }
+    int best = 0;
+    for (int index = 1; index < ConsoleSession::kColorCount; ++index) {
+        if (used.count(index) < used.count(best))
+            best = index;
+    }
+    session.setColorIndex(best);
 }
 
 void Clusters::setCurrent(ConsoleSession *session)
@@ -105,36 +120,50 @@ ConsoleSession *Clusters::find(const QString &profile) const
     return nullptr;
 }
 
-/// Prefers the visible session, then the one that last showed this profile.
-Result<ConsoleSession *> Clusters::idleSession(const QString &profile)
+/// An offline session of this owner, or else one that has never been open.
+Result<ConsoleSession *> Clusters::idleSession(const QString &owner)
 {
-    const auto isIdle = [](const ConsoleSession *session) {
-        return !session->client() && session->notice().isEmpty();
-    };
-    if (isIdle(m_current))
-        return m_current;
-    ConsoleSession *idle = nullptr;
+    ConsoleSession *own = nullptr;
+    ConsoleSession *unused = nullptr;
+    size_t busy = 0;
     for (const auto &session : m_sessions) {
-        if (isIdle(session.get()) && (!idle || m_lastProfiles.value(session.get()) == profile))
-            idle = session.get();
+        if (session->client() || !session->notice().isEmpty())
+            ++busy;
+        else if (!m_owners.contains(session.get()))
+            unused = !unused || session.get() == m_current ? session.get() : unused;
+        else if (m_owners.value(session.get()) == owner)
+            own = session.get();
     }
-    if (!idle && m_sessions.size() == kMaxSessions)
+    if (busy >= kMaxSessions)
         return fail(
             code::limit,
             tr("%1 clusters are open, which is the limit. Close one first.").arg(kMaxSessions));
-    return idle ? idle : &createSession();
+    if (own)
+        return own;
+    return unused ? unused : &createSession();
 }
 
 void Clusters::open(const QString &profile)
 {
     if (ConsoleSession *const session = find(profile))
         return setCurrent(session);
-    const auto idle = idleSession(profile);
+    const auto idle = idleSession(sessionOwner(profile, false));
     if (!idle)
         return Q_EMIT m_current->failed(
             tr("Cannot connect to %1").arg(profile), idle.error().text());
     setCurrent(*idle);
     m_current->connectTo(profile);
+}
+
+void Clusters::openPaired(const QString &profile)
+{
+    for (const auto &session : m_sessions) {
+        if (m_owners.value(session.get()) != sessionOwner(profile, false))
+            continue;
+        session->disconnectFrom();
+        m_owners.insert(session.get(), QStringLiteral("retired"));
+    }
+    open(profile);
 }
 
 void Clusters::add()
@@ -150,9 +179,16 @@ void Clusters::close(ConsoleSession *session)
 {
     if (!session)
         return;
-    session->disconnectFrom();
+    // Switch first, so that the next cluster's shell reports what the disconnection interrupts.
     if (session == m_current)
-        cycle(0);
+        cycle(m_open.contains(m_previous) ? 0 : 1);
+    session->disconnectFrom();
+}
+
+int Clusters::pendingChanges(ConsoleSession *session) const
+{
+    const auto *const client = session ? qobject_cast<GuardedClient *>(session->client()) : nullptr;
+    return client ? client->pendingChanges() : 0;
 }
 
 void Clusters::cycle(int step)
@@ -174,7 +210,7 @@ void Clusters::disconnectAll()
 
 Result<void> Clusters::replay(const QString &name, capture::Capture capture)
 {
-    const auto idle = idleSession({});
+    const auto idle = idleSession(sessionOwner(name, true));
     if (!idle)
         return fail(idle.error());
     m_lastProfiles.remove(*idle);

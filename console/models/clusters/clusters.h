@@ -15,8 +15,9 @@ class Capture;
 namespace qd::models {
 
 /// The window's sessions, one per open cluster or capture, and which of them is visible.
-/// A session is never destroyed before the window, so closing a cluster discards no draft.
-/// An offline session shows the connect screen and is reused.
+/// A session and its shell belong to the first profile or capture that they show and are reused
+/// only for that one, so no draft or selection reaches another cluster. They last as long as the
+/// window. An offline session shows the connect screen.
 class Clusters : public QObject {
     Q_OBJECT
     QML_ELEMENT
@@ -48,6 +49,8 @@ public:
 
     /// Shows the profile's cluster, and connects to it unless it is open.
     Q_INVOKABLE void open(const QString &profile);
+    /// Opens a profile that has just been paired. Its name may have meant another cluster before.
+    void openPaired(const QString &profile);
     /// Shows the connect screen. The open clusters stay connected.
     Q_INVOKABLE void add();
     Q_INVOKABLE void close(qd::models::ConsoleSession *session);
@@ -55,6 +58,8 @@ public:
     Q_INVOKABLE void cycle(int step);
     Q_INVOKABLE qd::models::ConsoleSession *find(const QString &profile) const;
     void disconnectAll();
+    /// The number of the session's requests that change the cluster and await their responses.
+    Q_INVOKABLE int pendingChanges(qd::models::ConsoleSession *session) const;
 
     Result<void> loadCapture(const QString &path);
     /// These three report through the current session's done() and failed().
@@ -70,7 +75,7 @@ Q_SIGNALS:
 
 private:
     ConsoleSession &createSession();
-    Result<ConsoleSession *> idleSession(const QString &profile);
+    Result<ConsoleSession *> idleSession(const QString &owner);
     void update(ConsoleSession &session);
     void assignColor(ConsoleSession &session);
     Result<void> replay(const QString &name, capture::Capture capture);
@@ -81,6 +86,7 @@ private:
     std::vector<std::unique_ptr<ConsoleSession>> m_sessions;
     QList<ConsoleSession *> m_open;
     QHash<const ConsoleSession *, QString> m_lastProfiles;
+    QHash<const ConsoleSession *, QString> m_owners; ///< of the sessions that have been open
     ConsoleSession *m_current = nullptr;
     ConsoleSession *m_previous = nullptr;
     bool m_recording = false;

@@ -146,9 +146,21 @@ void GuardedClient::setReadOnly(bool readOnly)
 QFuture<Result<QCborMap>> GuardedClient::call(
     const QString &method, const QCborMap &params, const session::CallOptions &options)
 {
-    if (m_readOnly && !isDeclaredRead(method))
+    if (isDeclaredRead(method))
+        return m_inner->call(method, params, options);
+    if (m_readOnly)
         return session::finishedCall(fail(readOnlyError()));
-    return m_inner->call(method, params, options);
+    m_changes.removeIf([](const auto &change) { return change.isFinished(); });
+    auto change = m_inner->call(method, params, options);
+    m_changes.append(change);
+    return change;
+}
+
+int GuardedClient::pendingChanges() const
+{
+    return int(std::count_if(m_changes.begin(), m_changes.end(), [](const auto &change) {
+        return !change.isFinished();
+    }));
 }
 
 std::unique_ptr<session::Subscription>

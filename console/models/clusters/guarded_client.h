@@ -18,6 +18,8 @@ public:
     bool isReadOnly() const { return m_readOnly; }
     /// Turning it on also ends the open streams that it would refuse, such as shells.
     void setReadOnly(bool readOnly);
+    /// The number of calls that change the cluster and have no response yet.
+    int pendingChanges() const;
 
     State state() const override { return m_inner->state(); }
     QCborMap welcome() const override { return m_inner->welcome(); }
@@ -36,6 +38,7 @@ Q_SIGNALS:
 
 private:
     std::unique_ptr<session::Client> m_inner;
+    QList<QFuture<Result<QCborMap>>> m_changes;
     bool m_readOnly = false;
 };
 

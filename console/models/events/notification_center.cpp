@@ -269,7 +269,7 @@ void NotificationCenter::load()
         save();
     m_history.clear();
     m_file.clear();
-    const QString directory = Preferences::instance().directory();
+    const QString directory = Preferences::instance().stateDirectory();
     if (!directory.isEmpty() && !m_profile.isEmpty()) {
         m_file = directory + "/notifications/" + QUrl::toPercentEncoding(m_profile) + ".json";
         const auto text = readTextFile(m_file, kMaxFileBytes);

@@ -18,6 +18,7 @@ void ObjectRemoval::setModel(PodsModel *model)
         return;
     connect(model, &PodsModel::connectionChanged, this, [this] {
         ++m_connection;
+        m_pending = 0;
         prepare({});
     });
 }
@@ -62,12 +63,14 @@ Task<> ObjectRemoval::removeAll(kubeclient::Client client, QList<QJsonObject> ob
     QStringList deleted;
     QStringList errors;
     QList<QJsonObject> manifests;
+    m_pending += int(objects.size());
     for (const QJsonObject &object : std::as_const(objects)) {
         const kube::Resource type = PodsModel::resourceNamed(kube::stringAt(object, "kind"));
         auto removal = client.remove(
             type, kube::stringAt(object, "metadata.namespace"), objectNameOf(object),
             kube::stringAt(object, "metadata.uid"));
         const auto removed = co_await removal;
+        m_pending = qMax(0, m_pending - 1);
         if (!removed) {
             errors.append(objectNameOf(object) + ": " + removed.error().text());
             continue;
@@ -111,9 +114,11 @@ ObjectRemoval::restoreAll(kubeclient::Client client, std::shared_ptr<QList<QJson
     QStringList restored;
     QStringList errors;
     const QList<QJsonObject> wanted = std::exchange(*manifests, {});
+    m_pending += int(wanted.size());
     for (const QJsonObject &manifest : wanted) {
         auto creation = client.create(manifest);
         const auto created = co_await creation;
+        m_pending = qMax(0, m_pending - 1);
         if (created) {
             restored.append(objectNameOf(manifest));
         } else {

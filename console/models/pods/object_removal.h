@@ -19,6 +19,8 @@ public:
     /// Records the objects as they are now, so that confirm() spares a later one of the same name.
     Q_INVOKABLE void prepare(const QStringList &keys);
     Q_INVOKABLE void confirm();
+    /// The number of objects that are still to be deleted or recreated.
+    Q_INVOKABLE int pending() const { return m_pending; }
 
     /// The manifest that recreates `object`; empty if it has a controller or is a Job, which would
     /// run again.
@@ -32,6 +34,7 @@ private:
     QPointer<PodsModel> m_model;
     QList<QJsonObject> m_prepared;
     QStringList m_missing;
+    int m_pending = 0;
     int m_connection = 0; ///< counts the model's connections; an undo belongs to one of them
 };
 

@@ -2,6 +2,7 @@
 #include "script_documents.h"
 
 #include "console/models/shell/preferences.h"
+#include "console/session/secret_store.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
@@ -18,7 +19,7 @@ constexpr int kScriptDraftDelayMs = 300;
 
 QString scriptDraftDirectory()
 {
-    const QString parent = Preferences::instance().directory();
+    const QString parent = Preferences::instance().stateDirectory();
     return parent.isEmpty() ? QString() : parent + QStringLiteral("/script-drafts");
 }
 
@@ -254,7 +255,7 @@ void ScriptDocuments::removeDraft(Document &document)
     document.draftLock.reset();
 }
 
-Result<void> ScriptDocuments::writeDraft(Document &document)
+Result<void> ScriptDocuments::writeDraft(Document &document) const
 {
     const QString directory = scriptDraftDirectory();
     if (!document.isModified() || directory.isEmpty()) {
@@ -270,18 +271,14 @@ Result<void> ScriptDocuments::writeDraft(Document &document)
     }
     if (!document.draftLock)
         return fail(code::io, tr("Cannot create a file in %1").arg(directory));
-    const QJsonObject draft{
-        {"version", kScriptDraftVersion},
-        {"name", document.name},
-        {"path", document.path},
-        {"text", document.file.text},
-        {"checksum", document.file.checksum},
-        {"bom", document.file.hasBom},
-        {"crlf", document.file.hasCrlf}};
+    const QJsonObject draft{{"version", kScriptDraftVersion}, {"profile", m_profile},
+                            {"name", document.name},          {"path", document.path},
+                            {"text", document.file.text},     {"checksum", document.file.checksum},
+                            {"bom", document.file.hasBom},    {"crlf", document.file.hasCrlf}};
     const QByteArray bytes = QJsonDocument(draft).toJson();
     if (bytes.size() > kMaxScriptBytes)
         return fail(sizeLimitError(kMaxScriptBytes));
-    return replaceScriptFile(document.draftPath, bytes);
+    return session::writePrivately(document.draftPath, bytes);
 }
 
 void ScriptDocuments::writeDrafts()
@@ -319,6 +316,8 @@ void ScriptDocuments::restoreDrafts()
                 tr("The draft is damaged, or a newer version wrote it."));
             continue;
         }
+        if (draft["profile"].toString(m_profile) != m_profile)
+            continue;
         added.name = draft["name"].toString();
         added.path = draft["path"].toString();
         added.file = {

@@ -30,6 +30,8 @@ public:
 
     /// {name, path, modified} each.
     QVariantList tabs() const;
+    /// Drafts are saved for this profile, and only its drafts are restored.
+    void setProfile(const QString &profile) { m_profile = profile; }
     int current() const { return m_current; }
     void setCurrent(int index);
     QString name() const { return document().name; }
@@ -83,10 +85,11 @@ private:
     void show(int index);
     SaveResult write(const QString &path);
     void writeDrafts();
-    static Result<void> writeDraft(Document &document);
+    Result<void> writeDraft(Document &document) const;
     static void removeDraft(Document &document);
 
     std::vector<Document> m_documents;
+    QString m_profile;
     int m_current = 0;
     QTimer m_draftTimer;
     bool m_draftFailed = false;

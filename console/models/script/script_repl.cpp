@@ -2,13 +2,19 @@
 #include "script_repl.h"
 
 #include "console/models/shell/preferences.h"
+#include "console/session/secret_store.h"
 #include "script_console.h"
 #include "script_library.h"
+#include "shared/base/text_file.h"
+
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QJsonObject>
 
 namespace qd::models {
 namespace {
 
-const QString kReplHistoryKey = QStringLiteral("script/history");
+constexpr int kReplHistoryVersion = 1;
 
 } // namespace
 
@@ -17,26 +23,45 @@ ScriptRepl::ScriptRepl(ScriptConsole &console)
     , m_console(console)
 {
     connect(&console, &ScriptConsole::runnerChanged, this, &ScriptRepl::reset);
-    connect(&Preferences::instance(), &Preferences::changed, this, [this](const QString &key) {
-        if (key == kReplHistoryKey)
-            Q_EMIT historyChanged();
-    });
 }
 
-QStringList ScriptRepl::history() const
+void ScriptRepl::setProfile(const QString &profile)
 {
-    return Preferences::instance().value(kReplHistoryKey, QStringList()).toStringList();
+    if (std::exchange(m_profile, profile) == profile)
+        return;
+    const QString directory = Preferences::instance().stateDirectory();
+    m_history.clear();
+    m_historyFile.clear();
+    if (!directory.isEmpty()) {
+        const QString file =
+            directory + "/script-history/" + QUrl::toPercentEncoding(profile) + ".json";
+        const QJsonDocument stored =
+            QJsonDocument::fromJson(readFileBytes(file, kMaxHistoryBytes).value_or(QByteArray()));
+        if (stored[u"version"].toInt() <= kReplHistoryVersion) {
+            m_historyFile = file;
+            m_history = stored[u"inputs"].toVariant().toStringList().mid(0, kMaxHistory);
+        }
+    }
+    Q_EMIT historyChanged();
 }
 
 void ScriptRepl::remember(const QString &input)
 {
     if (input.startsWith(u' ') || input.size() > kMaxHistoryEntry)
         return;
-    QStringList inputs = history();
-    inputs.removeAll(input);
-    inputs.append(input);
-    Preferences::instance().setValue(
-        kReplHistoryKey, inputs.last(qMin(inputs.size(), kMaxHistory)));
+    m_history.removeAll(input);
+    m_history.append(input);
+    m_history = m_history.last(qMin(m_history.size(), kMaxHistory));
+    Q_EMIT historyChanged();
+    if (m_historyFile.isEmpty())
+        return;
+    const QJsonObject stored{
+        {"version", kReplHistoryVersion}, {"inputs", QJsonArray::fromStringList(m_history)}};
+    const auto written = session::writePrivately(m_historyFile, QJsonDocument(stored).toJson());
+    if (!written) {
+        append(written.error().text(), ScriptRunner::Kind::Error);
+        m_historyFile.clear();
+    }
 }
 
 bool ScriptRepl::isComplete(const QString &input) const

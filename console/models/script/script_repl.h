@@ -19,13 +19,16 @@ class ScriptRepl : public qd::models::ScriptOutput {
 public:
     static constexpr qsizetype kMaxHistory = 200;
     static constexpr qsizetype kMaxHistoryEntry = 4096;
+    static constexpr qsizetype kMaxHistoryBytes = 8 << 20;
 
     explicit ScriptRepl(ScriptConsole &console);
 
     bool isBusy() const { return m_busy; }
     bool isStarted() const { return bool(m_runner); }
     /// Oldest first. An input that starts with a space is not recorded.
-    QStringList history() const;
+    QStringList history() const { return m_history; }
+    /// Loads the profile's history.
+    void setProfile(const QString &profile);
     Q_INVOKABLE bool isComplete(const QString &input) const;
     /// False if the input was not accepted.
     Q_INVOKABLE bool submit(const QString &input, bool dryRun = false);
@@ -48,6 +51,9 @@ private:
     ScriptConsole &m_console;
     std::unique_ptr<ScriptRunner> m_runner;
     QString m_firstInput; ///< waits for the process to start
+    QString m_profile;
+    QString m_historyFile; ///< empty if the history is not saved
+    QStringList m_history;
     bool m_busy = false;
 };
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/shell/preferences.h"
 
+#include <QDir>
 #include <QJSEngine>
 #include <QSettings>
+#include <QUrl>
 
 namespace qd::models {
 
@@ -23,16 +25,41 @@ QString Preferences::file() const
     return m_directory + QStringLiteral("/console.ini");
 }
 
+QString Preferences::clusterKey(const QString &profile, const char *name)
+{
+    return QStringLiteral("clusters/%1/%2").arg(QUrl::toPercentEncoding(profile), name);
+}
+
 void Preferences::setDirectory(const QString &directory)
 {
+    load(directory, false);
+    if (directory.isEmpty())
+        return;
+    // Filters and recent palette entries name keys and units. QSettings keeps a file's mode.
+    QDir().mkpath(directory);
+    QFile settings(file());
+    if (settings.exists() || settings.open(QIODevice::WriteOnly | QIODevice::NewOnly))
+        settings.setPermissions(settings.permissions() & (QFile::ReadOwner | QFile::WriteOwner));
+}
+
+void Preferences::setScriptedDirectory(const QString &directory)
+{
+    load(directory, true);
+}
+
+void Preferences::load(const QString &directory, bool isScripted)
+{
     m_directory = directory;
+    m_isScripted = isScripted;
     m_values.clear();
     if (directory.isEmpty())
         return;
     const QSettings settings(file(), QSettings::IniFormat);
     const QStringList keys = settings.allKeys();
-    for (const QString &key : keys)
-        m_values.insert(key, settings.value(key));
+    for (const QString &key : keys) {
+        if (!isScripted || (key.startsWith(u"clusters/") && key.endsWith(u"/readOnly")))
+            m_values.insert(key, settings.value(key));
+    }
 }
 
 QVariant Preferences::value(const QString &key, const QVariant &fallback) const
@@ -61,7 +88,7 @@ void Preferences::setValue(const QString &key, const QVariant &value)
     if (m_values.value(key) == plain)
         return;
     m_values.insert(key, plain);
-    if (!m_directory.isEmpty())
+    if (!stateDirectory().isEmpty())
         QSettings(file(), QSettings::IniFormat).setValue(key, plain);
     Q_EMIT changed(key);
 }

@@ -22,9 +22,16 @@ public:
     static Preferences &instance();
     static Preferences *create(QQmlEngine *, QJSEngine *);
 
-    /// Also the place for the console's other files. Empty if nothing is saved.
+    /// The key of a setting of one profile.
+    static QString clusterKey(const QString &profile, const char *name);
+
+    /// The configuration directory, which also holds the script library. May be empty.
     QString directory() const { return m_directory; }
     void setDirectory(const QString &directory);
+    /// For --drive: starts from the defaults, except for read-only mode, and saves nothing.
+    void setScriptedDirectory(const QString &directory);
+    /// The place for drafts and histories. Empty if nothing is saved.
+    QString stateDirectory() const { return m_isScripted ? QString() : m_directory; }
 
     /// The result has the type of `fallback`, if that is a bool, number, string or string list.
     Q_INVOKABLE QVariant value(const QString &key, const QVariant &fallback) const;
@@ -36,9 +43,11 @@ Q_SIGNALS:
 private:
     Preferences() = default;
     QString file() const;
+    void load(const QString &directory, bool isScripted);
 
     QString m_directory;
     QHash<QString, QVariant> m_values;
+    bool m_isScripted = false;
 };
 
 } // namespace qd::models

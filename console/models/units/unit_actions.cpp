@@ -36,6 +36,10 @@ void UnitActions::setClient(session::Client *client)
 {
     m_client = client;
     m_taskOwner = client ? std::make_unique<QObject>() : nullptr;
+    if (!m_pending.isEmpty())
+        Q_EMIT failed(
+            tr("Disconnected before the action finished"),
+            tr("These units may be unchanged: %1").arg(std::exchange(m_pending, {}).join(", ")));
 }
 
 QStringList UnitActions::applicable(const QString &verb, const QStringList &units) const
@@ -66,6 +70,7 @@ void UnitActions::run(const QString &verb, const QStringList &units)
 {
     if (!m_client)
         return;
+    m_pending += units;
     Task<> task = verb == u"destroy" ? destroy(units) : apply(verb, units);
     std::move(task).spawn(m_taskOwner.get(), [](const Result<void> &) {});
 }
@@ -79,6 +84,7 @@ Task<> UnitActions::apply(QString verb, QStringList units)
         const QCborMap params{{QStringLiteral("name"), name}};
         auto request = fromFuture(m_client->call(method, params));
         const auto reply = co_await request;
+        m_pending.removeOne(name);
         if (reply)
             accepted.append(name);
         else
@@ -100,6 +106,7 @@ Task<> UnitActions::destroy(QStringList units)
         Result<void> result = source.map([](const auto &) {});
         if (result)
             result = co_await fromFuture(api.unitDestroy(name));
+        m_pending.removeOne(name);
         if (!result) {
             Q_EMIT failed(tr("Cannot destroy %1").arg(name), result.error().text());
             continue;
@@ -130,6 +137,8 @@ Task<> UnitActions::restore(Destroyed units)
 {
     QStringList restored;
     Result<void> outcome;
+    for (const DestroyedUnit &unit : std::as_const(*units))
+        m_pending.append(unit.name);
     while (outcome && !units->isEmpty()) {
         const QString name = units->first().name;
         const auto result = co_await restoreFirst(units);
@@ -143,8 +152,10 @@ Task<> UnitActions::restore(Destroyed units)
                 outcome = result;
         }
         if (outcome)
-            units->removeFirst();
+            m_pending.removeOne(units->takeFirst().name);
     }
+    for (const DestroyedUnit &unit : std::as_const(*units))
+        m_pending.removeOne(unit.name);
     if (!restored.isEmpty())
         Q_EMIT done(tr("Restored %1").arg(nameOrCount(restored.first(), restored.size())));
     co_return outcome;

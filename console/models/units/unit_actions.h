@@ -20,6 +20,8 @@ public:
     Q_INVOKABLE void run(const QString &verb, const QStringList &units);
     /// The lowest number that is not the name of an instance of the template.
     Q_INVOKABLE QString nextInstance(const QString &templateName) const;
+    /// The units that running actions have not finished with.
+    Q_INVOKABLE QStringList pending() const { return m_pending; }
 
 protected:
     void setClient(session::Client *client) override;
@@ -40,6 +42,7 @@ private:
     void offerUndo(const Destroyed &units);
 
     session::Client *m_client = nullptr;
+    QStringList m_pending;
     std::unique_ptr<QObject> m_taskOwner; ///< destroyed with the client, which cancels the tasks
 };
 

@@ -33,6 +33,7 @@ public:
     void setText(const QString &text);
     bool isModified() const { return m_text != m_savedText; }
 
+    Q_INVOKABLE void revert() { setText(QString(m_savedText)); }
     /// These replace the text; the view asks first if it is modified.
     Q_INVOKABLE void loadFromNode(const QString &name);
     /// Both return the error, or an empty string.

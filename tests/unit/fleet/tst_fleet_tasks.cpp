@@ -235,6 +235,17 @@ private Q_SLOTS:
         QCOMPARE(fleet.placeOf("web@2"), 2);
     }
 
+    void aDrainSaysThatACrashLoopingUnitWasNotRunning()
+    {
+        Fleet fleet(2);
+        fleet.add("looping", 1);
+        fleet.view.units[named("looping")].health = Health::Pending;
+        fleet.drain(1);
+        fleet.settle();
+        QCOMPARE(fleet.move("looping", 1).state, State::Moved);
+        QCOMPARE(fleet.move("looping", 1).reason, "it was not running before the move");
+    }
+
     void aMachineIsLostWhileItIsDrained()
     {
         Fleet fleet(3);

@@ -62,10 +62,13 @@ bool has(const FleetTask &task, State state)
 
 UnitMove setOut(const PlannedUnit &unit, const QString &to)
 {
-    const bool runs = unit.health == Health::Well;
-    const QString reason =
-        unit.health == Health::Failed ? QStringLiteral("it had failed before the move") : QString();
-    return {unit.name, unit.target, to, runs ? State::Moving : State::Moved, reason};
+    if (unit.health == Health::Well)
+        return {unit.name, unit.target, to, State::Moving, {}};
+    // A unit in a crash loop is Pending while it waits for its next restart.
+    const QString reason = unit.health == Health::Failed
+                               ? QStringLiteral("it had failed before the move")
+                               : QStringLiteral("it was not running before the move");
+    return {unit.name, unit.target, to, State::Moved, reason};
 }
 
 void endTask(FleetTask &task, FleetTask::Stage how, const QDateTime &now)
