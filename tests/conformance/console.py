@@ -272,6 +272,7 @@ class OnThreeNodes(ConsoleCase):
     def test_the_view_stays_when_its_node_is_gone_and_goes_on_at_another(self):
         console = self.open([
             "await text: live",
+            "key Ctrl+1",
             "await row: ready, node-3",
             "picture before",
             "await text: reconnecting",
@@ -305,8 +306,8 @@ class Hosting(ConsoleCase):
     def test_the_window_hosts_a_cluster_and_takes_it_with_it(self):
         place = LocalCluster(1, "127.0.0.76")
         self.addCleanup(place.stop)
-        console = self.console(["await text: live", "await row: ready, node-1", "picture hosted"], "--local", "--nodes",
-                               "1", "--dir", place.dir, "--base", place.base)
+        console = self.console(["await text: live", "key Ctrl+1", "await row: ready, node-1", "picture hosted"],
+                               "--local", "--nodes", "1", "--dir", place.dir, "--base", place.base)
         # Not when the picture is there: with that the window ends, and the node is on its way out.
         pid = wait_for(lambda: place.first_process(1), 60, "the node")
         self.assertTrue(os.path.exists(f"/proc/{pid}"))

@@ -16,7 +16,7 @@ ROLLOUT_ACTS = [
     "key Ctrl+Return", "await added: minReadySeconds: 1", "picture review",
     "click button Apply", "await Applied deployment/web",
     "key 1", "key R", "await Restart this workload?", "key Tab", "key Return", "await Rollout of revision 2",
-    "await button: Undo", "key U", "await Revision 1: busybox", "picture undo",
+    "await button: Roll back", "key U", "await Revision 1: busybox", "picture undo",
     "click button Roll back", "await Rollout of revision 3",
     "key P", "await button: Resume", "key P", "await button: Pause",
     "key S", "await Scale this workload", "type 0", "key Return", "await text: No pods", "picture scaled"]
