@@ -178,6 +178,7 @@ class Scripts(ConsoleCase):
                     screen += os.read(terminal, 4096)
                 os.write(terminal, reply)
             self.assertEqual(repl.wait(60), 0)
+            self.assertEqual(os.stat(os.path.join(self.cluster.dir, "console", "repl-history")).st_mode & 0o777, 0o600)
 
     @proves()
     def test_the_repl_and_an_extension_run_in_the_window(self):
@@ -209,7 +210,7 @@ class Scripts(ConsoleCase):
 
     @proves()
     def test_unsaved_text_survives_a_crash(self):
-        drafts = os.path.join(self.cluster.dir, "console", "script-drafts")
+        drafts = os.path.join(self.cluster.dir, "console", "script-drafts", "drive")
         console = self.in_window("click field Script", "key Ctrl+A", "type 31337;", "await never")
 
         def is_saved():

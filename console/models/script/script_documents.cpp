@@ -19,8 +19,12 @@ constexpr int kScriptDraftDelayMs = 300;
 
 QString scriptDraftDirectory()
 {
-    const QString parent = Preferences::instance().stateDirectory();
-    return parent.isEmpty() ? QString() : parent + QStringLiteral("/script-drafts");
+    const Preferences &preferences = Preferences::instance();
+    if (preferences.directory().isEmpty())
+        return {};
+    // A --drive run must not open, and then overwrite, the user's drafts.
+    const bool isScripted = preferences.stateDirectory().isEmpty();
+    return preferences.directory() + (isScripted ? "/script-drafts/drive" : "/script-drafts");
 }
 
 /// Null if a running session holds the draft.
