@@ -414,6 +414,25 @@ private Q_SLOTS:
         QTRY_VERIFY(!started[1] || started[1]->isStopped);
     }
 
+    void aTopBarTooltipCoversNoButtonAndEndsWithAClick()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("script"));
+        const auto area = [](const QQuickItem *item) {
+            return item->mapRectToScene(item->boundingRect());
+        };
+        QQuickItem *const bell = desk.item("notificationBell");
+        const auto tip = [bell] { return bell->findChild<QObject *>("buttonTip"); };
+        (void)desk.window()->grabWindow();
+        QTest::mouseMove(desk.window(), area(bell).center().toPoint());
+        QTRY_VERIFY(tip() && tip()->property("opened").toBool());
+        const QRectF covered = area(tip()->property("background").value<QQuickItem *>());
+        for (const char *name : {"runScript", "stopScript", "notificationBell", "themeToggle"})
+            QVERIFY2(!covered.intersects(area(desk.item(name))), name);
+        desk.click("notificationBell");
+        QTRY_VERIFY(!tip());
+    }
+
     void aSilentOrCrashedExtensionIsNotShownAsHealthy()
     {
         RecordingRunner::List started;
