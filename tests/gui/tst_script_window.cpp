@@ -330,8 +330,9 @@ private Q_SLOTS:
         ScriptConsole &script = *desk.session().script();
         script.setRunner(std::make_unique<RecordingRunner>(started));
         script.extensions()->setEnabled("examples/alerts.js", true);
-        const QString alert = R"({"title": "Tank", "id": "a", "severity": "error",
-            "subject": "a", "text": "is full", "since": 1, "kind": "", "key": ""})";
+        const QString alert =
+            R"({"title": "Tank", "id": "a", "severity": "error",)"
+            R"("subject": "a", "text": "is full", "since": 1, "kind": "", "key": ""})";
         Q_EMIT started[0]->output(
             R"({"rules": [{"title": "Tank", "problem": "", "known": true}], "alerts": [)" + alert +
                 "]}",
@@ -399,7 +400,8 @@ private Q_SLOTS:
         view->setFilter("level:999");
         QCOMPARE(view->count(), 1);
         view->setFilter({});
-        post(R"({"rows": [{"key": "a", "tone": 99, "cells": [")" + QString(900, u'x') + "\"]}]}");
+        const QString longCell = R"({"rows": [{"key": "a", "tone": 99, "cells": ["%1"]}]})";
+        post(longCell.arg(QString(900, u'x')));
         QCOMPARE(view->count(), 1);
         QCOMPARE(view->cellAt(0, 0).size(), ExtensionView::kMaxCellLength);
         QVERIFY(!view->hasStaleRows());
