@@ -116,7 +116,7 @@ class Bootstrap(Case):
         self.authority(one)
         for agent, label in ((one, "a"), (two, "b")):
             agent.start_as_etcd(*flags_of(agent, [one, two], self.folder), "--initial-cluster-token", label)
-        wait_for(lambda: re.search(r"refused \S+ cluster cluster ", one.log() + two.log()), 20, "a refusal")
+        wait_for(lambda: re.search(r"refused \S+ cluster frame for cluster ", one.log() + two.log()), 20, "a refusal")
         told = [call(agent.endpoint(), "GET", "/v2/members")[1] for agent in (one, two)]
         self.assertEqual({each["id"] for each in json.loads(told[0])["members"]} &
                          {each["id"] for each in json.loads(told[1])["members"]}, set())
@@ -143,7 +143,7 @@ class Bootstrap(Case):
                           "--advertise-client-urls", f"http://{one.address}:2379", "--max-wals", "3",
                           "--wal-dir", f"{one.dir}/fast",
                           "--listen-peer-urls", f"http://{one.address}:2380").await_health()
-        self.assertEqual(one.log().count("--max-wals: "), 1)
+        self.assertEqual(one.log().count("--max-wals is ignored: "), 1)
         self.assertTrue([name for name in os.listdir(f"{one.dir}/fast") if name.endswith(".wal")])
         self.assertFalse(os.path.exists(f"{one.dir}/state/wal"))
 

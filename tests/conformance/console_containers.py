@@ -31,7 +31,7 @@ def container_acts(runtime):
         # The terminal is narrower than 70 columns until the details are expanded.
         "type while [ $(stty size | cut -d' ' -f2) -lt 100 ]; do sleep 1; done; echo wide $((7 * 9))", "key Return",
         "click button Expand the details", "await wide 63",
-        "key 5", "type exit 3", "key Return", "await exited with status 3", "key F",
+        "type exit 3", "key Return", "await exited with status 3", "key F",
         "key P", f"await Paused {runtime}", "await button: Resume",
         "key P", f"await Resumed {runtime}", "await 1 of 1 running",
         "key T", "await Stop this container?", "key Tab", "key Return", f"await Stopped {runtime}", "await exited (0)",

@@ -92,7 +92,7 @@ class FleetRuns(FleetCase):
                 for runs, verb in zip(counts, ("start", "start", "restart")):
                     self.unit(verb, name, status=status)
                     self.assertEqual(os.path.getsize(log), runs)
-        wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Done"), 10, "the job's result")
+        wait_for(lambda: self.cluster.units()["job.service"]["reason"].startswith("Completed"), 10, "the job's result")
 
     @proves()
     def test_global_units_are_started_and_restarted_on_every_node(self):

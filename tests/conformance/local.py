@@ -115,7 +115,7 @@ class Local(Case):
         for words in (["--nodes", "5"], ["--base", "127.0.0.99"], ["--nodes", "5", "--base", "nonsense"]):
             other = local("up", "--dir", self.cluster.dir, *words)
             self.assertEqual(other.returncode, 1)
-            self.assertIn(f"already contains a cluster of 3 nodes starting at {self.cluster.base} already", other.stderr)
+            self.assertIn(f"already contains a cluster of 3 nodes starting at {self.cluster.base};", other.stderr)
         self.assertEqual(local("up", "--dir", self.cluster.dir).returncode, 0)
         self.assertEqual(self.agents(), before)
 

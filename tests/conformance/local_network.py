@@ -419,7 +419,7 @@ class SwitchingNetworks(Case):
                 (1, "more than 64 ports", (*own, "--host-ports", ",".join(map(str, range(1, 66)))))):
             self.expect(status, message, "up", *options, sudo=True)
         with socket.create_server(("127.0.0.21", 2380)):
-            self.expect(3, "127.0.0.21:2380 is taken", "up", *own, "--base", "127.0.0.21", sudo=True)
+            self.expect(3, "127.0.0.21:2380 is in use", "up", *own, "--base", "127.0.0.21", sudo=True)
         self.assertEqual(os.listdir(self.cluster.dir), [])
         self.expect(4, "cannot have the address 127.0.0.1", "up", *own, "--base", "127.0.0.1", sudo=True)
         self.assertEqual(other_processes(), [])

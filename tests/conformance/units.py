@@ -141,7 +141,7 @@ class Units(Case):
         cluster.ctl("unit", "start", "hello.service")
         unit = self.await_running("hello.service")
         number = self.number_of(unit)
-        self.assertRegex(unit["reason"], r"^On node-\d: the fewest units \(0\) of the 3 machines ")
+        self.assertRegex(unit["reason"], r"^On node-\d: the fewest units \(0\) of 3 eligible nodes")
         self.assertEqual(len(wait_for(self.hellos, 10, "the unit's program")), 1)
         for each in (1, 2, 3):
             self.assertEqual(wait_for(lambda n=each: get(cluster.endpoint(n), f"{FLEET}/job/hello.service/target"), 5,
@@ -351,7 +351,7 @@ class Units(Case):
         with time_bound():
             self.assertLess(took, 10)
         self.assertNotEqual(unit["invocationId"], before["invocationId"])
-        self.assertIn(f"Its machine {before['machineName']} was lost.", unit["reason"])
+        self.assertIn(f"Its node {before['machineName']} was lost.", unit["reason"])
         self.assertEqual(len(wait_for(self.hellos, 10, "the unit's program")), 1)
         self.assertLessEqual(max(copies), 1)
         wait_for(lambda: self.cluster.nodes()[before["machineName"]]["state"] == "Lost", 3, "the node is said to be lost")

@@ -89,9 +89,11 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         Q_EMIT desk.session().showObject("kube", "configmaps/shop/api-settings", {});
         QVERIFY(desk.says("Details of api-settings"));
-        const int count =
-            desk.item("objectTable")->property("model").value<models::LiveTable *>()->count();
-        QVERIFY(count > 1);
+        auto *const rows = desk.item("objectTable")->property("model").value<models::LiveTable *>();
+        QTRY_VERIFY(rows->rowOf("ConfigMap/shop/api-settings") >= 0);
+        QTRY_VERIFY(rows->rowOf("Secret/shop/database") >= 0);
+        QTRY_VERIFY(desk.item("objectTable")->hasActiveFocus());
+        const int count = rows->count();
         desk.client().dataSet() = demo::DataSet("normal");
         QVERIFY(desk.client().dataSet().add(R"({"replies": {
             "kube.get": [{"reply": {"lines": [{"resources": [

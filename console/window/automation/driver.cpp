@@ -6,7 +6,7 @@
 #include "shared/base/text_file.h"
 
 #include <QFile>
-#include <QWindow>
+#include <QQuickWindow>
 
 namespace qd::window {
 namespace {
@@ -111,9 +111,15 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
 
 Result<bool> Driver::clickOn(const QString &what)
 {
+    // Layouts are applied when a frame is rendered, so the item may still be moving.
+    if (auto *const view = qobject_cast<QQuickWindow *>(m_window); view && m_lastPlace)
+        (void)view->grabWindow();
     for (const int lastWord : {0, 1}) { // a role may have two words: "menu item"
         const QString role = what.section(QLatin1Char(' '), 0, lastWord);
         if (const auto place = placeOf(m_window, role, what.mid(role.size() + 1))) {
+            if (std::exchange(m_lastPlace, place) != place)
+                return false;
+            m_lastPlace.reset();
             hands::click(m_window, *place);
             return true;
         }

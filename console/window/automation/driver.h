@@ -4,8 +4,10 @@
 #include "shared/base/result.h"
 
 #include <QObject>
+#include <QPointF>
 #include <QTimer>
 #include <functional>
+#include <optional>
 
 class QWindow;
 
@@ -42,6 +44,7 @@ private:
     QStringList m_lines;
     qsizetype m_at = 0;
     qint64 m_waitedMs = 0;
+    std::optional<QPointF> m_lastPlace; ///< of the item to click, in the previous turn
     QTimer m_turn;
     Done m_done;
 };
