@@ -9,6 +9,10 @@ Button {
 
     property string glyph
     property string hint
+    // If set, the tooltip is to the left of this item instead of below the button.
+    property Item hintBefore
+    // From a click until the pointer leaves, so that the tooltip does not cover what has opened.
+    property bool isHintDismissed: false
     property bool primary: false
     property bool danger: false
     property bool ghost: false
@@ -33,6 +37,8 @@ Button {
     Accessible.role: Accessible.Button
     Accessible.name: button.text || button.hint
     Accessible.description: button.text ? button.hint : ""
+    onPressed: button.isHintDismissed = button.hovered
+    onHoveredChanged: button.isHintDismissed = false
     Keys.onReturnPressed: button.clicked()
     Keys.onEnterPressed: button.clicked()
 
@@ -75,8 +81,12 @@ Button {
 
     Loader {
         anchors.fill: parent
-        active: button.hovered && !button.down && button.hint !== ""
+        active: button.hovered && !button.isHintDismissed && button.hint !== ""
         sourceComponent: UiToolTip {
+            objectName: "buttonTip"
+            x: button.hintBefore ? button.mapFromItem(button.hintBefore, 0, 0).x - width - Theme.xs
+                                 : (button.width - width) / 2
+            y: button.hintBefore ? (button.height - height) / 2 : button.height + Theme.xs
             visible: true
             text: button.hint
         }

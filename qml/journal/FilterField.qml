@@ -16,11 +16,18 @@ Item {
     signal accepted
     signal dismissed
 
-    implicitHeight: field.height + (part.trouble === "" ? 0 : sentence.height + 2)
+    implicitHeight: field.y + field.height + (part.trouble === "" ? 0 : sentence.height + 2)
 
+    FormLabel {
+        id: caption
+
+        width: parent.width
+        text: part.label
+    }
     UiField {
         id: field
 
+        y: caption.height + 2
         width: parent.width
         label: part.label
         mono: true

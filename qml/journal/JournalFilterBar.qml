@@ -40,7 +40,7 @@ Item {
             objectName: "journalPattern"
             width: bar.narrow ? (fields.width - bar.gap) / 2 : fields.width * 0.28
             label: qsTr("Text or regular expression")
-            placeholderText: qsTr("Text or regular expression")
+            placeholderText: "timeout|refused"
             text: bar.filter.pattern
             trouble: bar.troubles.pattern ?? ""
             onEdited: bar.filter.pattern = pattern.text
@@ -53,7 +53,7 @@ Item {
             objectName: "journalUnits"
             width: bar.narrow ? (fields.width - bar.gap) / 2 : fields.width * 0.22
             label: qsTr("Units, programs or fields")
-            placeholderText: qsTr("Unit: web-* or _PID=1")
+            placeholderText: qsTr("web-* or _PID=1")
             text: bar.filter.units
             trouble: bar.troubles.units ?? ""
             onEdited: bar.filter.units = units.text
@@ -67,7 +67,7 @@ Item {
             width: bar.narrow ? (fields.width - bar.gap * 2 - priorities.width) / 2
                               : fields.width * 0.13
             label: qsTr("Since")
-            placeholderText: qsTr("Since: -1h")
+            placeholderText: "-1h"
             text: bar.filter.since
             trouble: bar.troubles.since ?? ""
             onEdited: bar.filter.since = since.text
@@ -80,39 +80,46 @@ Item {
             objectName: "journalUntil"
             width: since.width
             label: qsTr("Until")
-            placeholderText: qsTr("Until: 19:30")
+            placeholderText: "19:30"
             text: bar.filter.until
             trouble: bar.troubles.until ?? ""
             onEdited: bar.filter.until = until.text
             onAccepted: bar.filter.apply()
             onDismissed: bar.dismissed()
         }
-        Segmented {
-            id: priorities
+        Column {
+            spacing: 2
 
-            objectName: "journalPriority"
-            height: Theme.controlHeight
-            label: qsTr("Minimum priority")
-            value: bar.filter.priority.toString()
-            choices: [
-                {
-                    "value": "7",
-                    "text": qsTr("All")
-                },
-                {
-                    "value": "5",
-                    "text": qsTr("Notice")
-                },
-                {
-                    "value": "4",
-                    "text": qsTr("Warning")
-                },
-                {
-                    "value": "3",
-                    "text": qsTr("Error")
-                }
-            ]
-            onChosen: value => bar.filter.priority = Number(value)
+            FormLabel {
+                text: priorities.label
+            }
+            Segmented {
+                id: priorities
+
+                objectName: "journalPriority"
+                height: Theme.controlHeight
+                label: qsTr("Minimum priority")
+                value: bar.filter.priority.toString()
+                choices: [
+                    {
+                        "value": "7",
+                        "text": qsTr("All")
+                    },
+                    {
+                        "value": "5",
+                        "text": qsTr("Notice")
+                    },
+                    {
+                        "value": "4",
+                        "text": qsTr("Warning")
+                    },
+                    {
+                        "value": "3",
+                        "text": qsTr("Error")
+                    }
+                ]
+                onChosen: value => bar.filter.priority = Number(value)
+            }
         }
     }
     Flow {

@@ -8,8 +8,30 @@ import Quarterdeck.Models
 Workspace {
     id: workspace
 
-    readonly property var summary: overview.summary
-    readonly property var problems: overview.problems
+    readonly property ExtensionStatus extensions: ExtensionStatus {
+        extensions: workspace.session.script.extensions
+    }
+    readonly property var alerts: workspace.extensions.unsilenced.map(alert => ({
+        "tone": alert.severity === "error" ? Tone.Bad : Tone.Warn,
+        "title": alert.title,
+        "detail": alert.stale ? qsTr("%1 (last known)").arg(alert.text) : alert.text,
+        "aside": qsTr("Alert"),
+        "kind": alert.kind || "script",
+        "key": alert.kind ? alert.key : ":alerts",
+        "node": ""
+    }))
+    readonly property var summary: {
+        const errors = workspace.alerts.filter(alert => alert.tone === Tone.Bad).length;
+        return Object.assign({}, overview.summary, {
+            "errors": (overview.summary.errors ?? 0) + errors,
+            "warnings": (overview.summary.warnings ?? 0) + workspace.alerts.length - errors
+        });
+    }
+    readonly property var problems: {
+        const all = Array.from(overview.problems).concat(workspace.alerts);
+        return all.filter(row => row.tone === Tone.Bad)
+            .concat(all.filter(row => row.tone !== Tone.Bad));
+    }
     readonly property var history: usageModel.history
     readonly property var events: recent.rows
     readonly property int gap: Theme.md

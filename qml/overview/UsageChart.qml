@@ -55,6 +55,11 @@ Item {
     readonly property int latest: chart.lines[0][chart.count - 1] >= 0 ? chart.count - 1
                                                                       : chart.count - 2
     readonly property real now: chart.lines[0][chart.latest] ?? -1
+    // A node that shares its host's interfaces reports every rate but the network's.
+    readonly property bool sharesNetwork: chart.resource === "network" && chart.peak < 0
+        && (chart.history.cpuMillicores ?? []).some(value => value >= 0)
+    readonly property string noData: chart.sharesNetwork
+        ? qsTr("Not measured: the host's network is shared") : qsTr("No data")
     readonly property bool outdated: chart.stale || chart.model.error !== ""
     readonly property color lineColor: {
         if (chart.outdated)
@@ -93,7 +98,7 @@ Item {
     function valueText(index: int): string {
         const [first, second] = chart.lines.map(line => line[index] ?? -1);
         if (first < 0)
-            return qsTr("No data");
+            return chart.noData;
         if (second !== undefined)
             return qsTr("In %1, out %2").arg(chart.amount(first)).arg(chart.amount(second));
         if (chart.capacity <= 0)
@@ -187,7 +192,7 @@ Item {
         id: plot
 
         anchors.fill: parent
-        anchors.topMargin: 26 + caption.height
+        anchors.topMargin: 36 + caption.height
         anchors.bottomMargin: 16
         bare: true
         filled: true
@@ -225,7 +230,7 @@ Item {
         }
         UiText {
             visible: chart.peak >= 0
-            y: 1
+            anchors.bottom: parent.top // above the grid line that it labels, clear of the series
             text: chart.amount(chart.ceiling)
             color: Theme.textMuted
             font.pixelSize: Theme.caption
@@ -236,7 +241,8 @@ Item {
             anchors.bottomMargin: parent.height / 2
             visible: chart.peak < 0
             text: chart.model.error !== "" ? qsTr("Unavailable")
-                                           : chart.count === 0 ? qsTr("Loading…") : qsTr("No data")
+                                           : chart.count === 0 ? qsTr("Loading…") : chart.noData
+            wrapMode: Text.Wrap
             color: Theme.textMuted
             font.pixelSize: Theme.small
             horizontalAlignment: Text.AlignHCenter

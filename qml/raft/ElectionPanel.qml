@@ -103,7 +103,7 @@ Panel {
             shown: span.role !== undefined
             at: pointer.point.position.x
             room: chart.width
-            text: shown ? qsTr("%3: %1, term %2").arg(span.role).arg(span.term)
+            text: shown ? qsTr("%3: %1, term %2").arg(Format.role(span.role)).arg(span.term)
                           .arg(span.name) : ""
         }
     }

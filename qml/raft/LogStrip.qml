@@ -28,7 +28,7 @@ Item {
     height: 34
     Accessible.role: Accessible.ListItem
     Accessible.name: qsTr("%6, %1, last entry %2, committed %3, applied %4, %5")
-        .arg(strip.modelData.role).arg(Format.grouped(strip.modelData.lastIndex))
+        .arg(Format.role(strip.modelData.role)).arg(Format.grouped(strip.modelData.lastIndex))
         .arg(Format.grouped(strip.modelData.commitIndex))
         .arg(Format.grouped(strip.modelData.appliedIndex)).arg(strip.lagText)
         .arg(strip.modelData.nodeName)
@@ -49,7 +49,7 @@ Item {
         x: 118
         width: 66
         height: parent.height
-        text: strip.modelData.role
+        text: Format.role(strip.modelData.role)
         color: strip.modelData.reachable && strip.modelData.role === "follower"
                ? Theme.textMuted : Theme.tone(strip.modelData.tone)
         font.pixelSize: Theme.small

@@ -140,8 +140,8 @@ Item {
         }
     }
     Item {
-        x: row.cellX(5)
-        width: row.columns[5].width
+        x: row.cellX(5) + row.columns[5].indent
+        width: row.columns[5].width - row.columns[5].indent
         height: parent.height
         visible: row.modelData.snapshotText !== ""
 

@@ -55,7 +55,8 @@ Panel {
         },
         {
             "text": qsTr("Snapshot"),
-            "width": 190
+            "width": 190,
+            "indent": Theme.lg
         }
     ]
     readonly property int nameWidth: {
@@ -177,7 +178,7 @@ Panel {
                     required property var modelData
 
                     width: modelData.width - Theme.md
-                    rightPadding: 0
+                    leftPadding: modelData.indent ?? 0
                     height: 24
                     text: modelData.text
                     horizontalAlignment: modelData.right ? Text.AlignRight : Text.AlignLeft

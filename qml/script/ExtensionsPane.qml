@@ -27,8 +27,8 @@ FocusScope {
         if (item.runningAction !== "")
             return qsTr("Running \"%1\"").arg(item.runningAction);
         return pane.status.problemOf(item)
-            || qsTr("Actions: %1. Alert rules: %2.").arg(item.actions.length)
-                .arg(item.rules.length);
+            || qsTr("Actions: %1. Alert rules: %2. Views: %3.").arg(item.actions.length)
+                .arg(item.rules.length).arg(item.views.length);
     }
 
     ListView {

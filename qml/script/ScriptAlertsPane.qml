@@ -5,7 +5,7 @@ import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
 
-// The alerts that the enabled extensions' rules have fired.
+// The alerts that the enabled extensions' rules have fired, and the silences.
 FocusScope {
     id: pane
 
@@ -13,14 +13,37 @@ FocusScope {
     required property ExtensionStatus status
     readonly property bool unknown: pane.status.broken.length > 0 || pane.status.starting
                                     || Theme.stale
+    // Unsilenced alerts, silenced alerts, and then the silences that cover no alert.
+    readonly property var rows: pane.status.unsilenced.concat(
+        pane.status.alerts.filter(alert => alert.silencedUntil > 0),
+        pane.status.silences.active.filter(
+            one => !pane.status.alerts.some(alert => pane.status.silences.covers(one, alert)))
+        .map(one => Object.assign({
+            "silencedUntil": one.until,
+            "text": one.id === null ? qsTr("Silence for all alerts of this rule")
+                                    : qsTr("Silence for %1").arg(one.subject)
+        }, one)))
 
     signal extensionsWanted
 
+    function toggleSilence(alert: var): void {
+        if (alert?.silencedUntil > 0)
+            pane.status.silences.remove(alert);
+        else if (alert)
+            silenceDialog.get().begin(alert);
+    }
     function open(alert: var): void {
         if (alert?.kind)
             pane.session.showObject(alert.kind, alert.key, "");
     }
 
+    OnDemand {
+        id: silenceDialog
+
+        sourceComponent: SilenceDialog {
+            silences: pane.status.silences
+        }
+    }
     NoticeStrip {
         id: notice
 
@@ -38,10 +61,11 @@ FocusScope {
         focus: true
         activeFocusOnTab: true
         boundsBehavior: Flickable.StopAtBounds
-        model: pane.status.alerts.length
+        model: pane.rows.length
         Accessible.role: Accessible.List
         Accessible.name: qsTr("Active alerts")
-        Keys.onReturnPressed: pane.open(pane.status.alerts[list.currentIndex])
+        Keys.onReturnPressed: pane.open(pane.rows[list.currentIndex])
+        Keys.onSpacePressed: pane.toggleSilence(pane.rows[list.currentIndex])
 
         ScrollBar.vertical: UiScrollBar {}
 
@@ -49,10 +73,11 @@ FocusScope {
             id: row
 
             required property int index
-            readonly property var alert: pane.status.alerts[row.index] ?? ({})
+            readonly property var alert: pane.rows[row.index] ?? ({})
+            readonly property bool isSilenced: row.alert.silencedUntil > 0
 
             width: list.width
-            height: Theme.rowHeight
+            height: Theme.controlHeight + Theme.xs
             color: row.ListView.isCurrentItem && list.activeFocus
                    ? Theme.selected : pointer.containsMouse ? Theme.hover : "transparent"
             Accessible.role: Accessible.ListItem
@@ -65,12 +90,13 @@ FocusScope {
                 spacing: Theme.md
 
                 StateMark {
-                    tone: row.alert.severity === "error" ? Tone.Bad : Tone.Warn
+                    tone: !row.alert.severity ? Tone.Neutral
+                          : row.alert.severity === "error" ? Tone.Bad : Tone.Warn
                 }
                 UiText {
                     id: title
 
-                    Layout.preferredWidth: 180
+                    Layout.preferredWidth: Math.min(180, row.width / 5)
                     text: row.alert.title ?? ""
                     font.weight: Font.Medium
                     Accessible.ignored: true
@@ -83,16 +109,29 @@ FocusScope {
                     Accessible.ignored: true
                 }
                 UiText {
+                    visible: row.isSilenced
+                    text: qsTr("Silenced until %1").arg(Format.moment(row.alert.silencedUntil))
+                    color: Theme.textMuted
+                    font.pixelSize: Theme.small
+                }
+                UiText {
+                    visible: !row.isSilenced || row.alert.stale === true
                     text: row.alert.stale ? qsTr("Last known state")
                                           : qsTr("Since %1").arg(Format.moment(row.alert.since))
                     color: Theme.textMuted
                     font.pixelSize: Theme.small
+                }
+                UiButton {
+                    objectName: "silence:" + row.index
+                    text: row.isSilenced ? qsTr("End silence") : qsTr("Silence…")
+                    onClicked: pane.toggleSilence(row.alert)
                 }
             }
             MouseArea {
                 id: pointer
 
                 anchors.fill: parent
+                z: -1
                 hoverEnabled: true
                 cursorShape: row.alert.kind ? Qt.PointingHandCursor : Qt.ArrowCursor
                 onClicked: pane.open(row.alert)

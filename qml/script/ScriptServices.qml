@@ -4,7 +4,7 @@ import Quarterdeck
 import Quarterdeck.Models
 
 // The part of scripting that runs while connected: it starts the enabled extensions, shows their
-// notifications, and offers their actions and the script library as commands.
+// notifications, and offers their actions, their views and the library as commands.
 Item {
     id: services
 
@@ -13,6 +13,9 @@ Item {
     property Workspace workspace
     readonly property ScriptConsole script: services.session.script
     readonly property ScriptExtensions extensions: services.script.extensions
+    readonly property ExtensionStatus status: ExtensionStatus {
+        extensions: services.extensions
+    }
     readonly property bool ready: services.script.ready
     readonly property bool hasSelection: services.workspace?.mainTable?.targetKeys.length > 0
 
@@ -81,6 +84,14 @@ Item {
             .reduce((all, item) => all.concat(
                 Array.from(item.actions).map(action => services.command(item.key, action))), [])
     }
+    GlobalCommands {
+        menu: "tools"
+        dynamic: services.status.views.map(view => ({
+            "text": qsTr("%1 (extension view)").arg(view.title),
+            "glyph": "plug",
+            "triggered": () => services.session.showObject("extensionView", view.id, "")
+        }))
+    }
     Loader {
         id: confirmation
 
@@ -143,10 +154,11 @@ Item {
 
         function onAlertChanged(alert: var, isFiring: bool): void {
             const tone = !isFiring ? Tone.Good : alert.severity === "error" ? Tone.Bad : Tone.Warn;
-            if (burst.admit())
+            if (services.status.silences.endOf(alert) === 0 && burst.admit())
                 services.session.notify(
                     tone, isFiring ? alert.title : qsTr("Resolved: %1").arg(alert.title),
-                    isFiring ? alert.text : alert.subject, alert.kind || "script", alert.key, "");
+                    isFiring ? alert.text : alert.subject, alert.kind || "script",
+                    alert.kind ? alert.key : ":alerts", "");
         }
         function onBroke(key: string, problem: string): void {
             services.notify(Tone.Bad, qsTr("Extension %1 has a problem").arg(key), problem, key);

@@ -60,6 +60,8 @@ Workspace {
     function reveal(kind: string, key: string, node: string): void {
         if (key === "")
             return;
+        if (key === ":alerts" || key === ":extensions")
+            return output.focusPage(key.slice(1));
         if (workspace.status.find(key))
             output.page = "extensions";
         workspace.openKey(key);

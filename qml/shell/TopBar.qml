@@ -104,19 +104,25 @@ Rectangle {
             UiText {
                 anchors.verticalCenter: parent.verticalCenter
                 visible: bar.session.role !== "" && !bar.session.recorded
-                text: bar.session.readOnly ? qsTr("read-only") : qsTr("as %1").arg(bar.session.role)
+                text: bar.session.readOnly ? qsTr("read-only")
+                                           : qsTr("as %1").arg(Format.role(bar.session.role))
                 color: bar.session.readOnly ? Theme.warn : Theme.textMuted
                 font.pixelSize: Theme.small
                 font.weight: bar.session.readOnly ? Font.DemiBold : Font.Normal
             }
+            // Tooltips below these buttons would cover the workspace's toolbar.
             Row {
+                id: icons
+
                 spacing: 2
 
                 NotificationBell {
+                    hintBefore: icons
                     center: bar.notifications
                 }
                 UiButton {
                     objectName: "readOnlyToggle"
+                    hintBefore: icons
                     visible: !bar.session.readOnlyLocked
                     ghost: true
                     glyph: bar.session.readOnly ? "lock" : "unlock"
@@ -126,6 +132,7 @@ Rectangle {
                 }
                 UiButton {
                     objectName: "rewind"
+                    hintBefore: icons
                     visible: !bar.session.recorded
                     ghost: true
                     glyph: "clock"
@@ -134,6 +141,7 @@ Rectangle {
                 }
                 UiButton {
                     objectName: "themeToggle"
+                    hintBefore: icons
                     ghost: true
                     glyph: Theme.dark ? "sun" : "moon"
                     hint: Theme.dark ? qsTr("Light theme (Ctrl+Shift+T)")
@@ -142,6 +150,7 @@ Rectangle {
                 }
                 UiButton {
                     objectName: "disconnect"
+                    hintBefore: icons
                     ghost: true
                     glyph: "exit"
                     hint: bar.session.recorded ? qsTr("Close recording")

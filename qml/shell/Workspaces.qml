@@ -215,6 +215,15 @@ WorkspaceStack {
         }
     }
     WorkspaceEntry {
+        name: "views"
+        title: qsTr("Extension views")
+        file: "ExtensionViewsWorkspace.qml"
+        group: "tools"
+        glyph: "plug"
+        letter: "x"
+        kinds: ["extensionView"]
+    }
+    WorkspaceEntry {
         name: "terminal"
         title: qsTr("Terminal")
         file: "TerminalWorkspace.qml"

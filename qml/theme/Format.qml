@@ -32,7 +32,21 @@ QtObject {
     }
     // "18 Dec 2025, 19:20:11" of milliseconds since 1970; nothing for none.
     function moment(ms: var): string {
-        return ms ? Qt.formatDateTime(new Date(ms), "d MMM yyyy, HH:mm:ss") : "";
+        return ms ? Qt.formatDateTime(new Date(ms), qsTr("d MMM yyyy, HH:mm:ss")) : "";
+    }
+    // The translated name of a Raft role or an access role.
+    function role(name: string): string {
+        return ({
+            "leader": qsTr("leader"),
+            "follower": qsTr("follower"),
+            "candidate": qsTr("candidate"),
+            "learner": qsTr("learner"),
+            "proxy": qsTr("proxy"),
+            "lost": qsTr("lost"),
+            "admin": qsTr("admin"),
+            "operator": qsTr("operator"),
+            "viewer": qsTr("viewer")
+        })[name] ?? name;
     }
     // Whole numbers, also those that come as text because they are beyond 2^53: "18,442".
     function grouped(number: var): string {

@@ -165,6 +165,44 @@ class Scripts(ConsoleCase):
         self.assertIn("when must be a function", self.evaluate('registerAlert({title: "a", source: "nodes"})').stderr)
 
     @proves()
+    def test_metric_and_event_rules_fire_and_their_handlers_route_them(self):
+        done = self.evaluate("""const seen = new Set();
+            function note(word) { seen.add(word); if (seen.size === 3) delay(0).then(() => exit(0)); }
+            registerAlert({title: "Memory", source: "metrics", intervalSeconds: 1,
+                when: node => node.nodeName === "node-2" && node.memoryBytes > 0 && !seen.has("fired"),
+                onFire(alert) { cluster.store.set("/routed", alert.subject); note("fired"); return false; },
+                onResolve() { note("resolved"); throw new Error("no pager"); }});
+            registerAlert({title: "Event", source: "events", windowSeconds: 3600, message: event => event.kind,
+                when: event => event.kind === "leader.changed", onFire() { note("event"); }});""")
+        self.assertEqual(self.cluster.ctl("store", "get", "/routed").stdout, "node-2\n", done.stderr)
+        self.assertNotIn("firing (warning): Memory", done.stderr)
+        for line in ("no pager", "alert: resolved: Memory: node-2", "firing (warning): Event: leader.changed"):
+            self.assertIn(line, done.stderr)
+
+    @proves()
+    def test_extension_views_refresh_and_report_a_failure(self):
+        library = os.path.join(self.cluster.dir, "console", "scripts")
+        os.makedirs(library, exist_ok=True)
+        with open(os.path.join(library, "gauge.js"), "w", encoding="utf-8") as file:
+            file.write("""registerView({title: "Gauge", columns: ["Name", "Value"], intervalSeconds: 1,
+                rows: () => [["level", cluster.store.get("/tank").value]]});""")
+        self.cluster.ctl("store", "set", "/tank", "<b>low</b>")
+        console = self.in_window(
+            "click button Extensions", "click button Enable gauge.js", "await Views: 1",
+            "click button Enable examples/views.js", "await Views: 2", "key Ctrl+K", "type Gauge (ext",
+            "await Gauge (extension view)", "key Return", "await <b>low</b>", "picture first", "await overflowing",
+            "picture second", "await Cannot refresh the view: Error: Key not found", "picture failed",
+            "key Ctrl+K", "type Memory by", "await Memory by node (extension view)", "key Return",
+            "await Rows: 3", "picture example", "key Down", "key Return", "await pane: Nodes", "key Ctrl+5",
+            "click button Disable gauge.js", "click button Disable examples/views.js", "await Enable examples/views.js")
+        console.await_text("first")
+        self.cluster.ctl("store", "set", "/tank", "overflowing")
+        console.await_text("second")
+        self.cluster.ctl("store", "rm", "/tank")
+        console.finish()
+        self.assertRegex(console.text("failed"), "last known.*overflowing|overflowing.*last known")
+
+    @proves()
     def test_the_terminal_repl_recalls_an_input_of_an_earlier_session(self):
         for keys in (b"6 * \x058\x7f7\r", b"\x1b[A\r"):
             terminal, device = pty.openpty()
