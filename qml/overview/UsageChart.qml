@@ -200,7 +200,7 @@ Item {
         samples: chart.count
         series: chart.lines.map(values => ({ values }))
         colors: [chart.lineColor, chart.outdated ? Theme.neutral : Theme.sources[4]]
-        gridColor: Theme.line
+        gridColor: chart.sharesNetwork ? "transparent" : Theme.line
 
         Repeater {
             model: chart.partialRanges()
@@ -238,7 +238,8 @@ Item {
         }
         UiText {
             anchors.fill: parent
-            anchors.bottomMargin: parent.height / 2
+            anchors.topMargin: chart.sharesNetwork ? -10 - caption.height : 0
+            anchors.bottomMargin: chart.sharesNetwork ? 0 : parent.height / 2
             visible: chart.peak < 0
             text: chart.model.error !== "" ? qsTr("Unavailable")
                                            : chart.count === 0 ? qsTr("Loading…") : chart.noData

@@ -35,17 +35,17 @@ Panel {
         },
         {
             "text": qsTr("Match"),
-            "width": 108,
+            "width": panel.isNarrow ? 92 : 108,
             "right": true
         },
         {
             "text": qsTr("Next"),
-            "width": 108,
+            "width": panel.isNarrow ? 92 : 108,
             "right": true
         },
         {
             "text": qsTr("Lag"),
-            "width": 84,
+            "width": panel.isNarrow ? 76 : 84,
             "right": true
         },
         {
@@ -55,10 +55,11 @@ Panel {
         },
         {
             "text": qsTr("Snapshot"),
-            "width": 190,
+            "width": panel.isNarrow ? 138 : 190,
             "indent": Theme.lg
         }
     ]
+    readonly property bool isNarrow: panel.width < 840
     readonly property int nameWidth: {
         const taken = panel.columns.reduce((sum, one) => sum + one.width, 0);
         return Math.max(90, panel.width - Theme.lg * 2 - taken);

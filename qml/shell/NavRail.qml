@@ -14,7 +14,7 @@ Rectangle {
     readonly property int rowHeight: {
         const headings = Object.keys(rail.stack.groups).length * rail.headingHeight;
         const rows = Math.floor((list.height - headings - Theme.xs) / rail.stack.all.length);
-        return Math.max(24, Math.min(Theme.rowHeight, rows));
+        return Math.max(22, Math.min(Theme.rowHeight, rows));
     }
 
     function toggle(): void {
