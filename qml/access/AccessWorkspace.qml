@@ -156,6 +156,7 @@ Workspace {
                 glyph: "trash"
                 shortcut: "Del"
                 danger: true
+                permitted: workspace.session.mayAdminister
                 enabled: workspace.mayRevoke
                 onTriggered: keys => confirm.askMany(keys)
             },

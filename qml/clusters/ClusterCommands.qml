@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -35,7 +36,7 @@ Item {
             text: root.session.recorded ? qsTr("Close recording") : qsTr("Disconnect")
             glyph: "exit"
             enabled: root.online
-            onTriggered: Clusters.close(root.session)
+            onTriggered: root.Window.window.closeCluster(root.session)
         }
         Command {
             text: qsTr("Open capture…")

@@ -19,6 +19,9 @@ Shell {
     enabled: frame.visible
     focus: frame.visible
 
+    SessionWork {
+        session: frame.session
+    }
     Connections {
         target: frame.session
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -49,6 +50,6 @@ UiMenu {
     UiMenuItem {
         text: root.session.recorded ? qsTr("Close recording") : qsTr("Disconnect")
         glyph: "exit"
-        onTriggered: Clusters.close(root.session)
+        onTriggered: root.parent.Window.window.closeCluster(root.session)
     }
 }

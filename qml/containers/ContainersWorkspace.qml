@@ -80,6 +80,7 @@ Workspace {
         required property string verb
 
         // The check reads `summary`, so that it is repeated when the containers' states change.
+        permitted: workspace.session.mayOperate
         enabled: workspace.rows.summary !== ""
                  && (table.targetKeys.length > 100 ? containers.mayChange : table.targetKeys.some(
                                                          id => details.actions.applies(verb, id)))
@@ -272,6 +273,7 @@ Workspace {
                         text: qsTr("Open shell")
                         glyph: "terminal"
                         bulk: false
+                        permitted: workspace.session.mayOperate
                         enabled: containers.mayChange
                         onTriggered: keys => workspace.showTab(keys[0], "shell")
                     },

@@ -7,6 +7,7 @@ UiDialog {
     id: ask
 
     property string subject
+    property int maxSubjectLines: 5
     property string text
     // Set if the action applies to another cluster than the visible one.
     property string foreignCluster
@@ -65,7 +66,7 @@ UiDialog {
                 text: ask.subject
                 mono: true
                 wrapMode: Text.WrapAnywhere
-                maximumLineCount: 5
+                maximumLineCount: ask.maxSubjectLines
             }
         }
         Row {

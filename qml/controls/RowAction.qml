@@ -9,6 +9,8 @@ QtObject {
     // A key sequence, such as "Shift+D", that works unless a text field has the focus. Optional.
     property string shortcut
     property bool enabled: true
+    // False if the role or read-only mode forbids it for every row. The palette then omits it.
+    property bool permitted: true
     property bool danger: false
     // Whether the action accepts several rows.
     property bool bulk: true

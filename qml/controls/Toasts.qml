@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// A session's outcomes and notifications, as a deck of cards over the free part of the top bars.
+// A session's outcomes and notifications, as a deck of cards near the bottom of the window.
 // The deck spreads out under the pointer. A failure stays until it is closed or the view changes.
 Item {
     id: toasts

@@ -3,6 +3,7 @@ import QtQuick
 import QtQuick.Controls.Basic
 import QtQuick.Templates as T
 import Quarterdeck
+import Quarterdeck.Models
 
 // A modal pane over the window.
 Popup {
@@ -25,6 +26,16 @@ Popup {
         if (isFree && dialog.before && dialog.before.visible)
             dialog.before.forceActiveFocus();
         dialog.before = null;
+    }
+
+    // A dialog of a cluster that is no longer visible must not stay over another cluster.
+    Connections {
+        target: Clusters
+        enabled: dialog.visible
+
+        function onChanged(): void {
+            Qt.callLater(() => dialog.parent?.visible || dialog.close());
+        }
     }
 
     background: Rectangle {

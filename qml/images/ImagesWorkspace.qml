@@ -132,6 +132,10 @@ Workspace {
         session: workspace.session
         active: workspace.visible
     }
+    UnfinishedWork {
+        describe: () => Array.from(images.transfers).some(one => one.id !== 0 && !one.finished)
+                  ? qsTr("Image transfer in progress") : ""
+    }
     WorkspaceBar {
         id: bar
 
@@ -217,6 +221,7 @@ Workspace {
                         glyph: "trash"
                         shortcut: "Del"
                         danger: true
+                        permitted: workspace.session.mayOperate
                         enabled: images.mayChange
                                  && (table.targetKeys.length > 1 || !workspace.rows.current.stale)
                         onTriggered: keys => details.askToRemove(keys, false)
@@ -226,6 +231,7 @@ Workspace {
                         text: qsTr("Remove from all nodes")
                         shortcut: "Shift+Del"
                         danger: true
+                        permitted: workspace.session.mayOperate
                         enabled: images.mayChange
                         onTriggered: keys => details.askToRemove(keys, true)
                     }

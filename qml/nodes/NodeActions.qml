@@ -24,6 +24,7 @@ Item {
             text: qsTr("Cordon")
             glyph: "lock"
             shortcut: "C"
+            permitted: actions.session.mayOperate
             enabled: actions.mayOperate && actions.cordons.includes("None")
             onTriggered: keys => actions.act("cordon", keys)
         },
@@ -32,6 +33,7 @@ Item {
             text: qsTr("Uncordon")
             glyph: "unlock"
             shortcut: "U"
+            permitted: actions.session.mayOperate
             enabled: actions.mayOperate && actions.cordons.some(cordon => cordon !== "None")
             onTriggered: keys => actions.act("uncordon", keys)
         },
@@ -39,6 +41,7 @@ Item {
             objectName: "drain"
             text: qsTr("Drain…")
             shortcut: "D"
+            permitted: actions.session.mayOperate
             enabled: actions.mayOperate
                      && actions.cordons.some(cordon => cordon === "None" || cordon === "Cordoned")
             onTriggered: keys => actions.drain(keys)
@@ -72,6 +75,7 @@ Item {
             text: qsTr("Reboot…")
             shortcut: "Shift+R"
             danger: true
+            permitted: actions.session.mayAdminister
             enabled: actions.live && actions.session.mayAdminister
             onTriggered: keys => rebootDialog.askMany(keys)
         }

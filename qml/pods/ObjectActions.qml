@@ -219,6 +219,12 @@ Flow {
 
         model: actions.model
     }
+    UnfinishedWork {
+        describe: () => {
+            const count = removal.pending();
+            return count > 0 ? qsTr("Action in progress (objects left: %1)").arg(count) : "";
+        }
+    }
     ConfirmDialog {
         id: deleteDialog
 

@@ -21,6 +21,7 @@ RowAction {
     shortcut: action.entry[3]
     bulk: false
     types: action.typesByVerb[action.objectName] ?? []
+    permitted: action.actions.model.session.mayOperate
     enabled: action.actions.verbs.includes(action.objectName)
              && action.actions.isAllowed(action.objectName)
     onTriggered: keys => action.actions.beginFor(action.objectName, keys)

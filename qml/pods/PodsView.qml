@@ -118,6 +118,10 @@ FocusScope {
 
         model: pods
     }
+    UnfinishedWork {
+        describe: () => draft.modified ? qsTr("Unsaved Kubernetes manifest") : ""
+        onDiscarded: draft.close()
+    }
     PortForwards {
         id: forwards
 
@@ -227,6 +231,7 @@ FocusScope {
                             text: qsTr("Open shell")
                             glyph: "terminal"
                             bulk: false
+                            permitted: view.session.mayOperate
                             enabled: pane.hasPods && pods.mayChange
                             onTriggered: keys => view.showTab(keys[0], "shell")
                         },

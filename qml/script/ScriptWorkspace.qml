@@ -134,12 +134,12 @@ Workspace {
         },
         Command {
             text: qsTr("Next open script")
-            shortcut: "Ctrl+PgDown"
+            shortcut: "Alt+PgDown"
             onTriggered: workspace.showTab(workspace.documents.current + 1)
         },
         Command {
             text: qsTr("Previous open script")
-            shortcut: "Ctrl+PgUp"
+            shortcut: "Alt+PgUp"
             onTriggered: workspace.showTab(workspace.documents.current - 1)
         },
         Command {

@@ -15,6 +15,10 @@ Window {
                                            ? qsTr("%1 (recording)").arg(Clusters.current.profile)
                                            : Clusters.current.profile
 
+    function closeCluster(session: ConsoleSession): void {
+        guard.closeCluster(session);
+    }
+
     width: 1280
     height: 800
     minimumWidth: 960
@@ -61,6 +65,11 @@ Window {
             session: window.session
         }
         SshPromptDialog {}
+    }
+    CloseGuard {
+        id: guard
+
+        frames: frames
     }
     DropArea {
         function captures(urls: var): var {

@@ -114,7 +114,7 @@ QtObject {
         const results = [];
         for (const entry of search.stack.all.filter(one => one.kinds.length > 0)) {
             const found = {};
-            for (const action of search.catalog.rowActionsOf(entry)) {
+            for (const action of search.catalog.rowActionsOf(entry).filter(one => one.permitted)) {
                 const verb = search.verbOf(action.text);
                 const scoreOf = count => Math.max(
                     search.index.score(words.slice(0, count).join(" "), verb),

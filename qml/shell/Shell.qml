@@ -138,9 +138,10 @@ FocusScope {
     Toasts {
         id: toasts
 
-        x: Math.max(348, Math.round((shell.width - width) / 2))
-        y: Theme.xs
-        width: Math.min(420, shell.width - 580) // between the menus and the search button
+        objectName: "toasts"
+        x: Math.round((shell.width - width) / 2)
+        y: shell.height - height - 56 // above the views' bottom bars
+        width: 420
         session: shell.session
     }
     ActionCatalog {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -155,7 +156,7 @@ Rectangle {
                     glyph: "exit"
                     hint: bar.session.recorded ? qsTr("Close recording")
                                                : qsTr("Disconnect from this cluster")
-                    onClicked: Clusters.close(bar.session)
+                    onClicked: bar.Window.window.closeCluster(bar.session)
                 }
             }
         }

@@ -249,6 +249,7 @@ FocusScope {
                         text: qsTr("Start")
                         glyph: "play"
                         shortcut: "S"
+                        permitted: list.session.mayOperate
                         enabled: list.allows("start")
                         onTriggered: keys => details.verbs.request("start", keys)
                     },
@@ -257,6 +258,7 @@ FocusScope {
                         text: qsTr("Stop")
                         glyph: "stop"
                         shortcut: "T"
+                        permitted: list.session.mayOperate
                         enabled: list.allows("stop")
                         onTriggered: keys => details.verbs.request("stop", keys)
                     },
@@ -265,6 +267,7 @@ FocusScope {
                         text: qsTr("Restart")
                         glyph: "refresh"
                         shortcut: "R"
+                        permitted: list.session.mayOperate
                         enabled: list.allows("restart")
                         onTriggered: keys => details.verbs.request("restart", keys)
                     },
@@ -272,6 +275,7 @@ FocusScope {
                         objectName: "reload"
                         text: qsTr("Reload")
                         shortcut: "L"
+                        permitted: list.session.mayOperate
                         enabled: list.allows("reload")
                         onTriggered: keys => details.verbs.request("reload", keys)
                     },
@@ -279,6 +283,7 @@ FocusScope {
                         objectName: "enable"
                         text: qsTr("Enable")
                         shortcut: "E"
+                        permitted: list.session.mayOperate
                         enabled: list.allows("enable")
                         onTriggered: keys => details.verbs.request("enable", keys)
                     },
@@ -286,18 +291,21 @@ FocusScope {
                         objectName: "disable"
                         text: qsTr("Disable")
                         shortcut: "D"
+                        permitted: list.session.mayOperate
                         enabled: list.allows("disable")
                         onTriggered: keys => details.verbs.request("disable", keys)
                     },
                     RowAction {
                         objectName: "reset-failed"
                         text: qsTr("Reset failed state")
+                        permitted: list.session.mayOperate
                         enabled: list.allows("reset-failed")
                         onTriggered: keys => details.verbs.request("reset-failed", keys)
                     },
                     RowAction {
                         objectName: "unmask"
                         text: qsTr("Unmask")
+                        permitted: list.session.mayOperate
                         enabled: list.allows("unmask")
                         onTriggered: keys => details.verbs.request("unmask", keys)
                     },
@@ -323,6 +331,7 @@ FocusScope {
                         text: qsTr("Send a signal…")
                         shortcut: "Shift+X"
                         bulk: false
+                        permitted: list.session.mayOperate
                         enabled: details.verbs.may && details.unit.mainPid > 0
                         onTriggered: keys => details.kill()
                     },
@@ -330,6 +339,7 @@ FocusScope {
                         objectName: "mask"
                         text: qsTr("Mask")
                         danger: true
+                        permitted: list.session.mayOperate
                         enabled: list.allows("mask")
                         onTriggered: keys => details.verbs.request("mask", keys)
                     }

@@ -200,6 +200,7 @@ FocusScope {
                         text: qsTr("Start")
                         glyph: "play"
                         shortcut: "S"
+                        permitted: prompts.may
                         enabled: prompts.allows("start", list.targets)
                         onTriggered: keys => prompts.request("start", keys)
                     },
@@ -208,6 +209,7 @@ FocusScope {
                         text: qsTr("Stop")
                         glyph: "stop"
                         shortcut: "T"
+                        permitted: prompts.may
                         enabled: prompts.allows("stop", list.targets)
                         onTriggered: keys => prompts.request("stop", keys)
                     },
@@ -216,6 +218,7 @@ FocusScope {
                         text: qsTr("Restart")
                         glyph: "refresh"
                         shortcut: "R"
+                        permitted: prompts.may
                         enabled: prompts.allows("restart", list.targets)
                         onTriggered: keys => prompts.request("restart", keys)
                     },
@@ -224,6 +227,7 @@ FocusScope {
                         text: qsTr("Load")
                         glyph: "download"
                         shortcut: "L"
+                        permitted: prompts.may
                         enabled: prompts.allows("load", list.targets)
                         onTriggered: keys => prompts.request("load", keys)
                     },
@@ -232,6 +236,7 @@ FocusScope {
                         text: qsTr("Unload")
                         glyph: "eject"
                         shortcut: "U"
+                        permitted: prompts.may
                         enabled: prompts.allows("unload", list.targets)
                         onTriggered: keys => prompts.request("unload", keys)
                     },
@@ -249,6 +254,7 @@ FocusScope {
                         glyph: "update"
                         shortcut: "Shift+R"
                         bulk: false
+                        permitted: prompts.may
                         enabled: prompts.may && list.targets.some(key => key.includes("@"))
                         onTriggered: keys => prompts.rollOut(keys[0])
                     },
@@ -289,6 +295,7 @@ FocusScope {
                         glyph: "trash"
                         shortcut: "Delete"
                         danger: true
+                        permitted: prompts.may
                         enabled: prompts.allows("destroy", list.targets)
                         onTriggered: keys => prompts.request("destroy", keys)
                     }

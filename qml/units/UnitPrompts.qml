@@ -72,6 +72,12 @@ Item {
 
         session: prompts.session
     }
+    UnfinishedWork {
+        describe: () => {
+            const count = actions.pending().length;
+            return count > 0 ? qsTr("Action in progress (units left: %1)").arg(count) : "";
+        }
+    }
     AskDialog {
         id: question
 

@@ -39,6 +39,7 @@ FocusScope {
         width: parent.width - Theme.lg * 2
         spacing: Theme.sm
 
+        ClusterBadge {}
         StatePill {
             visible: review.draft.overtaken
             tone: Tone.Warn

@@ -124,6 +124,16 @@ Workspace {
     ]
     onOfNodeChanged: handOver.restart()
 
+    UnfinishedWork {
+        readonly property UnitDraft draft: workspace.session.draft
+
+        describe: () => workspace.editing && draft.dirty
+                  ? qsTr("Unsaved unit %1").arg(draft.name).trim() : ""
+        onDiscarded: {
+            draft.openNew();
+            workspace.leaveEditor();
+        }
+    }
     // The node menu restores the focus first.
     Timer {
         id: handOver

@@ -51,6 +51,7 @@ UiSplit {
                 types: ["nodeUpdate"]
                 glyph: "refresh"
                 shortcut: "C"
+                permitted: page.actions.model.mayChange
                 enabled: page.actions.model.mayChange
                 onTriggered: keys => page.actions.check(keys)
             },

@@ -66,6 +66,7 @@ UiSplit {
                 shortcut: "Del"
                 danger: true
                 bulk: false
+                permitted: page.model.mayAdminister
                 enabled: page.model.mayAdminister
                 onTriggered: keys => {
                     page.model.releases.currentKey = keys[0];

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -116,19 +115,13 @@ Workspace {
 
         model: updates
     }
-    Connections {
-        id: closeGuard
-
-        target: workspace.Window.window
-        enabled: configDraft.modified
-
-        function onClosing(close: var): void {
-            close.accepted = false;
-            updateActions.confirmDiscard(() => {
-                closeGuard.enabled = false;
-                workspace.Window.window.close();
-            });
-        }
+    UnfinishedWork {
+        describe: () => configDraft.modified ? qsTr("Unsaved cloud-config") : ""
+        onDiscarded: configDraft.revert()
+    }
+    UnfinishedWork {
+        describe: () => Object.keys(upload.report).length > 0 && !upload.report.failed
+                  ? qsTr("Release upload in progress") : ""
     }
     WorkspaceBar {
         id: bar

@@ -78,6 +78,20 @@ class OnThreeNodes(ConsoleCase):
     def open(self, acts):
         return self.console(acts, "--config", os.path.join(self.cluster.dir, "console"), "--profile", "local")
 
+    @proves("F43")
+    def test_a_drive_run_ignores_the_saved_layout_and_exits_despite_a_draft(self):
+        path = os.path.join(self.cluster.dir, "console", "console.ini")
+        saved = "[General]\ntheme=light\n\n[layout]\nworkspace=raft\n"
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(saved)
+        self.addCleanup(os.remove, path)
+        self.open([
+            "await text: live", "await pane: Overview", "await Light theme", "key Ctrl+Shift+T", "key Ctrl+2",
+            "click button New unit", "await field: Unit name", "type draft.service", "key Return", "type #",
+            "await modified"]).finish()
+        with open(path, encoding="utf-8") as file:
+            self.assertEqual(file.read(), saved)
+
     @proves("F43", "F65", "K1")
     def test_a_unit_is_submitted_seen_running_read_stopped_and_destroyed(self):
         word = secrets.token_hex(4)
