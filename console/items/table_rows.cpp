@@ -193,8 +193,8 @@ void TableRows::show(int row)
     const QModelIndex index = m_model->index(row, 0);
     item.show(
         {index.data(m_cellsRole).toStringList(), index.data(m_toneRole).toInt(),
-         row == m_currentRow, row == m_hoveredRow, index.data(m_selectedRole).toBool(),
-         row == m_cursorRow});
+         row == m_currentRow, row == m_hoveredRow,
+         m_selectedRole >= 0 && index.data(m_selectedRole).toBool(), row == m_cursorRow});
 }
 
 void TableRows::updatePolish()

@@ -295,9 +295,9 @@ class JumpHost(ClientCase):
             *self.pairing_acts(), "click field SSH jump host", f"type {VIA}", "picture pair", "key Return",
             "await Trust this jump host?", "picture host-key", "click button Trust and connect",
             "await Unlock SSH key", "type wrong", "key Return", "await Wrong passphrase", "picture passphrase",
-            f"type {PASSPHRASE}", "key Return", "await Fingerprint", "click field Name of this cluster", "type lab",
+            f"type {PASSPHRASE}", "key Return", "await Fingerprint", "click field Profile name", "type lab",
             "key Return", "await text: live",
-            "key Ctrl+5", "click button Run", "await text: done",
+            "key Ctrl+5", "click button Run", "await text: Done",
             *self.shell_acts(), "await 42-inside"], **self.shell_environment())
         self.assertEqual(self.profiles()[0]["via"], VIA)
         self.console(["await Unlock SSH key", "key Escape", "await no passphrase given", "picture declined"],
@@ -305,7 +305,7 @@ class JumpHost(ClientCase):
 
     @proves()
     def test_the_console_terminal_asks_for_a_passphrase(self):
-        *opening, prompt, command, enter = self.shell_acts()
+        *opening, prompt, command, enter = self.shell_acts("click button SSH")  # only admins choose
         self.console(["await text: live", *opening, "await Unlock SSH key", f"type {PASSPHRASE}", "key Return",
                       prompt, command, enter, "await 42-inside"],
                      "--config", f"{self.cluster.dir}/console", "--profile", "local", **self.shell_environment())
@@ -315,8 +315,9 @@ class JumpHost(ClientCase):
                 "FLEETCTL_KNOWN_HOSTS_FILE": self.known_hosts}
 
     @staticmethod
-    def shell_acts():
-        return ["key Ctrl+9", "click button New shell", "await A shell on a machine", f"type {HOST}",
+    def shell_acts(*choose_ssh):
+        return ["key Ctrl+9", "click button New shell", "await dialog: New shell", *choose_ssh,
+                "click field Node name or address", "key Ctrl+A", f"type {HOST}",
                 "click field Port", "key Ctrl+A", f"type {PORT}", "key Return",
                 f"await {USER}@{socket.gethostname().split('.')[0]}:", "type echo $((6 * 7))-inside", "key Return"]
 

@@ -205,7 +205,7 @@ class Keychain(ClientCase):
         self.console([*self.pairing_acts(), "key Return", "await Fingerprint", "type lab", "key Return",
                       "await text: live"])
         self.assert_works("keychain")
-        self.console(["click button Forget lab", "await Type the name", "type lab", "key Return",
+        self.console(["click button Remove lab", "await Type the name", "type lab", "key Return",
                       "await Address of a node"])
         self.assertEqual((self.entry_count(), self.profiles()), (0, []))
 

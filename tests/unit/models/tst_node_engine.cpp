@@ -99,7 +99,7 @@ private Q_SLOTS:
             desk.connector.client()->calls().contains(QStringLiteral("nodeunit.act ssh.service")));
         desk.engine().act(QStringLiteral("stop"), QStringLiteral("no.service"));
         QTRY_COMPARE(failed.size(), 1);
-        QCOMPARE(failed.first().value(0).toString(), QStringLiteral("Cannot stop no.service"));
+        QCOMPARE(failed.first().value(0).toString(), QStringLiteral("no.service: stop failed"));
         desk.engine().cancelJob(QStringLiteral("215"));
         QTRY_COMPARE(desk.engine().jobs()->total(), 2);
     }
@@ -138,7 +138,7 @@ private Q_SLOTS:
                 nullptr});
         desk.engine().setNodeId(desk.session.nodes()->keyAt(0));
         QTRY_COMPARE(desk.engine().units()->phase(), LiveTable::Failed);
-        QVERIFY(desk.engine().units()->errorText().contains(QStringLiteral("too old")));
+        QVERIFY(desk.engine().units()->errorText().contains(QStringLiteral("Upgrade it")));
     }
 
     void anAgentThatIsBackBeforeAnybodyNoticedIsAskedAgain()

@@ -78,7 +78,8 @@ private Q_SLOTS:
         const auto both = load(flags, environment);
         QCOMPARE(both->presenceTtl, 20); // variables win
         QCOMPARE(both->address, QStringLiteral("10.0.0.7"));
-        QCOMPARE(both->etcd.warnings.filter(QStringLiteral("FLEET_VERBOSITY: ")).size(), 1);
+        QCOMPARE(
+            both->etcd.warnings.filter(QStringLiteral("FLEET_VERBOSITY is ignored: ")).size(), 1);
         QCOMPARE(both->etcd.warnings.size(), 3);
     }
     void fleetdsFileIsNamedWithItsLine()
@@ -343,8 +344,8 @@ private Q_SLOTS:
         row("initial-cluster", "a=http://h:1,b=http://h:1", "has duplicate url");
         row("initial-cluster-state", "old", "invalid value \"old\"; expected one of new, existing");
         row("discovery", "nonsense", "is not an HTTP URL");
-        row("discovery-fallback", "maybe", "none of proxy, exit");
-        row("proxy", "yes", "none of off, on, readonly");
+        row("discovery-fallback", "maybe", "expected one of proxy, exit");
+        row("proxy", "yes", "expected one of off, on, readonly");
         row("force-new-cluster", "perhaps", "expected true or false");
         row("cors", "example.org", "is not an HTTP URL");
         row("client-cert-auth", "perhaps", "expected true or false");
@@ -443,11 +444,12 @@ private Q_SLOTS:
              QStringLiteral("--peer-cert-file"), QStringLiteral("x")});
         QVERIFY(config.has_value());
         QCOMPARE(config->etcd.warnings.size(), 3);
-        QVERIFY(config->etcd.warnings.filter(QStringLiteral("--max-wals: a segment")).size() == 1);
+        QVERIFY(
+            config->etcd.warnings.filter(QStringLiteral("--max-wals is ignored: log")).size() == 1);
         QCOMPARE(load({}, environment)->etcd.warnings.size(), 1);
         QVERIFY(load({}, environment)
                     ->etcd.warnings.first()
-                    .startsWith(QStringLiteral("ETCD_MAX_WALS: ")));
+                    .startsWith(QStringLiteral("ETCD_MAX_WALS is ignored: ")));
     }
     void anUnknownKeyIsNamedWithFileAndLine()
     {

@@ -407,7 +407,7 @@ void TestRaft::writesThatWaitForAMajorityAreBounded()
         QVERIFY(raft.propose(QByteArray(100, 'x')).has_value());
     const auto refused = raft.propose("one too many");
     QCOMPARE(refused.error().code, code::limit);
-    QVERIFY(refused.error().message.startsWith(QStringLiteral("1000 bytes")));
+    QVERIFY(refused.error().message.startsWith(QStringLiteral("write rejected: 1000 bytes")));
     QCOMPARE(raft.log().lastIndex(), Index(11));
     raft.persisted(raft.takeReady().number);
     raft.step({.type = MessageType::AppendAnswer, .from = 2, .to = 1, .term = 1, .index = 6});

@@ -102,8 +102,8 @@ private Q_SLOTS:
         QCOMPARE(reasonOf(verifyRole(good, root, Role::Viewer)), QStringLiteral("accepted"));
         const auto sentence = verifyRole(good, root, Role::Admin).error().message;
         QCOMPARE(
-            sentence,
-            QStringLiteral("The certificate of \"anna\" has the role operator; admin is needed."));
+            sentence, QStringLiteral(
+                          "The certificate of \"anna\" has the role operator; admin is required."));
     }
 
     void aTokenTellsTheClusterBeforeTheSecret()
