@@ -290,9 +290,9 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         Q_EMIT desk.session().failed("Cannot stop a", "Timed out");
         QVERIFY(desk.says("Cannot stop a: Timed out"));
-        QVERIFY(
-            desk.item("toastClose")->mapToScene({}).y() >
-            desk.window()->height() / 2); // far from the newest log lines
+        const QQuickItem *const toasts = desk.item("toasts");
+        const qreal bottom = toasts->mapToScene({0, toasts->height()}).y();
+        QVERIFY(bottom < desk.window()->height() - 50); // above the newest log lines
         QTRY_VERIFY((desk.stage.go("raft"), desk.stage.go("nodes"), !desk.isShown("toastClose")));
 
         Q_EMIT desk.session().notify(Tone::Bad, "Unit failed", "", "unit", "dns.service", "");
