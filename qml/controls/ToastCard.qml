@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// One card of Toasts.
+// One card of Toasts: a single line, or its whole text when it is expanded.
 Rectangle {
     id: card
 
@@ -18,13 +18,15 @@ Rectangle {
     // Only its edge shows, below a newer card.
     property bool covered: false
     property bool expanded: false
+    readonly property int lineHeight: Theme.menuBarHeight - Theme.xs
 
     signal activated
     signal dismissed
 
-    implicitHeight: Math.max(40, lines.implicitHeight + Theme.sm * 2)
+    implicitHeight: card.expanded ? Math.max(card.lineHeight, lines.height + lines.y * 2)
+                                  : card.lineHeight
     radius: Theme.radius
-    color: Theme.raised
+    color: card.tone === Tone.Neutral ? Theme.raised : Theme.toneGround(card.tone)
     border.color: card.tone === Tone.Bad || card.tone === Tone.Warn ? Theme.toneFill(card.tone)
                                                                     : Theme.lineStrong
     Accessible.role: Accessible.AlertMessage
@@ -40,7 +42,7 @@ Rectangle {
     }
     StateMark {
         x: Theme.md
-        y: lines.y + 3
+        y: (card.lineHeight - height) / 2
         visible: !card.covered
         tone: card.tone
     }
@@ -48,27 +50,28 @@ Rectangle {
         id: lines
 
         x: Theme.md + 20
-        anchors.verticalCenter: parent.verticalCenter
+        y: Theme.xs
         width: buttons.x - x - Theme.xs
         visible: !card.covered
         spacing: 2
 
         UiText {
             width: parent.width
-            text: card.title
+            text: card.expanded || !card.text ? card.title
+                                              : Format.oneLine(`${card.title} – ${card.text}`)
             font.weight: Font.Medium
-            wrapMode: Text.Wrap
-            maximumLineCount: card.expanded ? 4 : card.text ? 1 : 2
+            wrapMode: card.expanded ? Text.Wrap : Text.NoWrap
+            maximumLineCount: card.expanded ? 4 : 1
             Accessible.ignored: true
         }
         UiText {
             width: parent.width
-            visible: card.text !== ""
+            visible: card.expanded && card.text !== ""
             text: card.text
             color: Theme.textMuted
             font.pixelSize: Theme.small
             wrapMode: Text.Wrap
-            maximumLineCount: card.expanded ? 10 : 2
+            maximumLineCount: 10
             Accessible.ignored: true
         }
     }
@@ -76,13 +79,14 @@ Rectangle {
         id: buttons
 
         anchors.right: parent.right
-        anchors.rightMargin: 5
-        y: 5
+        anchors.rightMargin: 2
+        y: 2
         visible: !card.covered
         spacing: 2
 
         UiButton {
             objectName: "toastAction"
+            height: card.lineHeight - Theme.xs
             visible: text !== ""
             enabled: card.actionEnabled
             text: card.actionText
@@ -90,6 +94,7 @@ Rectangle {
         }
         UiButton {
             objectName: "toastClose"
+            height: card.lineHeight - Theme.xs
             ghost: true
             glyph: "close"
             Accessible.name: qsTr("Dismiss")

@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// A session's outcomes and notifications, as a deck of cards near the bottom of the window.
+// A session's outcomes and notifications, as a deck of cards in the free part of the menu bar.
 // The deck spreads out under the pointer. A failure stays until it is closed or the view changes.
 Item {
     id: toasts
@@ -135,7 +135,7 @@ Item {
                                               ? deck.children[card.index + 1] ?? null : null
 
                 y: !card.above ? 0 : toasts.spread ? card.above.y + card.above.height + Theme.xs
-                                                   : Math.min(card.depth, 2) * Theme.xs
+                                                   : Math.min(card.depth, 1) * 2
                 width: deck.width
                 height: card.above && !toasts.spread ? card.above.height : card.implicitHeight
                 covered: card.depth > 0 && !toasts.spread

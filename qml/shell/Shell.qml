@@ -139,9 +139,9 @@ FocusScope {
         id: toasts
 
         objectName: "toasts"
-        x: Math.round((shell.width - width) / 2)
-        y: shell.height - height - 56 // above the views' bottom bars
-        width: 420
+        x: Math.max(352, Math.round((shell.width - width) / 2))
+        y: 1
+        width: Math.min(720, shell.width - 590) // between the menus and the search button
         session: shell.session
     }
     ActionCatalog {

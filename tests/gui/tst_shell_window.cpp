@@ -249,9 +249,9 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         Q_EMIT desk.session().failed("Cannot stop a.service", "The request timed out.");
         const QQuickItem *const toasts = desk.item("toasts");
-        const QQuickItem *const bar = desk.item("clusterColor");
-        QVERIFY(toasts && bar);
-        QTRY_VERIFY(toasts->mapToScene({}).y() > bar->mapToScene({}).y());
+        const QQuickItem *const tabs = desk.item("clusterColor")->parentItem();
+        QTRY_VERIFY(toasts->height() > 0);
+        QVERIFY(toasts->mapToScene({0, toasts->height()}).y() <= tabs->mapToScene({}).y());
     }
 
     void aDriveFileClicksThroughAMenu()
@@ -290,9 +290,7 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         Q_EMIT desk.session().failed("Cannot stop a", "Timed out");
         QVERIFY(desk.says("Cannot stop a: Timed out"));
-        const QQuickItem *const toasts = desk.item("toasts");
-        const qreal bottom = toasts->mapToScene({0, toasts->height()}).y();
-        QVERIFY(bottom < desk.window()->height() - 50); // above the newest log lines
+        QVERIFY(desk.item("toastClose")->mapToScene({}).y() < 100); // far from the newest log lines
         QTRY_VERIFY((desk.stage.go("raft"), desk.stage.go("nodes"), !desk.isShown("toastClose")));
 
         Q_EMIT desk.session().notify(Tone::Bad, "Unit failed", "", "unit", "dns.service", "");
