@@ -26,6 +26,7 @@ Button {
 
     // A click leaves the focus where it was, so the view's keys keep working.
     focusPolicy: Qt.TabFocus
+    hoverEnabled: true
     implicitHeight: Theme.controlHeight
     leftPadding: button.text ? Theme.md : 7
     rightPadding: button.text ? Theme.md : 7
