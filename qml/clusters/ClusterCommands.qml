@@ -9,6 +9,7 @@ Item {
     id: root
 
     required property ConsoleSession session
+    readonly property var mainWindow: root.Window.window
     readonly property bool online: root.session.link !== ConsoleSession.Offline
     readonly property bool live: root.online && !root.session.recorded
     readonly property bool hasOthers: Clusters.sessions.length > (root.online ? 1 : 0)
@@ -36,7 +37,7 @@ Item {
             text: root.session.recorded ? qsTr("Close recording") : qsTr("Disconnect")
             glyph: "exit"
             enabled: root.online
-            onTriggered: root.Window.window.closeCluster(root.session)
+            onTriggered: root.mainWindow.closeCluster(root.session)
         }
         Command {
             text: qsTr("Open capture…")

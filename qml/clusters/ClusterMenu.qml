@@ -9,6 +9,7 @@ UiMenu {
     id: root
 
     required property ConsoleSession session
+    readonly property var mainWindow: root.parent?.Window.window
 
     UiMenuItem {
         objectName: "readOnlyItem"
@@ -50,6 +51,6 @@ UiMenu {
     UiMenuItem {
         text: root.session.recorded ? qsTr("Close recording") : qsTr("Disconnect")
         glyph: "exit"
-        onTriggered: root.parent.Window.window.closeCluster(root.session)
+        onTriggered: root.mainWindow.closeCluster(root.session)
     }
 }

@@ -14,7 +14,9 @@ FileDialog {
     acceptLabel: files.picker.saving ? qsTr("Save") : qsTr("Open")
     nameFilters: files.picker.nameFilters.concat([qsTr("All files (*)")])
     // Qt 6.4's own dialog never asks, so FilePicker asks for all platforms.
+    // qmllint disable
     options: FileDialog.DontConfirmOverwrite
+    // qmllint enable
     onAccepted: {
         files.picker.filterIndex = files.selectedNameFilter.index;
         files.picker.select(files.selectedFile);

@@ -9,6 +9,7 @@ Rectangle {
     id: bar
 
     required property ConsoleSession session
+    readonly property var mainWindow: bar.Window.window
     required property NotificationCenter notifications
     readonly property var linkTones: [Tone.Neutral, Tone.Busy, Tone.Good, Tone.Warn]
     readonly property var linkWords: [qsTr("offline"), qsTr("connecting"), qsTr("live"),
@@ -156,7 +157,7 @@ Rectangle {
                     glyph: "exit"
                     hint: bar.session.recorded ? qsTr("Close recording")
                                                : qsTr("Disconnect from this cluster")
-                    onClicked: bar.Window.window.closeCluster(bar.session)
+                    onClicked: bar.mainWindow.closeCluster(bar.session)
                 }
             }
         }
