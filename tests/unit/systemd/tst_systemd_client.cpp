@@ -5,6 +5,8 @@
 #include "agent/systemd/engine_bus.h"
 #include "agent/units/bus/call.h"
 #include "agent/units/bus/private_bus.h"
+#include "shared/base/file_descriptor.h"
+#include "shared/base/unix_address.h"
 #include "tests/support/proof.h"
 
 #include <QDBusObjectPath>
@@ -105,6 +107,24 @@ private Q_SLOTS:
         QVERIFY(m_server->listen(socket()).has_value());
     }
     void cleanup() { m_server.reset(); }
+
+    void aPeerThatConnectsAsSoonAsTheSocketExistsIsServed()
+    {
+        for (int round = 0; round < 20; ++round) {
+            const QString path = m_directory.filePath(QString::number(round) + ".sock");
+            const sockaddr_un address = unixAddress(path.toUtf8()).value_or(sockaddr_un());
+            const FileDescriptor peer(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+            const auto connected = std::async(std::launch::async, [&] {
+                const auto *const to = reinterpret_cast<const sockaddr *>(&address);
+                const QDeadlineTimer deadline(20'000);
+                while (::connect(peer.get(), to, sizeof address) != 0 && !deadline.hasExpired()) {
+                }
+            });
+            units::bus::PrivateBus bus(m_engine.get());
+            QVERIFY(bus.listen(path).has_value());
+            QTRY_COMPARE(bus.peers(), 1);
+        }
+    }
 
     void callsInFlightAreBoundedAndKeepTheirOrder()
     {
