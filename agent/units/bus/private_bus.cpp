@@ -64,8 +64,11 @@ PrivateBus::~PrivateBus()
 
 Result<void> PrivateBus::listen(const QString &path)
 {
+    // QDBusServer never reports a peer that connects while its constructor runs, so the socket gets
+    // its name afterwards. The temporary name is no longer, because socket paths are limited.
+    const QString temporary = path.chopped(1) + u'~';
     const QString address =
-        QStringLiteral("unix:path=") + QString::fromLatin1(QUrl::toPercentEncoding(path, "/"));
+        QStringLiteral("unix:path=") + QString::fromLatin1(QUrl::toPercentEncoding(temporary, "/"));
     // libdbus makes the socket open to all: nobody may slip in before the mode is set.
     const mode_t before = umask(0177);
     auto server = std::make_unique<QDBusServer>(address);
@@ -74,10 +77,17 @@ Result<void> PrivateBus::listen(const QString &path)
         return fail(
             code::io,
             QStringLiteral("cannot listen on %1: %2").arg(path, server->lastError().message()));
-    QFile::setPermissions(path, QFileDevice::ReadOwner | QFileDevice::WriteOwner);
+    QFile::setPermissions(temporary, QFileDevice::ReadOwner | QFileDevice::WriteOwner);
     connect(server.get(), &QDBusServer::newConnection, this, [this](const QDBusConnection &peer) {
         welcome(peer);
     });
+    if (::rename(QFile::encodeName(temporary).constData(), QFile::encodeName(path).constData()) !=
+        0) {
+        const QString reason = qt_error_string(errno);
+        QFile::remove(temporary);
+        keepUntilTheEnd(std::move(server));
+        return fail(code::io, QStringLiteral("cannot listen on %1: %2").arg(path, reason));
+    }
     m_listeners.push_back({path, std::move(server)});
     return {};
 }
