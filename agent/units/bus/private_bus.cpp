@@ -67,8 +67,8 @@ Result<void> PrivateBus::listen(const QString &path)
     // QDBusServer never reports a peer that connects while its constructor runs, so the socket gets
     // its name afterwards. The temporary name is no longer, because socket paths are limited.
     const QString temporary = path.chopped(1) + u'~';
-    const QString address =
-        QStringLiteral("unix:path=") + QString::fromLatin1(QUrl::toPercentEncoding(temporary, "/"));
+    const QString address = QStringLiteral("unix:path=") +
+                            QString::fromLatin1(QUrl::toPercentEncoding(temporary, "/", "~"));
     // libdbus makes the socket open to all: nobody may slip in before the mode is set.
     const mode_t before = umask(0177);
     auto server = std::make_unique<QDBusServer>(address);
