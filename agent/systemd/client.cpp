@@ -87,7 +87,7 @@ bool Client::open()
         return false;
     m_connectionName = QStringLiteral("qd-systemd-") + QUuid::createUuid().toString(QUuid::Id128);
     const QString address = QStringLiteral("unix:path=") +
-                            QString::fromLatin1(QUrl::toPercentEncoding(m_setup.socket, "/"));
+                            QString::fromLatin1(QUrl::toPercentEncoding(m_setup.socket, "/", "~"));
     m_bus = std::make_unique<QDBusConnection>(
         m_setup.socket.isEmpty()
             ? QDBusConnection::connectToBus(QDBusConnection::SystemBus, m_connectionName)
