@@ -215,8 +215,8 @@ Result<KernelCounters> readKernelCounters(const CounterSource &source)
 
     // As in df, the blocks that are reserved for root count as neither used nor available.
     if (struct statvfs disk{}; ::statvfs(source.stateDirectory.constData(), &disk) == 0) {
-        node.diskBytes = qint64((disk.f_blocks - disk.f_bfree) * disk.f_frsize);
-        node.diskCapacityBytes = node.diskBytes + qint64(disk.f_bavail * disk.f_frsize);
+        node.diskBytes = qint64(disk.f_blocks - disk.f_bfree) * qint64(disk.f_frsize);
+        node.diskCapacityBytes = node.diskBytes + qint64(disk.f_bavail) * qint64(disk.f_frsize);
     }
     readTraffic(readKernelText(source.root + "/proc/net/dev"), counters);
     if (source.withCgroups)

@@ -48,6 +48,13 @@ DetailBody {
         width: page.width - Theme.lg * 2
         spacing: Theme.md
 
+        NoticeStrip {
+            readonly property int missing: page.model.session.nodes.total - page.model.nodes.total
+
+            width: sections.width
+            radius: Theme.radius
+            lines: missing > 0 ? [qsTr("Nodes with an unknown update state: %1").arg(missing)] : []
+        }
         // Lists are indexed, so that a delegate keeps its focus when its row changes.
         Repeater {
             model: page.groups.length

@@ -503,6 +503,16 @@ private Q_SLOTS:
         QVERIFY(!desk.item("pause-stable")->isEnabled());
     }
 
+    void aNodeWithoutAnUpdateStateIsCounted()
+    {
+        UpdatesDesk desk;
+        QVERIFY(desk.connected("updates"));
+        QVERIFY(desk.says("1 of 3 nodes run"));
+        QVERIFY(!desk.accessible().contains("unknown update state"));
+        desk.client().publish("nodeUpdates", {}, {desk.session().nodes()->keyAt(0)});
+        QVERIFY(desk.says("Nodes with an unknown update state: 1"));
+    }
+
     void nodesRollBackAndReportEachFailure()
     {
         UpdatesDesk desk;
