@@ -70,6 +70,8 @@ FocusScope {
         table.reveal(row);
     }
     function reveal(row: int): void {
+        if (list.height <= 0) // not laid out yet; the row is revealed when it is
+            return;
         const top = row * Theme.rowHeight;
         list.contentY = Math.max(top + Theme.rowHeight - list.height, Math.min(list.contentY, top));
     }

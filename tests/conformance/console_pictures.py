@@ -26,7 +26,7 @@ STATES = {
     "store-empty": "The store is empty", "store-loading": "Loading the store",
     "store-error": "Cannot read the store",
     "fleet-empty": "No nodes", "fleet-loading": "Loading the fleet", "fleet-error": "Cannot load the fleet",
-    "script": "Nothing has run yet", "script-running": "text: running", "script-error": "text: failed",
+    "script": "Nothing has run yet", "script-running": "text: Running", "script-error": "text: Failed",
 }
 HOSTILE = ("nodes-hostile", "units-hostile", "units-of-node-hostile", "units-of-node-graph-hostile",
            "units-of-node-startup-hostile", "raft-hostile", "store-hostile", "fleet-hostile")
