@@ -30,7 +30,7 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers -fp
 if(QD_WERROR)
     # Newer Qt versions deprecate calls for which Qt 6.4 has no replacement.
     add_compile_options(-Werror -Wno-error=deprecated-declarations)
-    # At -O3, GCC 12 reports that moving a successful Result<void> reads its unset error.
+    # When optimizing, GCC 12 reports that moving a successful Result<void> reads its unset error.
     add_compile_options($<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-Wno-error=maybe-uninitialized>)
 endif()
 if(QD_UNITY)

@@ -32,6 +32,12 @@ Rectangle {
     Accessible.role: Accessible.AlertMessage
     Accessible.name: card.title + (card.text ? ": " + card.text : "")
 
+    TextMetrics {
+        id: measure
+
+        font: heading.font
+        text: card.title
+    }
     MouseArea {
         anchors.fill: parent
         cursorShape: card.clickable ? Qt.PointingHandCursor : Qt.ArrowCursor
@@ -46,32 +52,36 @@ Rectangle {
         visible: !card.covered
         tone: card.tone
     }
-    Column {
+    Grid {
         id: lines
 
         x: Theme.md + 20
         y: Theme.xs
         width: buttons.x - x - Theme.xs
         visible: !card.covered
-        spacing: 2
+        columns: card.expanded ? 1 : 2
+        verticalItemAlignment: Grid.AlignVCenter
+        rowSpacing: 2
+        columnSpacing: Theme.sm
 
         UiText {
-            width: parent.width
-            text: card.expanded || !card.text ? card.title
-                                              : Format.oneLine(`${card.title} – ${card.text}`)
+            id: heading
+
+            width: card.expanded ? lines.width : Math.min(lines.width, measure.advanceWidth + 2)
+            text: card.title
             font.weight: Font.Medium
             wrapMode: card.expanded ? Text.Wrap : Text.NoWrap
             maximumLineCount: card.expanded ? 4 : 1
             Accessible.ignored: true
         }
         UiText {
-            width: parent.width
-            visible: card.expanded && card.text !== ""
+            width: card.expanded ? lines.width : lines.width - heading.width - Theme.sm
+            visible: card.text !== "" && width > 0
             text: card.text
             color: Theme.textMuted
             font.pixelSize: Theme.small
-            wrapMode: Text.Wrap
-            maximumLineCount: 10
+            wrapMode: card.expanded ? Text.Wrap : Text.NoWrap
+            maximumLineCount: card.expanded ? 10 : 1
             Accessible.ignored: true
         }
     }

@@ -191,7 +191,8 @@ class Scripts(ConsoleCase):
             "click button Extensions", "click button Enable gauge.js", "await Views: 1",
             "click button Enable examples/views.js", "await Views: 2", "key Ctrl+K", "type Gauge (ext",
             "await Gauge (extension view)", "key Return", "await <b>low</b>", "picture first", "await overflowing",
-            "picture second", "await Cannot refresh the view: Error: Key not found", "picture failed",
+            "picture second", "await Cannot refresh the view: Error: Key not found",
+            "await overflowing, last known", "picture failed",  # rows are updated with the next frame
             "key Ctrl+K", "type Memory by", "await Memory by node (extension view)", "key Return",
             "await Rows: 3", "picture example", "key Down", "key Return", "await pane: Nodes", "key Ctrl+5",
             "click button Disable gauge.js", "click button Disable examples/views.js", "await Enable examples/views.js")
