@@ -31,13 +31,15 @@ int usage()
         "usage: quarterdeckd local up --dir DIR [--nodes N] [--base ADDR] [--fresh]\n"
         "                             [--host PROGRAM] [--presence-ttl SECONDS]\n"
         "                             [--network own|shared] [--tools DIR] [--host-ports LIST]\n"
-        "                             [--cloud-config FILE]\n"
+        "                             [--cloud-config FILE] [--workers N]\n"
+        "                             [--etcd-endpoints URLS [--etcd-OPTION VALUE]...]\n"
         "       quarterdeckd local down --dir DIR\n"
         "       quarterdeckd local crash|start|restart-agent|wake --dir DIR --node N\n"
         "       quarterdeckd local shell --dir DIR --node N [-- COMMAND...]\n"
         "\n"
         "options for up:\n"
         "  --nodes N               number of nodes (default: 3)\n"
+        "  --workers N             number of additional nodes without a vote (default: 0)\n"
         "  --base ADDR             address of the first node (default: 127.0.0.11)\n"
         "  --fresh                 delete the cluster in DIR and create a new one\n"
         "  --host PROGRAM          program that runs each node instead of quarterdeckd host\n"
@@ -50,6 +52,9 @@ int usage()
         "                          nodes can reach, such as 5000,5001, or \"none\"\n"
         "  --cloud-config FILE     with own networks: user data that each node applies at every\n"
         "                          boot, on a private copy of the host's files\n"
+        "  --etcd-endpoints URLS   for a new cluster: keep its data in this etcd v3 cluster;\n"
+        "                          --etcd-prefix, --etcd-cafile, --etcd-certfile, --etcd-keyfile,\n"
+        "                          --etcd-username and --etcd-password-file are as for the agent\n"
         "DIR remembers --network, --tools, --host-ports and --cloud-config.\n",
         stderr);
     return kUsage;
@@ -70,6 +75,8 @@ struct LocalOptions {
     QString dir;
     std::optional<QString> base; ///< not said: as the cluster is, or the default
     std::optional<int> nodes;
+    std::optional<int> workers;
+    QStringList storeFlags;
     QString host;                             ///< for a new cluster: NodeSpec::host
     int presenceTtl = NodeSpec().presenceTtl; ///< likewise
     QString network;                          ///< empty: as the cluster is
@@ -93,6 +100,14 @@ bool parse(const QStringList &words, LocalOptions &out)
         {"host", true},
         {"presence-ttl", true},
         {"nodes", true},
+        {"workers", true},
+        {"etcd-endpoints", true},
+        {"etcd-prefix", true},
+        {"etcd-cafile", true},
+        {"etcd-certfile", true},
+        {"etcd-keyfile", true},
+        {"etcd-username", true},
+        {"etcd-password-file", true},
         {"node", true},
         {"network", true},
         {"tools", true},
@@ -121,6 +136,10 @@ bool parse(const QStringList &words, LocalOptions &out)
             out.presenceTtl = token.value.toInt(&number);
         else if (token.name == u"nodes")
             out.nodes = token.value.toInt(&number);
+        else if (token.name == u"workers")
+            out.workers = token.value.toInt(&number);
+        else if (token.name.startsWith(u"etcd-"))
+            out.storeFlags << "--" + token.name << token.value;
         else if (token.name == u"node")
             out.node = token.value.toInt(&number);
         else if (token.name == u"network")
@@ -194,7 +213,23 @@ Result<NetworkSettings> requestedNetwork(const LocalOptions &options)
 /// A cluster that is there keeps its nodes and addresses: to say other ones is a mistake.
 Result<void> requireAsSaid(const LocalCluster &cluster, const LocalOptions &options)
 {
-    const int count = int(cluster.nodes.size());
+    const int workers = cluster.workerCount();
+    const int count = int(cluster.nodes.size()) - workers;
+    if (options.workers.value_or(workers) != workers)
+        return fail(
+            code::conflict,
+            QStringLiteral("%1 already contains a cluster with %2 workers; omit --workers, choose "
+                           "another --dir, or recreate it with --fresh")
+                .arg(cluster.dir)
+                .arg(workers));
+    const QString state = cluster.nodes.empty() ? QString() : cluster.nodes.front().stateDir();
+    if (!options.storeFlags.isEmpty() && QFile::exists(state + "/identity.json") &&
+        !QFile::exists(state + "/external-etcd.json"))
+        return fail(
+            code::conflict,
+            QStringLiteral("the cluster in %1 uses the embedded store; move it with `qdctl store "
+                           "migrate`, or recreate it with --fresh")
+                .arg(cluster.dir));
     if (options.nodes.value_or(count) == count &&
         options.base.value_or(cluster.base) == cluster.base)
         return {};
@@ -211,7 +246,7 @@ Result<LocalCluster> found(const LocalOptions &options)
 {
     auto cluster = LocalCluster::create(
         options.dir, options.base.value_or(QString(kDefaultBase)),
-        options.nodes.value_or(kDefaultNodes));
+        options.nodes.value_or(kDefaultNodes), options.workers.value_or(0));
     if (!cluster)
         return cluster;
     for (NodeSpec &spec : cluster->nodes) {
@@ -265,6 +300,7 @@ Result<void> up(const LocalOptions &options)
         return fail(cluster.error());
     if (const auto same = requireAsSaid(*cluster, options); !same)
         return same;
+    cluster->storeFlags = options.storeFlags;
     auto started = requireFileAccess(*cluster, false);
     for (const NodeSpec &spec : cluster->nodes)
         started = started.and_then([&] { return requireIsolation(spec, network->isOwn); });

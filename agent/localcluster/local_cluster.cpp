@@ -247,7 +247,8 @@ void LocalCluster::writeOverlayDefault() const
             qPrintable(created.error().text()));
 }
 
-Result<LocalCluster> LocalCluster::create(const QString &dir, const QString &base, int count)
+Result<LocalCluster>
+LocalCluster::create(const QString &dir, const QString &base, int count, int workers)
 {
     const QHostAddress first(base);
     if (!first.isLoopback() || first.protocol() != QAbstractSocket::IPv4Protocol)
@@ -255,16 +256,22 @@ Result<LocalCluster> LocalCluster::create(const QString &dir, const QString &bas
             code::badInput, QStringLiteral("--base %1 is not a loopback IPv4 address").arg(base));
     if (count < 1 || count > kMaxNodes)
         return fail(code::badInput, QStringLiteral("--nodes must be from 1 to %1").arg(kMaxNodes));
-    if (first.toIPv4Address() + quint32(count) > kLoopbackBroadcast)
+    if (workers < 0 || workers > kMaxNodes - count)
+        return fail(
+            code::badInput,
+            QStringLiteral("--workers must be from 0 to %1").arg(kMaxNodes - count));
+    const int total = count + workers;
+    if (first.toIPv4Address() + quint32(total) > kLoopbackBroadcast)
         return fail(
             code::badInput, QStringLiteral("--base %1 leaves no loopback addresses for %2 nodes")
                                 .arg(base)
-                                .arg(count));
+                                .arg(total));
     LocalCluster cluster;
     cluster.dir = dir;
     cluster.base = base;
-    for (int i = 0; i < count; ++i) {
+    for (int i = 0; i < total; ++i) {
         NodeSpec spec;
+        spec.joinsAsWorker = i >= count;
         spec.name = QStringLiteral("node-%1").arg(i + 1);
         spec.dir = dir + QLatin1Char('/') + spec.name;
         spec.address = QHostAddress(first.toIPv4Address() + quint32(i)).toString();
@@ -273,6 +280,11 @@ Result<LocalCluster> LocalCluster::create(const QString &dir, const QString &bas
         cluster.nodes.push_back(spec);
     }
     return cluster;
+}
+
+int LocalCluster::workerCount() const
+{
+    return int(std::ranges::count(nodes, true, &NodeSpec::joinsAsWorker));
 }
 
 Result<void> LocalCluster::save() const
@@ -358,11 +370,13 @@ Result<void> LocalCluster::initFirst()
     const NodeSpec &spec = nodes.front();
     if (isAdmitted(spec))
         return {};
-    const auto done = ask(
-        {ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("init"),
-         QStringLiteral("--state"), spec.stateDir(), QStringLiteral("--name"), spec.name,
-         QStringLiteral("--address"), spec.address, QStringLiteral("--machine-id"), spec.machineId,
-         QStringLiteral("--cluster-name"), QStringLiteral("local")});
+    const auto done =
+        ask(QStringList{
+                ownProgram(QStringLiteral("quarterdeckd")), QStringLiteral("init"),
+                QStringLiteral("--state"), spec.stateDir(), QStringLiteral("--name"), spec.name,
+                QStringLiteral("--address"), spec.address, QStringLiteral("--machine-id"),
+                spec.machineId, QStringLiteral("--cluster-name"), QStringLiteral("local")} +
+            storeFlags);
     return done ? Result<void>{} : fail(done.error());
 }
 
@@ -373,14 +387,16 @@ Result<void> LocalCluster::admit(const NodeSpec &spec)
     const auto token = ask(
         {program, QStringLiteral("token"), QStringLiteral("--state"), first.stateDir(),
          QStringLiteral("--address"), first.address, QStringLiteral("--kind"),
-         QStringLiteral("node")});
+         spec.joinsAsWorker ? QStringLiteral("worker") : QStringLiteral("node")});
     if (!token)
         return fail(token.error().during(QStringLiteral("admitting %1").arg(spec.name)));
-    const auto joined = ask(
-        {program, QStringLiteral("join"), *token, QStringLiteral("--peer"), first.address,
-         QStringLiteral("--state"), spec.stateDir(), QStringLiteral("--name"), spec.name,
-         QStringLiteral("--address"), spec.address, QStringLiteral("--machine-id"),
-         spec.machineId});
+    const auto joined =
+        ask(QStringList{
+                program, QStringLiteral("join"), *token, QStringLiteral("--peer"), first.address,
+                QStringLiteral("--state"), spec.stateDir(), QStringLiteral("--name"), spec.name,
+                QStringLiteral("--address"), spec.address, QStringLiteral("--machine-id"),
+                spec.machineId} +
+            (spec.joinsAsWorker ? QStringList{"--worker"} : storeFlags));
     if (!joined)
         return fail(joined.error().during(QStringLiteral("admitting %1").arg(spec.name)));
     return {};

@@ -17,11 +17,16 @@ struct LocalCluster {
     QString base = QStringLiteral("127.0.0.11");
     std::vector<NodeSpec> nodes;
     NetworkSettings network;
+    /// The --etcd-* flags for `quarterdeckd init` and `join`. The nodes remember them.
+    QStringList storeFlags;
 
     static bool exists(const QString &dir);
     static Result<LocalCluster> load(const QString &dir);
     /// A new description; nothing is started or written. `count` nodes from address `base` upwards.
-    static Result<LocalCluster> create(const QString &dir, const QString &base, int count);
+    /// They are followed by `workers` nodes that join without a vote.
+    static Result<LocalCluster>
+    create(const QString &dir, const QString &base, int count, int workers = 0);
+    int workerCount() const;
     Result<void> save() const;
     /// Changes and stores the network settings. Fails if they differ and a node is running, or with
     /// code::unsupported if the nodes cannot have their own network.

@@ -42,6 +42,7 @@ Result<NodeSpec> NodeSpec::load(const QString &dir)
     spec.cluster = json.value(QStringLiteral("cluster")).toString();
     spec.presenceTtl = json.value(QStringLiteral("presenceTtl")).toInt(5);
     spec.host = json.value(QStringLiteral("host")).toString();
+    spec.joinsAsWorker = json.value(QStringLiteral("worker")).toBool();
     if (spec.name.isEmpty() || spec.address.isEmpty() || spec.machineId.size() != 32)
         return fail(
             code::badInput,
@@ -64,6 +65,8 @@ Result<void> NodeSpec::save() const
         {QStringLiteral("presenceTtl"), presenceTtl}};
     if (!host.isEmpty())
         json.insert(QStringLiteral("host"), host);
+    if (joinsAsWorker)
+        json.insert(QStringLiteral("worker"), true);
     if (!file.open(QIODevice::WriteOnly) || file.write(QJsonDocument(json).toJson()) < 0 ||
         !file.commit())
         return fail(

@@ -21,6 +21,8 @@ struct NodeSpec {
     QString machineId;   ///< 32 hex digits
     QString cluster;     ///< names the node's control group, beside its name
     int presenceTtl = 5; ///< seconds after which a silent node counts as lost
+    /// Joins without a vote. A later promotion or demotion does not change this field.
+    bool joinsAsWorker = false;
     /// A program that stands for the machine instead of `quarterdeckd host`, called with
     /// `--dir DIR` as that is. It writes pidFile(), and ends the machine in order at SIGTERM.
     QString host;

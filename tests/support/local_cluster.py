@@ -31,8 +31,14 @@ def has_crashed(log):
 class LocalCluster:
     """Starts `count` nodes from loopback address `base`; stop() ends them and removes their folders."""
 
-    def __init__(self, count=3, base="127.0.0.31", network=os.environ.get("QD_TEST_NETWORK", "shared")):
-        """With network="own", each node has its own network namespace, the address in `node_ips`, and Docker."""
+    def __init__(self, count=3, base="127.0.0.31", network=os.environ.get("QD_TEST_NETWORK", "shared"), workers=0):
+        """With network="own", each node has its own network namespace, the address in `node_ips`, and Docker.
+
+        `workers` more nodes join without a vote. They have the numbers in `worker_numbers`; `count` includes them.
+        """
+        self.voters = count
+        self.worker_numbers = list(range(count + 1, count + workers + 1))
+        count += workers
         self.network = network
         self.node_ips = [f"192.168.231.{11 + i}" for i in range(count)] if network == "own" else []
         self.dir = tempfile.mkdtemp(prefix="qd-cluster-")
@@ -45,7 +51,9 @@ class LocalCluster:
         host = ["--host", os.path.join(os.path.dirname(__file__), "systemd_host.py")] if SYSTEMD else []
         if self.network == "own":  # systemd_host.py has no such network
             host = ["--network", "own", "--tools", NODE_TOOLS]
-        self.local("up", "--nodes", str(self.count), "--base", self.base, *host, *more, timeout=150)
+        if self.worker_numbers:
+            more = ("--workers", str(len(self.worker_numbers)), *more)
+        self.local("up", "--nodes", str(self.voters), "--base", self.base, *host, *more, timeout=150)
         return self
 
     def stop(self):
