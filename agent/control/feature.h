@@ -33,6 +33,7 @@ struct FeatureContext {
     QString nodeName;
     const Membership &membership; ///< agent/control/interfaces.h
     WorkloadSettings workloads;
+    bool isWorker = false; ///< the store shows only what concerns this node
 };
 
 /// Owns a feature's state until the agent stops. Null if the feature has none.

@@ -21,6 +21,7 @@ struct Member {
     quint16 controlPort = 7443;
     QString raftId; ///< 16 hex digits
     bool learner = false;
+    bool worker = false; ///< holds no log and has no vote
 };
 
 /// What a machine says of itself when it joins.
@@ -45,6 +46,8 @@ class Membership {
 public:
     virtual ~Membership() = default;
     virtual QList<Member> members() const = 0;
+    /// As members(), plus those that have never started. Their `nodeId` is their Raft ID.
+    virtual QList<Member> expectedMembers() const { return members(); }
     /// Adds a raft learner; `done` once, when the change is committed. Promotion is its own affair.
     virtual void admit(const NewMember &who, std::function<void(Result<Admitted>)> done) = 0;
     /// For good: its id never returns. Code "raft.quorum": too few of the others are there.

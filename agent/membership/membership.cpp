@@ -119,6 +119,17 @@ QList<control::Member> ClusterMembership::members() const
     return out;
 }
 
+QList<control::Member> ClusterMembership::expectedMembers() const
+{
+    QList<control::Member> out = members();
+    for (const MemberInfo &member : known()) {
+        const QString id = idText(member.id);
+        if (member.machineId.isEmpty())
+            out.append({id, member.name, member.address, member.controlPort, id, member.learner});
+    }
+    return out;
+}
+
 std::optional<MemberInfo> ClusterMembership::memberOfMachine(const QString &machineId) const
 {
     const QList<MemberInfo> all = known();

@@ -42,6 +42,7 @@ public:
     void stop() { m_timer.stop(); }
 
     QList<control::Member> members() const override;
+    QList<control::Member> expectedMembers() const override;
     void admit(const control::NewMember &who, std::function<void(Result<control::Admitted>)> done)
         override;
     void remove(const QString &nodeId, std::function<void(Result<void>)> done) override;

@@ -18,8 +18,6 @@ class Service;
 
 namespace qd::node {
 
-class ClusterMembership;
-
 /// The services that the node itself drives at startup and shutdown.
 struct CoreServices {
     fleet::Service &fleet;
@@ -29,7 +27,7 @@ struct CoreServices {
     const Config &config;
     QString address; ///< the node's cluster address
     std::function<void(const http::Change &)> audit;
-    ClusterMembership &membership;
+    control::Membership &membership;
     etcd::Service &etcd;
 };
 

@@ -472,7 +472,10 @@ Result<void> Node::startServices()
     const auto tls = memberTls(m_config, m_identity.self, *authority);
     if (!tls)
         return fail(tls.error());
-    const Services::Core core{*m_replica, *m_keyspace, *m_store, *m_membership, *m_syncs, m_clock};
+    m_backend = std::make_unique<VoterBackend>(
+        m_identity,
+        VoterBackend::Core{*m_replica, *m_keyspace, *m_store, *m_membership, *m_syncs, m_clock});
+    const Services::Core core{*m_backend, m_clock};
     m_services =
         std::make_unique<Services>(m_config, m_identity, m_credentials, *authority, *tls, core);
     connect(m_services.get(), &Services::restartAsked, this, &Node::restartAsked);

@@ -3,6 +3,7 @@
 
 #include "agent/membership/state_lock.h"
 #include "agent/node/services.h"
+#include "agent/node/voter_backend.h"
 #include "agent/peer/network.h"
 #include "agent/store/replica/local_store.h"
 #include "agent/wal/posix_disk.h"
@@ -95,6 +96,7 @@ private:
     std::unique_ptr<store::Replica> m_replica;
     std::unique_ptr<store::LocalStore> m_store;
     std::unique_ptr<ClusterMembership> m_membership;
+    std::unique_ptr<VoterBackend> m_backend;
     std::unique_ptr<access::Service> m_access;
     std::unique_ptr<Services> m_services;
 };

@@ -25,8 +25,6 @@ namespace qd::node {
 
 namespace {
 
-/// Joining waits for consensus, and for a leader.
-constexpr int kCallNodeMs = 25'000;
 /// Before the connections go with the agent.
 constexpr int kLetAnswerGoMs = 100;
 
@@ -106,44 +104,14 @@ std::unique_ptr<fleet::LeaseGuard> leaseGuard(const Config &config)
         config.paths.fleetLeases(), QCoreApplication::applicationFilePath(), engineSocket(config)});
 }
 
-fleet::MachineNames namesOf(const ClusterMembership &membership)
+fleet::MachineNames namesOf(const control::Membership &membership)
 {
     return [&membership] {
         QMap<QString, QString> names;
-        const QList<MemberInfo> members = membership.known();
-        for (const MemberInfo &member : members) {
-            if (!member.machineId.isEmpty())
-                names.insert(member.machineId, member.name);
-        }
+        const QList<control::Member> members = membership.members();
+        for (const control::Member &member : members)
+            names.insert(member.nodeId, member.name);
         return names;
-    };
-}
-
-/// Whether it has answered of late. A new leader does not presume it, as consensus does.
-bool hasAnswered(const raft::Progress &progress)
-{
-    return progress.isReachable() &&
-           (progress.match > 0 || progress.state == raft::Progress::State::Snapshot);
-}
-
-/// Of each other machine, whether it answers consensus; nothing where this member does not lead.
-fleet::LossWatch::Heard heardBy(const store::Replica &replica, const ClusterMembership &membership)
-{
-    return [&replica, &membership] {
-        QMap<QString, bool> out;
-        if (!replica.isLeader())
-            return out;
-        const raft::Status status = replica.consensus()->status();
-        const QList<MemberInfo> members = membership.known();
-        for (const raft::PeerStatus &peer : status.peers) {
-            const auto member =
-                std::find_if(members.begin(), members.end(), [&](const MemberInfo &each) {
-                    return each.id == peer.id && !each.machineId.isEmpty();
-                });
-            if (peer.id != status.id && member != members.end())
-                out.insert(member->machineId, hasAnswered(peer.progress));
-        }
-        return out;
     };
 }
 
@@ -200,35 +168,28 @@ Services::Services(
     , m_machineId(identity.self.machineId)
     , m_etcdAddress(identity.self.etcdAddress)
     , m_journalFolder(journalFolder(config, identity.self))
-    , m_raftWindow(identity, core.replica, core.membership, core.syncs)
-    , m_clusterView(identity, core.replica, core.keyspace, core.membership, core.syncs, core.clock)
     , m_control(
-          controlSetup(identity, credentials, authority), core.store, core.membership, m_raftWindow,
-          core.clock)
+          controlSetup(identity, credentials, authority), core.backend.store(),
+          core.backend.membership(), core.backend.raft(), core.clock)
     , m_events(
           {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue",
-           namesOf(core.membership)},
-          m_control.methods(), core.store, core.clock)
+           namesOf(core.backend.membership())},
+          m_control.methods(), core.backend.store(), core.clock)
     , m_fleet(
-          fleetSetup(config, identity.self), core.store, unitBackend(config, identity.self),
-          m_fleetClock, namesOf(core.membership), leaseGuard(config))
+          fleetSetup(config, identity.self), core.backend.store(),
+          unitBackend(config, identity.self), m_fleetClock, namesOf(core.backend.membership()),
+          leaseGuard(config))
     , m_power(m_fleet.backend())
-    , m_rebooter(identity.self.machineId, {core.store, m_power, core.clock})
-    , m_publicStore(core.store)
+    , m_rebooter(identity.self.machineId, {core.backend.store(), m_power, core.clock})
+    , m_publicStore(core.backend.store())
     , m_etcd(
-          etcdSetup(config, identity.self, tls), {m_publicStore, core.store}, m_clusterView,
-          m_clusterView)
+          etcdSetup(config, identity.self, tls), {m_publicStore, core.backend.store()},
+          core.backend.clusterInfo(), core.backend.memberChanges())
     , m_fleetApi(
-          QStringLiteral(QD_VERSION), m_fleet, core.store,
-          [this] { return m_clusterView.leader() != 0; })
+          QStringLiteral(QD_VERSION), m_fleet, core.backend.store(),
+          [this] { return m_core.backend.clusterInfo().leader() != 0; })
     , m_fleetServer(fleetServerSetup(config, identity.self), m_fleetApi)
 {
-    core.membership.setCallNode([this](
-                                    const QString &nodeId, const QString &method,
-                                    const QCborMap &params, rpc::Answer done) {
-        m_control.links().call(nodeId, method, params, kCallNodeMs, std::move(done));
-    });
-    m_raftWindow.setStatistics([this] { return m_etcd.statistics(); });
     const auto audit = [this](const http::Change &change) { m_events.audit(change); };
     m_etcd.setChangeObserver(audit);
     m_fleetServer.setChangeObserver(audit);
@@ -243,19 +204,20 @@ Services::~Services()
 {
     while (!m_features.empty()) // before the services that they use, and in reverse order
         m_features.pop_back();
-    m_core.membership.setCallNode({});
+    m_core.backend.detach();
 }
 
 Result<void> Services::start(access::Service &access)
 {
-    m_core.membership.addMethods(m_control.methods());
+    m_core.backend.attach(m_control, m_etcd);
     m_features = startFeatures(
-        {m_control.methods(), m_core.store, m_control.links(), m_core.clock, m_machineId,
-         m_journalFolder, engineSocket(m_config), m_events, m_self.name, m_core.membership,
-         workloadSettings(m_config, m_self.address)},
+        {m_control.methods(), m_core.backend.store(), m_control.links(), m_core.clock, m_machineId,
+         m_journalFolder, engineSocket(m_config), m_events, m_self.name,
+         m_core.backend.membership(), workloadSettings(m_config, m_self.address),
+         m_core.backend.isWorker()},
         {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
-         [this](const http::Change &change) { m_events.audit(change); }, m_core.membership,
-         m_etcd});
+         [this](const http::Change &change) { m_events.audit(change); },
+         m_core.backend.membership(), m_etcd});
     m_events.start();
     addAgentMethods();
     watchBoot();
@@ -264,7 +226,8 @@ Result<void> Services::start(access::Service &access)
     if (const auto started = m_control.start(); !started)
         return started;
     m_fleet.start();
-    m_fleet.setHeard(heardBy(m_core.replica, m_core.membership));
+    if (auto heard = m_core.backend.heard())
+        m_fleet.setHeard(std::move(heard));
     if (const auto started = m_etcd.start(); !started)
         return started;
     startFleetServer();

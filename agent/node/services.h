@@ -11,8 +11,8 @@
 #include "agent/fleet/http/server.h"
 #include "agent/fleet/leases/boot_clock.h"
 #include "agent/fleet/service.h"
-#include "agent/node/cluster_view.h"
-#include "agent/node/raft_view.h"
+#include "agent/membership/identity.h"
+#include "agent/node/backend.h"
 #include "agent/store/public_store.h"
 #include "agent/update/rebooter.h"
 
@@ -29,11 +29,7 @@ class Services final : public QObject {
 public:
     /// All of it must outlive the services.
     struct Core {
-        store::Replica &replica;
-        const store::Keyspace &keyspace;
-        store::StoreClient &store;
-        ClusterMembership &membership;
-        wal::ThreadSyncRunner &syncs;
+        Backend &backend;
         const Clock &clock;
     };
     Services(
@@ -83,8 +79,6 @@ private:
     QString m_machineId;
     QString m_etcdAddress;
     QString m_journalFolder;
-    RaftWindow m_raftWindow;
-    ClusterView m_clusterView;
     control::ControlService m_control;
     events::Service m_events;
     fleet::BootClock m_fleetClock;

@@ -31,7 +31,7 @@ QString currentBootId()
 
 RebootProcedure::RebootProcedure(
     const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
-    fleet::Service &fleet, node::ClusterMembership &membership)
+    fleet::Service &fleet, control::Membership &membership)
     : m_clock(context.clock)
     , m_store(context.store)
     , m_events(context.events)
@@ -271,7 +271,7 @@ Task<> RebootProcedure::health()
 
 std::unique_ptr<Coordinator> startCoordinator(
     const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
-    fleet::Service &fleet, node::ClusterMembership &membership)
+    fleet::Service &fleet, control::Membership &membership)
 {
     auto procedure =
         std::make_unique<RebootProcedure>(context, settings, rebooter, fleet, membership);

@@ -8,10 +8,6 @@ namespace qd::fleet {
 class Service;
 }
 
-namespace qd::node {
-class ClusterMembership;
-}
-
 namespace qd::update {
 
 class Rebooter;
@@ -53,6 +49,6 @@ Q_SIGNALS:
 /// Also serves the methods and collections of shared/api/methods/reboots.h.
 std::unique_ptr<Coordinator> startCoordinator(
     const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
-    fleet::Service &fleet, node::ClusterMembership &membership);
+    fleet::Service &fleet, control::Membership &membership);
 
 } // namespace qd::update

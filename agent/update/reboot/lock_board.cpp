@@ -2,9 +2,9 @@
 #include "agent/update/reboot/lock_board.h"
 
 #include "agent/control/event_sink.h"
+#include "agent/control/interfaces.h"
 #include "agent/control/node_links.h"
 #include "agent/fleet/service.h"
-#include "agent/membership/membership.h"
 #include "shared/api/methods/membership.h"
 #include "shared/api/methods/reboots.h"
 #include "shared/rpc/serve.h"
@@ -36,7 +36,7 @@ bool isHealthyVoter(const Result<QCborMap> &response, quint64 raftIndex)
 
 LockBoard::LockBoard(
     const control::FeatureContext &context, RebootLock &lock, fleet::Service &fleet,
-    const node::ClusterMembership &membership)
+    const control::Membership &membership)
     : m_store(context.store)
     , m_links(context.links)
     , m_events(context.events)
@@ -80,11 +80,10 @@ store::Mirror::Callbacks LockBoard::callbacksFor(const QString &key)
 
 RebootFacts LockBoard::withMembers(RebootFacts facts) const
 {
-    for (const node::MemberInfo &member : m_membership.known()) {
-        // A voter of the initial cluster that has never started has no machine ID, but it counts.
-        const QString id = member.machineId.isEmpty() ? node::idText(member.id) : member.machineId;
+    for (const control::Member &member : m_membership.expectedMembers()) {
+        const QString &id = member.nodeId;
         facts.members.insert(id, member.name.isEmpty() ? id : member.name);
-        if (!member.learner)
+        if (!member.learner && !member.worker)
             facts.voters.insert(id);
         if (!m_fleet.state().machines().contains(id))
             facts.absent.insert(id);

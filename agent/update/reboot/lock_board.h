@@ -11,10 +11,6 @@ namespace qd::fleet {
 class Service;
 }
 
-namespace qd::node {
-class ClusterMembership;
-}
-
 namespace qd::update {
 
 /// The reboot locks and tickets of the cluster. It serves them as `rebootQueues`, and on the leader
@@ -24,7 +20,7 @@ class LockBoard : public QObject {
 public:
     LockBoard(
         const control::FeatureContext &context, RebootLock &lock, fleet::Service &fleet,
-        const node::ClusterMembership &membership);
+        const control::Membership &membership);
 
     /// As this node last saw them. No voter counts as unhealthy.
     RebootFacts facts() const { return withMembers(m_mirrored); }
@@ -55,7 +51,7 @@ private:
     control::EventSink &m_events;
     RebootLock &m_lock;
     fleet::Service &m_fleet;
-    const node::ClusterMembership &m_membership;
+    const control::Membership &m_membership;
     QString m_self;
     RebootFacts m_mirrored;
     quint64 m_raftIndex = 0;               ///< of the last quorum read

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/reboot/procedure.h"
 
+#include "agent/control/interfaces.h"
 #include "agent/fleet/service.h"
-#include "agent/membership/membership.h"
 #include "agent/update/rebooter.h"
 
 namespace qd::update {

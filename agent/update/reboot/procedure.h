@@ -13,7 +13,7 @@ class RebootProcedure final : public Coordinator {
 public:
     RebootProcedure(
         const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
-        fleet::Service &fleet, node::ClusterMembership &membership);
+        fleet::Service &fleet, control::Membership &membership);
     ~RebootProcedure() override;
 
     void setStagedVersion(const QString &version) override;
@@ -64,7 +64,7 @@ private:
     SettingsSource &m_settings;
     Rebooter &m_rebooter;
     fleet::Service &m_fleet;
-    node::ClusterMembership &m_membership;
+    control::Membership &m_membership;
     QString m_self;
     QString m_name;
     QString m_bootId;

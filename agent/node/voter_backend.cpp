@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/voter_backend.h"
+
+#include "agent/control/control_service.h"
+#include "agent/etcd/service.h"
+
+namespace qd::node {
+namespace {
+
+/// Joining waits for consensus, and for a leader.
+constexpr int kCallNodeMs = 25'000;
+
+/// Whether the peer has answered recently. Unlike Raft, a new leader does not assume so.
+bool hasAnswered(const raft::Progress &progress)
+{
+    return progress.isReachable() &&
+           (progress.match > 0 || progress.state == raft::Progress::State::Snapshot);
+}
+
+/// Whether each other machine answers consensus. Empty unless this member is the leader.
+fleet::LossWatch::Heard heardBy(const store::Replica &replica, const ClusterMembership &membership)
+{
+    return [&replica, &membership] {
+        QMap<QString, bool> out;
+        if (!replica.isLeader())
+            return out;
+        const raft::Status status = replica.consensus()->status();
+        const QList<MemberInfo> members = membership.known();
+        for (const raft::PeerStatus &peer : status.peers) {
+            const auto member =
+                std::find_if(members.begin(), members.end(), [&](const MemberInfo &each) {
+                    return each.id == peer.id && !each.machineId.isEmpty();
+                });
+            if (peer.id != status.id && member != members.end())
+                out.insert(member->machineId, hasAnswered(peer.progress));
+        }
+        return out;
+    };
+}
+
+} // namespace
+
+VoterBackend::VoterBackend(const NodeIdentity &identity, const Core &core)
+    : m_core(core)
+    , m_raftWindow(identity, core.replica, core.membership, core.syncs)
+    , m_clusterView(identity, core.replica, core.keyspace, core.membership, core.syncs, core.clock)
+{
+}
+
+void VoterBackend::attach(control::ControlService &control, etcd::Service &etcd)
+{
+    m_core.membership.setCallNode([&control](
+                                      const QString &nodeId, const QString &method,
+                                      const QCborMap &params, rpc::Answer done) {
+        control.links().call(nodeId, method, params, kCallNodeMs, std::move(done));
+    });
+    m_core.membership.addMethods(control.methods());
+    m_raftWindow.setStatistics([&etcd] { return etcd.statistics(); });
+}
+
+void VoterBackend::detach()
+{
+    m_core.membership.setCallNode({});
+}
+
+fleet::LossWatch::Heard VoterBackend::heard()
+{
+    return heardBy(m_core.replica, m_core.membership);
+}
+
+} // namespace qd::node
