@@ -149,17 +149,20 @@ ControlService::ControlService(
     : QObject(parent)
     , m_setup(std::move(setup))
     , m_store(store)
-    , m_membership(membership)
+    , m_membership(store, membership)
     , m_raftView(raft)
     , m_clock(clock)
     , m_nodes(&Node::id)
     , m_raftRows(&RaftStatus::nodeId)
-    , m_admission(
-          m_setup.authority, {m_setup.about.clusterId, m_setup.about.clusterName}, store,
-          membership)
-    , m_links(m_setup.credentials, m_setup.about.nodeId, membership)
+    , m_links(m_setup.credentials, m_setup.about.nodeId, m_membership)
     , m_server(m_setup.credentials, m_setup.about, m_methods, m_setup.limits)
 {
+    if (!m_setup.authority)
+        return;
+    m_admission.emplace(
+        *m_setup.authority, Admission::About{m_setup.about.clusterId, m_setup.about.clusterName},
+        store, m_membership);
+    m_membership.start();
     addMethods();
     m_timer.setInterval(m_setup.gatherMs);
     connect(&m_timer, &QTimer::timeout, this, &ControlService::gather);
@@ -194,10 +197,13 @@ void ControlService::addMethods()
         m_methods, api::kRaftLocal, [this](const auto &call) { call.reply(m_raftView.status()); });
     addQuorumMethods();
     addStoreMethods(m_methods, m_store);
-    m_admission.addMethods(m_methods);
+    m_admission->addMethods(m_methods);
     rpc::serveEach(m_methods, api::kNodes, [this](const auto &, const auto &done) {
         refreshNodes();
-        done(rpc::CollectionPtr(&m_nodes, [](rpc::LiveCollection *) {})); // not owned
+        rpc::CollectionPtr rows = m_nodeReaders.lock();
+        if (!rows)
+            m_nodeReaders = rows = rpc::CollectionPtr(&m_nodes, [](auto *) {}); // not owned
+        done(rows);
     });
     rpc::serve(m_methods, api::kRaft, m_raftRows);
     rpc::serveEach(m_methods, api::kStore, [this](const api::StoreKey &scope, const auto &done) {
@@ -247,7 +253,7 @@ QuorumStatus ControlService::updateQuorum()
         if (rows.at(i).role != corrected.at(i).role)
             m_raftRows.set(corrected.at(i));
     }
-    const QList<Member> members = m_membership.members();
+    const QList<Member> members = m_membership.voters().members();
     for (const Member &member : members) {
         auto row = std::find_if(rows.begin(), rows.end(), [&member](const RaftStatus &status) {
             return status.nodeId == member.nodeId;
@@ -272,10 +278,12 @@ QuorumStatus ControlService::updateQuorum()
 
 Result<void> ControlService::start()
 {
-    gather();
-    m_nodes.flush();
-    m_raftRows.flush();
-    m_timer.start();
+    if (m_setup.authority) {
+        gather();
+        m_nodes.flush();
+        m_raftRows.flush();
+        m_timer.start();
+    }
     return m_server.listen(QHostAddress(m_setup.address), m_setup.port);
 }
 
@@ -288,7 +296,7 @@ void ControlService::setCredentials(const security::Credentials &credentials)
 void ControlService::gather()
 {
     m_raftRows.set(m_raftView.status());
-    const QList<Member> members = m_membership.members();
+    const QList<Member> members = m_membership.voters().members();
     QSet<QString> ids{m_setup.about.nodeId};
     for (const Member &member : members) {
         ids.insert(member.nodeId);
@@ -301,7 +309,13 @@ void ControlService::gather()
             m_raftRows.remove(id);
     }
     updateQuorum();
-    gatherNodes(members);
+    // Without subscribers, sampling only dates the renewals, so a large cluster does it less often.
+    constexpr qsizetype kWorkersPerSkip = 100;
+    if (m_nodeReaders.expired() &&
+        m_skippedGathers++ < m_membership.records().size() / kWorkersPerSkip)
+        return;
+    m_skippedGathers = 0;
+    gatherNodes(m_membership.members());
 }
 
 void ControlService::gatherRaft(const Member &member)
@@ -348,6 +362,7 @@ void ControlService::gatherNodes(const QList<Member> &members)
         node.name = member.name;
         node.address = member.address;
         node.raftId = member.raftId;
+        node.worker = member.worker;
         const auto status = m_raftRows.value(member.nodeId);
         const auto it = present.constFind(member.nodeId);
         Renewal &seen = m_seen[member.nodeId];
@@ -363,13 +378,18 @@ void ControlService::gatherNodes(const QList<Member> &members)
                 seen.at.isValid() || !member.learner ? Node::State::Lost : Node::State::Joining;
         }
         node.lastSeen = seen.at;
-        if (status && status->reachable)
+        if (status && status->reachable && !member.worker)
             node.role = status->role;
         else if (member.learner)
             node.role = Node::Role::Learner;
         if (m_addFleetFacts)
             m_addFleetFacts(node);
         rows.append(node);
+    }
+    if (m_seen.size() > 2 * members.size()) { // autoscaling leaves many removed nodes behind
+        m_seen.removeIf([&present](const QHash<QString, Renewal>::iterator &it) {
+            return !present.contains(it.key());
+        });
     }
     const QList<Node> others = proxies(m_store);
     for (const Node &proxy : others) {

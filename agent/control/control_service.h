@@ -4,6 +4,7 @@
 #include "agent/control/admission.h"
 #include "agent/control/interfaces.h"
 #include "agent/control/node_links.h"
+#include "agent/control/worker_directory.h"
 #include "agent/store/store_client.h"
 #include "shared/base/clock.h"
 #include "shared/model/node.h"
@@ -22,7 +23,8 @@ public:
         QString address; ///< where to listen, and how the others reach this node
         quint16 port = 7443;
         security::Credentials credentials;
-        security::Authority authority;
+        /// None on a worker, which serves neither the store nor the state of the cluster.
+        std::optional<security::Authority> authority;
         int gatherMs = 1'000; ///< between two looks at machines and raft
         rpc::Limits limits;
     };
@@ -38,7 +40,9 @@ public:
     Result<void> start();
     quint16 port() const { return m_server.port(); }
     /// For `quarterdeckd token`, and for the composition's own use.
-    Admission &admission() { return m_admission; }
+    Admission &admission() { return *m_admission; }
+    /// The voters and the workers.
+    WorkerDirectory &membership() { return m_membership; }
     rpc::Server &server() { return m_server; }
     NodeLinks &links() { return m_links; }
     rpc::Collection<Node> &nodes() { return m_nodes; }
@@ -57,7 +61,7 @@ private:
 
     Setup m_setup;
     store::StoreClient &m_store;
-    Membership &m_membership;
+    WorkerDirectory m_membership;
     RaftView &m_raftView;
     const Clock &m_clock;
     rpc::Methods m_methods;
@@ -73,8 +77,10 @@ private:
         qint32 lasts = 0;  ///< seconds
     };
     QHash<QString, Renewal> m_seen;
-    QSet<QString> m_asking; ///< nodes whose raft status is on its way
-    Admission m_admission;
+    QSet<QString> m_asking;                           ///< nodes whose raft status is on its way
+    std::weak_ptr<rpc::LiveCollection> m_nodeReaders; ///< shared by the subscribers of `nodes`
+    qsizetype m_skippedGathers = 0;
+    std::optional<Admission> m_admission;
     // Answers that are on their way are settled when the links go: what they touch stands above.
     NodeLinks m_links;
     rpc::Server m_server;

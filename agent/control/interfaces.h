@@ -22,6 +22,7 @@ struct Member {
     QString raftId; ///< 16 hex digits
     bool learner = false;
     bool worker = false; ///< holds no log and has no vote
+    QString key = {};    ///< of a worker: security::keyId() of its certificate
 };
 
 /// What a machine says of itself when it joins.

@@ -9,6 +9,7 @@ namespace qd::control {
 namespace {
 
 constexpr int kConnectMs = 5'000;
+constexpr int kIdleLinkMs = 60'000;
 constexpr int kSubscribeMs = 10'000;
 
 QString lostSentence(const QString &name)
@@ -77,8 +78,17 @@ void NodeLinks::withConnection(const QString &nodeId, Ready ready)
     target.tls = security::clientTls(m_credentials, security::alpnControl);
     target.client = QStringLiteral("agent ") + m_self;
     target.timeoutMs = kConnectMs;
-    target.verify = [credentials = m_credentials,
-                     nodeId](const QSslSocket &socket) -> Result<void> {
+    if (it->worker)
+        closeWhenIdle(nodeId);
+    target.verify = [credentials = m_credentials, nodeId,
+                     member = *it](const QSslSocket &socket) -> Result<void> {
+        if (member.worker) { // its recorded key identifies it, whichever CA signed it
+            if (security::keyId(socket.peerCertificate()) == member.key)
+                return {};
+            return fail(
+                code::denied,
+                QStringLiteral("The agent at that address is not the worker %1.").arg(member.name));
+        }
         const auto node = security::verifyServer(socket.peerCertificateChain(), credentials);
         if (!node)
             return fail(node.error());
@@ -90,6 +100,24 @@ void NodeLinks::withConnection(const QString &nodeId, Ready ready)
     };
     rpc::dial(target, this, [this, nodeId](const Result<rpc::Dialled> &result) {
         dialled(nodeId, result);
+    });
+}
+
+/// A voter must not keep a connection to every worker that it has ever called.
+void NodeLinks::closeWhenIdle(const QString &nodeId)
+{
+    if (m_expiring.contains(nodeId))
+        return;
+    m_expiring.insert(nodeId);
+    QTimer::singleShot(kIdleLinkMs, this, [this, nodeId] {
+        m_expiring.remove(nodeId);
+        if (!m_links.contains(nodeId))
+            return;
+        const Link link = m_links.value(nodeId);
+        if (link.connection && link.feeds.isEmpty() && link.connection->isIdle())
+            link.connection->close({code::cancelled, QStringLiteral("The link is idle."), {}, {}});
+        else
+            closeWhenIdle(nodeId);
     });
 }
 

@@ -56,6 +56,7 @@ private:
         QHash<qint64, Feed> feeds;
     };
     void withConnection(const QString &nodeId, Ready ready);
+    void closeWhenIdle(const QString &nodeId);
     void dialled(const QString &nodeId, const Result<rpc::Dialled> &result);
     void
     pass(const rpc::CallPtr &call, const QString &name, const std::shared_ptr<rpc::Connection> &to);
@@ -69,6 +70,7 @@ private:
     QString m_self;
     Membership &m_membership;
     QHash<QString, Link> m_links;
+    QSet<QString> m_expiring; ///< workers whose link has an idle timer
 };
 
 } // namespace qd::control

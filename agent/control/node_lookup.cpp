@@ -24,6 +24,9 @@ Result<QString> findMember(const QList<Member> &members, const QString &word)
     const QStringList &matches = exact.isEmpty() ? byPrefix : exact;
     if (matches.size() == 1)
         return matches.first();
+    if (constexpr qsizetype kMaxNames = 20; names.size() > kMaxNames)
+        names = names.first(kMaxNames)
+                << QStringLiteral("and %1 more").arg(names.size() - kMaxNames);
     if (matches.isEmpty())
         return fail(
             code::notFound, QStringLiteral("Unknown node \"%1\". Available: %2")
@@ -62,9 +65,11 @@ QList<Member> NodeLookup::members() const
 
 QString NodeLookup::nameOf(const QString &nodeId) const
 {
-    const QList<Member> all = members();
+    if (nodeId == m_self)
+        return shownName(m_selfName, nodeId);
+    const QList<Member> all = m_membership->members();
     const auto member = std::ranges::find(all, nodeId, &Member::nodeId);
-    return member == all.end() ? shownName({}, nodeId) : member->name;
+    return shownName(member == all.end() ? QString() : member->name, nodeId);
 }
 
 Result<QString> NodeLookup::find(const QString &word) const

@@ -23,7 +23,7 @@ struct CoreServices {
     fleet::Service &fleet;
     fleet::v1::Api &fleetApi;
     update::Rebooter &rebooter;
-    access::Service &access;
+    access::Service *access; ///< null on a worker
     const Config &config;
     QString address; ///< the node's cluster address
     std::function<void(const http::Change &)> audit;

@@ -105,16 +105,18 @@ control::Feature startKubernetes(
     all->dns = kube::dns::start(context, agent);
     metrics.followPods(context);
 
+    if (!core.access)
+        return all;
     const kube::server::Server::Setup setup{
         core.address,
         config.kubePort,
         config.kubeInsecurePort,
         accessPolicy(config),
-        {core.access.gate(), [&access = core.access] { return access.installedCa(); }},
+        {core.access->gate(), [access = core.access] { return access->installedCa(); }},
         core.audit};
     all->server = std::make_unique<kube::server::Server>(context, agent, setup, all->streams.get());
     QObject::connect(
-        &core.access, &access::Service::rulesChanged, all->server.get(),
+        core.access, &access::Service::rulesChanged, all->server.get(),
         &kube::server::Server::recheck);
     return all;
 }

@@ -30,7 +30,7 @@ constexpr int kLetAnswerGoMs = 100;
 
 control::ControlService::Setup controlSetup(
     const NodeIdentity &identity, const security::Credentials &credentials,
-    const security::Authority &authority)
+    const std::optional<security::Authority> &authority)
 {
     const MemberInfo &self = identity.self;
     return {
@@ -159,7 +159,7 @@ fleet::v1::Server::Setup fleetServerSetup(const Config &config, const MemberInfo
 
 Services::Services(
     const Config &config, const NodeIdentity &identity, const security::Credentials &credentials,
-    const security::Authority &authority, const std::optional<http::TlsContext> &tls,
+    const std::optional<security::Authority> &authority, const std::optional<http::TlsContext> &tls,
     const Core &core)
     : m_config(config)
     , m_core(core)
@@ -173,11 +173,11 @@ Services::Services(
           core.backend.membership(), core.backend.raft(), core.clock)
     , m_events(
           {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue",
-           namesOf(core.backend.membership())},
+           namesOf(m_control.membership())},
           m_control.methods(), core.backend.store(), core.clock)
     , m_fleet(
           fleetSetup(config, identity.self), core.backend.store(),
-          unitBackend(config, identity.self), m_fleetClock, namesOf(core.backend.membership()),
+          unitBackend(config, identity.self), m_fleetClock, namesOf(m_control.membership()),
           leaseGuard(config))
     , m_power(m_fleet.backend())
     , m_rebooter(identity.self.machineId, {core.backend.store(), m_power, core.clock})
@@ -207,17 +207,16 @@ Services::~Services()
     m_core.backend.detach();
 }
 
-Result<void> Services::start(access::Service &access)
+Result<void> Services::start(access::Service *access)
 {
     m_core.backend.attach(m_control, m_etcd);
     m_features = startFeatures(
         {m_control.methods(), m_core.backend.store(), m_control.links(), m_core.clock, m_machineId,
-         m_journalFolder, engineSocket(m_config), m_events, m_self.name,
-         m_core.backend.membership(), workloadSettings(m_config, m_self.address),
-         m_core.backend.isWorker()},
+         m_journalFolder, engineSocket(m_config), m_events, m_self.name, m_control.membership(),
+         workloadSettings(m_config, m_self.address), m_core.backend.isWorker()},
         {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
-         [this](const http::Change &change) { m_events.audit(change); },
-         m_core.backend.membership(), m_etcd});
+         [this](const http::Change &change) { m_events.audit(change); }, m_control.membership(),
+         m_etcd});
     m_events.start();
     addAgentMethods();
     watchBoot();
@@ -228,6 +227,8 @@ Result<void> Services::start(access::Service &access)
     m_fleet.start();
     if (auto heard = m_core.backend.heard())
         m_fleet.setHeard(std::move(heard));
+    if (m_core.backend.isWorker())
+        return {};
     if (const auto started = m_etcd.start(); !started)
         return started;
     startFleetServer();
@@ -245,7 +246,8 @@ void Services::startFleetServer()
 
 void Services::addAgentMethods()
 {
-    const QStringList warnings = accessWarnings(m_config, m_etcdAddress, true);
+    const QStringList warnings =
+        m_core.backend.isWorker() ? QStringList() : accessWarnings(m_config, m_etcdAddress, true);
     for (const QString &warning : warnings)
         qCWarning(lcSecurity).noquote() << warning;
     rpc::serve(m_control.methods(), api::kAgentAbout, [this, warnings](const auto &call) {

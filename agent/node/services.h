@@ -34,12 +34,15 @@ public:
     };
     Services(
         const Config &config, const NodeIdentity &identity,
-        const security::Credentials &credentials, const security::Authority &authority,
+        const security::Credentials &credentials,
+        const std::optional<security::Authority> &authority,
         const std::optional<http::TlsContext> &tls, const Core &core);
     ~Services() override;
 
     /// code::io: an address that is taken.
-    Result<void> start(access::Service &access);
+    Result<void> start(access::Service &access) { return start(&access); }
+    /// A worker has no access service, and serves neither the etcd API nor the fleet API itself.
+    Result<void> start(access::Service *access);
     /// code::conflict: something would be forgotten if the agent started anew now.
     Result<void> mayRestart() const;
     control::ControlService &control() { return m_control; }

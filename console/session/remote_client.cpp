@@ -190,7 +190,7 @@ void RemoteClient::learnAddresses()
                     self->m_addresses.cbegin(), self->m_addresses.cend(), [&](const QString &a) {
                         return splitAddress(a) == splitAddress(node.address);
                     });
-                if (!known && !node.address.isEmpty())
+                if (!known && !node.worker && !node.address.isEmpty())
                     self->m_addresses.append(node.address);
             }
             if (self->m_addresses.size() != before)

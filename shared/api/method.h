@@ -12,6 +12,8 @@ enum class Access {
     Admin,
     Node,     ///< only agents of this cluster
     Newcomer, ///< only callers without a certificate, who present a join token
+    Worker,   ///< only workers, which may call nothing but these and the next
+    Agent,    ///< as Node, and workers too
 };
 
 /// Whether a method changes anything. The audit log records changes and omits reads.

@@ -74,7 +74,8 @@ struct TypeWriter {
 
 QString accessName(Access access)
 {
-    static const QStringList names{"viewer", "operator", "admin", "node", "join token"};
+    static const QStringList names{"viewer",     "operator", "admin",         "node",
+                                   "join token", "worker",   "node or worker"};
     return names.at(int(access));
 }
 

@@ -24,6 +24,7 @@ struct Node {
     Q_PROPERTY(QString version MEMBER version)
     Q_PROPERTY(QDateTime lastSeen MEMBER lastSeen)
     Q_PROPERTY(qint32 presence MEMBER presence)
+    Q_PROPERTY(bool worker MEMBER worker)
 
 public:
     enum class State { Ready, Lost, Joining };
@@ -46,6 +47,9 @@ public:
     QString version;
     QDateTime lastSeen;  ///< presence last renewed
     qint32 presence = 0; ///< seconds that it lasts from then on, unless it is renewed; 0: none
+    /// Runs workloads but has no Raft role. Not a Role, because older clients reject unknown
+    /// values.
+    bool worker = false;
 
     bool operator==(const Node &) const = default;
     /// "Ready", "Ready, cordoned"

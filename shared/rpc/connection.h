@@ -38,6 +38,8 @@ public:
     const Limits &limits() const { return m_limits; }
     QSslSocket &socket() { return *m_socket; }
     bool isOpen() const { return m_open; }
+    /// Whether no call of this end and no stream is in flight.
+    bool isIdle() const { return m_pending.isEmpty() && m_streams.isEmpty(); }
 
     /// Asks; `done` is called exactly once, with code::deadline after `deadlineMs` (0 = none) and
     /// code::unknownOutcome when the connection is lost first. `extra` joins the frame (node, as).

@@ -92,6 +92,11 @@ void Methods::addForNodes(const QString &name, Handler handler)
     m_methods.insert(name, {Role::None, false, true, std::move(handler)});
 }
 
+void Methods::addForWorkers(const QString &name, bool alsoForNodes, Handler handler)
+{
+    m_methods.insert(name, {Role::None, false, alsoForNodes, std::move(handler)})->workers = true;
+}
+
 void Methods::addCollection(const QString &name, LiveCollection &collection)
 {
     // The collection is the caller's: the pointer that is shared does not own it.
@@ -138,7 +143,7 @@ void Methods::observe(Call &call) const
     if (!m_changeObserver || it == m_methods.constEnd() || !it->isChange || call.caller().isAudited)
         return;
     const bool isAllowed = allowed(*it, call.caller(), call.method()).has_value();
-    if (isAllowed && it->nodes)
+    if (isAllowed && (it->nodes || it->workers))
         return;
     call.m_observer = m_changeObserver({call, it->fields, it->needed, isAllowed && !it->newcomers});
 }
@@ -151,15 +156,22 @@ void Methods::setRouter(const QString &self, Handler router)
 
 Result<void> Methods::allowed(const Method &method, const Caller &caller, const QString &name) const
 {
+    if (caller.identity.kind == Identity::Kind::Worker) {
+        if (method.workers)
+            return {};
+        return fail(code::denied, QStringLiteral("%1 is not available to workers.").arg(name));
+    }
     const bool newcomer = caller.identity.kind == Identity::Kind::Nobody;
     if (method.newcomers && newcomer)
         return {};
     if (method.nodes && caller.identity.kind == Identity::Kind::Node)
         return {};
-    if (!newcomer && !method.nodes && !method.newcomers && caller.role >= method.needed)
+    if (!newcomer && !method.nodes && !method.workers && !method.newcomers &&
+        caller.role >= method.needed)
         return {};
     const QString needed = method.newcomers ? QStringLiteral("a client with a join token")
                            : method.nodes   ? QStringLiteral("a node")
+                           : method.workers ? QStringLiteral("a worker")
                                             : security::roleName(method.needed);
     return fail(Error{
         code::denied,
@@ -183,7 +195,9 @@ void Methods::run(const CallPtr &call) const
         return;
     }
     if (!call->node().isEmpty() && call->node() != m_self) {
-        if (m_router)
+        if (call->caller().identity.kind == Identity::Kind::Worker)
+            call->reply(fail(code::denied, QStringLiteral("Workers may not call other nodes.")));
+        else if (m_router)
             m_router(call);
         else
             call->reply(fail(

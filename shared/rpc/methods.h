@@ -90,6 +90,8 @@ public:
     void addForNewcomers(const QString &name, Handler handler);
     /// Between agents only: a node's certificate is needed.
     void addForNodes(const QString &name, Handler handler);
+    /// The allow-list of workers: they may call no other method, and only on this node.
+    void addForWorkers(const QString &name, bool alsoForNodes, Handler handler);
     void addCollection(const QString &name, LiveCollection &collection);
     /// A collection with parameters is made for each subscriber, and ends with it.
     void addCollection(const QString &name, CollectionMaker make);
@@ -124,6 +126,7 @@ private:
         Handler handler;
         bool isChange = needed != security::Role::Viewer;
         QStringList fields = {};
+        bool workers = false;
     };
     Result<void> allowed(const Method &method, const Caller &caller, const QString &name) const;
 

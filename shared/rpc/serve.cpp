@@ -14,6 +14,9 @@ void addWithAccess(Methods &methods, const char *name, api::Access access, Handl
         return methods.add(name, security::Role::Admin, std::move(handler));
     case api::Access::Node:
         return methods.addForNodes(name, std::move(handler));
+    case api::Access::Worker:
+    case api::Access::Agent:
+        return methods.addForWorkers(name, access == api::Access::Agent, std::move(handler));
     case api::Access::Newcomer:
         return methods.addForNewcomers(name, std::move(handler));
     }

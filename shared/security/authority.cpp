@@ -58,9 +58,20 @@ QByteArray addressBytes(const QHostAddress &address)
 
 QString urn(const Identity &identity)
 {
+    if (identity.kind == Identity::Kind::Worker)
+        return QStringLiteral("urn:qd:worker:") + identity.nodeId;
     return identity.kind == Identity::Kind::Node
                ? QStringLiteral("urn:qd:node:") + identity.nodeId
                : QStringLiteral("urn:qd:role:") + roleName(identity.role);
+}
+
+const char *extendedKeyUsage(Identity::Kind kind)
+{
+    // A private purpose (a UUID, ITU-T X.667). Standard TLS software that trusts the CA, such as
+    // kubectl or the etcd API, therefore accepts a worker neither as a server nor as a client.
+    if (kind == Identity::Kind::Worker)
+        return "2.25.148203711580945320861573927145606032817";
+    return kind == Identity::Kind::Node ? "serverAuth,clientAuth" : "clientAuth";
 }
 
 /// The names go in as structures, not as a configuration string, so that a name cannot smuggle in
@@ -103,7 +114,7 @@ Result<void> check(const Subject &subject)
         return fail(bad(QStringLiteral("A certificate must be for a node or a role.")));
     if (who.kind == Identity::Kind::Person && who.role == Role::None)
         return fail(bad(QStringLiteral("A user certificate needs a role.")));
-    if (who.kind == Identity::Kind::Node && who.nodeId.isEmpty())
+    if (who.kind != Identity::Kind::Person && who.nodeId.isEmpty())
         return fail(bad(QStringLiteral("A node certificate needs a machine ID.")));
     return {};
 }
@@ -119,7 +130,6 @@ issue(const Authority &authority, EVP_PKEY *publicKey, const Subject &subject, c
         return fail(!issuer ? issuer.error() : key.error());
     const ssl::Certificate out(X509_new());
     X509 *made = out.get();
-    const bool node = subject.identity.kind == Identity::Kind::Node;
     const bool ok =
         X509_set_version(made, 2) && setSerial(made) && setValidity(made, life) &&
         addText(
@@ -130,8 +140,7 @@ issue(const Authority &authority, EVP_PKEY *publicKey, const Subject &subject, c
         addExtension(made, issuer->get(), NID_basic_constraints, "critical,CA:FALSE") &&
         addExtension(made, issuer->get(), NID_key_usage, "critical,digitalSignature") &&
         addExtension(
-            made, issuer->get(), NID_ext_key_usage,
-            node ? "serverAuth,clientAuth" : "clientAuth") &&
+            made, issuer->get(), NID_ext_key_usage, extendedKeyUsage(subject.identity.kind)) &&
         addExtension(made, issuer->get(), NID_authority_key_identifier, "keyid") &&
         addAlternativeNames(made, subject) && X509_sign(made, key->get(), EVP_sha256()) > 0;
     if (!ok)

@@ -34,6 +34,8 @@ QString Identity::text() const
         return QStringLiteral("nobody");
     case Kind::Node:
         return QStringLiteral("node %1 (%2)").arg(nodeId, name);
+    case Kind::Worker:
+        return QStringLiteral("worker %1 (%2)").arg(nodeId, name);
     case Kind::Person:
         return QStringLiteral("%1 %2").arg(roleName(role), name);
     }

@@ -17,7 +17,7 @@ std::optional<Role> roleFromName(const QString &name);
 
 /// Who a certificate of the cluster speaks for.
 struct Identity {
-    enum class Kind { Nobody, Node, Person };
+    enum class Kind { Nobody, Node, Person, Worker };
     Kind kind = Kind::Nobody;
     QString nodeId;         ///< machine id, of a node's certificate
     Role role = Role::None; ///< of a person's certificate

@@ -48,6 +48,9 @@ Identity identityOf(X509 *certificate)
         if (uri.startsWith(QLatin1String("urn:qd:node:"))) {
             out.kind = Identity::Kind::Node;
             out.nodeId = uri.mid(12);
+        } else if (uri.startsWith(QLatin1String("urn:qd:worker:"))) {
+            out.kind = Identity::Kind::Worker;
+            out.nodeId = uri.mid(14);
         } else if (uri.startsWith(QLatin1String("urn:qd:role:"))) {
             out.kind = Identity::Kind::Person;
             out.role = roleFromName(uri.mid(12)).value_or(Role::None);
@@ -134,6 +137,10 @@ Result<Identity> verifyNode(
     const QSslCertificate &certificate, const QSslCertificate &authority, const QDateTime &now)
 {
     auto identity = verifyPeer(certificate, authority, now);
+    if (identity && identity->kind == Identity::Kind::Worker)
+        return refuse(
+            reason::wrongKind,
+            QStringLiteral("\"%1\" is a worker. Use the address of a voter.").arg(identity->name));
     if (identity && identity->kind != Identity::Kind::Node)
         return refuse(
             reason::wrongKind,
@@ -150,7 +157,7 @@ Result<Identity> verifyRole(
     auto identity = verifyPeer(certificate, authority, now);
     if (!identity)
         return identity;
-    if (identity->kind == Identity::Kind::Node)
+    if (identity->kind != Identity::Kind::Person)
         return refuse(
             reason::wrongKind,
             QStringLiteral(

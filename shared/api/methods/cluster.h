@@ -16,9 +16,11 @@ struct AgentInfo {
 };
 
 struct TokenRequest {
-    QString kind;                ///< "node" or "console"
-    std::optional<QString> role; ///< of a console
-    QD_FIELDS(kind, role)
+    QString kind;                     ///< "node", "worker" or "console"
+    std::optional<QString> role;      ///< of a console
+    std::optional<qint64> ttl = {};   ///< of a worker token, in seconds; 0: it never expires
+    std::optional<QString> name = {}; ///< of a worker token, for token.list
+    QD_FIELDS(kind, role, ttl, name)
 };
 
 struct IssuedToken {
@@ -34,7 +36,7 @@ inline constexpr Method<NodeId, void> kNodeRemove{
 inline constexpr Method<NoParameters, Listing<RaftStatus>> kRaftStatus{
     "raft.status", Access::Viewer, "Get every member's Raft status."};
 inline constexpr Method<NodeId, void> kRaftPromote{
-    "raft.promote", Access::Admin, "Promote a learner to voter."};
+    "raft.promote", Access::Admin, "Promote a learner or a worker to voter."};
 inline constexpr Method<NodeId, NodeId> kRaftTransfer{
     "raft.transfer", Access::Operator, "Transfer leadership."};
 inline constexpr Method<NoParameters, AgentInfo> kAgentAbout{
@@ -42,7 +44,7 @@ inline constexpr Method<NoParameters, AgentInfo> kAgentAbout{
 inline constexpr Method<NoParameters, void> kAgentRestart{
     "agent.restart", Access::Admin, "Restart the agent."};
 inline constexpr Method<TokenRequest, IssuedToken> kClusterToken{
-    "cluster.token", Access::Admin, "Create a single-use join token."};
+    "cluster.token", Access::Admin, "Create a join token. Only a worker token is reusable."};
 inline constexpr Collection<Node> kNodes{"nodes", "id", "The nodes of the cluster."};
 inline constexpr Collection<RaftStatus> kRaft{"raft", "nodeId", "The Raft status of each member."};
 
