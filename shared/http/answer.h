@@ -66,4 +66,9 @@ private:
 /// Called for each request; must not block. The request lives only as long as the call.
 using Handler = std::function<void(const Request &, const Answer &)>;
 
+/// Takes over a connection that starts with the HTTP/2 preface, as after Answer::upgrade(). It
+/// returns the receiver of the client's bytes, including the preface.
+using Http2Handler =
+    std::function<std::function<void(const QByteArray &)>(const Client &, const Answer &)>;
+
 } // namespace qd::http

@@ -112,6 +112,8 @@ void Connection::process()
         return;
     m_goesOn = false;
     while (m_stream && !m_answering && !m_closing && !m_in.isEmpty() && !isBehind()) {
+        if (m_number == 0 && divertHttp2())
+            break;
         // A blank line before a request is forgiven (RFC 9112 2.2).
         if (m_parser.size() == 0 && m_in.startsWith("\r\n")) {
             m_in.remove(0, 2);
@@ -134,6 +136,20 @@ void Connection::process()
     if (m_noMoreInput && !m_answering && !m_waitsForRoom)
         m_closing = true;
     flush();
+}
+
+/// True if the input is the HTTP/2 preface, or may still turn out to be.
+bool Connection::divertHttp2()
+{
+    constexpr QByteArrayView kPreface = "PRI * HTTP/2.0\r\n";
+    if (!m_host.http2Handler())
+        return false;
+    if (!m_in.startsWith(kPreface))
+        return kPreface.startsWith(m_in);
+    m_answering = m_streaming = m_lingers = true;
+    m_keepAlive = false;
+    m_received = m_host.http2Handler()(*m_stream, Answer(weak_from_this(), m_number));
+    return true;
 }
 
 /// Who asks and does not read is answered no further: his answers would fill the memory.

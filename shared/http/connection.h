@@ -13,6 +13,7 @@ public:
     virtual ~ConnectionHost() = default;
     virtual const Limits &limits() const = 0;
     virtual const Handler &handler() const = 0;
+    virtual const Http2Handler &http2Handler() const = 0;
     /// See Server::setTrustCheck().
     virtual bool isTrusted(const Client &client) const = 0;
     /// Milliseconds that never go back.
@@ -72,6 +73,7 @@ private:
     void broken() override;
 
     void process();
+    bool divertHttp2();
     void handleOne();
     void deliverUpgraded();
     void turnAway();

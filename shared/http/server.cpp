@@ -90,6 +90,8 @@ public:
 
     const Limits &limits() const override { return m_limits; }
     const Handler &handler() const override { return m_handler; }
+    const Http2Handler &http2Handler() const override { return m_http2; }
+    void setHttp2Handler(Http2Handler handler) { m_http2 = std::move(handler); }
     bool isTrusted(const Client &client) const override
     {
         return !m_trustCheck || m_trustCheck(client);
@@ -147,6 +149,7 @@ public:
             m_tlsListeners, address, port,
             [this, tls = tls](int socket, Connection &connection) mutable {
                 tls.refresh();
+                tls.setOffersHttp2(bool(m_http2));
                 return tlsStream(m_poller, socket, tls, connection.listener());
             });
     }
@@ -265,6 +268,7 @@ private:
     }
 
     Handler m_handler;
+    Http2Handler m_http2;
     Limits m_limits;
     std::function<bool(const Client &)> m_trustCheck;
     Poller m_poller;
@@ -334,6 +338,11 @@ quint16 Server::port() const
 void Server::setTrustCheck(std::function<bool(const Client &)> check)
 {
     d->setTrustCheck(std::move(check));
+}
+
+void Server::setHttp2Handler(Http2Handler handler)
+{
+    d->setHttp2Handler(std::move(handler));
 }
 
 qsizetype Server::connections() const

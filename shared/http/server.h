@@ -40,6 +40,8 @@ public:
     Result<void> listenLocal(const QString &path);
     /// A client that fails this check gets 401 once 128 KiB of its input are buffered.
     void setTrustCheck(std::function<bool(const Client &)> check);
+    /// Also accepts HTTP/2. Over TLS, a client that offers both protocols still gets HTTP/1.1.
+    void setHttp2Handler(Http2Handler handler);
     quint16 port() const; ///< the first one's
     quint16 tlsPort() const;
     qsizetype connections() const;

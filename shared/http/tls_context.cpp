@@ -28,7 +28,8 @@ using Certificate = std::unique_ptr<X509, Deleter<X509_free>>;
 
 constexpr const char *kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr QByteArrayView kSession = "qd-http";
-constexpr unsigned char kProtocols[] = "\x08http/1.1";
+constexpr unsigned char kProtocols[] = "\x08http/1.1\x02h2"; // in order of preference
+constexpr unsigned kHttp1Only = 9;
 
 Bio reading(const QByteArray &pem)
 {
@@ -75,12 +76,15 @@ QString rejectionOf(X509 *certificate)
 /// The protocol that we speak, if the client knows it; one that names others only is let in too,
 /// for it may ask and be understood.
 int chooseProtocol(
-    SSL *, const unsigned char **out, unsigned char *size, const unsigned char *offered,
+    SSL *session, const unsigned char **out, unsigned char *size, const unsigned char *offered,
     unsigned offeredSize, void *)
 {
     unsigned char *chosen = nullptr;
+    const auto *const context = static_cast<const TlsContext *>(SSL_get_app_data(session));
+    const bool http2 = context != nullptr && context->offersHttp2();
     const int found = SSL_select_next_proto(
-        &chosen, size, kProtocols, sizeof kProtocols - 1, offered, offeredSize);
+        &chosen, size, kProtocols, http2 ? sizeof kProtocols - 1 : kHttp1Only, offered,
+        offeredSize);
     *out = chosen;
     return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }

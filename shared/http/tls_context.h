@@ -49,6 +49,9 @@ public:
 
     ssl_ctx_st *get() const { return m_context.get(); }
     bool namesClients() const { return m_namesClients; }
+    /// Applies to this copy only. A session's application data must point to its context.
+    void setOffersHttp2(bool offers) { m_offersHttp2 = offers; }
+    bool offersHttp2() const { return m_offersHttp2; }
 
 private:
     /// When its files were written, and how long they are.
@@ -60,6 +63,7 @@ private:
     Stamp m_stamp{};
     std::function<Result<TlsContext>()> m_source;
     bool m_namesClients = false;
+    bool m_offersHttp2 = false;
 };
 
 } // namespace qd::http

@@ -61,6 +61,7 @@ public:
         // OpenSSL reads as from a file, and would wait.
         ::fcntl(socket, F_SETFL, ::fcntl(socket, F_GETFL) | O_NONBLOCK);
         SSL_set_fd(m_session.get(), socket);
+        SSL_set_app_data(m_session.get(), &m_context);
         SSL_set_accept_state(m_session.get());
     }
     ~TlsStream() override
