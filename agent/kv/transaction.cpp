@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kv/transaction.h"
+
+#include "agent/kv/requests.h"
+
+#include <algorithm>
+
+namespace qd::kv {
+namespace {
+
+std::strong_ordering compareOperand(const Record &record, const Compare &compare)
+{
+    switch (compare.target) {
+    case Compare::Target::Version:
+        return record.version <=> compare.version;
+    case Compare::Target::Create:
+        return record.createRevision <=> compare.createRevision;
+    case Compare::Target::Mod:
+        return record.modRevision <=> compare.modRevision;
+    case Compare::Target::Value:
+        return record.value() <=> viewOf(compare.value);
+    case Compare::Target::Lease:
+        return record.lease <=> compare.lease;
+    }
+    return std::strong_ordering::equal;
+}
+
+bool satisfies(const Record &record, const Compare &compare)
+{
+    const std::strong_ordering order = compareOperand(record, compare);
+    switch (compare.result) {
+    case Compare::Result::Equal:
+        return std::is_eq(order);
+    case Compare::Result::Greater:
+        return std::is_gt(order);
+    case Compare::Result::Less:
+        return std::is_lt(order);
+    case Compare::Result::NotEqual:
+        return std::is_neq(order);
+    }
+    return true;
+}
+
+bool sortsBefore(const Record &a, const Record &b, RangeRequest::SortTarget target)
+{
+    switch (target) {
+    case RangeRequest::SortTarget::Version:
+        return a.version < b.version;
+    case RangeRequest::SortTarget::Create:
+        return a.createRevision < b.createRevision;
+    case RangeRequest::SortTarget::Mod:
+        return a.modRevision < b.modRevision;
+    case RangeRequest::SortTarget::Value:
+        return a.value() < b.value();
+    case RangeRequest::SortTarget::Key:
+        break;
+    }
+    return *a.key < *b.key;
+}
+
+/// A bound of 0 is absent.
+bool isWithin(qint64 revision, qint64 min, qint64 max)
+{
+    return (min == 0 || revision >= min) && (max == 0 || revision <= max);
+}
+
+/// Whether the limit can be applied in key order. etcd does so for a sort target without an order.
+bool limitsBeforeSorting(const RangeRequest &request)
+{
+    using Order = RangeRequest::SortOrder;
+    if (request.sortTarget == RangeRequest::SortTarget::Key)
+        return request.sortOrder != Order::Descend;
+    return request.sortOrder == Order::None && request.minModRevision == 0 &&
+           request.maxModRevision == 0 && request.minCreateRevision == 0 &&
+           request.maxCreateRevision == 0;
+}
+
+} // namespace
+
+Result<void> Transaction::check(const RangeRequest &request) const
+{
+    if (request.revision > m_history.revision())
+        return etcdError("mvcc: required revision is a future revision");
+    if (request.revision > 0 && request.revision < m_history.compacted())
+        return etcdError("mvcc: required revision has been compacted");
+    return {};
+}
+
+Result<void> Transaction::check(const PutRequest &request) const
+{
+    if (request.lease != 0 && !m_leases.find(request.lease))
+        return etcdError("requested lease not found");
+    if ((request.ignoreValue || request.ignoreLease) && !m_history.find(viewOf(request.key)))
+        return etcdError("key not found");
+    return {};
+}
+
+Result<void> Transaction::check(const TxnRequest &request)
+{
+    const bool succeeded =
+        std::all_of(request.compare.begin(), request.compare.end(), [this](const Compare &compare) {
+            return holds(compare);
+        });
+    m_path.push_back(succeeded);
+    for (const RequestOp &op : succeeded ? request.success : request.failure) {
+        auto checked = op.range ? check(*op.range)
+                       : op.put ? check(*op.put)
+                       : op.txn ? check(*op.txn)
+                                : Result<void>();
+        if (!checked)
+            return checked;
+    }
+    return {};
+}
+
+bool Transaction::holds(const Compare &compare) const
+{
+    bool found = false;
+    bool all = true;
+    m_history.forEach(rangeOf(compare), m_history.revision(), [&](const Record &record) {
+        found = true;
+        all = all && satisfies(record, compare);
+    });
+    return found ? all : compare.target != Compare::Target::Value && satisfies({}, compare);
+}
+
+RangeResponse Transaction::execute(const RangeRequest &request) const
+{
+    RangeResponse response;
+    response.header.revision = m_history.revision();
+    if (!m_wantsResponse)
+        return response;
+    const size_t limit = request.limit > 0 ? size_t(request.limit) : SIZE_MAX;
+    const size_t wanted = limitsBeforeSorting(request) ? limit : SIZE_MAX;
+    std::vector<const Record *> found;
+    const qint64 revision = request.revision > 0 ? request.revision : m_history.revision();
+    m_history.forEach(rangeOf(request), revision, [&](const Record &record) {
+        ++response.count;
+        if (!request.countOnly && found.size() <= wanted &&
+            isWithin(record.modRevision, request.minModRevision, request.maxModRevision) &&
+            isWithin(record.createRevision, request.minCreateRevision, request.maxCreateRevision))
+            found.push_back(&record);
+    });
+    const bool descends = request.sortOrder == RangeRequest::SortOrder::Descend;
+    if (descends || request.sortTarget != RangeRequest::SortTarget::Key)
+        std::stable_sort(found.begin(), found.end(), [&](const Record *a, const Record *b) {
+            return sortsBefore(descends ? *b : *a, descends ? *a : *b, request.sortTarget);
+        });
+    response.more = found.size() > limit;
+    found.resize(std::min(found.size(), limit));
+    response.kvs.reserve(found.size());
+    for (const Record *record : found)
+        response.kvs.push_back(record->toKeyValue(!request.keysOnly));
+    return response;
+}
+
+PutResponse Transaction::execute(const PutRequest &request)
+{
+    const bool keepsPart = request.ignoreValue || request.ignoreLease;
+    const Record *const old = keepsPart ? m_history.find(viewOf(request.key)) : nullptr;
+    const Record &record = m_history.put(
+        m_revision, viewOf(request.key),
+        old && request.ignoreValue ? old->value() : viewOf(request.value),
+        old && request.ignoreLease ? old->lease : request.lease);
+    PutResponse response;
+    response.header.revision = m_revision;
+    if (const Record *previous = record.previous; previous && previous->isLive()) {
+        if (previous->lease != 0)
+            m_leases.detach(previous->lease, *record.key);
+        if (request.prevKv && m_wantsResponse)
+            response.prevKv = previous->toKeyValue();
+    }
+    if (record.lease != 0)
+        m_leases.attach(record.lease, *record.key);
+    m_watchers.changed(record);
+    return response;
+}
+
+DeleteRangeResponse Transaction::execute(const DeleteRangeRequest &request)
+{
+    DeleteRangeResponse response;
+    // A removal only adds a record to the key that is being visited.
+    m_history.forEach(rangeOf(request), m_revision, [&](const Record &record) {
+        ++response.deleted;
+        if (request.prevKv && m_wantsResponse)
+            response.prevKvs.push_back(record.toKeyValue());
+        if (record.lease != 0)
+            m_leases.detach(record.lease, *record.key);
+        m_watchers.changed(m_history.remove(m_revision, *record.key));
+    });
+    response.header.revision = m_history.revision();
+    return response;
+}
+
+TxnResponse Transaction::execute(const TxnRequest &request)
+{
+    const bool isOutermost = m_step == 0;
+    TxnResponse response;
+    response.succeeded = m_path[m_step++];
+    for (const RequestOp &op : response.succeeded ? request.success : request.failure) {
+        ResponseOp &result = response.responses.emplace_back();
+        if (op.range)
+            result.range = execute(*op.range);
+        else if (op.put)
+            result.put = execute(*op.put);
+        else if (op.deleteRange)
+            result.deleteRange = execute(*op.deleteRange);
+        else
+            result.txn = std::make_shared<TxnResponse>(execute(*op.txn));
+    }
+    if (isOutermost)
+        response.header.revision = m_history.revision();
+    return response;
+}
+
+void Transaction::revoke(qint64 lease)
+{
+    const Lease revoked = m_leases.take(lease);
+    for (const std::string_view key : revoked.keys)
+        m_watchers.changed(m_history.remove(m_revision, key));
+}
+
+} // namespace qd::kv

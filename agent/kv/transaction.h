@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kv/leases.h"
+#include "agent/kv/watchers.h"
+
+namespace qd::kv {
+
+/// Runs one valid request on the keys. All its writes share one revision, and a request that fails
+/// writes nothing.
+class Transaction {
+public:
+    /// Without `wantsResponse`, the keys that a response would list are left out.
+    Transaction(History &history, Leases &leases, Watchers &watchers, bool wantsResponse)
+        : m_history(history)
+        , m_leases(leases)
+        , m_watchers(watchers)
+        , m_revision(history.revision() + 1)
+        , m_wantsResponse(wantsResponse)
+    {
+    }
+
+    template <class Message>
+    Result<Response> run(const Message &request)
+    {
+        if (auto checked = check(request); !checked)
+            return fail(std::move(checked.error()));
+        return Response(execute(request));
+    }
+    /// Deletes a lease that exists, and its keys.
+    void revoke(qint64 lease);
+
+private:
+    Result<void> check(const RangeRequest &request) const;
+    Result<void> check(const PutRequest &request) const;
+    static Result<void> check(const DeleteRangeRequest &) { return {}; }
+    Result<void> check(const TxnRequest &request);
+    bool holds(const Compare &compare) const;
+
+    RangeResponse execute(const RangeRequest &request) const;
+    PutResponse execute(const PutRequest &request);
+    DeleteRangeResponse execute(const DeleteRangeRequest &request);
+    TxnResponse execute(const TxnRequest &request);
+
+    History &m_history;
+    Leases &m_leases;
+    Watchers &m_watchers;
+    qint64 m_revision; ///< of its writes
+    bool m_wantsResponse;
+    /// The outcome of each nested comparison. As in etcd, all are decided before the first write.
+    std::vector<bool> m_path;
+    size_t m_step = 0;
+};
+
+} // namespace qd::kv
