@@ -3,6 +3,7 @@
 
 #include "agent/config/config.h"
 #include "shared/base/log.h"
+#include "shared/unitfile/time_span.h"
 
 #include <QHostAddress>
 #include <QSet>
@@ -170,13 +171,10 @@ const QList<std::pair<const char *, const char *>> kIdle{
     {"bcrypt-cost", "passwords are hashed with cost 10"},
     {"auth-token", kNoV3},
     {"auth-token-ttl", kNoV3},
-    {"auto-compaction-mode", kNoV3},
-    {"auto-compaction-retention", kNoV3},
     {"backend-batch-interval", kNoV3},
     {"backend-batch-limit", kNoV3},
     {"max-concurrent-streams", kNoV3},
     {"max-txn-ops", kNoV3},
-    {"quota-backend-bytes", kNoV3},
     {"grpc-keepalive-min-time", kNoV3},
     {"grpc-keepalive-interval", kNoV3},
     {"grpc-keepalive-timeout", kNoV3},
@@ -321,6 +319,59 @@ QList<Setting> proxyRows()
             },
             true),
     };
+}
+
+QList<Setting> v3Rows()
+{
+    return {
+        row("auto-compaction-mode",
+            "etcd: what --auto-compaction-retention counts, periodic (default) or revision",
+            [](Config &c, const QString &v) {
+                c.etcd.compactsByRevision = v == QLatin1String("revision");
+                int which = 0;
+                return v.isEmpty() ? Result<void>()
+                                   : oneOf(
+                                         which, v,
+                                         {QStringLiteral("periodic"), QStringLiteral("revision")});
+            }),
+        row("auto-compaction-retention",
+            "etcd: v3 history to keep: hours, a duration such as 30m, or revisions (default: 0, "
+            "all)",
+            [](Config &c, const QString &v) { return asGiven(c.etcd.compactionRetention, v); }),
+        row("quota-backend-bytes", "etcd: size of the v3 keyspace that raises the NOSPACE alarm",
+            [](Config &c, const QString &v) -> Result<void> {
+                bool isNumber = false;
+                c.etcd.quotaBytes = v.toLongLong(&isNumber);
+                if (!isNumber && !v.isEmpty())
+                    return bad(QStringLiteral("invalid value \"%1\"; expected bytes").arg(v));
+                return {};
+            }),
+    };
+}
+
+Result<void> settleCompaction(EtcdOptions &etcd)
+{
+    constexpr qint64 kHourMs = 3'600'000;
+    const QString &text = etcd.compactionRetention;
+    bool isNumber = false;
+    const qint64 number = text.toUInt(&isNumber);
+    if (isNumber || text.isEmpty()) {
+        etcd.compactionRevisions = etcd.compactsByRevision ? number : 0;
+        etcd.compactionPeriodMs = etcd.compactsByRevision ? 0 : number * kHourMs;
+        return {};
+    }
+    const auto span = unitfile::parseTimeSpan(text);
+    if (!span)
+        return bad(QStringLiteral("invalid --auto-compaction-retention \"%1\"; expected a number "
+                                  "or a duration such as 30m")
+                       .arg(text));
+    // etcd takes the nanoseconds for a number of revisions, and so keeps everything.
+    if (etcd.compactsByRevision)
+        etcd.warnings.append(QStringLiteral(
+            "--auto-compaction-retention is ignored: the revision mode needs a number"));
+    else
+        etcd.compactionPeriodMs = qint64(*span / 1'000);
+    return {};
 }
 
 QList<Setting> tlsRows()
@@ -524,7 +575,7 @@ Result<void> findAddress(Config &config)
 const QList<Setting> &etcdSettings()
 {
     static const QList<Setting> all =
-        clusterRows() + proxyRows() + tlsRows() + oldRows() + otherRows();
+        clusterRows() + proxyRows() + tlsRows() + v3Rows() + oldRows() + otherRows();
     return all;
 }
 
@@ -567,6 +618,8 @@ Result<void> settleEtcdOptions(Config &config)
     if (const auto good = checkMethods(etcd); !good)
         return good;
     if (const auto good = checkTls(etcd); !good)
+        return good;
+    if (const auto good = settleCompaction(etcd); !good)
         return good;
     if (const auto good = checkRaftTimes(config); !good)
         return good;

@@ -50,6 +50,12 @@ struct EtcdOptions {
     int proxyWriteMs = 5'000;
     int proxyReadMs = 0; ///< 0 = for ever: watches wait
     bool forceNewCluster = false;
+    bool compactsByRevision = false; ///< --auto-compaction-mode
+    QString compactionRetention;
+    /// From those two; 0 = off.
+    qint64 compactionPeriodMs = 0;
+    qint64 compactionRevisions = 0;
+    qint64 quotaBytes = 0; ///< of the v3 keyspace; 0 = only the store's quota
     ClientTls clientTls;
     /// Names by which plain HTTP may be asked for, beside this machine's own; "*" = any.
     QStringList hosts;

@@ -4,6 +4,7 @@
 #include "agent/config/control_port.h"
 #include "agent/membership/founding.h"
 #include "agent/membership/setup.h"
+#include "agent/store/command.h"
 #include "shared/api/methods/membership.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
@@ -268,6 +269,7 @@ void Bootstrap::welcomed(const rpc::Dialled &member)
     who.peerUrls = m_config.etcd.advertisePeer;
     QCborMap params = toMap(who);
     params.insert(QStringLiteral("announced"), true);
+    params.insert(QStringLiteral("storeFormat"), store::kStoreFormat);
     const auto entered = [this, cluster](const Result<QCborMap> &answer) {
         if (!answer) {
             m_refusal = answer.error();

@@ -31,6 +31,7 @@ const QString kReserve = api::kMemberReserve.name;
 const QString kMove = api::kMemberMove.name;
 const QString kRaftId = QStringLiteral("raftId");
 const QString kPeerUrls = QStringLiteral("peerUrls");
+const QString kStoreFormat = QStringLiteral("storeFormat");
 const QString kAnnounced = QStringLiteral("announced");
 
 /// Whether the change may go through a moment later: no leader, or another change is under way.
@@ -198,7 +199,9 @@ void ClusterMembership::admit(
             answer->value(QLatin1String("raftId")).toString(),
             answer->value(QLatin1String("members")).toArray()});
     };
-    askLeader(kAdmit, toMap(member), m_clock.monotonicMs() + kAdmitMs, settled);
+    QCborMap params = toMap(member);
+    params.insert(kStoreFormat, who.storeFormat.value_or(store::kStoreFormat));
+    askLeader(kAdmit, params, m_clock.monotonicMs() + kAdmitMs, settled);
 }
 
 raft::NodeId ClusterMembership::freshId()
@@ -271,6 +274,11 @@ void ClusterMembership::settleHere(
         return transferHere(id, done);
     if (method == kPromote)
         return promoteHere(id, done);
+    if (method == kAdmit && params.value(kStoreFormat).toInteger(1) < m_replica.requiredFormat())
+        return done(fail(
+            code::unsupported,
+            QStringLiteral("This cluster uses etcd's v3 API, which the joining agent does not "
+                           "support. Upgrade that agent and join again.")));
     const QList<Endpoint> peerUrls = endpointsFromArray(params.value(kPeerUrls).toArray());
     auto entry = memberFromMap(params);
     if (method == kReserve)

@@ -2,6 +2,7 @@
 #include "agent/membership/setup.h"
 
 #include "agent/config/control_port.h"
+#include "agent/store/command.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
 #include "shared/base/host_port.h"
@@ -115,6 +116,7 @@ void Joining::ask()
     QCborMap params = toMap(*machine);
     params.remove(QStringLiteral("raftId"));
     params.insert(QStringLiteral("csr"), QString::fromLatin1(*request));
+    params.insert(QStringLiteral("storeFormat"), store::kStoreFormat);
     m_client->ask(api::kClusterJoin.name, params, [this](const Result<QCborMap> &answer) {
         m_done(answer ? accept(*answer) : Result<NodeIdentity>(fail(answer.error())));
     });

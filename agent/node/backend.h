@@ -14,6 +14,10 @@ namespace qd::etcd {
 class Service;
 }
 
+namespace qd::kv {
+class Client;
+}
+
 namespace qd::node {
 
 /// Where a node's services get the cluster's data: its own Raft log, a voter, or an external etcd.
@@ -28,6 +32,8 @@ public:
     virtual etcd::ClusterInfo &clusterInfo() = 0;
     virtual etcd::MemberChanges &memberChanges() = 0;
 
+    /// The v3 keyspace. Null if this node does not hold one.
+    virtual kv::Client *kv() { return nullptr; }
     /// A worker sees only its own part of the store, and runs nothing that needs all of it.
     virtual bool isWorker() const { return false; }
     /// Called before the services start. Both stay valid until detach().

@@ -344,6 +344,10 @@ void Node::makeReplica()
     options.saysItCame = hasCome;
     options.snapshotEvery = quint64(m_config.snapshotCount);
     options.keepEntries = options.snapshotEvery / 5;
+    const EtcdOptions &etcd = m_config.etcd;
+    options.v3Retention = {etcd.compactionPeriodMs, etcd.compactionRevisions};
+    if (etcd.quotaBytes > 0)
+        options.v3QuotaBytes = etcd.quotaBytes;
     const store::ReplicaWorld world{
         m_clock,
         m_numbers,

@@ -4,6 +4,7 @@
 #include "agent/node/backend.h"
 #include "agent/node/cluster_view.h"
 #include "agent/node/raft_view.h"
+#include "agent/store/replica/local_kv.h"
 
 namespace qd::node {
 
@@ -26,6 +27,7 @@ public:
     control::RaftView &raft() override { return m_raftWindow; }
     etcd::ClusterInfo &clusterInfo() override { return m_clusterView; }
     etcd::MemberChanges &memberChanges() override { return m_clusterView; }
+    kv::Client *kv() override { return &m_kv; }
     void attach(control::ControlService &control, etcd::Service &etcd) override;
     void detach() override;
     fleet::LossWatch::Heard heard() override;
@@ -34,6 +36,7 @@ private:
     Core m_core;
     RaftWindow m_raftWindow;
     ClusterView m_clusterView;
+    store::LocalKv m_kv{m_core.replica};
 };
 
 } // namespace qd::node

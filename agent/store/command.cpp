@@ -142,11 +142,11 @@ QByteArray encodeCommand(const Command &command)
     QByteArray out;
     // Kept in the log's memory: no more room than a plain key takes.
     out.reserve(
-        64 + command.write.key.size() + command.write.value.size() +
+        64 + command.v3.size() + command.write.key.size() + command.write.value.size() +
         (command.write.prevValue ? command.write.prevValue->size() : 0));
     ByteWriter writer(out);
     writer.number<quint16>(quint16(command.type));
-    writer.u8(kVersion);
+    writer.u8(command.type == CommandType::V3 ? kStoreFormat : kVersion);
     writer.u8(command.aheadUs ? kAhead : 0);
     writer.number<quint64>(command.requestId);
     writer.number<qint64>(command.clockUs);
@@ -156,6 +156,8 @@ QByteArray encodeCommand(const Command &command)
         writeOptional(writer, command.expirationUs);
         writeRequest(writer, command.write);
     }
+    if (command.type == CommandType::V3)
+        writer.bytes(command.v3);
     return out;
 }
 
@@ -170,8 +172,11 @@ Result<Command> decodeCommand(QByteArrayView bytes)
     command.clockUs = reader.number<qint64>();
     if (flags & kAhead)
         command.aheadUs = reader.number<qint64>();
-    const bool known = type == quint16(CommandType::Write) || type == quint16(CommandType::Sync);
-    if (!reader.ok() || !known || version != kVersion || !isTime(command.aheadUs.value_or(0)))
+    const bool isV3 = type == quint16(CommandType::V3);
+    const bool known =
+        isV3 || type == quint16(CommandType::Write) || type == quint16(CommandType::Sync);
+    if (!reader.ok() || !known || version != (isV3 ? kStoreFormat : kVersion) ||
+        !isTime(command.aheadUs.value_or(0)))
         return broken();
     command.type = CommandType(type);
     if (command.type == CommandType::Write) {
@@ -179,9 +184,16 @@ Result<Command> decodeCommand(QByteArrayView bytes)
         if (!readRequest(reader, command.write))
             return broken();
     }
+    if (isV3)
+        command.v3 = reader.bytes();
     if (!reader.ok() || !reader.atEnd())
         return broken();
     return command;
+}
+
+bool isV3Command(QByteArrayView bytes)
+{
+    return ByteReader(bytes).number<quint16>() == quint16(CommandType::V3);
 }
 
 QByteArray encodeRequest(const WriteRequest &request)

@@ -17,7 +17,12 @@ namespace qd::store {
 enum class CommandType : quint16 {
     Write = 1,
     Sync = 2, ///< carries the leader's clock: what has expired by then goes
+    V3 = 3,   ///< a write to the v3 keyspace; only in format version 2
 };
+
+/// The newest format version of commands and snapshots. Version 2 adds the v3 keyspace, and is
+/// written only once that is in use.
+inline constexpr quint8 kStoreFormat = 2;
 
 struct Command {
     CommandType type = CommandType::Write;
@@ -27,10 +32,13 @@ struct Command {
     std::optional<qint64> aheadUs;
     WriteRequest write;
     std::optional<qint64> expirationUs; ///< from the request's TTL
+    QByteArray v3 = {};                 ///< from kv::encodeRequest()
 };
 
 QByteArray encodeCommand(const Command &command);
 Result<Command> decodeCommand(QByteArrayView bytes);
+/// Looks only at the type.
+bool isV3Command(QByteArrayView bytes);
 
 /// A request as it travels from a follower to the leader.
 QByteArray encodeRequest(const WriteRequest &request);

@@ -3,6 +3,7 @@
 
 #include "agent/etcd/cluster_info.h"
 #include "agent/store/replica/keyspace.h"
+#include "agent/store/replica/local_kv.h"
 #include "agent/store/replica/local_store.h"
 #include "agent/wal/posix_disk.h"
 
@@ -39,6 +40,7 @@ public:
                          [](const Error &error) { qFatal("%s", qPrintable(error.text())); },
                          {}});
         m_store = std::make_unique<store::LocalStore>(*m_replica);
+        m_kv = std::make_unique<store::LocalKv>(*m_replica);
         if (const auto started = m_replica->start(); !started)
             qFatal("%s", qPrintable(started.error().text()));
         QObject::connect(&m_ticks, &QTimer::timeout, &m_context, [this] { m_replica->tick(); });
@@ -47,6 +49,7 @@ public:
     }
 
     store::LocalStore &store() { return *m_store; }
+    store::LocalKv &kv() { return *m_kv; }
     store::Keyspace &keyspace() { return m_keyspace; }
 
     quint64 clusterId() const override { return kCluster; }
@@ -134,6 +137,7 @@ private:
     store::Keyspace m_keyspace;
     std::unique_ptr<store::Replica> m_replica;
     std::unique_ptr<store::LocalStore> m_store;
+    std::unique_ptr<store::LocalKv> m_kv;
     bool m_leaderKnown = true;
     qint64 m_leaderlessMs = 0;
     QTimer m_ticks;

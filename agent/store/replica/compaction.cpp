@@ -22,16 +22,18 @@ qint64 Replica::keyQuota() const
 
 QString Replica::quotaMessage() const
 {
+    const QString advice = m_v3Enabled ? QStringLiteral("compact the v3 history, delete keys")
+                                       : QStringLiteral("delete keys");
     return QStringLiteral("the store has reached its quota of %1 MiB; %2")
         .arg(keyQuota() / kQuotaMiB)
         .arg(
-            keyQuota() < m_options.mostStateBytes ? QStringLiteral("delete keys or free disk space")
-                                                  : QStringLiteral("delete keys"));
+            keyQuota() < m_options.mostStateBytes ? advice + QStringLiteral(" or free disk space")
+                                                  : advice);
 }
 
 qint64 Replica::estimatedSnapshotBytes() const
 {
-    return m_world.machine.byteCount() + m_world.machine.historyBytes();
+    return m_world.machine.byteCount() + m_world.machine.historyBytes() + m_v3.byteCount();
 }
 
 qint64 Replica::logBytes() const
@@ -70,9 +72,9 @@ bool Replica::isLogOverQuota() const
 }
 
 /// code::noLeader: the write is proposed again after the next tick.
-Result<void> Replica::findLogSpace(const WriteRequest &request)
+Result<void> Replica::findLogSpace(qsizetype valueBytes)
 {
-    if (request.value.size() <= kSmallValueBytes ||
+    if (valueBytes <= kSmallValueBytes ||
         logBytes() + m_raft->uncommittedBytes() <= m_quota.logBytes)
         return {};
     compactIfNeeded();

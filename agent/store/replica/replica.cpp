@@ -17,6 +17,8 @@ namespace {
 constexpr qint64 kLookEveryMs = 1'000;
 /// About what the log adds to an entry.
 constexpr qint64 kRecordOverheadBytes = 48;
+/// Up to this size, the v3 keyspace postpones no snapshot.
+constexpr qint64 kSmallV3Bytes = 4LL * 1024 * 1024;
 /// What NoSpace says of a member that takes no writes from a leader either.
 const QByteArray kCritical = "c";
 
@@ -41,19 +43,24 @@ Replica::~Replica()
 QByteArray Replica::state()
 {
     QByteArray out;
-    out.reserve(m_stateSize + m_stateSize / 8);
+    out.reserve(m_stateSize + m_stateSize / 8 + m_v3.byteCount());
     ByteWriter writer(out);
     writer.number<qint64>(m_clockUs);
     writer.number<quint32>(quint32(m_window.size()));
     m_window.save(out);
     writer.section([this](ByteWriter &inner) { m_world.machine.save(inner); });
     m_stateSize = out.size();
+    if (m_v3Enabled) {
+        writer.u8(kStoreFormat);
+        writer.section([this](ByteWriter &inner) { m_v3.save(inner); });
+    }
     return out;
 }
 
 quint64 Replica::stateSum() const
 {
-    return mixed(m_world.machine.sum() + m_window.sum(), quint64(m_clockUs));
+    const quint64 v3 = m_v3Enabled ? m_v3.sum() : 0;
+    return mixed(m_world.machine.sum() + m_window.sum() + v3, quint64(m_clockUs));
 }
 
 Result<void> Replica::setState(QByteArrayView bytes)
@@ -69,8 +76,13 @@ Result<void> Replica::setState(QByteArrayView bytes)
     if (m_options.faults.forgetRequestIdsAtStart)
         m_window.clear();
     const QByteArrayView machine = reader.view();
-    if (!reader.ok() || !reader.atEnd())
+    m_v3Enabled = !reader.atEnd();
+    const bool isKnown = !m_v3Enabled || reader.u8() == kStoreFormat;
+    const QByteArrayView v3 = m_v3Enabled ? reader.view() : QByteArrayView();
+    if (!isKnown || !reader.ok() || !reader.atEnd())
         return fail(code::corrupt, QStringLiteral("cannot decode the snapshot's state"));
+    if (auto restored = m_v3Enabled ? m_v3.restore(v3) : Result<void>(); !restored)
+        return restored;
     return m_world.machine.restore(machine);
 }
 
@@ -113,6 +125,7 @@ void Replica::tick()
     }
     expireRequests();
     commitClock();
+    compactV3();
     wake();
 }
 
@@ -123,6 +136,7 @@ void Replica::pump()
         return;
     m_awake = true; // what comes up meanwhile is seen to here, not in a turn of its own
     noteLeader();
+    startSharedRead();
     while (!m_failed && m_raft->hasReady()) {
         handle(m_raft->takeReady());
         noteLeader();
@@ -144,6 +158,8 @@ void Replica::pump()
 void Replica::receive(NodeId from, PeerKind kind, QByteArrayView payload)
 {
     if (!m_raft || m_failed)
+        return;
+    if (receiveFormat(from, kind, payload))
         return;
     if (kind == PeerKind::Asks) {
         m_world.peers.send(from, PeerKind::Knows, encode(acquaintance(from)));
@@ -351,9 +367,14 @@ void Replica::applyCommand(const Entry &entry)
         command->clockUs = m_world.clock.wallUs();
     m_clockUs = std::max(m_clockUs, command->clockUs);
     m_time.heard(m_clockUs, m_world.clock.monotonicMs());
+    const bool isV3 = command->type == CommandType::V3;
     if (command->requestId != 0 && !m_window.add(command->requestId) &&
-        !m_options.faults.forgetRequestIds)
+        !(isV3 ? m_options.faults.v3AppliedTwice : m_options.faults.forgetRequestIds))
         return; // proposed twice around a change of leader: the first one has been answered
+    if (isV3)
+        return applyV3(entry.index, *command);
+    if (command->type == CommandType::Sync)
+        m_v3.expire(m_clockUs);
     const auto result = m_world.machine.apply(entry.index, entry.term, *command);
     const auto waiting = m_pending.find(command->requestId);
     if (waiting == m_pending.end())
@@ -444,6 +465,8 @@ void Replica::watchSpace()
     trimHistory();
     if (isFull())
         alarm(Alarm::Kind::NoSpace, kNobody, quotaMessage());
+    else if (isV3Full())
+        alarm(Alarm::Kind::NoSpace, kNobody, v3QuotaMessage());
     else
         m_alarms.lift(Alarm::Kind::NoSpace, kNobody);
     if (m_space.isLow()) {
@@ -492,7 +515,8 @@ void Replica::checkpoint()
         return;
     m_lastSum = {m_applied, StateHash::Of::Sum, stateSum()};
     tellState(m_lastSum);
-    if (m_failed || m_snapshotting)
+    // A large v3 keyspace is not copied for a few entries: that would make its growth quadratic.
+    if (m_failed || m_snapshotting || logBytes() < (m_v3.byteCount() - kSmallV3Bytes) / 4)
         return;
     saveSnapshot(state(), Saving::WhenDue);
 }

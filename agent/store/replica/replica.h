@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/kv/auto_compactor.h"
+#include "agent/kv/keyspace.h"
 #include "agent/raft/raft.h"
 #include "agent/store/replica/alarms.h"
 #include "agent/store/replica/commit_times.h"
@@ -41,6 +43,9 @@ struct ReplicaOptions {
     qint64 clockEveryMs = 500;
     qint64 resendMs = 1'000;
     qint64 segmentSize = wal::kSegmentSize;
+    /// A lower quota for the v3 keyspace alone.
+    qint64 v3QuotaBytes = DiskQuota::kUnlimited;
+    kv::Retention v3Retention = {};
     ReplicaFaults faults; ///< tests only
 };
 
@@ -122,6 +127,22 @@ public:
     void write(const WriteRequest &request, qint64 timeoutMs, EventHandler done);
     /// Linearizable, through read-index.
     void read(const GetRequest &request, qint64 timeoutMs, EventHandler done);
+    /// As write(), for a result of kv::encodeRequest(). code::unsupported: the first v3 write
+    /// needs every member to support it.
+    void writeV3(QByteArray request, qint64 timeoutMs, kv::ResponseHandler done);
+    /// Calls `done` when this member has applied every write that was acknowledged before the call.
+    /// All calls before a pump share one read-index request, and the last one's timeout.
+    void awaitReadIndex(qint64 timeoutMs, Done done);
+    /// Runs a request that only reads on this member's state.
+    Result<kv::Response> readV3(const kv::Request &request);
+    std::unique_ptr<kv::Watch>
+    watchV3(const kv::WatchCreateRequest &request, kv::WatchHandler handler)
+    {
+        return m_v3.watch(request, std::move(handler));
+    }
+    kv::Status v3Status() const;
+    /// The format version that a new member must support.
+    int requiredFormat() const;
     /// Calls `what` with the next pump.
     void defer(std::function<void()> what);
     /// Leader only (code::noLeader with detail "leader"); `done` when the membership that it leads
@@ -168,6 +189,10 @@ private:
         bool everSent = false;
         int attempts = 0;
         raft::Index since = 0; ///< none of its attempts stands there or before it
+        /// Set instead of `request` and `done`.
+        QByteArray v3;
+        kv::ResponseHandler v3Done;
+        qint64 createdMs = 0;
     };
     struct Reading {
         GetRequest request;
@@ -175,7 +200,13 @@ private:
         qint64 deadlineMs = 0;
         qint64 askedMs = 0;
         bool asked = false;
-        raft::Index index = 0; // 0: not known yet
+        raft::Index index = 0;     // 0: not known yet
+        std::vector<Done> waiters; ///< set instead of `request` and `done`
+    };
+    /// What another member answered when it was asked for its format version.
+    struct PeerFormat {
+        int version = 0; ///< 0: no answer yet
+        qint64 sinceMs = 0;
     };
     struct Changing {
         raft::Term term = 0;
@@ -244,10 +275,24 @@ private:
     bool isLogOverQuota() const;
     void compactIfNeeded();
     wal::Snapshotter::Keep snapshotsToKeep() const;
-    Result<void> findLogSpace(const WriteRequest &request);
+    Result<void> findLogSpace(qsizetype valueBytes);
     void trimHistory();
 
+    // v3.cpp
+    bool receiveFormat(raft::NodeId from, PeerKind kind, QByteArrayView payload);
+    int formatOf(raft::NodeId member);
+    Result<void> findV3Support(qint64 waitedMs);
+    Result<void> proposeV3(quint64 id, const QByteArray &bytes);
+    void applyV3(raft::Index index, const Command &command);
+    void compactV3();
+    void startSharedRead();
+    void finishSharedRead(Reading &reading, Result<void> result);
+    bool isV3Full() const;
+    QString v3QuotaMessage() const;
+
     // requests.cpp
+    void submit(Pending pending, qint64 timeoutMs);
+    void refuse(Pending &pending, Error error);
     void noteLeader();
     void noteTransfer();
     void endTransfer(const Result<raft::NodeId> &result);
@@ -311,6 +356,12 @@ private:
     std::map<raft::Index, Changing> m_changing;
     Transferred m_transferred; ///< set: leadership is on its way to another member
     std::vector<std::function<void()>> m_deferred;
+
+    kv::Keyspace m_v3{[this](std::function<void()> what) { defer(std::move(what)); }};
+    bool m_v3Enabled = false; // part of the state
+    kv::AutoCompactor m_v3Compactor{m_options.v3Retention};
+    std::map<raft::NodeId, PeerFormat> m_formats;
+    Reading m_sharedRead; // starts with the next pump
 
     qint64 m_lastClockMs = 0;
     quint64 m_proposals = 0;

@@ -23,6 +23,8 @@ struct ReplicaFaults {
     bool keepStateAtInstall = false; ///< the snapshot's state is not taken over
     bool clockOfEachMember = false;  ///< R-54: applied with the time of who applies
     bool startWithoutLog = false;    ///< an emptied disk is taken for a new member's
+    bool v3ReadsLocalState = false;  ///< a linearizable v3 read skips the read index
+    bool v3AppliedTwice = false;     ///< v3 writes are not deduplicated
 };
 
 } // namespace qd::store

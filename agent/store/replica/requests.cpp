@@ -11,6 +11,9 @@ namespace {
 /// Two wall clocks that differ by less tell the same date.
 constexpr qint64 kSameDateUs = 500'000;
 
+/// Precedes a forwarded v3 request. A v2 request begins with its kind, which is smaller.
+constexpr char kV3Forward = 0x7f;
+
 Result<void> tooLate()
 {
     return fail(
@@ -34,25 +37,32 @@ bool isClusterKey(const QString &key)
 
 void Replica::write(const WriteRequest &request, qint64 timeoutMs, EventHandler done)
 {
+    Pending pending;
+    pending.request = request;
+    pending.done = std::move(done);
+    submit(std::move(pending), timeoutMs);
+}
+
+void Replica::submit(Pending pending, qint64 timeoutMs)
+{
     quint64 id = 0;
     while (id == 0 || m_pending.contains(id))
         id = m_world.random.next();
     if (m_space.isCritical() && !isLeader()) {
         // It would not hear what comes of it.
-        finish(
-            std::move(done),
-            fail(code::noSpace, QStringLiteral("disk full: this member has no space left")));
+        refuse(
+            pending,
+            {code::noSpace, QStringLiteral("disk full: this member has no space left"), {}, {}});
         return;
     }
-    Pending pending;
-    pending.request = request;
-    pending.done = std::move(done);
-    pending.deadlineMs = m_world.clock.monotonicMs() + timeoutMs;
+    pending.createdMs = m_world.clock.monotonicMs();
+    pending.deadlineMs = pending.createdMs + timeoutMs;
     pending.since = m_applied;
     Pending &kept = m_pending.emplace(id, std::move(pending)).first->second;
     if (m_raft && !m_failed)
         route(id, kept);
-    if (m_options.faults.acknowledgeWhenProposed && isLeader() && m_pending.contains(id)) {
+    if (m_options.faults.acknowledgeWhenProposed && isLeader() && m_pending.contains(id) &&
+        kept.done) {
         finish(std::move(m_pending.at(id).done), Event{});
         m_pending.erase(id);
     }
@@ -85,6 +95,13 @@ void Replica::finish(EventHandler done, Result<Event> result)
     defer([done = std::move(done), result = std::move(result)]() mutable {
         done(std::move(result));
     });
+}
+
+void Replica::refuse(Pending &pending, Error error)
+{
+    if (!pending.v3Done)
+        return finish(std::move(pending.done), fail(std::move(error)));
+    defer([done = std::move(pending.v3Done), error = std::move(error)] { done(fail(error)); });
 }
 
 void Replica::change(const std::vector<MembershipChange> &changes, Done done)
@@ -199,15 +216,20 @@ void Replica::route(quint64 id, Pending &pending)
     const NodeId leader = m_raft->leader();
     if (leader == kNobody)
         return;
-    if (isLeader()) {
-        const auto proposed = pending.everSent && !remembers(pending.since)
-                                  ? tooLate()
-                                  : proposeWrite(id, pending.request);
+    const bool isV3 = !pending.v3.isEmpty();
+    // Here as well as on the leader, which may be too old to say why it refuses.
+    const auto supported =
+        isV3 ? findV3Support(m_world.clock.monotonicMs() - pending.createdMs) : Result<void>();
+    if (isLeader() || !supported) {
+        const auto proposed = !supported                                      ? supported
+                              : pending.everSent && !remembers(pending.since) ? tooLate()
+                              : isV3 ? proposeV3(id, pending.v3)
+                                     : proposeWrite(id, pending.request);
         if (!proposed) {
             const QString &why = proposed.error().code;
             if (why == code::noLeader || (pending.everSent && why != code::unknownOutcome))
                 return;
-            finish(std::move(pending.done), fail(proposed.error()));
+            refuse(pending, proposed.error());
             m_pending.erase(id);
             return;
         }
@@ -216,7 +238,7 @@ void Replica::route(quint64 id, Pending &pending)
         ByteWriter writer(payload);
         writer.number<quint64>(
             m_options.faults.sendAgainAsAnother ? id + quint64(pending.attempts) : id);
-        writer.bytes(encodeRequest(pending.request));
+        writer.bytes(isV3 ? kV3Forward + pending.v3 : encodeRequest(pending.request));
         if (pending.everSent)
             writer.number<quint64>(pending.since);
         m_world.peers.send(leader, PeerKind::Forward, payload);
@@ -256,7 +278,7 @@ Result<void> Replica::findRoomToDelete() const
 
 bool Replica::isFull() const
 {
-    return m_world.machine.byteCount() > keyQuota();
+    return m_world.machine.byteCount() + m_v3.byteCount() > keyQuota();
 }
 
 /// Whether the store would hold more afterwards: what does not may go on while it is full, so that
@@ -279,12 +301,12 @@ Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
     if (!room && !isDeletion)
         return room;
     const auto usesReserve = [&] {
-        return isClusterKey(request.key) &&
-               m_world.machine.byteCount() < m_options.mostStateBytes + kClusterReserveBytes;
+        return isClusterKey(request.key) && m_world.machine.byteCount() + m_v3.byteCount() <
+                                                m_options.mostStateBytes + kClusterReserveBytes;
     };
     if (isFull() && !usesReserve() && grows(request))
         return fail(code::noSpace, QStringLiteral("store full: ") + quotaMessage());
-    if (const auto space = findLogSpace(request); !space)
+    if (const auto space = findLogSpace(request.value.size()); !space)
         return space;
     trimHistory();
     if (const auto little = findRoomToDelete(); !room && !little)
@@ -320,6 +342,9 @@ void Replica::onForward(NodeId from, QByteArrayView payload)
     Result<void> proposed = fail(code::noLeader, QStringLiteral("this member is not the leader"));
     if (decoded && isLeader())
         proposed = isNew || remembers(since) ? proposeWrite(id, *decoded) : tooLate();
+    else if (request.startsWith(kV3Forward) && isLeader())
+        proposed =
+            isNew || remembers(since) ? proposeV3(id, request.sliced(1).toByteArray()) : tooLate();
     if (proposed)
         return;
     QByteArray answer;
@@ -343,11 +368,11 @@ void Replica::onRefused(QByteArrayView payload)
         return;
     Pending &pending = waiting->second;
     pending.sent = false;
-    const bool takesNoMore = why == code::limit || why == code::noSpace;
+    const bool takesNoMore = why == code::limit || why == code::noSpace || why == code::unsupported;
     const bool isLast = why == code::unknownOutcome || (takesNoMore && pending.attempts <= 1);
     if (!reader.ok() || !isLast)
         return;
-    finish(std::move(pending.done), fail(why, sentence));
+    refuse(pending, {why, sentence, {}, {}});
     m_pending.erase(waiting);
 }
 
@@ -383,7 +408,10 @@ void Replica::answerReads()
         const bool applied = reading.index <= m_applied || m_options.faults.readBeforeApplied;
         if (reading.index == 0 || !applied)
             continue;
-        finish(std::move(reading.done), m_world.machine.get(reading.request));
+        if (reading.done)
+            finish(std::move(reading.done), m_world.machine.get(reading.request));
+        else
+            finishSharedRead(reading, {});
         m_readings.erase(now);
     }
 }
@@ -397,13 +425,13 @@ void Replica::expireRequests()
         Pending &pending = current->second;
         if (now >= pending.deadlineMs) {
             ++m_failedWrites;
-            finish(
-                std::move(pending.done),
+            const auto why =
                 pending.everSent && !m_options.faults.callUnknownRefused
                     ? fail(
                           code::unknownOutcome,
                           QStringLiteral("the write was not confirmed in time"))
-                    : fail(code::noLeader, QStringLiteral("the cluster has no leader")));
+                    : fail(code::noLeader, QStringLiteral("the cluster has no leader"));
+            refuse(pending, why.value());
             m_pending.erase(current);
         } else if (pending.sent && !isLeader() && now - pending.sentMs >= m_options.resendMs) {
             pending.sent = false;
@@ -414,9 +442,12 @@ void Replica::expireRequests()
         Reading &reading = current->second;
         if (now >= reading.deadlineMs) {
             ++m_failedReads;
-            finish(
-                std::move(reading.done),
-                fail(code::deadline, QStringLiteral("the read was not confirmed in time")));
+            const auto why =
+                fail(code::deadline, QStringLiteral("the read was not confirmed in time"));
+            if (reading.done)
+                finish(std::move(reading.done), why);
+            else
+                finishSharedRead(reading, why);
             m_readings.erase(current);
         } else if (
             reading.asked && reading.index == 0 && now - reading.askedMs >= m_options.resendMs) {
@@ -458,7 +489,8 @@ void Replica::commitClock()
     if (!isLeader())
         return;
     leaderClockUs(); // it goes on, also while nobody needs it
-    if (now - m_lastClockMs < m_options.clockEveryMs || !m_world.machine.hasExpirations())
+    if (now - m_lastClockMs < m_options.clockEveryMs ||
+        !(m_world.machine.hasExpirations() || m_v3.hasLeases()))
         return;
     m_lastClockMs = now;
     Command command = timed();

@@ -18,10 +18,11 @@ struct Member {
     qint64 controlPort = 0;
     std::optional<QStringList> peerUrls;
     std::optional<QStringList> clientUrls;
-    std::optional<bool> announced; ///< an operator added it before it started
+    std::optional<bool> announced;  ///< an operator added it before it started
+    std::optional<int> storeFormat; ///< the newest format version that it reads; default: 1
     QD_FIELDS(
         raftId, machineId, name, address, etcdAddress, peerPort, etcdPort, controlPort, peerUrls,
-        clientUrls, announced)
+        clientUrls, announced, storeFormat)
 };
 
 struct RaftId {
@@ -52,9 +53,10 @@ struct JoinRequest {
     qint64 etcdPort = 0;
     qint64 controlPort = 0;
     std::optional<QStringList> peerUrls;
+    std::optional<int> storeFormat; ///< as in Member
     QD_FIELDS(
         secret, csr, machineId, name, address, etcdAddress, peerPort, etcdPort, controlPort,
-        peerUrls)
+        peerUrls, storeFormat)
 };
 
 struct JoinReply {

@@ -268,12 +268,28 @@ private Q_SLOTS:
     {
         const auto config = load(
             {QStringLiteral("--logger=zap"), QStringLiteral("--enable-v2"),
-             QStringLiteral("--pre-vote"), QStringLiteral("--quota-backend-bytes"),
+             QStringLiteral("--pre-vote"), QStringLiteral("--backend-batch-limit"),
              QStringLiteral("0"), QStringLiteral("--name=a")});
         QVERIFY2(config.has_value(), qPrintable(config ? QString() : config.error().text()));
         QCOMPARE(config->name, QStringLiteral("a"));
         QCOMPARE(config->etcd.warnings.size(), 4);
         QVERIFY(!load({QStringLiteral("--client-crl-file=/revoked")}).has_value());
+    }
+    void v3CompactionAndQuotaFlags()
+    {
+        const auto with = [](const char *flags) {
+            return load(QString::fromLatin1(flags).split(QLatin1Char(' ')));
+        };
+        QCOMPARE(with("--auto-compaction-retention=2")->etcd.compactionPeriodMs, 7'200'000);
+        QCOMPARE(with("--auto-compaction-retention=1h30m")->etcd.compactionPeriodMs, 5'400'000);
+        const auto counted =
+            with("--auto-compaction-retention=1000 --auto-compaction-mode=revision");
+        QCOMPARE(counted->etcd.compactionRevisions, 1'000);
+        QCOMPARE(counted->etcd.compactionPeriodMs, 0);
+        QCOMPARE(with("--quota-backend-bytes=8589934592")->etcd.quotaBytes, 8'589'934'592);
+        QVERIFY(!with("--auto-compaction-retention=soon"));
+        QVERIFY(!with("--auto-compaction-mode=daily"));
+        QVERIFY(!with("--quota-backend-bytes=big"));
     }
     void whatIsLoggedIsSaidAsToEtcd()
     {

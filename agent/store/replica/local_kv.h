@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kv/requests.h"
+#include "agent/store/replica/replica.h"
+
+namespace qd::store {
+
+/// The v3 keyspace of this member.
+class LocalKv final : public kv::Client {
+public:
+    /// As long as etcd waits by default.
+    static constexpr qint64 kTimeoutMs = 7'000;
+
+    /// The replica must outlive it.
+    explicit LocalKv(Replica &replica, qint64 timeoutMs = kTimeoutMs)
+        : m_replica(replica)
+        , m_timeoutMs(timeoutMs)
+    {
+    }
+
+    void execute(kv::Request request, kv::ResponseHandler done) override;
+    std::unique_ptr<kv::Watch>
+    watch(const kv::WatchCreateRequest &request, kv::WatchHandler handler) override
+    {
+        return m_replica.watchV3(request, std::move(handler));
+    }
+    kv::Status status() const override { return m_replica.v3Status(); }
+
+private:
+    Replica &m_replica;
+    qint64 m_timeoutMs;
+};
+
+} // namespace qd::store

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The part of Replica that drives the v3 keyspace, and decides when it may be switched on.
+#include "agent/kv/requests.h"
+#include "agent/store/replica/replica.h"
+#include "shared/base/log.h"
+
+namespace qd::store {
+namespace {
+
+/// The payload of PeerKind::Asks that requests the format version, and the start of the response.
+/// An agent of version 1 ignores the payload and responds with an Acquaintance. A new frame type
+/// would make it close the connection.
+constexpr QByteArrayView kFormatQuery = "format";
+constexpr qint64 kFormatRetryMs = 200;
+/// An agent can be replaced by an older one, so its response does not count for long.
+constexpr qint64 kFormatValidMs = 5'000;
+/// Shorter than etcdctl's timeout.
+constexpr qint64 kFormatWaitMs = 3'000;
+
+} // namespace
+
+void Replica::writeV3(QByteArray request, qint64 timeoutMs, kv::ResponseHandler done)
+{
+    Pending pending;
+    pending.v3 = std::move(request);
+    pending.v3Done = std::move(done);
+    submit(std::move(pending), timeoutMs);
+}
+
+void Replica::awaitReadIndex(qint64 timeoutMs, Done done)
+{
+    if (m_options.faults.v3ReadsLocalState)
+        return defer([done = std::move(done)] { done({}); });
+    m_sharedRead.deadlineMs = m_world.clock.monotonicMs() + timeoutMs;
+    m_sharedRead.waiters.push_back(std::move(done));
+    wake();
+}
+
+void Replica::startSharedRead()
+{
+    if (m_sharedRead.waiters.empty())
+        return;
+    m_readings.emplace(++m_lastRead, std::exchange(m_sharedRead, Reading()));
+    askReads();
+}
+
+void Replica::finishSharedRead(Reading &reading, Result<void> result)
+{
+    defer([waiters = std::move(reading.waiters), result = std::move(result)] {
+        for (const Done &done : waiters)
+            done(result);
+    });
+}
+
+Result<kv::Response> Replica::readV3(const kv::Request &request)
+{
+    Q_ASSERT(kv::effectOf(request) <= kv::Effect::Read);
+    return m_v3.execute(request, {.clockUs = m_time.at(m_world.clock.monotonicMs())});
+}
+
+kv::Status Replica::v3Status() const
+{
+    kv::Status status = m_v3.status();
+    status.enabled = m_v3Enabled;
+    status.noSpace = isFull() || isV3Full();
+    return status;
+}
+
+bool Replica::isV3Full() const
+{
+    return m_v3.byteCount() > m_options.v3QuotaBytes;
+}
+
+QString Replica::v3QuotaMessage() const
+{
+    return QStringLiteral("the v3 keyspace has reached its quota of %1 bytes; delete keys and "
+                          "compact the history")
+        .arg(m_options.v3QuotaBytes);
+}
+
+/// A member that is added now also receives the entries that are not applied yet.
+int Replica::requiredFormat() const
+{
+    if (m_v3Enabled)
+        return kStoreFormat;
+    const raft::Log &log = m_raft->log();
+    for (auto index = std::max(m_applied + 1, log.firstIndex()); index <= log.lastIndex();
+         ++index) {
+        const raft::Entry &entry = log.at(index);
+        if (entry.type == raft::EntryType::Command && isV3Command(entry.data))
+            return kStoreFormat;
+    }
+    return 1;
+}
+
+/// False if the frame has another purpose.
+bool Replica::receiveFormat(raft::NodeId from, PeerKind kind, QByteArrayView payload)
+{
+    const bool isFormat = payload.startsWith(kFormatQuery);
+    if (kind == PeerKind::Asks && isFormat) {
+        m_world.peers.send(from, PeerKind::Knows, kFormatQuery.toByteArray() + char(kStoreFormat));
+        return true;
+    }
+    if (kind != PeerKind::Knows || m_firstStart || !m_formats.contains(from))
+        return false;
+    m_formats[from] = {isFormat ? quint8(payload.back()) : 1, m_world.clock.monotonicMs()};
+    routeAll();
+    wake();
+    return true;
+}
+
+/// 0 until the member has responded.
+int Replica::formatOf(raft::NodeId member)
+{
+    const qint64 now = m_world.clock.monotonicMs();
+    const auto [at, isNew] = m_formats.try_emplace(member);
+    PeerFormat &format = at->second;
+    const qint64 validMs = format.version >= kStoreFormat ? kFormatValidMs : kFormatRetryMs;
+    if (isNew || now - format.sinceMs > validMs) {
+        format = {0, now};
+        m_world.peers.send(member, PeerKind::Asks, kFormatQuery.toByteArray());
+    }
+    return format.version;
+}
+
+/// code::noLeader: responses are outstanding, and the write is tried again.
+Result<void> Replica::findV3Support(qint64 waitedMs)
+{
+    if (requiredFormat() == kStoreFormat)
+        return {};
+    std::vector<raft::NodeId> members = raft::allVoters(m_raft->membership());
+    const std::vector<raft::NodeId> &learners = m_raft->membership().learners;
+    members.insert(members.end(), learners.begin(), learners.end());
+    std::erase(members, m_options.raft.id);
+    raft::NodeId silent = raft::kNobody;
+    for (const raft::NodeId member : members) {
+        const int version = formatOf(member);
+        if (version == 0)
+            silent = member;
+        else if (version < kStoreFormat)
+            return fail(
+                code::unsupported,
+                QStringLiteral("the v3 API is not enabled: member %1 runs an older agent; upgrade "
+                               "every member first")
+                    .arg(member, 0, 16));
+    }
+    if (silent == raft::kNobody)
+        return {};
+    return fail(
+        waitedMs < kFormatWaitMs ? code::noLeader : code::unsupported,
+        QStringLiteral("the v3 API is not enabled: member %1 has not confirmed that it supports "
+                       "it; start or remove that member")
+            .arg(silent, 0, 16));
+}
+
+Result<void> Replica::proposeV3(quint64 id, const QByteArray &bytes)
+{
+    // An entry that cannot be decoded would stop every member.
+    const auto request = kv::decodeRequest(bytes);
+    if (!request)
+        return fail(code::limit, request.error().text());
+    if (auto supported = findV3Support(0); !supported)
+        return supported;
+    const bool grows = kv::effectOf(*request) == kv::Effect::Growth;
+    if (auto room = findRoom(); !room) {
+        if (grows)
+            return room;
+        if (auto little = findRoomToDelete(); !little)
+            return little;
+        m_time.stand(m_world.clock.monotonicMs());
+    }
+    if (grows && (isFull() || isV3Full()))
+        return fail(
+            code::noSpace,
+            QStringLiteral("store full: ") + (isFull() ? quotaMessage() : v3QuotaMessage()));
+    if (auto space = findLogSpace(bytes.size()); !space)
+        return space;
+    Command command;
+    command.type = CommandType::V3;
+    command.requestId = id;
+    command.clockUs = leaderClockUs();
+    command.v3 = bytes;
+    const auto index = m_raft->propose(encodeCommand(command));
+    if (!index)
+        return fail(index.error());
+    m_commits.proposed(*index, m_world.clock.wallUs());
+    ++m_proposals;
+    return {};
+}
+
+void Replica::applyV3(raft::Index index, const Command &command)
+{
+    const auto request = kv::decodeRequest(command.v3);
+    if (!request)
+        return fatal(
+            request.error().during(QStringLiteral("entry %1").arg(index)).as(code::corrupt));
+    m_v3Enabled = true;
+    const auto waiting = m_pending.find(command.requestId);
+    const bool isAwaited = waiting != m_pending.end();
+    // A migration to etcd freezes the store. It starts only while there are no v3 keys.
+    const bool isFrozen = m_v3.status().keys == 0 &&
+                          m_world.machine.get({QStringLiteral("/_qd/migration")}).has_value();
+    Result<kv::Response> response =
+        isFrozen ? fail(code::unsupported, QStringLiteral("the store is being migrated to etcd"))
+                 : m_v3.execute(*request, {m_clockUs, command.requestId, isAwaited});
+    if (!isAwaited)
+        return;
+    defer([done = std::move(waiting->second.v3Done), response = std::move(response)]() mutable {
+        done(std::move(response));
+    });
+    m_pending.erase(waiting);
+}
+
+void Replica::compactV3()
+{
+    if (!m_v3Enabled)
+        return;
+    const kv::Status status = m_v3.status();
+    const qint64 target = m_v3Compactor.observe(m_world.clock.monotonicMs(), status.revision);
+    // If this entry is lost, the next one covers it.
+    if (target > status.compactRevision && isLeader() &&
+        proposeV3(0, kv::encodeRequest(kv::CompactionRequest{target})))
+        qCDebug(lcStore) << "Compacting the v3 history to revision" << target;
+}
+
+} // namespace qd::store
