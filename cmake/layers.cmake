@@ -20,7 +20,7 @@ set(QD_MAY_LINK_qd_wal qd_base qd_raft)
 set(QD_MAY_LINK_qd_store qd_base qd_raft)
 set(QD_MAY_LINK_qd_replica qd_base qd_model qd_raft qd_wal qd_store qd_kv)
 set(QD_MAY_LINK_qd_peer qd_base qd_raft qd_replica qd_security)
-set(QD_MAY_LINK_qd_etcd qd_base qd_store qd_http)
+set(QD_MAY_LINK_qd_etcd qd_base qd_store qd_http qd_grpc qd_kv)
 set(QD_MAY_LINK_qd_scheduler qd_base qd_model qd_unitfile)
 set(QD_MAY_LINK_qd_fleet_engine qd_base qd_model qd_codec qd_unitfile qd_scheduler)
 # The unit engine does not depend on the cluster.

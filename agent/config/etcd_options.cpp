@@ -143,7 +143,7 @@ Result<void> origins(QStringList &target, const QString &value)
     return {};
 }
 
-constexpr const char *kNoV3 = "the v3 API is not supported";
+constexpr const char *kNoBackend = "v3 keys are kept in memory and in the Raft log";
 
 /// etcd's flags that change nothing here, and why. Not among them, and so refused: what would make
 /// a member stricter, such as --client-crl-file.
@@ -152,7 +152,7 @@ const QList<std::pair<const char *, const char *>> kIdle{
     {"max-snapshots", "the two newest snapshots are kept"},
     {"log-package-levels", "--log-level applies to all packages"},
     {"enable-v2", "the v2 API is always on"},
-    {"experimental-v3demo", kNoV3},
+    {"experimental-v3demo", "the v3 API is always on"},
     {"enable-pprof", "profiling is not supported; see /debug/vars for statistics"},
     {"strict-reconfig-check", "a change that would lose quorum is always rejected"},
     {"peer-cert-file", "members use certificates issued by the cluster CA"},
@@ -169,20 +169,20 @@ const QList<std::pair<const char *, const char *>> kIdle{
      "a starting member always waits for the full election timeout"},
     {"max-request-bytes", "the request size limit is always 2 MiB"},
     {"bcrypt-cost", "passwords are hashed with cost 10"},
-    {"auth-token", kNoV3},
-    {"auth-token-ttl", kNoV3},
-    {"backend-batch-interval", kNoV3},
-    {"backend-batch-limit", kNoV3},
-    {"max-concurrent-streams", kNoV3},
-    {"max-txn-ops", kNoV3},
-    {"grpc-keepalive-min-time", kNoV3},
-    {"grpc-keepalive-interval", kNoV3},
-    {"grpc-keepalive-timeout", kNoV3},
-    {"experimental-enable-v2v3", kNoV3},
-    {"experimental-backend-bbolt-freelist-type", kNoV3},
-    {"experimental-enable-lease-checkpoint", kNoV3},
-    {"experimental-compaction-batch-limit", kNoV3},
-    {"experimental-watch-progress-notify-interval", kNoV3},
+    {"auth-token", "tokens are always signed, and valid on every member"},
+    {"auth-token-ttl", "a token is valid for one hour"},
+    {"backend-batch-interval", kNoBackend},
+    {"backend-batch-limit", kNoBackend},
+    {"max-concurrent-streams", "a connection has at most 1,000 streams"},
+    {"max-txn-ops", "a transaction has at most 128 operations"},
+    {"grpc-keepalive-min-time", "clients may ping at any rate"},
+    {"grpc-keepalive-interval", "TCP keepalive detects dead clients"},
+    {"grpc-keepalive-timeout", "TCP keepalive detects dead clients"},
+    {"experimental-enable-v2v3", "v2 and v3 keys are always separate"},
+    {"experimental-backend-bbolt-freelist-type", kNoBackend},
+    {"experimental-enable-lease-checkpoint", "lease deadlines are always replicated"},
+    {"experimental-compaction-batch-limit", kNoBackend},
+    {"experimental-watch-progress-notify-interval", "progress is reported every 10 minutes"},
     {"experimental-initial-corrupt-check", "members always compare their states"},
     {"experimental-corrupt-check-time", "members always compare their states"},
     {"experimental-warning-apply-duration", "/metrics reports request durations"},

@@ -23,6 +23,7 @@ public:
         QString name; ///< empty until it has started for the first time
         QStringList peerUrls;
         QStringList clientUrls; ///< etcdctl talks to these: they must be reachable
+        bool isLearner = false;
     };
     struct SelfStats {
         qint64 startedUs = 0;     ///< wall clock, microseconds since 1970
@@ -43,6 +44,8 @@ public:
         bool campaigns = false; ///< it asks the others to let it lead
         qsizetype alarms = 0;   ///< that this member knows of
         DurationHistogram syncs;
+        std::vector<quint64> fullMembers;    ///< with an alarm for their disk
+        std::vector<quint64> corruptMembers; ///< with any other alarm; 0 = all
     };
 
     virtual ~ClusterInfo() = default;

@@ -76,6 +76,23 @@ Protection keyProtection(http::Method method, const QString &key, bool recursive
                                    : writeProtection(path, method);
 }
 
+bool isProtectedRange(const QByteArray &begin, const QByteArray &end, bool writes)
+{
+    const auto reaches = [&](QLatin1String prefix) {
+        const QByteArrayView directory(prefix.data(), prefix.size());
+        if (isAtOrBelow(QByteArrayView(begin), directory))
+            return true;
+        // Otherwise the range must contain the directory's own key, or the first key below it.
+        const auto contains = [&](QByteArrayView key) {
+            return QByteArrayView(begin) <= key && (end.isEmpty() || key < QByteArrayView(end));
+        };
+        return contains(directory) ||
+               (begin.startsWith(directory) && contains(QByteArray(directory.toByteArray() + '/')));
+    };
+    return writes ? std::any_of(kProtectedPrefixes.begin(), kProtectedPrefixes.end(), reaches)
+                  : reaches(kSecretsPrefix);
+}
+
 Protection requestProtection(const http::Request &request)
 {
     const auto decoded = http::percentDecoded(request.path);

@@ -25,6 +25,10 @@ bool isSecretKey(QByteArrayView key);
 /// For a request to /v2/keys. `key` is decoded, and need not be normalized.
 Protection keyProtection(http::Method method, const QString &key, bool recursive);
 
+/// For the v3 keys from `begin` up to `end`, which is empty if there is no upper bound: whether
+/// writing (or reading) any of them needs a privileged caller.
+bool isProtectedRange(const QByteArray &begin, const QByteArray &end, bool writes);
+
 /// For any request, as it was received. Outside /v2/keys every change is protected, so a new route
 /// is closed by default.
 Protection requestProtection(const http::Request &request);

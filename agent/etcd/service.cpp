@@ -8,6 +8,7 @@
 #include "agent/etcd/plain_answers.h"
 #include "agent/etcd/protection.h"
 #include "agent/etcd/statistics_json.h"
+#include "agent/etcd/v3/api.h"
 #include "agent/store/tree.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
@@ -113,6 +114,7 @@ Service::Service(
     , m_cluster(cluster)
     , m_auth(stores.own, cluster, {setup.firstReadMs, setup.waitingPasswords})
     , m_members(cluster, changes, m_auth)
+    , m_v3(std::make_unique<v3::Api>(m_auth, cluster, m_sites, m_setup.access))
     , m_self(std::make_shared<Service *>(this))
     , m_server(
           [this](const Request &request, const Answer &answer) { handle(request, answer); },
@@ -120,6 +122,7 @@ Service::Service(
     , m_figures(
           [this](const Request &request, const Answer &answer) { handleFigures(request, answer); })
 {
+    m_server.setHttp2Handler(m_v3->http2Handler());
 }
 
 Service::~Service() = default;
@@ -183,6 +186,8 @@ void Service::route(const Request &request, QByteArrayView path, const Answer &a
 {
     if (isAt(path, kKeys))
         return keys(request, path.sliced(kKeys.size()), answer);
+    if (m_v3->handleGateway(request, path, answer))
+        return;
     if (isAt(path, "/v1") && m_fallback && m_fallback(request, answer))
         return;
     if (requestProtection(request) == Protection::None)
@@ -196,7 +201,13 @@ void Service::route(const Request &request, QByteArrayView path, const Answer &a
 
 void Service::setChangeObserver(std::function<void(const http::Change &)> observer)
 {
+    m_v3->setChangeObserver(observer);
     m_changes.setObserver(std::move(observer));
+}
+
+void Service::setKeyspace(kv::Client *keyspace)
+{
+    m_v3->setKeyspace(keyspace);
 }
 
 void Service::routePage(const Request &request, QByteArrayView path, const Answer &answer)

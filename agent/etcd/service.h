@@ -16,7 +16,15 @@
 #include <QObject>
 #include <array>
 
+namespace qd::kv {
+class Client;
+}
+
 namespace qd::etcd {
+
+namespace v3 {
+class Api;
+}
 
 class WatchAnswer;
 struct KeyRequest;
@@ -72,6 +80,8 @@ public:
     /// `observer` is called with the final status of every request, refused or not, that changes
     /// protected keys, members, users, roles or settings.
     void setChangeObserver(std::function<void(const http::Change &)> observer);
+    /// Serves the v3 API from `keyspace`, which must outlive this object. Null: Unimplemented.
+    void setKeyspace(kv::Client *keyspace);
     /// `handler` gets the requests below /v1, which etcd does not use, from any caller. It returns
     /// false for a path that it does not serve.
     using FallbackHandler = std::function<bool(const http::Request &, const http::Answer &)>;
@@ -115,6 +125,7 @@ private:
     const ClusterInfo &m_cluster;
     auth::Pages m_auth;
     MemberPages m_members;
+    std::unique_ptr<v3::Api> m_v3;
     store::Statistics m_reads; ///< of clients, here
     mutable HealthFigures m_health;
     RequestFigures m_requests;

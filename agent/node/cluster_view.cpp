@@ -37,11 +37,13 @@ std::vector<etcd::ClusterInfo::Member> ClusterView::members() const
 {
     std::vector<Member> out;
     const QList<MemberInfo> all = m_membership.known();
+    const auto voting = m_replica.status().membership;
     for (const MemberInfo &member : all) {
         // A founder's entry tells of its place alone until it has announced itself. Clients that
         // come before that are sent to it all the same: etcd's give up on a list without places.
         const bool isUnannounced = member.id == m_self.id && member.machineId.isEmpty();
         out.push_back(shown(isUnannounced ? announced(member, m_self) : member));
+        out.back().isLearner = raft::isLearner(voting, member.id);
     }
     return out;
 }
@@ -105,6 +107,10 @@ etcd::ClusterInfo::RaftFigures ClusterView::raftFigures() const
     out.campaigns =
         status.raft.role == raft::Role::Candidate || status.raft.role == raft::Role::PreCandidate;
     out.alarms = status.alarms.size();
+    for (const Alarm &alarm : status.alarms) {
+        auto &members = alarm.kind == Alarm::Kind::NoSpace ? out.fullMembers : out.corruptMembers;
+        members.push_back(idFromText(alarm.member));
+    }
     out.syncs = m_syncs.times();
     return out;
 }

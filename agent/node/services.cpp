@@ -192,6 +192,7 @@ Services::Services(
 {
     const auto audit = [this](const http::Change &change) { m_events.audit(change); };
     m_etcd.setChangeObserver(audit);
+    m_etcd.setKeyspace(core.backend.kv());
     m_fleetServer.setChangeObserver(audit);
     m_fleetApi.setGuard([this] { return m_etcd.asksForPassword(); });
     m_control.setFleetFacts([this](qd::Node &node) {

@@ -91,22 +91,28 @@ QByteArray SiteGuard::corsFields(const Request &request) const
            (all ? QByteArray("*") : origin) + "\r\n";
 }
 
-bool SiteGuard::admits(const Request &request, const Answer &answer) const
+std::optional<Response> SiteGuard::refusalOf(const Request &request) const
 {
     if (!isKnownHost(request)) {
         const QByteArray host = withoutPort(request.field("Host")).toByteArray();
-        answer.send(refusal(
+        return refusal(
             421, "Misdirected Request: " + host +
                      " is not a known name of this node; use its IP address or https, or add the "
-                     "name to --host-whitelist"));
+                     "name to --host-whitelist");
+    }
+    if (corsFields(request).isEmpty() && isCrossSite(request))
+        return refusal(403, "Forbidden: cross-site request");
+    return std::nullopt;
+}
+
+bool SiteGuard::admits(const Request &request, const Answer &answer) const
+{
+    if (const auto refused = refusalOf(request)) {
+        answer.send(*refused);
         return false;
     }
     if (const QByteArray lines = corsFields(request); !lines.isEmpty())
         answer.also(lines);
-    else if (isCrossSite(request)) {
-        answer.send(refusal(403, "Forbidden: cross-site request"));
-        return false;
-    }
     return true;
 }
 

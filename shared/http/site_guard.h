@@ -4,6 +4,7 @@
 #include "shared/http/answer.h"
 
 #include <QStringList>
+#include <optional>
 
 namespace qd::http {
 
@@ -20,6 +21,8 @@ public:
     }
     /// False: it was refused, and that is answered.
     bool admits(const Request &request, const Answer &answer) const;
+    /// The response with which admits() would refuse it.
+    std::optional<Response> refusalOf(const Request &request) const;
 
 private:
     QByteArray corsFields(const Request &request) const;

@@ -73,6 +73,12 @@ void Gate::askRoot(const Claim &claim, Done done) const
     ask(claim, decide, std::move(done));
 }
 
+void Gate::askUser(const Claim &claim, Done done) const
+{
+    ask(
+        claim, [](const QList<Role> &) { return true; }, std::move(done));
+}
+
 std::optional<User> Gate::certified(const Claim &claim) const
 {
     if (claim.made || claim.certificateName.isEmpty())

@@ -36,6 +36,8 @@ public:
     askKey(const Claim &claim, const QString &key, bool recursive, Access access, Done done) const;
     /// What only the role root may do: users, roles, members.
     void askRoot(const Claim &claim, Done done) const;
+    /// Only the password.
+    void askUser(const Claim &claim, Done done) const;
 
 private:
     using Decide = std::function<bool(const QList<Role> &)>;

@@ -144,6 +144,20 @@ void Pages::askKey(
     whenCertain([judge, done](const Result<void> &certain) { certain ? judge() : done(certain); });
 }
 
+void Pages::logIn(const Claim &claim, Registry::Done<QByteArray> done) const
+{
+    whenCaughtUp([this, claim, done = std::move(done)](const Result<void> &current) {
+        if (!current)
+            return done(fail(current.error()));
+        if (!isEnabled())
+            return done(fail(code::unsupported, QStringLiteral("authentication is not enabled")));
+        m_gate.askUser(claim, [this, name = claim.name, done](const Result<void> &right) {
+            const Result<User> user = right ? m_registry.user(name) : fail(right.error());
+            done(user.map([](const User &found) { return found.hash; }));
+        });
+    });
+}
+
 void Pages::handle(const Request &request, QByteArrayView path, const Answer &answer)
 {
     QList<QByteArray> pieces = http::cleanedPath(path.toByteArray()).split('/');

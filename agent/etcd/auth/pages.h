@@ -38,6 +38,14 @@ public:
     /// 503 when too many passwords wait to be checked.
     void forRoot(const Claim &claim, const http::Answer &answer, std::function<void()> act) const;
 
+    using Certain = std::function<void(const Result<void> &)>;
+    void whenCertain(Certain act) const;
+    void whenReadable(std::function<void()> act) const;
+    const Registry &registry() const { return m_registry; }
+    /// Checks a password against the cluster's current users, and returns its hash.
+    /// code::unsupported: authentication is off. code::denied: the name or password is wrong.
+    void logIn(const Claim &claim, Registry::Done<QByteArray> done) const;
+
     /// `path` is what follows /v2/auth.
     void handle(const http::Request &request, QByteArrayView path, const http::Answer &answer);
 
@@ -52,12 +60,9 @@ private:
     using Show = void (Pages::*)(const Call &);
     void admit(const Claim &claim, const Call &call, Show show);
     void askRoot(const Claim &claim, const http::Answer &answer, std::function<void()> act) const;
-    using Certain = std::function<void(const Result<void> &)>;
     Certain
     thenForRoot(const Claim &claim, const http::Answer &answer, std::function<void()> act) const;
-    void whenCertain(Certain act) const;
     void whenCaughtUp(Certain act) const;
-    void whenReadable(std::function<void()> act) const;
     void answerFirstReads() const;
     /// It changes whenever a leader becomes known.
     std::pair<quint64, quint64> leadership() const;
