@@ -50,6 +50,9 @@ public:
 /// compacted revision has `canceled` and `compactRevision`. There is no `created` response.
 using WatchHandler = std::function<void(WatchResponse)>;
 
+struct Record; // history.h
+using Visitor = std::function<bool(const Record &)>;
+
 /// This member's view of the keyspace.
 struct Status {
     bool enabled = false; ///< the cluster has accepted a v3 write
@@ -91,6 +94,9 @@ public:
     virtual std::unique_ptr<Watch>
     watch(const WatchCreateRequest &request, WatchHandler handler) = 0;
     virtual Status status() const = 0;
+    /// Visits this member's keys of an interval and revision at once and in order, without copies,
+    /// until `visit` returns false. The request's other fields do not apply.
+    virtual Result<void> walkLocal(const RangeRequest &range, const Visitor &visit) const = 0;
 };
 
 } // namespace qd::kv

@@ -37,6 +37,17 @@ KeyRange rangeOf(const Message &message)
     return {viewOf(message.key), viewOf(message.rangeEnd)};
 }
 
+/// The end of the interval of all keys that begin with `prefix`.
+inline QByteArray prefixEnd(QByteArray prefix)
+{
+    while (prefix.endsWith('\xff'))
+        prefix.chop(1);
+    if (prefix.isEmpty())
+        return {1, '\0'};
+    prefix.back() = char(quint8(prefix.back()) + 1);
+    return prefix;
+}
+
 /// One version of a key. Its value follows it in the same allocation.
 struct Record {
     const std::string *key = nullptr;
@@ -74,7 +85,7 @@ public:
 
     /// The key's current version, or null.
     const Record *find(std::string_view key) const;
-    /// Visits the keys that existed at `revision`, in order.
+    /// Visits the keys that existed at `revision`, in order, until `visit` returns false.
     template <class Visit>
     void forEach(const KeyRange &range, qint64 revision, Visit visit) const
     {
@@ -83,8 +94,12 @@ public:
             const Record *record = at->second;
             while (record && record->modRevision > revision)
                 record = record->previous;
-            if (record && record->isLive())
+            if (!record || !record->isLive())
+                continue;
+            if constexpr (std::is_void_v<decltype(visit(*record))>)
                 visit(*record);
+            else if (!visit(*record))
+                return;
         }
     }
     const Log &log() const { return m_log; }

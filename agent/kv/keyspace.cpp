@@ -90,6 +90,14 @@ Result<Response> Keyspace::run(const LeaseLeasesRequest &, const Context &)
     return response;
 }
 
+Result<void> Keyspace::walk(const RangeRequest &range, const Visitor &visit) const
+{
+    const qint64 revision = range.revision > 0 ? range.revision : m_history.revision();
+    return checkRevision(m_history, revision).map([&] {
+        m_history.forEach(rangeOf(range), revision, visit);
+    });
+}
+
 void Keyspace::expire(qint64 clockUs)
 {
     const Leases::Deadlines &deadlines = m_leases.byDeadline();

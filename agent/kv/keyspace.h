@@ -22,6 +22,7 @@ public:
 
     /// Runs a valid request. One that only reads (effectOf()) changes nothing, and needs no log.
     Result<Response> execute(const Request &request, const Context &context);
+    Result<void> walk(const RangeRequest &range, const Visitor &visit) const;
     /// Revokes the leases whose deadline has passed, each in its own revision.
     void expire(qint64 clockUs);
     std::unique_ptr<Watch> watch(const WatchCreateRequest &request, WatchHandler handler)

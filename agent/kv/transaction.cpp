@@ -77,11 +77,11 @@ bool limitsBeforeSorting(const RangeRequest &request)
 
 } // namespace
 
-Result<void> Transaction::check(const RangeRequest &request) const
+Result<void> checkRevision(const History &history, qint64 revision)
 {
-    if (request.revision > m_history.revision())
+    if (revision > history.revision())
         return etcdError("mvcc: required revision is a future revision");
-    if (request.revision > 0 && request.revision < m_history.compacted())
+    if (revision > 0 && revision < history.compacted())
         return etcdError("mvcc: required revision has been compacted");
     return {};
 }

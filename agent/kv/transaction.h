@@ -6,6 +6,9 @@
 
 namespace qd::kv {
 
+/// Whether a revision can be read. 0 or less is the current one.
+Result<void> checkRevision(const History &history, qint64 revision);
+
 /// Runs one valid request on the keys. All its writes share one revision, and a request that fails
 /// writes nothing.
 class Transaction {
@@ -31,7 +34,10 @@ public:
     void revoke(qint64 lease);
 
 private:
-    Result<void> check(const RangeRequest &request) const;
+    Result<void> check(const RangeRequest &request) const
+    {
+        return checkRevision(m_history, request.revision);
+    }
     Result<void> check(const PutRequest &request) const;
     static Result<void> check(const DeleteRangeRequest &) { return {}; }
     Result<void> check(const TxnRequest &request);

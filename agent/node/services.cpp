@@ -2,6 +2,7 @@
 #include "agent/node/services.h"
 
 #include "agent/control/fixture.h"
+#include "agent/control/store_v3.h"
 #include "agent/enginelink/etcdctl_environment.h"
 #include "agent/fleet/leases/guard_process.h"
 #include "agent/journal/journal_reader.h"
@@ -220,6 +221,7 @@ Result<void> Services::start(access::Service *access)
          m_etcd});
     m_events.start();
     addAgentMethods();
+    control::addKvMethods(m_control.methods(), m_core.backend.kv());
     watchBoot();
     if (const auto used = useFixture(); !used)
         return used;

@@ -19,7 +19,7 @@ const QList<Applet> &applets()
             storeRmApplet(), storeWatchApplet(), storeHistoryApplet(), storeExportApplet(),
             storeImportApplet(), storeStatsApplet(), unitListApplet(), unitSubmitApplet(),
             unitEditApplet(), unitRolloutApplet()} +
-        unitVerbApplets() +
+        unitVerbApplets() + kvApplets() +
         QList<Applet>{
             unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
             fleetApplet(), runApplet(), replApplet(), scriptHostApplet()} +

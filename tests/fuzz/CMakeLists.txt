@@ -7,6 +7,7 @@ target_link_libraries(qd_fuzz PRIVATE qd_base qd_raft qd_wal qd_store qd_replica
     qd_options qd_unitfile qd_cloudconfig qd_journal_reader qd_units_bus qd_units_engine_world PkgConfig::SYSTEMD Qt6::Core Qt6::DBus)
 target_sources(qd_fuzz PRIVATE targets/log_segment.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_events)
+target_sources(qd_fuzz PRIVATE targets/kv_keyspace.cpp)
 target_sources(qd_fuzz PRIVATE targets/capture.cpp)
 target_link_libraries(qd_fuzz PRIVATE qd_capture)
 target_sources(qd_fuzz PRIVATE targets/ssh_files.cpp)
@@ -53,6 +54,7 @@ set_target_properties(qd_fuzz PROPERTIES OUTPUT_NAME qd-fuzz AUTOMOC OFF)
 # Each target replays its corpus, then mutates it: briefly with a fixed seed, and in --full with a new seed for a total
 # of five minutes (store) and one minute (the others).
 set(targets_store wal wal-snapshot peer-frame snapshot-ship raft-message http-request form store-command keyspace rpc-frame)
+list(APPEND targets_store kv-keyspace)
 set(targets_units unit-file log-message notification bus-call)
 set(targets_cloudconfig cloud-config)
 set(targets_base command-line user-text log-segment ssh-files repl-input)

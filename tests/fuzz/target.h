@@ -58,6 +58,7 @@ Target overlayValuesTarget();
 Target clusterDnsTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();
+Target kvKeyspaceTarget();
 Target kubeRequestTarget();
 Target kubeValuesTarget();
 Target rpcFrameTarget();

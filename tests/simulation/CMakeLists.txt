@@ -3,7 +3,7 @@ qd_library(qd_simulation ONLY_SOURCES
             faulty.cpp faulty.h figure_eight.cpp figure_eight.h history.cpp history.h linearizability.cpp linearizability.h
             mutants.cpp mutants.h reshaping.cpp reshaping.h run.cpp run.h scheduler.h sim_clock.h sim_disk.cpp
             sim_disk.h sim_machine.cpp sim_machine.h sim_node.cpp sim_node.h violation.h watchers.cpp watchers.h
-            witness.cpp witness.h
+            witness.cpp witness.h v3_clients.cpp v3_clients.h
     LINKS qd_base qd_peer qd_raft qd_wal qd_store qd_replica Qt6::Core)
 
 # Its sources declare conflicting aliases at namespace scope.
@@ -21,6 +21,7 @@ qd_test(tst_simulation_recovery SOURCES tst_recovery.cpp stories.h LINKS qd_simu
 qd_test(tst_simulation_damage SOURCES tst_damage.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_simulation_clocks SOURCES tst_clocks.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_simulation_full_log SOURCES tst_full_log.cpp LINKS qd_simulation LABEL simulation)
+qd_test(tst_simulation_v3 SOURCES tst_v3.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_linearizability SOURCES tst_linearizability.cpp LINKS qd_simulation LABEL simulation)
 
 # The seeds derive from a hash of the code under test: they change with the code, and a failure is reproducible.

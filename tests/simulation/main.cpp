@@ -205,7 +205,8 @@ quint64 freshSeed()
 quint64 seedOfCode(const QString &tree)
 {
     QCryptographicHash hash(QCryptographicHash::Sha256);
-    for (const char *part : {"agent/raft", "agent/wal", "agent/store", "tests/simulation"}) {
+    for (const char *part :
+         {"agent/raft", "agent/wal", "agent/store", "agent/kv", "tests/simulation"}) {
         QStringList names;
         QDirIterator files(
             tree + QLatin1Char('/') + QLatin1String(part),

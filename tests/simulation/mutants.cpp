@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/mutants.h"
 
+#include "tests/simulation/run.h"
+
 #include <algorithm>
 
 namespace qd::sim {
@@ -15,6 +17,12 @@ constexpr NamedMutant kMutants[] = {
     {"vote-for-shorter-log",
      "a vote for a log that lacks entries (R-02)",
      [](Mutant &m) { m.replica.raft.voteForShorterLog = true; }, 0},
+    {"v3-read-local-state",
+     "a linearizable v3 read skips the read index",
+     [](Mutant &m) { m.replica.v3ReadsLocalState = true; }, kFirstV3Seed},
+    {"v3-applied-twice",
+     "a v3 write that was sent twice is applied twice",
+     [](Mutant &m) { m.replica.v3AppliedTwice = true; }, kFirstV3Seed},
     {"vote-twice",
      "two votes in one term",
      [](Mutant &m) { m.replica.raft.voteTwice = true; }, 4},

@@ -3,6 +3,7 @@
 
 #include "tests/simulation/clients.h"
 #include "tests/simulation/faulty.h"
+#include "tests/simulation/v3_clients.h"
 
 namespace qd::sim {
 
@@ -53,24 +54,33 @@ public:
               cluster, seed ^ 0xc11e27, int(2 + seed % 4), qint64(4'000) << (seed * 31 % 64 / 11))
         , faulty(cluster, watchers, seed)
     {
+        if (usesV3(seed))
+            v3.emplace(cluster, seed ^ 0x3e7cd);
     }
 
     void live()
     {
         watchers.begin();
         clients.begin();
+        if (v3)
+            v3->begin();
         faulty.begin();
         cluster.run(kFaultyUs);
         faulty.end();
         clients.end();
+        if (v3)
+            v3->end();
         converge();
         clients.checkAll();
+        if (v3)
+            v3->checkAll();
     }
 
     Cluster cluster;
     Watchers watchers;
     Clients clients;
     Faulty faulty;
+    std::optional<V3Clients> v3;
 
 private:
     bool repair(qint64 us)
@@ -135,7 +145,8 @@ Outcome runSeed(quint64 seed, const Mutant &mutant)
     outcome.events = life.cluster.scheduler().events();
     outcome.traceHash = life.cluster.scheduler().traceHash();
     outcome.answered = life.clients.answered();
-    outcome.undecided = quint64(life.clients.undecided());
+    outcome.undecided = quint64(life.clients.undecided() + (life.v3 ? life.v3->undecided() : 0));
+    outcome.v3Revisions = life.v3 ? life.v3->revisions() : 0;
     outcome.counters = life.cluster.history().counters();
     outcome.virtualUs = life.cluster.scheduler().nowUs();
     return outcome;

@@ -16,7 +16,15 @@ struct Outcome {
     quint64 undecided = 0; ///< keys whose history was too hard to check
     Counters counters{};
     qint64 virtualUs = 0;
+    quint64 v3Revisions = 0;
 };
+
+/// From this seed on, two of three also drive the v3 keyspace. The others stay in format version 1.
+inline constexpr quint64 kFirstV3Seed = 1'000'000;
+inline bool usesV3(quint64 seed)
+{
+    return seed >= kFirstV3Seed && seed % 3 != 0;
+}
 
 /// So many seeds bring about every situation that is counted; fewer may miss one.
 inline constexpr quint64 kSeedsForAllSituations = 1'000;

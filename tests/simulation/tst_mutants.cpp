@@ -18,7 +18,8 @@ quint64 findingSeed(const NamedMutant &named)
     named.build(mutant);
     if (named.seed != 0 && !runSeed(named.seed, mutant).violation.isEmpty())
         return named.seed;
-    for (quint64 seed = 1; seed <= kMost; ++seed) {
+    const quint64 base = usesV3(named.seed) ? kFirstV3Seed : 0;
+    for (quint64 seed = base + 1; seed <= base + kMost; ++seed) {
         if (!runSeed(seed, mutant).violation.isEmpty())
             return seed;
     }

@@ -26,6 +26,10 @@ public:
         return m_replica.watchV3(request, std::move(handler));
     }
     kv::Status status() const override { return m_replica.v3Status(); }
+    Result<void> walkLocal(const kv::RangeRequest &range, const kv::Visitor &visit) const override
+    {
+        return m_replica.v3().walk(range, visit);
+    }
 
 private:
     Replica &m_replica;

@@ -140,6 +140,7 @@ public:
     {
         return m_v3.watch(request, std::move(handler));
     }
+    const kv::Keyspace &v3() const { return m_v3; }
     kv::Status v3Status() const;
     /// The format version that a new member must support.
     int requiredFormat() const;

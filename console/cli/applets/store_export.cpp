@@ -51,7 +51,8 @@ Applet storeExportApplet()
     Applet applet;
     applet.words = QStringList{"store", "export"};
     applet.summary = "Export a subtree as JSON for `store import`.";
-    applet.details = "Hidden keys (names that begin with _) are not exported.";
+    applet.details = "Hidden keys (names that begin with _) are not exported. For the v3 keyspace, "
+                     "use\n`qdctl kv export`.";
     applet.arguments = {
         {"KEY", "root of the subtree (default: /)", Argument::Count::Optional, true}};
     applet.options = {{kOut, "FILE", "write to FILE instead of standard output", QLatin1Char('o')}};

@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kv/auto_compactor.h"
+#include "agent/kv/keyspace.h"
+#include "agent/kv/requests.h"
+#include "agent/store/command.h"
+#include "shared/base/random.h"
+#include "tests/support/proof.h"
+
+using namespace qd;
+using namespace qd::kv;
+
+namespace {
+
+const QByteArray kToEnd(1, '\0');
+
+/// A keyspace whose requests pass through the log's encoding.
+struct KvFixture {
+    std::vector<std::function<void()>> deferred;
+    Keyspace keyspace{[this](std::function<void()> what) { deferred.push_back(std::move(what)); }};
+    qint64 clockUs = 0;
+
+    Result<Response> execute(const Request &request)
+    {
+        return decodeRequest(encodeRequest(request)).and_then([this](const Request &decoded) {
+            return keyspace.execute(decoded, {clockUs, 1});
+        });
+    }
+    template <class Message>
+    ResponseTo<Message> run(const Message &request)
+    {
+        return std::get<ResponseTo<Message>>(execute(request).value());
+    }
+    QString errorOf(const Request &request)
+    {
+        const auto response = execute(request);
+        return response ? QString() : response.error().message.section(": ", -1);
+    }
+    QByteArray keysOf(const RangeRequest &request)
+    {
+        QByteArray keys;
+        for (const KeyValue &found : run(request).kvs)
+            keys += found.key;
+        return keys;
+    }
+    void deliver()
+    {
+        while (!deferred.empty()) {
+            for (const auto &what : std::exchange(deferred, {}))
+                what();
+        }
+    }
+};
+
+struct KvObserver {
+    KvObserver(Keyspace &keyspace, const WatchCreateRequest &request)
+        : watch(keyspace.watch(request, [this](const WatchResponse &response) {
+            events.insert(events.end(), response.events.begin(), response.events.end());
+            compactRevision = response.compactRevision;
+            ++responses;
+        }))
+    {
+    }
+    std::vector<Event> events;
+    qint64 compactRevision = 0;
+    int responses = 0;
+    std::unique_ptr<Watch> watch;
+};
+
+RequestOp putOp(const QByteArray &key, const QByteArray &value = {})
+{
+    return {.put = PutRequest{key, value}};
+}
+
+RequestOp txnOp(const TxnRequest &txn)
+{
+    return {.txn = std::make_shared<TxnRequest>(txn)};
+}
+
+/// Keeps a copy of all keys for each revision.
+struct KvModel {
+    using Keys = std::map<QByteArray, KeyValue>;
+    std::vector<Keys> revisions{2};
+    std::vector<Event> events;
+    std::map<qint64, qint64> deadlines;
+    qint64 compacted = 0;
+    Keys next;
+
+    qint64 revision() const { return qint64(revisions.size()) - 1; }
+    void put(const QByteArray &key, const QByteArray &value, qint64 lease)
+    {
+        const auto old = next.contains(key) ? std::optional(next[key]) : std::nullopt;
+        const qint64 now = revision() + 1;
+        next[key] = {key,  old ? old->createRevision : now, now, old ? old->version + 1 : 1, value,
+                     lease};
+        events.push_back({Event::Type::Put, next[key], old});
+    }
+    void removeIf(const std::function<bool(const KeyValue &)> &selects)
+    {
+        std::erase_if(next, [&](const auto &each) {
+            if (selects(each.second))
+                events.push_back(
+                    {Event::Type::Delete, {each.first, 0, revision() + 1}, each.second});
+            return selects(each.second);
+        });
+    }
+    void commit()
+    {
+        if (next != revisions.back())
+            revisions.push_back(next);
+    }
+    void revoke(qint64 lease)
+    {
+        deadlines.erase(lease);
+        removeIf([lease](const KeyValue &each) { return each.lease == lease; });
+        commit();
+    }
+};
+
+/// One random request on both. False if they disagree on its outcome.
+bool stepKvModel(KvFixture &real, KvModel &model, Random &random)
+{
+    const auto anyKey = [&random] { return QByteArray(1, char('a' + random.below(8))); };
+    const QByteArray key = anyKey();
+    const QByteArray end = anyKey();
+    const QByteArray value(qsizetype(random.below(20)), char(random.below(256)));
+    const auto lease = qint64(random.below(3));
+    const auto inRange = [&](const KeyValue &each) { return each.key >= key && each.key < end; };
+    bool ok = true;
+    Request request;
+    if (const quint64 choice = random.below(12); choice < 5) {
+        request = PutRequest{key, value, lease};
+        ok = lease == 0 || model.deadlines.contains(lease);
+        if (ok)
+            model.put(key, value, lease);
+    } else if (choice < 7) {
+        request = DeleteRangeRequest{key, end};
+        model.removeIf(inRange);
+    } else if (choice < 9) {
+        const RequestOp remove{.deleteRange = DeleteRangeRequest{key, end}};
+        request = TxnRequest{{{.key = key}}, {putOp(key, value)}, {remove, putOp(end, value)}};
+        const bool exists = model.next.contains(key);
+        if (exists)
+            model.removeIf(inRange);
+        model.put(exists ? end : key, value, 0);
+    } else if (choice == 9) {
+        const qint64 target = model.revision() + 1 - qint64(random.below(8));
+        request = CompactionRequest{std::max<qint64>(target, 1)};
+        ok = std::max<qint64>(target, 1) > model.compacted && target <= model.revision();
+        model.compacted = ok ? std::max<qint64>(target, 1) : model.compacted;
+    } else if (choice == 10) {
+        request = LeaseGrantRequest{5, lease + 1};
+        ok = model.deadlines.emplace(lease + 1, real.clockUs + 5'000'000).second;
+    } else {
+        request = LeaseRevokeRequest{lease + 1};
+        ok = model.deadlines.contains(lease + 1);
+        model.revoke(lease + 1);
+    }
+    model.commit();
+    return real.execute(request).has_value() == ok;
+}
+
+} // namespace
+
+class TestKvKeyspace : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void rangesSortFilterAndLimit()
+    {
+        KvFixture f;
+        for (const char *pair : {"c1", "a3", "b2", "c0"})
+            f.run(PutRequest{QByteArray(pair, 1), pair + 1});
+        using Order = RangeRequest::SortOrder;
+        using Target = RangeRequest::SortTarget;
+        QCOMPARE(f.keysOf({"a", "c"}), "ab");
+        QCOMPARE(f.keysOf({"b", kToEnd}), "bc");
+        QCOMPARE(f.keysOf({"c", "a"}), "");
+        QCOMPARE(f.keysOf({"a", kToEnd, 0, 3}), "ac");
+        QCOMPARE(f.keysOf({"a", kToEnd, 2, 0, Order::Descend}), "cb");
+        QCOMPARE(f.keysOf({"a", kToEnd, 0, 0, Order::None, Target::Value}), "cba");
+        QCOMPARE(f.keysOf({"a", kToEnd, 1, 0, Order::Ascend, Target::Create}), "c");
+        QCOMPARE(f.keysOf({"a", kToEnd, 1, 0, Order::Descend, Target::Version}), "c");
+        QCOMPARE(f.keysOf({.key = "a", .rangeEnd = kToEnd, .minModRevision = 4}), "bc");
+        QCOMPARE(f.keysOf({.key = "a", .rangeEnd = kToEnd, .maxCreateRevision = 3}), "ac");
+        const auto limited =
+            f.run(RangeRequest{.key = "a", .rangeEnd = "z", .limit = 2, .keysOnly = true});
+        QVERIFY(limited.more && limited.count == 3 && limited.kvs.at(0).value.isEmpty());
+        const auto counted = f.run(RangeRequest{.key = "a", .rangeEnd = "z", .countOnly = true});
+        QVERIFY(counted.kvs.empty() && counted.count == 3 && counted.header.revision == 5);
+        QCOMPARE(f.errorOf(RangeRequest{"a", {}, 0, 6}), "required revision is a future revision");
+        QCOMPARE(prefixEnd("a\xff"), "b");
+        QCOMPARE(prefixEnd("\xff"), kToEnd);
+    }
+    void invalidRequestsHaveEtcdsErrors()
+    {
+        KvFixture f;
+        QCOMPARE(f.errorOf(PutRequest()), "key is not provided");
+        QCOMPARE(
+            f.errorOf(PutRequest{.key = "a", .value = "1", .ignoreValue = true}),
+            "value is provided");
+        QCOMPARE(f.errorOf(PutRequest{.key = "a", .ignoreLease = true}), "key not found");
+        QCOMPARE(
+            f.errorOf(PutRequest{"a", QByteArray(kMaxRequestBytes, 'x')}), "request is too large");
+        QCOMPARE(f.errorOf(LeaseGrantRequest{kMaxLeaseSeconds + 1}), "too large lease TTL");
+        const RequestOp remove{.deleteRange = DeleteRangeRequest{"a", "c"}};
+        const RequestOp either = txnOp({{}, {putOp("b")}, {putOp("b")}});
+        for (const RequestOp &other : {putOp("b"), remove})
+            QCOMPARE(
+                f.errorOf(TxnRequest{{}, {either, other}, {}}),
+                "duplicate key given in txn request");
+        const std::vector<RequestOp> many(kMaxTxnOperations, remove);
+        QCOMPARE(f.errorOf(TxnRequest{{}, many, {}}), "");
+        QCOMPARE(
+            f.errorOf(TxnRequest{{}, {txnOp({{}, many, {}})}, {}}),
+            "too many operations in txn request");
+        // Nothing of a failed transaction is applied.
+        const RequestOp leased{.put = PutRequest{"c", {}, 9}};
+        QCOMPARE(f.errorOf(TxnRequest{{}, {either, leased}, {}}), "requested lease not found");
+        QCOMPARE(f.keyspace.status().revision, 1);
+    }
+    void nestedComparisonsSeeTheStateBeforeTheTransaction()
+    {
+        KvFixture f;
+        const RequestOp inner = txnOp({{{.key = "a"}}, {putOp("absent")}, {putOp("present")}});
+        const RequestOp read{.range = RangeRequest{"a", kToEnd}};
+        const TxnResponse done = f.run(TxnRequest{{}, {putOp("a"), inner, read}, {}});
+        QCOMPARE(done.header.revision, 2);
+        QVERIFY(done.responses.at(1).txn->succeeded);
+        QCOMPARE(done.responses.at(2).range->count, 2);
+        const Compare valueOfNothing{Compare::Result::NotEqual, Compare::Target::Value, "x"};
+        QVERIFY(!f.run(TxnRequest{{valueOfNothing}, {}, {}}).succeeded);
+    }
+    void aKeyMayBeDeletedAndPutInOneRevision()
+    {
+        KvFixture f;
+        f.run(PutRequest{"a", "old"});
+        const RequestOp clear{.deleteRange = DeleteRangeRequest{kToEnd, kToEnd}};
+        f.run(TxnRequest{{}, {clear, putOp("a", "new")}, {}});
+        f.run(CompactionRequest{3});
+        KvFixture copy;
+        QVERIFY(copy.keyspace.restore(saved(f.keyspace)));
+        QCOMPARE(copy.run(RangeRequest{"a"}).kvs.at(0), (KeyValue{"a", 3, 3, 1, "new"}));
+    }
+    void leasesExpireOnTheStoresClock()
+    {
+        KvFixture f;
+        QCOMPARE(f.run(LeaseGrantRequest{0, 5}).ttl, kMinLeaseSeconds);
+        const qint64 id = f.run(LeaseGrantRequest{10}).id;
+        QVERIFY(id > 0);
+        for (const char *key : {"a", "b", "c"})
+            f.run(PutRequest{key, "1", id});
+        f.run(PutRequest{.key = "b", .value = "2", .ignoreLease = true});
+        f.run(PutRequest{.key = "c", .ignoreValue = true});
+        f.clockUs = 3'500'000;
+        const auto left = f.run(LeaseTimeToLiveRequest{id, true});
+        QCOMPARE(left.ttl, 6);
+        QCOMPARE(left.keys, (std::vector<QByteArray>{"a", "b"}));
+        QCOMPARE(f.run(LeaseKeepAliveRequest{id}).ttl, 10);
+        f.keyspace.expire(13'499'999);
+        QCOMPARE(f.run(LeaseLeasesRequest()).leases.size(), 1U);
+        f.keyspace.expire(13'500'000);
+        QCOMPARE(
+            f.run(RangeRequest{"a", kToEnd}).kvs, (std::vector<KeyValue>{{"c", 4, 6, 2, "1"}}));
+        QCOMPARE(f.keyspace.status().revision, 7);
+        QCOMPARE(f.run(LeaseKeepAliveRequest{id}).ttl, 0);
+        QCOMPARE(f.run(LeaseTimeToLiveRequest{id}).ttl, -1);
+    }
+    void aPausedWatchCatchesUpInBatchesOrIsCanceled()
+    {
+        KvFixture f;
+        KvObserver slow(f.keyspace, {"a"});
+        KvObserver slower(f.keyspace, {"a"});
+        KvObserver quiet(f.keyspace, {.key = "a", .filters = {WatchCreateRequest::Filter::NoPut}});
+        for (const KvObserver *each : {&slow, &slower, &quiet})
+            each->watch->pause();
+        for (int i = 0; i < 20; ++i)
+            f.run(PutRequest{"a", QByteArray(Watchers::kBatchBytes / 2, 'x')});
+        f.deliver();
+        QVERIFY(slow.events.empty() && !slow.watch->progress());
+        slow.watch->resume();
+        f.deliver();
+        QCOMPARE(slow.events.size(), 20U);
+        QCOMPARE(slow.responses, 10);
+        QCOMPARE(slow.watch->progress(), 21);
+        f.run(CompactionRequest{21});
+        slower.watch->resume();
+        quiet.watch->resume();
+        f.deliver();
+        QCOMPARE(slower.compactRevision, 21);
+        QVERIFY(quiet.responses == 0 && quiet.watch->progress() == 21);
+    }
+    void aWatchContinuesInARestoredHistory()
+    {
+        KvFixture leader;
+        KvFixture follower;
+        const KvObserver observer(follower.keyspace, {"a"});
+        leader.run(PutRequest{"a", "1"});
+        QVERIFY(follower.keyspace.restore(saved(leader.keyspace)));
+        follower.deliver();
+        QCOMPARE(observer.events.size(), 1U);
+    }
+    void compactionFreesEverythingThatWasDeleted()
+    {
+        KvFixture f;
+        for (const char *key : {"a", "b", "a"})
+            f.run(PutRequest{key, "value"});
+        f.run(DeleteRangeRequest{"a", kToEnd});
+        f.run(CompactionRequest{f.run(PutRequest{"z"}).header.revision});
+        KvFixture fresh;
+        fresh.run(PutRequest{"z"});
+        QCOMPARE(f.keyspace.byteCount(), fresh.keyspace.byteCount());
+    }
+    void autoCompactionKeepsTheRetention()
+    {
+        AutoCompactor periodic({.periodMs = 10'000});
+        AutoCompactor counted({.revisions = 100});
+        for (qint64 second = 0; second <= 600; ++second) {
+            const qint64 revision = 1 + second;
+            QCOMPARE(
+                periodic.observe(second * 1'000, revision), std::max<qint64>(0, revision - 10));
+            if (const qint64 target = counted.observe(second * 1'000, revision); second < 300)
+                QCOMPARE(target, 0);
+            else if (second == 300)
+                QCOMPARE(target, revision - 100);
+        }
+    }
+    void onlyV3CommandsHaveFormatVersion2()
+    {
+        store::Command command;
+        QCOMPARE(store::encodeCommand(command).left(4), QByteArray::fromHex("01000100"));
+        command.type = store::CommandType::V3;
+        command.v3 = encodeRequest(PutRequest{"k", "v"});
+        QCOMPARE(
+            store::encodeCommand(command).toHex(),
+            "03000200" + QByteArray(32, '0') + "07000000010a016b120176");
+    }
+    void matchesAModelThatCopiesEveryRevision()
+    {
+        for (quint64 seed = 1; seed <= 40; ++seed) {
+            SeededRandom random(seed);
+            KvFixture real;
+            KvModel model;
+            const KvObserver all(real.keyspace, {.rangeEnd = kToEnd, .prevKv = true});
+            for (int step = 0; step < 300; ++step) {
+                QVERIFY2(stepKvModel(real, model, random), QByteArray::number(seed));
+                real.keyspace.expire(real.clockUs += 250'000);
+                for (const auto &lease : std::map(model.deadlines)) {
+                    if (lease.second <= real.clockUs)
+                        model.revoke(lease.first);
+                }
+                if (random.below(20) == 0) {
+                    const quint64 sum = real.keyspace.sum();
+                    const QByteArray bytes = saved(real.keyspace);
+                    QVERIFY(real.keyspace.restore(bytes));
+                    QVERIFY(real.keyspace.sum() == sum && saved(real.keyspace) == bytes);
+                }
+                if (random.below(4) == 0)
+                    real.deliver();
+                QCOMPARE(real.keyspace.status().revision, model.revision());
+                QCOMPARE(real.keyspace.status().keys, qint64(model.next.size()));
+                const qint64 at = std::max<qint64>(1, model.revision() - qint64(random.below(10)));
+                const auto read = real.execute(RangeRequest{kToEnd, kToEnd, 0, at});
+                QCOMPARE(read.has_value(), at >= model.compacted);
+                KvModel::Keys found;
+                for (const KeyValue &each : std::get<RangeResponse>(read.value_or(Response())).kvs)
+                    found[each.key] = each;
+                QVERIFY(!read || found == model.revisions.at(size_t(at)));
+            }
+            real.deliver();
+            QVERIFY2(all.events == model.events, QByteArray::number(seed));
+        }
+    }
+};
+
+QD_TEST_MAIN(TestKvKeyspace)
+#include "tst_kv_keyspace.moc"
