@@ -12,7 +12,7 @@ set(QD_AREA_DIRECTORIES_fleet fleet fleetctl scheduler)
 set(QD_AREA_DIRECTORIES_console charts gui items metrics model models scripting session terminal window)
 set(QD_AREA_DIRECTORIES_containers containers docker images nativeruntime network)
 set(QD_AREA_DIRECTORIES_pods kube kube_schema kube_server kube_controllers kube_scheduling kubelet kube_streams kube_services)
-set(QD_AREA_DIRECTORIES_base api base codec control http rpc security)
+set(QD_AREA_DIRECTORIES_base api base codec control grpc http rpc security)
 
 # qd_add_test(NAME name COMMAND program [argument...] [option...])
 #   TIMEOUT seconds   on an idle machine, default 60; CTest allows QD_TIMEOUT_FACTOR times as long

@@ -266,12 +266,12 @@ class ByHttp(ThreeNodes):
         self.assertEqual(etcdctl(endpoint, "get", "/App/_data").stdout, "HidenVal\n")
 
     @proves("E22")
-    def test_e22_the_second_api_is_the_only_one(self):
-        for path in ("/v3/kv/range", "/v3/kv/put", "/v3beta/kv/range", "/v3alpha/kv/range"):
-            self.one.link.request("POST", path, '{"key":"YQ=="}', {"Content-Type": "application/json"})
-            answer = self.one.link.getresponse()
-            self.assertEqual((answer.status, answer.read()), (404, b"404 page not found\n"))
+    def test_e22_the_second_api_is_unaffected_by_the_third(self):
         self.assertEqual(self.one("PUT", "/second", value="api")["action"], "set")
+        for path, status in (("/v3/kv/range", 200), ("/v3beta/kv/range", 200), ("/v3alpha/kv/range", 404)):
+            self.one.link.request("POST", path, '{"key":"L3NlY29uZA=="}', {"Content-Type": "application/json"})
+            answer = self.one.link.getresponse()
+            self.assertEqual((answer.status, b"kvs" in answer.read()), (status, False))
 
     @proves("E21")
     def test_e21_what_it_is_for(self):

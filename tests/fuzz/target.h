@@ -45,6 +45,7 @@ Target snapshotShipTarget();
 Target raftMessageTarget();
 Target httpRequestTarget();
 Target formTarget();
+Target etcdV3Target();
 Target podStreamTarget();
 Target podSpecTarget();
 Target kubeProtobufTarget();

@@ -46,7 +46,10 @@ class RealKubernetes:
     The constructor only writes files, so that a benchmark can time `start` alone.
     """
 
-    def __init__(self, controllers: bool = False, scheduler: bool = False, scheduler_flags: Sequence[str] = ()):
+    def __init__(self, controllers: bool = False, scheduler: bool = False, scheduler_flags: Sequence[str] = (),
+                 etcd_servers: Sequence[str] = ()):
+        """With `etcd_servers`, no etcd is started."""
+        self._etcd_servers = ",".join(etcd_servers)
         self.directory = tempfile.mkdtemp(prefix="qd-real-kubernetes-")
         self.port, self._etcd_port, self._peer_port = _free_ports(3)
         self.url = f"https://{HOST}:{self.port}"
@@ -128,17 +131,19 @@ class RealKubernetes:
 
     def _start(self) -> None:
         etcd, peer = f"http://{HOST}:{self._etcd_port}", f"http://{HOST}:{self._peer_port}"
-        self._run("etcd", "--data-dir=etcd", f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}",
-                  f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
-                  f"--initial-cluster=default={peer}")
+        if not self._etcd_servers:
+            self._run("etcd", "--data-dir=etcd", f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}",
+                      f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
+                      f"--initial-cluster=default={peer}")
         # Debian's etcd does not answer the progress requests that WatchList needs.
-        self._run(tool("kube-apiserver"), f"--etcd-servers={etcd}", f"--bind-address={HOST}",
+        self._run(tool("kube-apiserver"), f"--etcd-servers={self._etcd_servers or etcd}", f"--bind-address={HOST}",
                   f"--advertise-address={HOST}", f"--secure-port={self.port}", "--endpoint-reconciler-type=none",
                   "--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--token-auth-file=tokens.csv",
                   "--authorization-mode=RBAC", "--service-account-key-file=sa.key",
                   "--service-account-signing-key-file=sa.key",
                   "--service-account-issuer=https://kubernetes.default.svc",
-                  "--service-cluster-ip-range=10.100.0.0/16", "--feature-gates=WatchList=false")
+                  "--service-cluster-ip-range=10.100.0.0/16",
+                  f"--feature-gates=WatchList={bool(self._etcd_servers)}")
         self._wait_for("/readyz")
         self._wait_for("/api/v1/namespaces/default")
         common = [f"--kubeconfig={self.kubeconfig}", "--secure-port=0", "--leader-elect=false"]

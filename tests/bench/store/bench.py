@@ -7,6 +7,7 @@ compare ratios rather than absolute figures. A ratio above 1 always favors Quart
 
 Parts:
   throughput  PUT, GET and quorum GET at 1, 64 and 256 connections, on one and three nodes
+  v3          v3 puts and ranges over gRPC (16 clients share a connection), and memory
   tls         GET over TLS
   contents    memory, recursive GET and restart time with many keys
   watchers    1,000 and 10,000 watchers
@@ -30,11 +31,12 @@ import elections  # noqa: E402
 import failover  # noqa: E402
 import throughput  # noqa: E402
 import tls  # noqa: E402
+import v3  # noqa: E402
 import watchers  # noqa: E402
 from report import Report  # noqa: E402
 from targets import TARGETS  # noqa: E402
 
-PARTS = {"throughput": throughput, "tls": tls, "contents": contents, "watchers": watchers,
+PARTS = {"throughput": throughput, "v3": v3, "tls": tls, "contents": contents, "watchers": watchers,
          "elections": elections, "failover": failover}
 
 
