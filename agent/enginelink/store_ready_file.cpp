@@ -40,7 +40,10 @@ private:
         m_store.get(request, [self = QPointer(this)](const Result<store::Event> &event) {
             if (!self)
                 return;
-            self->m_storeServes = event || event.error().code == store::etcdErrorCode(kKeyNotFound);
+            // A worker is refused the key, but only after a quorum has responded.
+            self->m_storeServes = event ||
+                                  event.error().code == store::etcdErrorCode(kKeyNotFound) ||
+                                  event.error().code == code::denied;
             if (self->m_storeServes)
                 self->createIfReady();
             else

@@ -29,6 +29,7 @@ EventLog::EventLog(const Setup &setup, store::StoreClient &store, const Clock &c
     : m_clock(clock)
     , m_nodeName(setup.nodeName)
     , m_runId(setup.runId)
+    , m_workerId(setup.workerId)
     , m_fleetEvents(setup.machineNames)
     , m_raftEvents(setup.memberNames)
     , m_log(
@@ -65,7 +66,8 @@ EventLog::~EventLog()
 void EventLog::start()
 {
     m_log.start();
-    m_fleet.start();
+    if (m_workerId.isEmpty())
+        m_fleet.start();
 }
 
 QDateTime EventLog::now() const
@@ -142,6 +144,8 @@ void EventLog::record(ClusterEvent event)
         event.node = m_nodeName;
     if (event.id.isEmpty())
         event.id = m_runId + QStringLiteral("-%1").arg(++m_recorded, 8, 10, QChar(u'0'));
+    if (!event.id.startsWith(m_workerId))
+        event.id.prepend(m_workerId + u'-');
     if (!m_log.isStored(event.id) && admit(m_localRepeats, event))
         append(MainEvents, event);
 }

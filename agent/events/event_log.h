@@ -24,6 +24,8 @@ public:
         QString queueDirectory;
         NodeNames machineNames;
         std::function<QString(const QString &raftId)> memberNames;
+        /// Set on a worker, which derives no events, and whose events' IDs must start with it.
+        QString workerId = {};
     };
     EventLog(const Setup &setup, store::StoreClient &store, const Clock &clock);
     ~EventLog() override;
@@ -54,6 +56,7 @@ private:
     const Clock &m_clock;
     QString m_nodeName;
     QString m_runId;
+    QString m_workerId;
     qint64 m_recorded = 0;
     bool m_isLeader = false;
     qint64 m_storedIndex = 0; ///< the highest store index among the stored events

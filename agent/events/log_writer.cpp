@@ -150,8 +150,17 @@ void LogWriter::write()
     request.ttl = kRetentionSeconds;
     request.ttlGiven = true;
     m_store.write(request, [self = QPointer(this)](const Result<store::Event> &written) {
-        if (self)
-            self->finishWrite(written.has_value());
+        if (!self)
+            return;
+        // A worker may not store the rows that it queued as a voter. They must not block the rest.
+        const bool isRefused = !written && written.error().code == code::denied;
+        if (isRefused) {
+            self->m_segment.clear();
+            self->m_gap = self->newGap();
+            self->m_gap.count = std::ranges::count_if(
+                self->m_inFlight, [](const Entry &entry) { return !entry.id.startsWith(u"gap-"); });
+        }
+        self->finishWrite(written || isRefused);
     });
 }
 

@@ -11,6 +11,7 @@ namespace {
 
 /// What a small segment counts for, which bounds the number of keys.
 constexpr qsizetype kMinSegmentCost = 512;
+constexpr qsizetype kMachineIdLength = 32;
 
 } // namespace
 
@@ -70,8 +71,11 @@ void ReplicatedLog::apply(const store::Event &event)
     if (store::isRemoval(event))
         return removeSegments(event.node.key);
     putSegment(event.node);
+    // A worker, whose run ID starts with its machine ID, sees too little to trim the partition.
+    const bool isWorkers = event.node.key.section(u'/', -1).indexOf(u'-') == kMachineIdLength;
     for (const Partition &partition : std::as_const(m_setup.partitions)) {
-        if (event.node.key.startsWith(directoryOf(partition) + m_setup.runId))
+        if (event.node.key.startsWith(
+                directoryOf(partition) + (isWorkers ? QString() : m_setup.runId)))
             trim(partition);
     }
 }

@@ -57,13 +57,16 @@ void recordQuorumChanges(const rpc::CollectionPtr &rows, const QString &machineI
 Service::Service(
     const Setup &setup, rpc::Methods &methods, store::StoreClient &store, const Clock &clock)
     : m_machineId(setup.machineId)
+    , m_isWorker(setup.isWorker)
     , m_readNames(setup.memberNames)
-    , m_runId(QString::fromLatin1(SystemRandom::bytes(6).toHex()))
+    , m_runId(
+          (m_isWorker ? m_machineId + u'-' : QString()) +
+          QString::fromLatin1(SystemRandom::bytes(6).toHex()))
     , m_methods(methods)
     , m_events(
           {setup.nodeName, m_runId, setup.queueDirectory,
            std::bind_front(&Service::machineName, this),
-           std::bind_front(&Service::memberName, this)},
+           std::bind_front(&Service::memberName, this), m_isWorker ? m_machineId : QString()},
           store, clock)
     , m_audit(
           {setup.nodeName, m_runId, setup.queueDirectory,
@@ -80,10 +83,10 @@ Service::~Service()
 void Service::start()
 {
     m_raft = m_methods.collection(api::kRaft.name, {}).value_or(nullptr);
-    if (m_raft)
+    if (m_raft && !m_isWorker)
         connect(m_raft.get(), &rpc::LiveCollection::advanced, this, &Service::readRaftStatus);
     m_methods.askCollection(api::kQuorum.name, {}, [this](const Result<rpc::CollectionPtr> &rows) {
-        if (rows)
+        if (rows && !m_isWorker)
             recordQuorumChanges(*rows, m_machineId, *this);
     });
     m_events.start();
@@ -105,7 +108,8 @@ void Service::readRaftStatus()
 
 QString Service::machineName(const QString &machineId)
 {
-    m_names.insert(m_readNames());
+    if (const auto before = std::exchange(m_currentNames, m_readNames()); before != m_currentNames)
+        m_names.insert(m_currentNames);
     return shownName(m_names.value(machineId), machineId);
 }
 

@@ -16,6 +16,7 @@ public:
         QString nodeName;
         QString queueDirectory;
         std::function<QMap<QString, QString>()> memberNames; ///< by machine ID
+        bool isWorker = false; ///< it records only what its own features report
     };
     /// `methods` serves the collection `raft`. All three references must outlive the service.
     Service(
@@ -33,8 +34,10 @@ private:
     void readRaftStatus();
 
     QString m_machineId;
+    bool m_isWorker;
     std::function<QMap<QString, QString>()> m_readNames;
     QMap<QString, QString> m_names; ///< includes members that were removed
+    QMap<QString, QString> m_currentNames;
     QString m_runId;
     rpc::Methods &m_methods;
     rpc::CollectionPtr m_raft;

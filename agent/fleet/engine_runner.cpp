@@ -35,6 +35,8 @@ EngineRunner::EngineRunner(
     m_soon.setInterval(kSoonMs);
     connect(&m_soon, &QTimer::timeout, this, &EngineRunner::round);
     connect(&m_mirror, &StoreMirror::changed, this, [this](bool decisive) {
+        noticeOutage();
+        m_lastChangeMs = m_clock.monotonicMs();
         const auto &lease = m_mirror.state().lease();
         if (m_podsSinceMs && lease && lease->version < kVersionWithPods)
             claim(); // now, because a tick in step with the holder's would always lose the race
@@ -43,9 +45,11 @@ EngineRunner::EngineRunner(
                 m_soon.start();
             return;
         }
-        if (awaitsMachines()) {
-            for (const MachineDocument &machine : m_mirror.state().machines())
-                m_seen.insert(machine.id);
+        if (m_clock.monotonicMs() - m_startedMs < m_setup.graceMs) {
+            for (const MachineDocument &machine : m_mirror.state().machines()) {
+                if (!machine.isWorker)
+                    m_seen.insert(machine.id);
+            }
         }
         if (!leads() && !m_mirror.state().lease())
             claim(); // it has run out: do not wait for the next tick
@@ -55,7 +59,7 @@ EngineRunner::EngineRunner(
 
 void EngineRunner::start()
 {
-    m_startedMs = m_clock.monotonicMs();
+    m_startedMs = m_graceFromMs = m_lastChangeMs = m_clock.monotonicMs();
     m_timer.start();
     m_graceOver.start(m_setup.graceMs);
     store::WriteRequest version =
@@ -145,17 +149,33 @@ void EngineRunner::claimed(const Result<store::Event> &event, qint64 sentMs)
     round();
 }
 
+/// While the store works, every renewal of the scheduler's lease is a change. After an outage,
+/// presence keys may expire before their machines have had the time to reconnect.
+void EngineRunner::noticeOutage()
+{
+    const int silenceMs = std::max(
+        m_setup.intervalMs * 3 / 2, std::min(m_setup.leaseSeconds * 500, m_setup.graceMs / 2));
+    if (m_stopped || m_clock.monotonicMs() - m_lastChangeMs <= silenceMs)
+        return;
+    m_graceFromMs = m_clock.monotonicMs();
+    m_graceOver.start(m_setup.graceMs);
+}
+
 bool EngineRunner::awaitsMachines() const
 {
-    return m_clock.monotonicMs() - m_startedMs < m_setup.graceMs;
+    return m_clock.monotonicMs() - m_graceFromMs < m_setup.graceMs;
 }
 
 /// The units of machines that may come yet are left as they are.
 bool EngineRunner::isAwaited(const PlannedUnit &unit) const
 {
-    return awaitsMachines() && !unit.target.isEmpty() && !m_seen.contains(unit.target) &&
-           !m_mirror.state().machines().contains(unit.target) &&
-           unit.desired != Unit::Target::Inactive;
+    const ClusterState &state = m_mirror.state();
+    if (!awaitsMachines() || unit.target.isEmpty() || state.machines().contains(unit.target) ||
+        unit.desired == Unit::Target::Inactive)
+        return false;
+    const bool isStarting = m_clock.monotonicMs() - m_startedMs < m_setup.graceMs;
+    return m_setup.awaitsAllAfterOutage || state.isWorker(unit.target) ||
+           (isStarting && !m_seen.contains(unit.target));
 }
 
 void EngineRunner::withholdAwaited(const QSet<QString> &units)
@@ -196,7 +216,7 @@ void EngineRunner::informPlanner()
     const auto names = m_names ? m_names() : QMap<QString, QString>();
     const auto before = std::exchange(m_told, names);
     ClusterState::PlanChanges changes = m_mirror.takePlanChanges();
-    for (auto it = names.begin(); it != names.end(); ++it) {
+    for (auto it = names.begin(); it != names.end() && !names.isSharedWith(before); ++it) {
         if (before.value(it.key()) != it.value())
             changes.machines.insert(it.key());
     }
@@ -216,8 +236,12 @@ void EngineRunner::informPlanner()
         m_planner->removeUnit(name); // told of it anew, it decides anew, and says why
     if (!m_awaited.isEmpty() && !awaitsMachines())
         changes.units.unite(std::exchange(m_awaited, {}));
-    for (const QString &id : std::as_const(changes.machines))
-        changes.units.unite(m_awaited.isEmpty() ? QSet<QString>() : state.scheduledTo(id));
+    for (const QString &id : std::as_const(changes.machines)) {
+        const bool mayBeAwaited = awaitsMachines() && !state.machines().contains(id) &&
+                                  (m_setup.awaitsAllAfterOutage || state.isWorker(id));
+        if (mayBeAwaited || !m_awaited.isEmpty())
+            changes.units.unite(state.scheduledTo(id));
+    }
     tell(*m_planner, changes.machines, changes.units);
     if (awaitsMachines())
         withholdAwaited(changes.units);
@@ -247,6 +271,7 @@ void EngineRunner::plan()
     if (m_inFlight > 0 || m_mirror.index() < m_writtenIndex)
         return; // comes again with the next change or tick
     m_failed = false;
+    noticeOutage();
     informPlanner();
     const EngineRound round = m_planner->round();
     carryOut(round);

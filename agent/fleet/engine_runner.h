@@ -25,6 +25,8 @@ public:
         /// How long after its start the engine believes in machines that it has not seen yet: after
         /// a power cut of all, the first one up must not take everything.
         int graceMs = 30'000;
+        /// The same grace follows an outage of the store, for workers or else for all machines.
+        bool awaitsAllAfterOutage = false;
     };
     EngineRunner(
         Setup setup, store::StoreClient &store, StoreMirror &mirror, const Clock &clock,
@@ -61,6 +63,7 @@ private:
     void informPlanner();
     template <class Listener>
     void tell(Listener &listener, const QSet<QString> &machines, const QSet<QString> &units) const;
+    void noticeOutage();
     bool awaitsMachines() const;
     bool isAwaited(const PlannedUnit &unit) const;
     void withholdAwaited(const QSet<QString> &units);
@@ -93,6 +96,8 @@ private:
     QSet<QString> m_doubtful;       ///< units of which it takes for done what has failed
     std::optional<KeptView> m_view; ///< as long as there are tasks
     qint64 m_startedMs = 0;
+    qint64 m_graceFromMs = 0; ///< the start, or the end of the latest outage
+    qint64 m_lastChangeMs = 0;
     qint64 m_balanceAtMs = 0; ///< when to look next whether the load is even
     qint64 m_leadsUntilMs = 0;
     quint64 m_leaseIndex = 0;

@@ -626,11 +626,16 @@ void FleetAgent::endRun(const QString &unit)
     });
 }
 
-void FleetAgent::fence()
+void FleetAgent::suspend()
 {
     m_fenced = true;
-    m_lost = true;
     m_publisher.releaseAll();
+}
+
+void FleetAgent::fence()
+{
+    suspend();
+    m_lost = true;
     if (m_backend.isConnected() && m_adopted)
         stopAll(); // else when it is known what there is
 }

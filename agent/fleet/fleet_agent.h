@@ -38,6 +38,8 @@ public:
     void setHoldAll(bool hold);
     /// The machine counts as lost: stops what runs, starts nothing (the split-brain rule).
     void fence();
+    /// As fence(), but what runs keeps running.
+    void suspend();
     /// The machine is there again, as of this index of the store.
     void unfence();
     bool isFenced() const { return m_fenced; }

@@ -56,8 +56,10 @@ void Presence::tick()
     if (age >= fenceMs() && tried && !std::exchange(m_saidLost, true)) {
         m_there = false;
         if (m_able)
-            qCWarning(lcFleet) << "could not renew this node's presence for" << age / 1000
-                               << "s; stopping its units, which other nodes may now run";
+            qCWarning(lcFleet)
+                << "could not renew this node's presence for" << age / 1000
+                << (m_keepsUnits ? "s; its units keep running, but other nodes may now run them too"
+                                 : "s; stopping its units, which other nodes may now run");
         else
             qCWarning(lcFleet) << "no unit engine for" << age / 1000
                                << "s; no units are scheduled to this node until it is back";

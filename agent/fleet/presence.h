@@ -22,6 +22,8 @@ public:
 
     /// What the machine has for units is said beside its presence. Before start().
     void setCapacity(const Resources &capacity) { m_capacity = capacity; }
+    /// Only for the log: whether the units keep running after lost().
+    void setKeepsUnits(bool keeps) { m_keepsUnits = keeps; }
     void start();
     /// The machine can take units, or cannot: without a unit engine the key is let run out, so that
     /// an engine which is restarted costs nothing.
@@ -67,6 +69,7 @@ private:
     bool m_toldCapacity = false;
     QByteArray m_written; ///< what the key says
     bool m_able = true;
+    bool m_keepsUnits = false;
     bool m_there = false;
     bool m_left = false;
     bool m_inFlight = false;

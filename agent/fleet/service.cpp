@@ -13,7 +13,9 @@ EngineRunner::Setup engineSetup(const Service::Setup &setup)
 {
     // A lost machine may have held the lease as well: it must run out as soon as the presence.
     const int interval = setup.presenceTtl <= kShortTtl ? 1'000 : 2'000;
-    return {setup.machineId, interval, 5 * interval / 1000, setup.presenceTtl * 1000};
+    return {
+        setup.machineId, interval, 5 * interval / 1000, setup.presenceTtl * 1000,
+        setup.keepsUnitsWhenCutOff};
 }
 
 FleetAgent::Setup agentSetup(const Service::Setup &setup)
@@ -46,7 +48,8 @@ Service::Service(
     , m_registry(store, m_mirror)
     , m_taskRegistry(store, m_mirror, clock)
     , m_presence(
-          store, Keys(), {m_setup.machineId, m_setup.address, m_setup.metadata, m_setup.version},
+          store, Keys(),
+          {m_setup.machineId, m_setup.address, m_setup.metadata, m_setup.version, m_setup.isWorker},
           m_setup.presenceTtl, clock)
     , m_guard(std::move(guard))
     , m_leases(leaseSetup(m_setup), store, Keys(), m_guard.get(), clock)
@@ -62,7 +65,10 @@ Service::Service(
             index, &m_agent, [this] { m_agent.unfence(); }, 0);
     });
     connect(m_backend.get(), &UnitBackend::connectionChanged, &m_presence, &Presence::setAble);
-    connect(&m_presence, &Presence::lost, &m_agent, &FleetAgent::fence);
+    m_presence.setKeepsUnits(m_setup.keepsUnitsWhenCutOff);
+    connect(
+        &m_presence, &Presence::lost, &m_agent,
+        m_setup.keepsUnitsWhenCutOff ? &FleetAgent::suspend : &FleetAgent::fence);
     connect(&m_presence, &Presence::storeUnwritable, &m_leases, &LeaseHolder::deferTakeovers);
     connect(&m_restoreHold, &RestoreHold::written, this, [this](quint64 index) {
         m_mirror.whenSeen(
@@ -89,7 +95,10 @@ void Service::start()
     m_agent.start();
     m_presence.setAble(m_backend->isConnected());
     m_presence.start();
-    m_engine.start();
+    if (m_setup.isWorker)
+        m_engine.stop();
+    else
+        m_engine.start();
 }
 
 QString Service::podHold() const
@@ -141,12 +150,7 @@ void Service::mirrorChanged(bool decisive)
         m_presence.renewLost();
     QSet<QString> units = m_mirror.takeChanged();
     m_agent.unitsChanged(units, m_mirror.takeStopped());
-    const auto names = m_readNames ? m_readNames() : QMap<QString, QString>();
-    if (names != m_names) {
-        m_names = names;
-        const QStringList all = unitNames();
-        units.unite(QSet<QString>(all.begin(), all.end()));
-    }
+    units.unite(takeRenamedUnits());
     if (!units.isEmpty())
         Q_EMIT unitsChanged(units);
     if (m_tasks != state().tasks()) {
@@ -154,6 +158,24 @@ void Service::mirrorChanged(bool decisive)
         Q_EMIT tasksChanged();
     }
     Q_EMIT stateChanged();
+}
+
+/// Reads the machines' names, and returns the units whose rows may show one that has changed.
+QSet<QString> Service::takeRenamedUnits()
+{
+    const auto before =
+        std::exchange(m_names, m_readNames ? m_readNames() : QMap<QString, QString>());
+    if (before == m_names)
+        return {};
+    // A machine that joins has run nothing yet.
+    const auto isNew = [&](const QString &id) { return !state().machines().contains(id); };
+    QMap<QString, QString> others = m_names;
+    others.removeIf([&](const QMap<QString, QString>::iterator &it) {
+        return !before.contains(it.key()) && isNew(it.key()) &&
+               state().scheduledTo(it.key()).isEmpty();
+    });
+    const QStringList all = !before.isEmpty() && others == before ? QStringList() : unitNames();
+    return {all.begin(), all.end()};
 }
 
 void Service::setPodRequests(const QString &machineId, const Resources &requests)

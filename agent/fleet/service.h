@@ -28,6 +28,9 @@ public:
         Resources capacity = {}; ///< that the machine has for units; zeros: it does not say
         FleetAgent::HasEndedWell hasEndedWell = {};
         QString restoreMarker = {}; ///< see RestoreHold
+        bool isWorker = false;      ///< it never runs the scheduler
+        /// Without the store, units keep running instead of being stopped.
+        bool keepsUnitsWhenCutOff = false;
     };
     /// `store` and `clock` must outlive it. `names`: how the members are called, lost ones too.
     /// Without a guard no unit with SingleInstance=true is started.
@@ -89,6 +92,7 @@ Q_SIGNALS:
 
 private:
     void mirrorChanged(bool decisive);
+    QSet<QString> takeRenamedUnits();
     QString machineWithGlobal(const QString &unit, const Requirements &need) const;
 
     Setup m_setup;

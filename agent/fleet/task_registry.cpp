@@ -14,9 +14,6 @@ constexpr int kKeyNotFound = 100;
 constexpr int kCompareFailed = 101;
 constexpr int kExists = 105;
 
-/// The reason of a drain whose cordon ends after the reboot. It is stored, so do not change it.
-const QString kRebootDrainReason = QStringLiteral("coordinated reboot");
-
 using Stage = FleetTask::Stage;
 
 bool lostRace(const Error &error)

@@ -30,4 +30,14 @@ QStringList peersOf(const control::NodeLookup &nodes)
     return peers;
 }
 
+QStringList votingPeersOf(const control::NodeLookup &nodes)
+{
+    QStringList peers;
+    for (const control::Member &member : nodes.members()) {
+        if (member.nodeId != nodes.self() && !member.worker)
+            peers.append(member.nodeId);
+    }
+    return peers;
+}
+
 } // namespace qd::images

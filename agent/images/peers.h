@@ -37,5 +37,7 @@ Task<Reply> callPeer(
 
 /// The machine IDs of the other members.
 QStringList peersOf(const control::NodeLookup &nodes);
+/// The same without the workers.
+QStringList votingPeersOf(const control::NodeLookup &nodes);
 
 } // namespace qd::images

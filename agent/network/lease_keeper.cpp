@@ -190,8 +190,11 @@ void LeaseKeeper::forget(const QString &nodeId)
 void LeaseKeeper::forgetFormerMember()
 {
     QSet<QString> members;
-    for (const control::Member &member : m_setup.membership.members())
+    for (const control::Member &member : m_setup.membership.members()) {
+        if (member.worker && member.nodeId == m_setup.machineId)
+            return; // a worker does not know the other workers
         members.insert(member.nodeId);
+    }
     if (isBusy() || !members.contains(m_setup.machineId))
         return;
     for (const QString &nodeId : m_setup.registry.records().keys()) {

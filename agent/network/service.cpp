@@ -71,6 +71,7 @@ private:
 
     Overlay::Setup m_setup;
     std::function<bool()> m_wasRemoved;
+    bool m_isWorker;
     control::NodeLookup m_nodes;
     control::ClusterCollection<OverlayNode> m_rows;
     UnitLink m_units;
@@ -82,6 +83,7 @@ Service::Service(const control::FeatureContext &context, std::function<bool()> w
     : m_setup{context.store,     context.membership,   context.clock,    context.events,
               context.machineId, context.engineSocket, context.workloads}
     , m_wasRemoved(std::move(wasRemoved))
+    , m_isWorker(context.isWorker)
     , m_nodes(context)
     , m_rows(context.methods, m_nodes, api::kOverlayNodes, api::kNodeOverlay, &OverlayNode::node)
     , m_units(context.workloads.runDirectory)
@@ -120,6 +122,8 @@ void Service::serve(rpc::Methods &methods)
     rpc::serve(methods, api::kNetworkTest, [this](const auto &call) {
         if (call->node.isEmpty() && !m_setup.settings.unavailable.isEmpty())
             call.reply(fail(code::unsupported, m_setup.settings.unavailable));
+        else if (call->node.isEmpty() && m_isWorker)
+            call.reply(fail(code::unsupported, "A worker cannot test all nodes. Use a voter."));
         else if (call->node.isEmpty())
             m_reachability.testAll(call);
         else if (m_nodes.runsHere(call.raw(), call->node))

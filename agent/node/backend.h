@@ -36,6 +36,8 @@ public:
     virtual kv::Client *kv() { return nullptr; }
     /// A worker sees only its own part of the store, and runs nothing that needs all of it.
     virtual bool isWorker() const { return false; }
+    /// Whether units keep running while the node cannot reach the store.
+    virtual bool keepsWorkloadsWhenCutOff() const { return isWorker(); }
     /// Called before the services start. Both stay valid until detach().
     virtual void attach(control::ControlService &control, etcd::Service &etcd) = 0;
     virtual void detach() {}

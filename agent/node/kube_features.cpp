@@ -95,9 +95,12 @@ control::Feature startKubernetes(
         saveNodeNameWhenActive(all->cache, namePath, context.nodeName);
 
     all->leadership = kube::nodes::startLeadership(context, core.fleet);
-    all->nodes = kube::nodes::start(context, agent, *all->leadership, core.fleet, config.kubePort);
-    all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
-    all->controllers = kube::controllers::start(context, *all->leadership);
+    all->nodes = kube::nodes::start(
+        context, agent, *all->leadership, core.fleet, agent.isWorker ? 0 : config.kubePort);
+    if (!agent.isWorker) {
+        all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
+        all->controllers = kube::controllers::start(context, *all->leadership);
+    }
     all->kubelet = kube::kubelet::start(context, agent, runtime, images, core.fleet);
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);

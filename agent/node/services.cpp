@@ -12,6 +12,8 @@
 #include "agent/systemd/systemd1_backend.h"
 #include "agent/update/boot.h"
 #include "agent/update/disk/boot_record.h"
+#include "agent/workers/feed.h"
+#include "agent/workers/local_methods.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/units.h"
 #include "shared/base/log.h"
@@ -70,7 +72,8 @@ bool hasEndedWell(const QString &journal, const QString &unit, const QString &ru
     return reader && !(*reader)->read(1).isEmpty();
 }
 
-fleet::Service::Setup fleetSetup(const Config &config, const MemberInfo &self)
+fleet::Service::Setup
+fleetSetup(const Config &config, const MemberInfo &self, const Backend &backend)
 {
     const auto ended = [folder =
                             journalFolder(config, self)](const QString &unit, const QString &run) {
@@ -79,8 +82,17 @@ fleet::Service::Setup fleetSetup(const Config &config, const MemberInfo &self)
     const QString release =
         update::loadBootRecord(config.paths.run).value_or(update::BootRecord()).version;
     const QString version = release.isEmpty() ? QStringLiteral(QD_VERSION) : release;
-    return {self.machineId,     self.address,        config.metadata, version,
-            config.presenceTtl, capacityOfMachine(), ended,           config.paths.restored()};
+    return {
+        self.machineId,
+        self.address,
+        config.metadata,
+        version,
+        config.presenceTtl,
+        capacityOfMachine(),
+        ended,
+        config.paths.restored(),
+        backend.isWorker(),
+        backend.keepsWorkloadsWhenCutOff()};
 }
 
 /// Empty: the machine's message bus.
@@ -105,14 +117,24 @@ std::unique_ptr<fleet::LeaseGuard> leaseGuard(const Config &config)
         config.paths.fleetLeases(), QCoreApplication::applicationFilePath(), engineSocket(config)});
 }
 
-fleet::MachineNames namesOf(const control::Membership &membership)
+/// Called at every change in fleet, so the workers are read again only when their records change.
+fleet::MachineNames namesOf(const control::WorkerDirectory &directory)
 {
-    return [&membership] {
-        QMap<QString, QString> names;
-        const QList<control::Member> members = membership.members();
+    using Names = QMap<QString, QString>;
+    const auto byId = [](const QList<control::Member> &members) {
+        Names names;
         for (const control::Member &member : members)
             names.insert(member.nodeId, member.name);
         return names;
+    };
+    return [&directory, byId, records = directory.records(), voters = Names(),
+            all = Names()]() mutable {
+        const Names current = byId(directory.voters().members());
+        if (all.isEmpty() || current != voters || records != directory.records())
+            all = byId(directory.members());
+        voters = current;
+        records = directory.records();
+        return all;
     };
 }
 
@@ -174,10 +196,10 @@ Services::Services(
           core.backend.membership(), core.backend.raft(), core.clock)
     , m_events(
           {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue",
-           namesOf(m_control.membership())},
+           namesOf(m_control.membership()), core.backend.isWorker()},
           m_control.methods(), core.backend.store(), core.clock)
     , m_fleet(
-          fleetSetup(config, identity.self), core.backend.store(),
+          fleetSetup(config, identity.self, core.backend), core.backend.store(),
           unitBackend(config, identity.self), m_fleetClock, namesOf(m_control.membership()),
           leaseGuard(config))
     , m_power(m_fleet.backend())
@@ -219,6 +241,11 @@ Result<void> Services::start(access::Service *access)
         {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
          [this](const http::Change &change) { m_events.audit(change); }, m_control.membership(),
          m_etcd});
+    if (m_core.backend.isWorker())
+        m_control.methods().setGuard(workers::checkServedByWorker);
+    else
+        m_features.push_back(workers::startFeed(
+            m_control.methods(), m_core.backend.store(), m_control.membership(), m_core.clock));
     m_events.start();
     addAgentMethods();
     control::addKvMethods(m_control.methods(), m_core.backend.kv());

@@ -134,7 +134,8 @@ Role Methods::collectionRole(const QString &name) const
 
 Result<void> Methods::checkSubscriber(const QString &name, const Caller &caller) const
 {
-    return allowed({collectionRole(name)}, caller, QStringLiteral("The collection ") + name);
+    return allowed({collectionRole(name)}, caller, QStringLiteral("The collection ") + name)
+        .and_then([&] { return m_guard ? m_guard(name) : Result<void>(); });
 }
 
 void Methods::observe(Call &call) const
@@ -205,6 +206,8 @@ void Methods::run(const CallPtr &call) const
                 QStringLiteral("This agent does not forward calls to other nodes.")));
         return;
     }
+    if (const auto served = m_guard ? m_guard(call->method()) : Result<void>(); !served)
+        return call->reply(fail(served.error()));
     it->handler(call);
 }
 

@@ -108,6 +108,11 @@ public:
     void setChangeObserver(ChangeObserver observer) { m_changeObserver = std::move(observer); }
     /// Passes the call to the change observer. Must precede any reply.
     void observe(Call &call) const;
+    /// Refuses the methods and collections for whose names `guard` returns an error.
+    void setGuard(std::function<Result<void>(const QString &)> guard)
+    {
+        m_guard = std::move(guard);
+    }
     /// Takes the calls whose `node` is another machine than `self`.
     void setRouter(const QString &self, Handler router);
 
@@ -135,6 +140,7 @@ private:
     QHash<QString, CollectionAsker> m_askedCollections;
     QHash<QString, security::Role> m_collectionRoles;
     ChangeObserver m_changeObserver;
+    std::function<Result<void>(const QString &)> m_guard;
     QString m_self;
     Handler m_router;
 };

@@ -284,6 +284,10 @@ bool ClusterState::applyMachine(const QStringList &path, const std::optional<QBy
         m_metadata.remove(id);
     } else if (path.value(1) == QLatin1String("object")) {
         const auto document = gone ? std::nullopt : readMachine(*value);
+        if (document && document->isWorker)
+            m_workers.insert(id);
+        else if (document)
+            m_workers.remove(id);
         if (document)
             m_machines.insert(id, *document);
         else if (gone)

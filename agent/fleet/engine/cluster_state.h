@@ -40,6 +40,8 @@ public:
 
     const Keys &keys() const { return m_keys; }
     const QMap<QString, MachineDocument> &machines() const { return m_machines; }
+    /// Whether the machine was a worker when it was last present.
+    bool isWorker(const QString &machineId) const { return m_workers.contains(machineId); }
     /// What the machine says of itself, and what was set from outside over that.
     QMap<QString, QString> metadataOf(const MachineDocument &document) const;
     /// Nothing for a unit that is not in the store.
@@ -163,6 +165,7 @@ private:
     Keys m_keys;
     QMap<QString, MachineDocument> m_machines;
     QMap<QString, QMap<QString, QString>> m_metadata; ///< set from outside, over the machine's own
+    QSet<QString> m_workers;
     QMap<QString, Resources> m_capacities;
     QHash<QString, Resources> m_podRequests;
     Policy m_policy = Policy::Spread;

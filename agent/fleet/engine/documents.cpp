@@ -66,8 +66,8 @@ QByteArray encode(const MachineDocument &document)
 {
     return "{\"ID\":" + jsonText(document.id) + ",\"PublicIP\":" + jsonText(document.publicIp) +
            ",\"Metadata\":" + jsonObject(document.metadata) +
-           ",\"Capabilities\":{\"DISABLE_ENGINE\":false,\"GRPC\":false},\"Version\":" +
-           jsonText(document.version) + '}';
+           ",\"Capabilities\":{\"DISABLE_ENGINE\":" + (document.isWorker ? "true" : "false") +
+           ",\"GRPC\":false},\"Version\":" + jsonText(document.version) + '}';
 }
 
 std::optional<MachineDocument> readMachine(const QByteArray &json)
@@ -79,6 +79,7 @@ std::optional<MachineDocument> readMachine(const QByteArray &json)
     out.id = field(*object, "ID");
     out.publicIp = field(*object, "PublicIP");
     out.version = field(*object, "Version");
+    out.isWorker = object->value(u"Capabilities")[u"DISABLE_ENGINE"].toBool();
     const QJsonObject metadata = object->value(QLatin1String("Metadata")).toObject();
     for (auto it = metadata.begin(); it != metadata.end(); ++it)
         out.metadata.insert(it.key(), it.value().toString());

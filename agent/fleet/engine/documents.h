@@ -86,6 +86,7 @@ struct MachineDocument {
     QString publicIp;
     QMap<QString, QString> metadata;
     QString version;
+    bool isWorker = false; ///< fleet's capability DISABLE_ENGINE
 
     bool operator==(const MachineDocument &) const = default;
 };
@@ -157,6 +158,9 @@ struct ReasonDocument {
 };
 QByteArray encode(const ReasonDocument &document);
 std::optional<ReasonDocument> readReason(const QByteArray &json);
+
+/// The reason of a drain whose cordon ends after the reboot. It is stored, so do not change it.
+inline const QString kRebootDrainReason = QStringLiteral("coordinated reboot");
 
 /// Ours: the noun as it is.
 QByteArray encode(const FleetTask &task);

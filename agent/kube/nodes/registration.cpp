@@ -106,7 +106,8 @@ Task<> Registration::removeFormerNodes()
     }
     for (const ObjectPtr &node : former) {
         const DeleteOptions options{.uid = node->uid};
-        if (const auto removed = co_await m_context.api.remove(node->key, options); !removed)
+        const auto removed = co_await m_context.api.remove(node->key, options);
+        if (!removed && removed.error().code != code::denied) // a worker may not delete a Node
             co_return fail(removed.error());
     }
     co_return {};

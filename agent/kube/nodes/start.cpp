@@ -60,7 +60,8 @@ control::Feature start(
 {
     auto components = std::make_unique<NodeComponents>();
     components->registration.emplace(context, agent.workloads, fleet, apiPort);
-    components->controller.emplace(context, leadership, fleet);
+    if (!agent.isWorker)
+        components->controller.emplace(context, leadership, fleet);
     return components;
 }
 

@@ -197,7 +197,7 @@ Task<QStringList> Publisher::replicate(const ReleaseRecord *release)
 {
     const control::NodeLookup &nodes = m_services.nodes;
     const api::ReleaseFetch request{release->sha256, release->sizeBytes, nodes.self()};
-    QStringList peers = images::peersOf(nodes);
+    QStringList peers = images::votingPeersOf(nodes);
     if (const auto *known =
             findRelease(m_services.stored.catalog(), release->board, release->version))
         std::stable_partition(peers.begin(), peers.end(), [known](const QString &node) {

@@ -103,7 +103,7 @@ const ReleaseRecord *ReleaseFiles::recordOf(const QString &sha256) const
 
 QStringList ReleaseFiles::liveCopies(const ReleaseRecord &release) const
 {
-    const QStringList members = images::peersOf(m_nodes) << m_nodes.self();
+    const QStringList members = images::votingPeersOf(m_nodes) << m_nodes.self();
     QStringList copies = release.copies;
     copies.removeIf([&members](const QString &holder) { return !members.contains(holder); });
     return copies;
@@ -252,7 +252,7 @@ bool ReleaseFiles::isMyTurn(const ReleaseRecord &release)
     };
     if (!m_turns.contains(release.sha256)) {
         qsizetype ahead = liveCopies(release).size() + 1 - kMaxCopies;
-        for (const QString &node : images::peersOf(m_nodes))
+        for (const QString &node : images::votingPeersOf(m_nodes))
             ahead += !release.copies.contains(node) && place(node) < place(m_nodes.self());
         m_turns.insert(release.sha256, QDeadlineTimer(std::max<qsizetype>(ahead, 0) * kTurnTime));
     }

@@ -2,19 +2,24 @@
 #include "agent/update/server/update_server.h"
 
 #include "agent/control/event_sink.h"
+#include "agent/images/peers.h"
 #include "agent/update/server/engine/catalog.h"
 #include "agent/update/server/engine/views.h"
 #include "agent/update/server/http_endpoint.h"
 #include "agent/update/server/publisher.h"
+#include "shared/api/methods/worker_feed.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/rpc/serve.h"
+
+#include <QRandomGenerator>
 
 namespace qd::update::server {
 namespace {
 
 constexpr int kSettleMs = 100; ///< from a change to the maintenance that follows it
 constexpr int kTickMs = 3'000; ///< only while there are releases
+constexpr int kWorkerCheckMs = 20'000;
 
 class Service final : public UpdateServer {
 public:
@@ -35,6 +40,9 @@ private:
     using CatalogEdit = std::function<Result<void>(Catalog &)>;
 
     qint64 nowMs() const { return m_clock.wallUs() / 1000; }
+    Task<omaha::Response> exchangeFor(QString machineId, QString name, omaha::Request request);
+    Task<omaha::Response> exchangeWithVoter(api::OmahaMessage request);
+    Task<api::OmahaMessage> serveWorker(QString machineId, QByteArray xml);
     MemberNames memberNames() const;
     void listen(const QString &address);
     template <class Request, class Reply, class Run>
@@ -55,6 +63,7 @@ private:
     const Clock &m_clock;
     control::EventSink &m_events;
     control::NodeLookup m_nodes;
+    bool m_isWorker;
     QStringList m_keyDirectories;
     StoredState m_stored;
     ReleaseFiles m_files;
@@ -77,6 +86,7 @@ Service::Service(const control::FeatureContext &context, const ServerSettings &s
     : m_clock(context.clock)
     , m_events(context.events)
     , m_nodes(context)
+    , m_isWorker(context.isWorker)
     , m_keyDirectories(settings.keyDirectories)
     , m_stored(context.store)
     , m_files(context, m_stored)
@@ -93,8 +103,13 @@ Service::Service(const control::FeatureContext &context, const ServerSettings &s
         if (!m_timer.isActive() || m_timer.interval() != kSettleMs)
             m_timer.start(kSettleMs);
     });
+    rpc::serve(context.methods, api::kWorkerUpdateCheck, [this](const auto &call) {
+        serveWorker(call.caller().identity.nodeId, call->xml).spawn(&m_tasks, call);
+    });
     publishRows();
-    if (!settings.listen.isEmpty())
+    if (!settings.listen.isEmpty() && m_isWorker)
+        qCWarning(lcNode).noquote() << "A worker does not serve updates at" << settings.listen;
+    else if (!settings.listen.isEmpty())
         listen(settings.listen);
 }
 
@@ -122,8 +137,39 @@ void Service::listen(const QString &address)
 
 Task<omaha::Response> Service::exchange(omaha::Request request)
 {
-    request.machineId = m_nodes.self();
-    const auto inquiry = makeInquiry(std::move(request), Origin::Member, m_nodes.selfName());
+    if (m_isWorker)
+        return exchangeWithVoter({omaha::encode(request)});
+    return exchangeFor(m_nodes.self(), m_nodes.selfName(), std::move(request));
+}
+
+/// A worker may not write the rollouts' ledgers, so a voter decides for it.
+Task<omaha::Response> Service::exchangeWithVoter(api::OmahaMessage request)
+{
+    QStringList voters = images::votingPeersOf(m_nodes);
+    std::shuffle(voters.begin(), voters.end(), *QRandomGenerator::global());
+    Result<api::OmahaMessage> reply = fail(code::unreachable, "No voter is known");
+    for (qsizetype i = 0; i < voters.size() && !reply; ++i)
+        reply = co_await images::callPeer(
+            m_nodes, voters.at(i), api::kWorkerUpdateCheck, request, kWorkerCheckMs);
+    co_return reply.and_then(
+        [](const api::OmahaMessage &response) { return omaha::parseResponse(response.xml); });
+}
+
+Task<api::OmahaMessage> Service::serveWorker(QString machineId, QByteArray xml)
+{
+    const auto request = omaha::parseRequest(xml);
+    if (!request)
+        co_return fail(request.error());
+    auto deciding = exchangeFor(machineId, m_nodes.nameOf(machineId), *request);
+    const auto response = co_await deciding;
+    co_return response.map(
+        [](const omaha::Response &each) { return api::OmahaMessage{omaha::encode(each)}; });
+}
+
+Task<omaha::Response> Service::exchangeFor(QString machineId, QString name, omaha::Request request)
+{
+    request.machineId = std::move(machineId);
+    const auto inquiry = makeInquiry(std::move(request), Origin::Member, name);
     if (!inquiry)
         co_return fail(inquiry.error());
     auto response = co_await m_rollouts.exchange(*inquiry);
@@ -321,6 +367,8 @@ void Service::tick()
         m_timer.start(kTickMs);
     publishRows();
     announceOffers();
+    if (m_isWorker)
+        return;
     m_files.maintain();
     if (!m_maintenance.isRunning())
         m_maintenance = m_rollouts.maintain().spawn(&m_tasks, images::kIgnoreResult);

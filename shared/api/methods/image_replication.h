@@ -56,7 +56,7 @@ struct ImageDeleted {
 inline constexpr Method<ImageFetch, void> kImageFetch{
     "image.fetch", Access::Node, "Copy images from the node that is importing them."};
 inline constexpr Method<ImageBlobRange, ImageBlobChunk> kImageReadBlob{
-    "image.readBlob", Access::Node, "Read a part of an imported image.", Effect::Read};
+    "image.readBlob", Access::Agent, "Read a part of an imported image.", Effect::Read};
 inline constexpr Method<ImageNames, void> kImageSync{
     "image.sync", Access::Node, "Wait until imported images are available on this node."};
 inline constexpr Method<ImageDelete, ImageDeleted> kImageDelete{

@@ -105,6 +105,6 @@ inline constexpr Method<RaftId, RaftId> kMemberTransfer{
 inline constexpr Method<RaftId, void> kMemberPromote{
     "member.promote", Access::Node, "Ask the leader to promote a learner."};
 inline constexpr Method<NoParameters, RaftStatus> kRaftLocal{
-    "raft.local", Access::Node, "Get this member's Raft status.", Effect::Read};
+    "raft.local", Access::Agent, "Get this member's Raft status.", Effect::Read};
 
 } // namespace qd::api

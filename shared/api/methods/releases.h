@@ -89,7 +89,7 @@ struct ReleaseChunk {
 inline constexpr Method<ReleaseFetch, void> kReleaseFetch{
     "release.fetch", Access::Node, "Copy a release from the node that is publishing it."};
 inline constexpr Method<ReleaseRange, ReleaseChunk> kReleaseRead{
-    "release.read", Access::Node, "Read a part of a release file.", Effect::Read};
+    "release.read", Access::Agent, "Read a part of a release file.", Effect::Read};
 inline constexpr Method<ReleasePublish, JsonLines> kReleasePublish{
     "release.publish", Access::Admin, "Upload a release, and offer it on a channel."};
 inline constexpr Method<NoParameters, Listing<Release>> kReleaseList{
