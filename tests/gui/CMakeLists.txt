@@ -8,6 +8,7 @@ qd_test(tst_stale_state_window SOURCES tst_stale_state_window.cpp desk.h LINKS $
 qd_test(tst_clusters_window SOURCES tst_clusters_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_plain_text_window SOURCES tst_plain_text_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_store_window SOURCES tst_store_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_kv_window SOURCES tst_kv_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_script_window SOURCES tst_script_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_members_window SOURCES tst_members_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_node_units_window SOURCES tst_node_units_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

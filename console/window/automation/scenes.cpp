@@ -522,6 +522,9 @@ QList<Scene> storeScenes()
 {
     return {
         at("store", "normal", "store"),
+        at("store-v3", "normal", "store",
+           {QStringLiteral("key 3"), QStringLiteral("await compact_rev_key"),
+            QStringLiteral("key Down"), QStringLiteral("await Modified at revision")}),
         store("store-json", "normal", "/config/api/limits"),
         store("store-bytes", "normal", "/secrets/blob"),
         store("store-hostile", "hostile", "/<b>markup</b>"),
