@@ -15,9 +15,10 @@ namespace qd::etcd {
 namespace {
 
 /// Whoever writes below one of these can run code on a node, reboot it or redirect its traffic.
-constexpr std::array<QLatin1String, 5> kProtectedPrefixes{
+constexpr std::array<QLatin1String, 6> kProtectedPrefixes{
     QLatin1String("/_coreos.com"),             // fleet
     QLatin1String("/_qd"),                     // join tokens, users and roles
+    QLatin1String("/calico"),                  // network policy
     QLatin1String("/coreos.com/network"),      // the overlay network
     QLatin1String("/coreos.com/updateengine"), // locksmith and updates
     QLatin1String("/registry"),                // pods

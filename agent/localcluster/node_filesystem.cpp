@@ -323,7 +323,7 @@ Result<void> mountBootDirectory(const NodeSpec &spec)
         done = createFile(boot + "/os-release", {});
     if (!done)
         return done;
-    for (const char *name : {"cgpt", "update_engine_client", "locksmithctl"})
+    for (const char *name : {"calicoctl", "cgpt", "update_engine_client", "locksmithctl"})
         QFile::link(kProgramsMount + "/quarterdeck-update", boot + "/bin/" + name);
     QFile::link(kProgramsMount + "/quarterdeck-cloudinit", boot + "/bin/coreos-cloudinit");
     if (bindPath(QFile::encodeName(boot + "/os-release"), "/etc/os-release"))

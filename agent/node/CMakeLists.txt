@@ -10,6 +10,7 @@ qd_library(qd_node
           qd_docker
           qd_access
           qd_network
+          qd_policy
           qd_metrics
           qd_workers
           qd_update_client qd_update_reboot qd_update_server qd_update_settings

@@ -16,6 +16,7 @@
 #include "agent/kube/streams/start.h"
 #include "agent/metrics/service.h"
 #include "agent/node/http_access.h"
+#include "agent/policy/service.h"
 #include "shared/base/log.h"
 #include "shared/base/text_file.h"
 #include "shared/kube/labels.h"
@@ -46,6 +47,7 @@ struct Kubernetes : QObject {
     control::Feature nodes;
     control::Feature scheduler;
     control::Feature controllers;
+    control::Feature policy;
     std::unique_ptr<kube::LocalPods> kubelet;
     std::unique_ptr<kube::PodAccess> streams;
     control::Feature proxy;
@@ -82,7 +84,8 @@ void saveNodeNameWhenActive(kube::Cache &cache, const QString &path, const QStri
 
 control::Feature startKubernetes(
     const control::FeatureContext &agent, const CoreServices &core,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics)
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics,
+    containers::Runtime &docker)
 {
     const Config &config = core.config;
     const QString namePath = config.paths.state + "/kube_node_name";
@@ -93,6 +96,11 @@ control::Feature startKubernetes(
     const kube::Context &context = all->context;
     if (!isSaved)
         saveNodeNameWhenActive(all->cache, namePath, context.nodeName);
+
+    auto policy =
+        policy::start(context, agent, {{&docker, &runtime}, accessPolicy(config), core.audit});
+    all->policy = std::move(policy.feature);
+    all->context.firewall = policy.firewall;
 
     all->leadership = kube::nodes::startLeadership(context, core.fleet);
     all->nodes = kube::nodes::start(

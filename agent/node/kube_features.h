@@ -3,6 +3,9 @@
 
 #include "agent/node/features.h"
 
+namespace qd::containers {
+class Runtime;
+}
 namespace qd::images {
 class ImageService;
 }
@@ -18,6 +21,7 @@ namespace qd::node {
 /// Starts the Kubernetes components. The runtime and the image store must outlive the result.
 control::Feature startKubernetes(
     const control::FeatureContext &agent, const CoreServices &core,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics);
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics,
+    containers::Runtime &docker);
 
 } // namespace qd::node

@@ -77,7 +77,8 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     all->metrics = std::make_unique<metrics::Service>(context, runtimes);
 
-    all->kubernetes = startKubernetes(context, core, *all->native, *all->images, *all->metrics);
+    all->kubernetes = startKubernetes(
+        context, core, *all->native, *all->images, *all->metrics, all->docker->runtime());
 
     return all;
 }

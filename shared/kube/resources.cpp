@@ -46,6 +46,8 @@ std::span<const Resource> resources()
         {Kind::ConfigMap, "ConfigMap", "", "configmaps", "cm", R::Namespaced},
         {Kind::Secret, "Secret", "", "secrets", "", R::Namespaced},
         {Kind::ServiceAccount, "ServiceAccount", "", "serviceaccounts", "sa", R::Namespaced},
+        {Kind::NetworkPolicy, "NetworkPolicy", "networking.k8s.io", "networkpolicies", "netpol",
+         R::Namespaced | R::Generation},
         {Kind::Event, "Event", "", "events", "ev", R::Namespaced},
     }};
     return all;

@@ -22,6 +22,7 @@ enum class Kind {
     ConfigMap,
     Secret,
     ServiceAccount,
+    NetworkPolicy,
     Event,
 };
 inline constexpr size_t kKindCount = size_t(Kind::Event) + 1;

@@ -74,5 +74,6 @@ void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous);
 void checkService(const Field &spec);
 void checkEndpoints(const Field &object);
 void checkEndpointSlice(const Field &object);
+void checkNetworkPolicy(const Field &spec);
 
 } // namespace qd::kube::admission

@@ -105,6 +105,8 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
         return checkEndpoints(object);
     case Kind::EndpointSlice:
         return checkEndpointSlice(object);
+    case Kind::NetworkPolicy:
+        return checkNetworkPolicy(spec);
     case Kind::Secret:
         checkSecretType(object, previous);
         [[fallthrough]];

@@ -7,6 +7,8 @@
 
 namespace qd::kube {
 
+class PodFirewall;
+
 /// What every Kubernetes component uses. Copy it; the objects outlive the components.
 struct Context {
     Cache &cache;
@@ -16,6 +18,7 @@ struct Context {
     QString nodeName;  ///< of this node's Node object
     QString machineId; ///< equals that object's status.nodeInfo.machineID
     QString nodeIp;
+    PodFirewall *firewall = nullptr; ///< set before the kubelet starts
 
     const State &state() const { return cache.state(); }
     qint64 nowMs() const { return clock.wallUs() / 1000; }

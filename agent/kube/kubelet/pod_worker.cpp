@@ -2,6 +2,7 @@
 #include "agent/kube/kubelet/pod_worker.h"
 
 #include "agent/images/engine/reference.h"
+#include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/log_reader.h"
@@ -93,6 +94,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
 {
     if (!m_sandboxId.isEmpty())
         m_sandbox->adopt();
+    node.context.firewall->attach(pod, m_sandbox->address());
     m_timer.setSingleShot(true);
     m_timer.setTimerType(Qt::PreciseTimer);
     m_timer.callOnTimeout(this, &PodWorker::advance);
@@ -243,6 +245,9 @@ Task<> PodWorker::createSandbox()
     done = co_await m_sandbox->create();
     if (done)
         done = co_await m_sandbox->connect();
+    m_node.context.firewall->attach(m_machine.pod(), m_sandbox->address());
+    if (done)
+        done = co_await m_node.context.firewall->admit(m_uid);
     const QString id = randomId();
     done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
     if (!done) {
@@ -265,6 +270,7 @@ Task<> PodWorker::releaseSandbox(bool keepsData)
     // The marker goes first, so that the next agent does not adopt half a sandbox.
     const auto removed = co_await inWorker(m_services.workers, removeVolumes, m_paths, keepsData);
     const auto released = co_await m_sandbox->release();
+    m_node.context.firewall->detach(m_uid);
     if (hasRunDirectory && !keepsData)
         co_await m_services.units.stop(podSlice(m_uid)); // an empty slice that remains is harmless
     co_return removed ? released : removed;

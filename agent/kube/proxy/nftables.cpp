@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/proxy/nftables.h"
 
-#include "agent/kube/proxy/engine/rules.h"
-
 #include <QProcess>
 #include <QStandardPaths>
+#include <QTimer>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -23,12 +22,12 @@ constexpr int kEventQueueBytes = 8 << 20;
 constexpr qsizetype kMaxNftErrorLength = 300;
 
 /// The first attribute of an event about a table, chain, rule, set or element is the table's name.
-bool isAboutOurTable(const nlmsghdr *message)
+bool isAboutTable(const nlmsghdr *message, const QByteArray &name)
 {
     constexpr size_t nameOffset = NLMSG_SPACE(kNetfilterHeaderBytes) + sizeof(nlattr);
     const char *bytes = reinterpret_cast<const char *>(message);
-    return message->nlmsg_len >= nameOffset + sizeof kTableName &&
-           memcmp(bytes + nameOffset, kTableName, sizeof kTableName) == 0;
+    return message->nlmsg_len >= nameOffset + size_t(name.size()) + 1 &&
+           memcmp(bytes + nameOffset, name.constData(), size_t(name.size()) + 1) == 0;
 }
 
 } // namespace
@@ -96,7 +95,7 @@ void Nftables::readEvents()
         isTampered = isTampered || (size < 0 && m_childPid == 0);
         for (auto *message = reinterpret_cast<nlmsghdr *>(buffer); NLMSG_OK(message, size);
              message = NLMSG_NEXT(message, size)) {
-            if (message->nlmsg_pid != m_childPid && isAboutOurTable(message))
+            if (message->nlmsg_pid != m_childPid && isAboutTable(message, m_tableName))
                 isTampered = true;
         }
     }

@@ -8,11 +8,12 @@
 
 namespace qd::kube::proxy {
 
-/// Runs nft, and watches for changes that other programs make to the proxy's table.
+/// Runs nft, and watches for changes that other programs make to one table.
 class Nftables {
 public:
-    explicit Nftables(std::function<void()> tampered)
+    Nftables(std::function<void()> tampered, QByteArray tableName)
         : m_tampered(std::move(tampered))
+        , m_tableName(std::move(tableName))
     {
     }
 
@@ -24,6 +25,7 @@ private:
     void readEvents();
 
     std::function<void()> m_tampered;
+    QByteArray m_tableName;
     FileDescriptor m_events;
     std::unique_ptr<QSocketNotifier> m_notifier;
     qint64 m_childPid = 0; ///< also its netlink port ID; 0 between calls

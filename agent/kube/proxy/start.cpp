@@ -46,7 +46,7 @@ public:
         : m_context(context)
         , m_events(events)
         , m_nodeIp(network::parseIpv4(context.nodeIp).value_or(0))
-        , m_nftables([this] { repair(); })
+        , m_nftables([this] { repair(); }, kTableName)
     {
         m_conntrackWorker.setMaxThreadCount(1);
         m_timer.setSingleShot(true);

@@ -162,6 +162,14 @@ void defaultJob(QJsonObject &job)
     setIfAbsent(job, "metadata.labels", valueAt(spec, "template.metadata.labels"));
 }
 
+void defaultNetworkPolicy(QJsonObject &policy)
+{
+    QJsonArray types{"Ingress"};
+    if (!arrayAt(policy, "spec.egress").isEmpty())
+        types.append("Egress");
+    setIfAbsent(policy, "spec.policyTypes", types);
+}
+
 void defaultMessage(const Message &message, QJsonObject &object)
 {
     // A rule runs before the table's defaults for its message.
@@ -180,6 +188,7 @@ void defaultMessage(const Message &message, QJsonObject &object)
         {findMessage("DeploymentStrategy"), defaultStrategy},
         {findMessage("DaemonSetUpdateStrategy"), defaultStrategy},
         {findMessage("Job"), defaultJob},
+        {findMessage("NetworkPolicy"), defaultNetworkPolicy},
     };
     if (const auto rule = rules.value(&message))
         rule(object);

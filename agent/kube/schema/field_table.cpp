@@ -428,6 +428,16 @@ ForNode: 1 name string !;
 ForZone: 1 name string !;
 discovery.EndpointPort atomic: 1 name *string =; 2 protocol *string =TCP; 3 port *int32;
   4 appProtocol *string;
+@networking
+IPBlock: 1 cidr string !; 2 except []string;
+NetworkPolicy kind: 1 metadata ObjectMeta; 2 spec NetworkPolicySpec;
+NetworkPolicyEgressRule: 1 ports []NetworkPolicyPort; 2 to []NetworkPolicyPeer;
+NetworkPolicyIngressRule: 1 ports []NetworkPolicyPort; 2 from []NetworkPolicyPeer;
+NetworkPolicyPeer: 1 podSelector *LabelSelector; 2 namespaceSelector *LabelSelector;
+  3 ipBlock *IPBlock;
+NetworkPolicyPort: 1 protocol *string =TCP; 2 port *intstr; 3 endPort *int32;
+NetworkPolicySpec: 1 podSelector LabelSelector keep; 2 ingress []NetworkPolicyIngressRule;
+  3 egress []NetworkPolicyEgressRule; 4 policyTypes []string;
 @autoscaling
 Scale kind: 1 metadata ObjectMeta; 2 spec ScaleSpec; 3 status ScaleStatus;
 ScaleSpec: 1 replicas int32;

@@ -7,6 +7,7 @@
 /// arguments after the name, and return the exit status. A QCoreApplication exists.
 namespace qd::update::tools {
 
+int runCalicoctl(const QStringList &arguments);
 int runCgpt(const QStringList &arguments);
 int runReleaseTool(const QStringList &arguments);
 int runUpdateEngineClient(const QStringList &arguments);

@@ -15,6 +15,7 @@ struct Command {
 };
 
 constexpr Command kCommands[] = {
+    {"calicoctl", "manage network policy profiles", qd::update::tools::runCalicoctl},
     {"cgpt", "show and change the boot flags of the slots", qd::update::tools::runCgpt},
     {"locksmithctl", "manage the reboot lock", qd::update::tools::runLocksmithctl},
     {"release", "sign, inspect, install and boot releases", qd::update::tools::runReleaseTool},

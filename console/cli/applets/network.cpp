@@ -2,6 +2,7 @@
 #include "shared/api/methods/network.h"
 #include "console/cli/applets.h"
 #include "console/cli/workload_output.h"
+#include "shared/api/methods/network_policy.h"
 
 namespace qd::cli {
 namespace {
@@ -96,6 +97,66 @@ void testOverlay(Invocation &run)
         });
 }
 
+Cell policyStateCell(const PolicyEndpoint &endpoint)
+{
+    switch (endpoint.state) {
+    case PolicyEndpoint::State::Enforced:
+        return liveStateCell("enforced", Tone::Good, endpoint.stale);
+    case PolicyEndpoint::State::Degraded:
+        return liveStateCell("degraded", Tone::Warning, endpoint.stale);
+    case PolicyEndpoint::State::Failed:
+        return liveStateCell("failed", Tone::Bad, endpoint.stale);
+    case PolicyEndpoint::State::Waiting:
+        break;
+    }
+    return liveStateCell("waiting", Tone::Warning, endpoint.stale);
+}
+
+void listPolicyEndpoints(Invocation &run)
+{
+    run.then(
+        session::call(run.client(), api::kNetworkPolicyList, {}, kNetworkCall),
+        [&run](const api::ClusterListing<PolicyEndpoint> &listing) {
+            Table table({"NAME", "NODE", "STATE", "ADDRESS", "INGRESS", "EGRESS", "MESSAGE"});
+            for (const PolicyEndpoint &each : listing.items)
+                table.add(
+                    {each.name, each.nodeName, policyStateCell(each), each.addresses.join(u','),
+                     each.ingress.join(", "), each.egress.join(", "), each.message});
+            if (run.json())
+                run.out().json(api::jsonOf(api::toMap(listing)));
+            else if (listing.items.isEmpty())
+                run.out().note("No policy selects a pod or container.");
+            else
+                table.print(run.out());
+            printWarnings(run.out(), listing.warnings);
+            run.finish();
+        });
+}
+
+void checkConnection(Invocation &run)
+{
+    const api::NetworkCheck request{
+        run.values().text("FROM"), run.values().text("TO"), run.values().text("PORT")};
+    run.then(
+        session::call(run.client(), api::kNetworkCheck, request, kNetworkCall),
+        [&run](const api::NetworkVerdict &verdict) {
+            const auto outcome = [](bool allowed) -> QString {
+                return allowed ? "allowed: " : "denied: ";
+            };
+            if (run.json()) {
+                run.out().json(api::jsonOf(api::toMap(verdict)));
+            } else {
+                const auto &[egress, ingress] = std::tie(verdict.egress, verdict.ingress);
+                run.out().line(
+                    visible(outcome(verdict.allowed) + verdict.from + " to " + verdict.to));
+                run.out().line(visible("  Egress " + outcome(egress.allowed) + egress.rule));
+                run.out().line(visible("  Ingress " + outcome(ingress.allowed) + ingress.rule));
+            }
+            printWarnings(run.out(), verdict.warnings);
+            run.finish(verdict.allowed ? exit_status::done : exit_status::failed);
+        });
+}
+
 } // namespace
 
 QList<Applet> networkApplets()
@@ -113,7 +174,24 @@ QList<Applet> networkApplets()
     test.examples = QStringList{"qdctl network test", "qdctl network test --node node-2"};
     test.exits = QStringList{"1 a pair of nodes is unreachable, or the request failed"};
     test.run = testOverlay;
-    return {status, test};
+
+    Applet policy;
+    policy.words = QStringList{"network", "policy"};
+    policy.summary = "List the pods and containers that network policy filters.";
+    policy.examples = QStringList{"qdctl network policy"};
+    policy.run = listPolicyEndpoints;
+
+    Applet check;
+    check.words = QStringList{"network", "check"};
+    check.summary = "Show whether network policy allows a connection, and which rule decides.";
+    check.arguments = {
+        {"FROM", "a pod ([NAMESPACE/]NAME), Calico container, node or IPv4 address"},
+        {"TO", "likewise"},
+        {"PORT", "such as 80 or 53/udp (default: icmp, a ping)", Argument::Count::Optional}};
+    check.examples = QStringList{"qdctl network check shop/web shop/db 5432"};
+    check.exits = QStringList{"1 the connection is denied, or the request failed"};
+    check.run = checkConnection;
+    return {status, test, policy, check};
 }
 
 } // namespace qd::cli

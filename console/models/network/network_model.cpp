@@ -3,6 +3,7 @@
 
 #include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
+#include "shared/api/methods/network_policy.h"
 
 namespace qd::models {
 namespace {
@@ -17,6 +18,7 @@ NetworkModel::NetworkModel(QObject *parent)
 {
     addTable(m_nodes, api::kOverlayNodes.name);
     addTable(m_leases, api::kSubnetLeases.name);
+    addTable(m_policy, api::kPolicyEndpoints.name);
 }
 
 QFuture<Result<QStringList>> NetworkModel::fetchWarnings()
@@ -43,6 +45,35 @@ void NetworkModel::reset()
 {
     setConfig({});
     showTest({}, {});
+    showVerdict({});
+}
+
+void NetworkModel::check(const QString &from, const QString &to, const QString &port)
+{
+    if (client() == nullptr || m_checking)
+        return;
+    m_checking = true;
+    Q_EMIT checkChanged();
+    session::call(*client(), api::kNetworkCheck, {from, to, port}, {kNetworkTestDeadlineMs, {}})
+        .then(whileAlive(
+            this,
+            [this, calls = QPointer(calls()), port](const Result<api::NetworkVerdict> &reply) {
+                if (!calls)
+                    return;
+                if (!reply)
+                    return showVerdict({{"error", reply.error().text()}});
+                QVariantMap verdict = api::toMap(*reply).toVariantMap();
+                verdict.insert("port", port.isEmpty() ? QStringLiteral("icmp") : port);
+                verdict.insert("time", QTime::currentTime().toString());
+                showVerdict(verdict);
+            }));
+}
+
+void NetworkModel::showVerdict(const QVariantMap &verdict)
+{
+    m_verdict = verdict;
+    m_checking = false;
+    Q_EMIT checkChanged();
 }
 
 void NetworkModel::test()

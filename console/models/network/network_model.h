@@ -3,6 +3,7 @@
 
 #include "console/models/common/cluster_view_model.h"
 #include "console/models/network/network_tables.h"
+#include "console/models/network/policy_table.h"
 #include "console/models/network/reachability.h"
 
 namespace qd::models {
@@ -22,6 +23,10 @@ class NetworkModel : public qd::models::ClusterViewModel {
     Q_PROPERTY(QStringList testedNodes READ testedNodes NOTIFY testFinished)
     Q_PROPERTY(QVariantList testRows READ testRows NOTIFY testFinished)
     Q_PROPERTY(QStringList testFailures READ testFailures NOTIFY testFinished)
+    Q_PROPERTY(qd::models::PolicyTable *policy READ policy CONSTANT)
+    Q_PROPERTY(bool checking MEMBER m_checking NOTIFY checkChanged)
+    /// The last reply of network.check, with `port` and `time`; or only `error`; or empty.
+    Q_PROPERTY(QVariantMap verdict MEMBER m_verdict NOTIFY checkChanged)
 public:
     explicit NetworkModel(QObject *parent = nullptr);
 
@@ -31,20 +36,27 @@ public:
     QVariantList testRows() const { return m_result.rows; }
     QStringList testFailures() const { return m_result.failures; }
     Q_INVOKABLE void test();
+    PolicyTable *policy() { return &m_policy; }
+    Q_INVOKABLE void check(const QString &from, const QString &to, const QString &port);
 
 Q_SIGNALS:
     void configChanged();
     void testChanged();
     void testFinished();
+    void checkChanged();
 
 private:
     QFuture<Result<QStringList>> fetchWarnings() override;
     void reset() override;
     void setConfig(const QString &config);
+    void showVerdict(const QVariantMap &verdict);
     void showTest(Reachability result, const QString &error);
 
     OverlayTable m_nodes{this};
     LeaseTable m_leases{this};
+    PolicyTable m_policy{this};
+    QVariantMap m_verdict;
+    bool m_checking = false;
     QString m_config;
     Reachability m_result;
     QString m_testError;

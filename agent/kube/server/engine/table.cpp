@@ -283,6 +283,8 @@ QString columnNames(Kind kind)
         return "Name,Type,Data,Age";
     case Kind::ServiceAccount:
         return "Name,Secrets,Age";
+    case Kind::NetworkPolicy:
+        return "Name,Pod-Selector,Age";
     case Kind::Event:
         break;
     }
@@ -330,6 +332,10 @@ QJsonArray tableCells(const Object &object, qint64 nowMs)
         return {name, stringAt(json, "type"), objectAt(json, "data").size(), age};
     case Kind::ServiceAccount:
         return {name, arrayAt(json, "secrets").size(), age};
+    case Kind::NetworkPolicy: {
+        const auto selector = Selector::fromLabelSelector(objectAt(json, "spec.podSelector"));
+        return {name, orNone(selector.value_or(Selector()).toString()), age};
+    }
     case Kind::Event:
         return eventCells(object, nowMs);
     default:

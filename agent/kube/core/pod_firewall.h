@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/task.h"
+
+#include <QJsonObject>
+
+namespace qd::kube {
+
+/// Network policy, as the kubelet uses it.
+class PodFirewall {
+public:
+    virtual ~PodFirewall() = default;
+    /// The pod's sandbox has this address. An empty one is ignored.
+    virtual void attach(const QJsonObject &pod, const QString &address) = 0;
+    /// Ends once the rules for an attached pod are in place. No container may start before.
+    virtual Task<> admit(QString uid) = 0;
+    virtual void detach(const QString &uid) = 0;
+};
+
+} // namespace qd::kube
