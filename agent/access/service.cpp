@@ -16,6 +16,7 @@ constexpr int kPublishDelayMs = 100;
 
 Service::Service(LocalCa::Setup setup, const Cluster &cluster)
     : m_network(cluster.network)
+    , m_usesPeerPort(cluster.usesPeerPort)
     , m_clock(cluster.clock)
     , m_machineId(setup.subject.identity.nodeId)
     , m_registry(cluster.store, cluster.roster)
@@ -110,7 +111,8 @@ void Service::publish()
 api::CaRotation Service::progress() const
 {
     QSet<QString> reachable{m_machineId};
-    for (const security::Peer &peer : m_network.peers())
+    for (const security::Peer &peer :
+         m_usesPeerPort || !m_control ? m_network.peers() : m_control->server().peers())
         reachable.insert(peer.identity.nodeId);
     return rotationProgress(m_registry.state(), reachable, now());
 }

@@ -28,6 +28,7 @@ public:
         const Clock &clock;
         std::function<Roster()> roster;
         std::function<quint64()> leader;
+        bool usesPeerPort = true; ///< false on an external etcd
     };
     Service(LocalCa::Setup setup, const Cluster &cluster);
 
@@ -66,6 +67,7 @@ private:
     Task<> recordPairing(QByteArray certificatePem);
 
     peer::Network &m_network;
+    bool m_usesPeerPort;
     const Clock &m_clock;
     QString m_machineId;
     control::ControlService *m_control = nullptr;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/config/config.h"
 
+#include "agent/config/external_etcd.h"
 #include "agent/config/fleet_options.h"
 #include "shared/base/host_port.h"
 #include "shared/options/go_parser.h"
@@ -382,7 +383,7 @@ QList<Setting> withEtcds(QList<Setting> all)
         all.append({etcds, {}, QStringLiteral("etcd: alias for --") + own, same->apply});
     }
     return all + portSettings() + accessSettings() + workloadSettings() + beginningSettings() +
-           etcdSettings();
+           externalEtcdSettings() + etcdSettings();
 }
 
 } // namespace

@@ -41,10 +41,11 @@ struct Config {
     QMap<QString, QString> metadata;
     /// Folder with ca.crt and ca.key, for members that start together; empty: a new authority.
     QString authority;
-    EtcdOptions etcd;          ///< etcd's own flags
-    QString dnsServer;         ///< for --discovery-srv; empty: the system's
-    quint16 discoveryPort = 0; ///< of the discovery service; 0 = not there
-    QString discoveryBase;     ///< what the URLs begin with that it gives out
+    EtcdOptions etcd;                    ///< etcd's own flags
+    QMap<QString, QString> externalEtcd; ///< see external_etcd.h
+    QString dnsServer;                   ///< for --discovery-srv; empty: the system's
+    quint16 discoveryPort = 0;           ///< of the discovery service; 0 = not there
+    QString discoveryBase;               ///< what the URLs begin with that it gives out
     QString fixture; ///< "units:100000": serve generated rows instead of the cluster's (tests)
     bool openLocalAccess = false; ///< every local user may use the protected HTTP routes and keys
     QList<uint> trustedUids;      ///< further local users who may

@@ -18,6 +18,8 @@ struct NodePaths {
     QString wal() const { return walFolder.isEmpty() ? state + QStringLiteral("/wal") : walFolder; }
     QString pki() const { return state + QStringLiteral("/pki"); }
     QString identity() const { return state + QStringLiteral("/identity.json"); }
+    /// Exists if the cluster's store is an external etcd.
+    QString externalEtcd() const { return state + QStringLiteral("/external-etcd.json"); }
     QString bootId() const { return state + QStringLiteral("/boot_id"); }
     /// There while --force-new-cluster stays that has been done.
     QString madeAlone() const { return state + QStringLiteral("/made_alone"); }

@@ -221,7 +221,7 @@ void Admission::join(const CallOf<api::kClusterJoin> &call)
                 call.reply(api::JoinReply{
                     QString::fromLatin1(pem), QString::fromLatin1(m_authority.certificatePem()),
                     QString::fromLatin1(m_authority.keyPem()), m_about.clusterId,
-                    m_about.clusterName, admitted->raftId, *members});
+                    m_about.clusterName, admitted->raftId, *members, admitted->externalEtcd});
             });
         });
 }

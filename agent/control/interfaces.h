@@ -42,6 +42,7 @@ struct Admitted {
     QString raftId;
     QCborArray members; ///< maps {raftId, machineId, name, address, ports}: the peers that the
                         ///< newcomer talks to
+    QMap<QString, QString> externalEtcd = {}; ///< its settings; empty for the embedded store
 };
 
 class Membership {

@@ -2,6 +2,7 @@
 #include "agent/membership/setup.h"
 
 #include "agent/config/control_port.h"
+#include "agent/config/external_etcd.h"
 #include "agent/store/command.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
@@ -26,6 +27,18 @@ quint64 newId()
     while (id == 0)
         id = random.next();
     return id;
+}
+
+/// A node takes over the cluster's settings for an external etcd, unless it has its own.
+Result<void> saveStoreSettings(const Config &config, const QCborMap &answer)
+{
+    const auto reply = api::fromCbor<api::JoinReply>(answer);
+    if (reply && !reply->externalEtcd.isEmpty())
+        return saveExternalEtcd(
+            config.paths.externalEtcd(), overridden(reply->externalEtcd, config.externalEtcd));
+    if (!config.externalEtcd.isEmpty())
+        qWarning("ignoring the --etcd-* settings: this cluster uses the embedded store");
+    return {};
 }
 
 } // namespace
@@ -152,6 +165,8 @@ Result<NodeIdentity> Joining::accept(const QCborMap &answer) const
     // Keys that do not fit together must be seen now, not at the first start.
     if (const auto loaded = pki.node(); !loaded)
         return fail(loaded.error());
+    if (const auto saved = saveStoreSettings(m_config, answer); !saved)
+        return fail(saved.error());
     if (const auto saved = saveIdentity(m_config.paths, identity); !saved)
         return fail(saved.error());
     return identity;

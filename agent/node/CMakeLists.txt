@@ -9,6 +9,7 @@ qd_library(qd_node
           qd_events
           qd_docker
           qd_access
+          qd_externalstore
           qd_network
           qd_policy
           qd_metrics

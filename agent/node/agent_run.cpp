@@ -39,6 +39,13 @@ void AgentRun::start()
             {},
             nullptr});
     }
+    if (usesExternalEtcd(m_config))
+        return Q_EMIT ended(Error{
+            code::badInput,
+            QStringLiteral("--etcd-endpoints cannot be combined with bootstrap options; use "
+                           "`quarterdeckd init` or `quarterdeckd join`"),
+            {},
+            nullptr});
     m_bootstrap = std::make_unique<Bootstrap>(m_config);
     m_bootstrap->start(
         [this](const Result<Bootstrap::Outcome> &outcome) { bootstrapped(outcome); });
@@ -59,8 +66,21 @@ void AgentRun::bootstrapped(const Result<Bootstrap::Outcome> &outcome)
         beMember();
 }
 
+void AgentRun::beExternalNode()
+{
+    m_external = std::make_unique<ExternalNode>(m_config);
+    connect(m_external.get(), &ExternalNode::failed, this, &AgentRun::ended);
+    connect(m_external.get(), &ExternalNode::ready, this, &AgentRun::ready);
+    connect(m_external.get(), &ExternalNode::removed, this, &AgentRun::removed);
+    connect(m_external.get(), &ExternalNode::restartAsked, this, &AgentRun::restartAsked);
+    if (const auto started = m_external->start(); !started)
+        Q_EMIT ended(started.error());
+}
+
 void AgentRun::beMember()
 {
+    if (usesExternalEtcd(m_config))
+        return beExternalNode();
     m_node = std::make_unique<Node>(m_config);
     connect(m_node.get(), &Node::failed, this, [this](const Error &why) {
         qCCritical(lcNode).noquote() << "agent exiting:" << why.text();
@@ -85,6 +105,8 @@ void AgentRun::beProxy(const QList<NamedPlace> &cluster)
 
 void AgentRun::stop()
 {
+    if (m_external)
+        return m_external->stop([this] { Q_EMIT ended(std::nullopt); });
     if (!m_node)
         return Q_EMIT ended(std::nullopt);
     m_node->stop([this] { Q_EMIT ended(std::nullopt); });

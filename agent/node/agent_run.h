@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/membership/bootstrap.h"
+#include "agent/node/external_node.h"
 #include "agent/node/node.h"
 #include "agent/node/proxy_node.h"
 
@@ -33,11 +34,13 @@ Q_SIGNALS:
 private:
     void bootstrapped(const Result<Bootstrap::Outcome> &outcome);
     void beMember();
+    void beExternalNode();
     void beProxy(const QList<NamedPlace> &cluster);
 
     Config m_config;
     std::unique_ptr<Bootstrap> m_bootstrap;
     std::unique_ptr<Node> m_node;
+    std::unique_ptr<ExternalNode> m_external;
     std::unique_ptr<ProxyNode> m_proxy;
 };
 

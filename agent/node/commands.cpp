@@ -181,6 +181,19 @@ int runWith(const Config &config)
     return again && status == kDone ? beginAnew(program) : status;
 }
 
+Result<NodeIdentity> initOnEtcd(const Config &config)
+{
+    QEventLoop loop;
+    std::optional<Result<NodeIdentity>> made;
+    initExternalCluster(config).spawn(&loop, [&](const Result<NodeIdentity> &result) {
+        made = result;
+        loop.quit();
+    });
+    while (!made)
+        loop.exec();
+    return *made;
+}
+
 int runSharingHost(Config config)
 {
     const HostShare share(config);
@@ -225,7 +238,7 @@ int initCommand(const QStringList &words)
     const auto config = plainConfig(words, &status);
     if (!config)
         return status;
-    const auto made = initCluster(*config);
+    const auto made = config->externalEtcd.isEmpty() ? initCluster(*config) : initOnEtcd(*config);
     if (!made)
         return complain(made.error());
     printf(

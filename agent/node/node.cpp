@@ -2,6 +2,7 @@
 #include "agent/node/node.h"
 
 #include "agent/access/service.h"
+#include "agent/externalstore/migration.h"
 #include "agent/membership/recovery.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/heap.h"
@@ -485,10 +486,26 @@ Result<void> Node::startServices()
     connect(m_services.get(), &Services::restartAsked, this, &Node::restartAsked);
     if (const auto started = startAccess(); !started)
         return started;
+    offerMigration();
     if (const auto started = m_services->start(*m_access); !started)
         return started;
     m_membership->start();
     return {};
+}
+
+void Node::offerMigration()
+{
+    const auto nodes = [this] {
+        const auto &removed = m_replica->membership().removed;
+        return externalstore::NodeList{m_membership->known(), {removed.begin(), removed.end()}};
+    };
+    m_migration = std::make_unique<externalstore::Migration>(
+        externalstore::Migration::Voter{
+            m_config.paths, m_identity.cluster, m_identity.self.machineId, *m_store, *m_keyspace,
+            m_services->control().links(), nodes, [this] { return m_replica->v3Status().keys; },
+            [this] { return m_services->mayRestart(); }},
+        m_services->control().methods());
+    connect(m_migration.get(), &externalstore::Migration::restartAsked, this, &Node::restartAsked);
 }
 
 void Node::tick()

@@ -15,6 +15,10 @@ namespace qd::access {
 class Service;
 }
 
+namespace qd::externalstore {
+class Migration;
+}
+
 namespace qd::node {
 
 /// The agent put together: one thread owns consensus, the tree and the sockets; another one syncs
@@ -61,6 +65,7 @@ private:
     void lookAtCertificate();
     void repairCertificate();
     Result<void> startAccess();
+    void offerMigration();
     void answerRemoved(
         raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted);
     void makeReplica();
@@ -99,6 +104,7 @@ private:
     std::unique_ptr<VoterBackend> m_backend;
     std::unique_ptr<access::Service> m_access;
     std::unique_ptr<Services> m_services;
+    std::unique_ptr<externalstore::Migration> m_migration;
 };
 
 } // namespace qd::node

@@ -17,8 +17,8 @@ const QList<Applet> &applets()
             raftStatusApplet(), raftAlarmsApplet(), raftPromoteApplet(), raftTransferApplet(),
             raftRestartApplet(), storeGetApplet(), storeSetApplet(), storeLsApplet(),
             storeRmApplet(), storeWatchApplet(), storeHistoryApplet(), storeExportApplet(),
-            storeImportApplet(), storeStatsApplet(), unitListApplet(), unitSubmitApplet(),
-            unitEditApplet(), unitRolloutApplet()} +
+            storeImportApplet(), storeStatsApplet(), storeMigrateApplet(), unitListApplet(),
+            unitSubmitApplet(), unitEditApplet(), unitRolloutApplet()} +
         unitVerbApplets() + kvApplets() +
         QList<Applet>{
             unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),

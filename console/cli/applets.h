@@ -49,6 +49,7 @@ Applet storeHistoryApplet();
 Applet storeExportApplet();
 Applet storeImportApplet();
 Applet storeStatsApplet();
+Applet storeMigrateApplet();
 QList<Applet> kvApplets();
 Applet unitListApplet();
 Applet unitSubmitApplet();

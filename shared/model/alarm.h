@@ -19,10 +19,11 @@ struct Alarm {
 
 public:
     enum class Kind {
-        NoSpace,  ///< its disk is nearly full: it takes no writes until there is room again
-        Diverged, ///< its state is not that of the others: it has stopped for good
-        Split,    ///< the members' states differ, and no majority says which one is right
-        Corrupt,  ///< a file of its log or one of its snapshots is damaged
+        NoSpace,     ///< its disk is nearly full: it takes no writes until there is room again
+        Diverged,    ///< its state is not that of the others: it has stopped for good
+        Split,       ///< the members' states differ, and no majority says which one is right
+        Corrupt,     ///< a file of its log or one of its snapshots is damaged
+        Unavailable, ///< it cannot use the external etcd
     };
     Q_ENUM(Kind)
 

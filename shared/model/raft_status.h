@@ -58,6 +58,32 @@ public:
     bool operator==(const StoreOperation &) const = default;
 };
 
+/// A member of an external etcd.
+struct EtcdMember {
+    Q_GADGET
+    Q_PROPERTY(QString id MEMBER id)
+    Q_PROPERTY(QString name MEMBER name)
+    Q_PROPERTY(QString url MEMBER url)
+    Q_PROPERTY(QString state MEMBER state)
+    Q_PROPERTY(QString version MEMBER version)
+    Q_PROPERTY(qint64 term MEMBER term)
+    Q_PROPERTY(qint64 index MEMBER index)
+    Q_PROPERTY(qint64 dbBytes MEMBER dbBytes)
+
+public:
+    QString id;
+    QString name;
+    QString url;
+    /// leader, follower, learner, leaderless, unreachable, or unknown (not a configured endpoint)
+    QString state;
+    QString version; ///< empty unless it responds; then the numbers are 0
+    qint64 term = 0;
+    qint64 index = 0;
+    qint64 dbBytes = 0;
+
+    bool operator==(const EtcdMember &) const = default;
+};
+
 /// One member's view of consensus. Collection `raft`, key `nodeId`.
 struct RaftStatus {
     Q_GADGET
@@ -80,6 +106,8 @@ struct RaftStatus {
     Q_PROPERTY(qint64 watchers MEMBER watchers)
     Q_PROPERTY(QList<qd::Alarm> alarms MEMBER alarms)
     Q_PROPERTY(bool reachable MEMBER reachable)
+    Q_PROPERTY(QString etcdPrefix MEMBER etcdPrefix)
+    Q_PROPERTY(QList<qd::EtcdMember> etcdMembers MEMBER etcdMembers)
 
 public:
     QString nodeId;
@@ -102,6 +130,9 @@ public:
     qint64 watchers = 0;              ///< now, the agent's own among them
     QList<Alarm> alarms;              ///< that it knows of, of itself and of others
     bool reachable = true;            ///< false: what is shown is the last that was known
+    /// Set if the store is an external etcd. The leader is then the node that the others elected.
+    QString etcdPrefix;
+    QList<EtcdMember> etcdMembers;
 
     bool operator==(const RaftStatus &) const = default;
 };

@@ -8,6 +8,8 @@ namespace qd::store {
 
 Result<Event> Keyspace::apply(raft::Index index, raft::Term term, const Command &command)
 {
+    if (m_isFrozen && command.write.key != kFreezeKey)
+        return fail(code::noLeader, QStringLiteral("the store is being migrated to etcd"));
     m_clockUs = std::max(m_clockUs, command.clockUs);
     if (command.aheadUs)
         m_tree.setAhead(*command.aheadUs);
@@ -24,6 +26,8 @@ Result<Event> Keyspace::apply(raft::Index index, raft::Term term, const Command 
     m_statistics.count(operation, event.has_value());
     if (!event)
         return event;
+    if (event->node.key == kFreezeKey)
+        m_isFrozen = m_tree.get(kFreezeKey, false, m_clockUs).has_value();
     event->raftIndex = index;
     event->raftTerm = term;
     m_hub.add(*event, removed);
@@ -127,6 +131,7 @@ Result<void> Keyspace::restore(QByteArrayView bytes)
         return restored;
     m_clockUs = clockUs;
     m_tree.setAhead(aheadUs);
+    m_isFrozen = m_tree.get(kFreezeKey, false, m_clockUs).has_value();
     return m_hub.restore(history);
 }
 

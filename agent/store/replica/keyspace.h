@@ -8,6 +8,10 @@
 
 namespace qd::store {
 
+/// While this key exists, time stands still and no other key can be written: the data is being
+/// moved to an external etcd.
+inline const QString kFreezeKey = QStringLiteral("/_qd/migration");
+
 /// etcd v2's keyspace as the replicated log drives it: the tree, and the watches over it. Which
 /// operation a write is follows from its fields (peer-contracts.md 1.3). The only time that it
 /// knows is the one that is committed (StoreClock).
@@ -35,6 +39,7 @@ public:
     qint64 historyBytes() const override { return m_hub.historyBytes(); }
     qint64 aheadUs() const override { return m_tree.ahead(); }
 
+    qint64 clockUs() const { return m_clockUs; }
     quint64 index() const { return m_tree.index(); }
     qsizetype keyCount() const { return m_tree.keyCount(); }
     qsizetype watcherCount() const { return m_hub.watcherCount(); }
@@ -46,6 +51,7 @@ private:
 
     Tree m_tree;
     WatchHub m_hub;
+    bool m_isFrozen = false; ///< whether kFreezeKey exists
     qint64 m_clockUs = 0;    ///< committed
     Statistics m_statistics; ///< of this process: no part of the state
 };

@@ -45,11 +45,41 @@ QList<Cell> progressCells(const RaftStatus &status, const QList<RaftStatus> &all
         session::snapshotText(*peer)};
 }
 
+/// As the leader sees etcd, or else any node that responds.
+void printExternal(Invocation &run, const QList<RaftStatus> &all)
+{
+    const auto rank = [](const RaftStatus &status) {
+        return std::pair(status.reachable, status.role == Node::Role::Leader);
+    };
+    const RaftStatus &view = *std::ranges::max_element(all, {}, rank);
+    Table members({"ETCD MEMBER", "ID", "URL", "STATE", "TERM", "INDEX", "DB BYTES", "VERSION"});
+    for (const EtcdMember &member : view.etcdMembers) {
+        const bool responds = !member.version.isEmpty();
+        const auto number = [responds](qint64 value) {
+            return numberCell(responds ? QString::number(value) : QString());
+        };
+        const Cell state{member.state, responds ? Tone::Plain : Tone::Warning};
+        members.add(
+            {member.name, member.id, member.url, state, number(member.term), number(member.index),
+             number(member.dbBytes), member.version});
+    }
+    members.print(run.out());
+    run.out().line(QString());
+    Table nodes({"NODE", "ROLE", "REVISION", "PREFIX"});
+    for (const RaftStatus &status : all)
+        nodes.add({status.nodeName, roleCell(status), status.appliedIndex, status.etcdPrefix});
+    nodes.print(run.out());
+    for (const Alarm &alarm : session::alarmsOf(all))
+        run.out().line(QStringLiteral("ALARM: ") + session::alarmText(alarm));
+}
+
 void print(Invocation &run, QList<RaftStatus> all)
 {
     std::sort(all.begin(), all.end(), [](const RaftStatus &a, const RaftStatus &b) {
         return a.nodeName < b.nodeName;
     });
+    if (std::ranges::any_of(all, [](const auto &row) { return !row.etcdPrefix.isEmpty(); }))
+        return printExternal(run, all);
     Table table(
         {"NODE", "ROLE", "TERM", "LEADER", "LAST", "COMMIT", "APPLIED", "LAG", "STATE", "MATCH",
          "NEXT", "UNDER WAY", "SNAPSHOT", "WRITES/S", "COMMIT MS", "SYNC MS"});
@@ -112,7 +142,8 @@ Applet raftStatusApplet()
         "  COMMIT MS  time for a quorum to commit the leader's proposals of the last second\n"
         "  SYNC MS    disk sync time\n"
         "Unreachable nodes show their last known status. Alarms are listed below the table;\n"
-        "`qdctl raft alarms` shows when each was raised.";
+        "`qdctl raft alarms` shows when each was raised.\n"
+        "With an external etcd, lists its members, and the etcd revision that each node has read.";
     applet.examples = QStringList{"qdctl raft status", "qdctl raft status --json"};
     applet.run = show;
     return applet;

@@ -425,8 +425,17 @@ static QString majorityText(int voters, int neededNow, int votersNow)
         .arg(voters - majority);
 }
 
+bool RaftModel::usesExternalEtcd() const
+{
+    bool out = false;
+    forEach([&out](const RaftStatus &member) { out = out || !member.etcdPrefix.isEmpty(); });
+    return out;
+}
+
 QString RaftModel::withOneMore() const
 {
+    if (usesExternalEtcd())
+        return tr("The store is an external etcd, whose quorum does not change.");
     const int after = voters() + 1;
     QString text = majorityText(after, needed(), voters());
     if (const QString more = adviceFor(after); !more.isEmpty())
@@ -450,9 +459,11 @@ QVariantMap RaftModel::without(const QString &nodeId) const
     });
     const int majority = left / 2 + 1;
     const int spare = qMax(0, left - majority);
-    const bool allowed = !votes || (left > 0 && reachable >= majority);
+    const bool allowed = !votes || (left > 0 && (reachable >= majority || usesExternalEtcd()));
     QString text;
-    if (!votes)
+    if (left > 0 && usesExternalEtcd())
+        text = withOneMore();
+    else if (!votes)
         text = tr("This member is a learner, so the quorum stays at %1 of %2.")
                    .arg(majority)
                    .arg(left);
@@ -470,6 +481,8 @@ QVariantMap RaftModel::without(const QString &nodeId) const
 
 QString RaftModel::advice() const
 {
+    if (usesExternalEtcd())
+        return {};
     const int all = voters();
     const int there = reachableCount();
     if (there < all && there == needed())

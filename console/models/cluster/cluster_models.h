@@ -129,6 +129,7 @@ class RaftModel : public QD_LIVE_TABLE(RaftStatus) {
     Q_PROPERTY(double firstIndex READ firstIndex NOTIFY applied)
     Q_PROPERTY(double lastIndex READ lastIndex NOTIFY applied)
     Q_PROPERTY(double widestLag READ widestLag NOTIFY applied)
+    Q_PROPERTY(bool usesExternalEtcd READ usesExternalEtcd NOTIFY applied)
     Q_PROPERTY(int needed READ needed NOTIFY applied)
     Q_PROPERTY(QString advice READ advice NOTIFY applied)
     Q_PROPERTY(QString withOneMore READ withOneMore NOTIFY applied)
@@ -158,6 +159,7 @@ public:
     QVariantList alarms() const;
     int reachableCount() const;
     int voters() const;
+    bool usesExternalEtcd() const;
     /// What the cluster is without a node: {voters, needed, reachable, spare (losses that are
     /// survived), allowed, text}.
     Q_INVOKABLE QVariantMap without(const QString &nodeId) const;

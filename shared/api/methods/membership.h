@@ -67,7 +67,8 @@ struct JoinReply {
     QString clusterName;
     QString raftId;
     QList<Member> members;
-    QD_FIELDS(certificate, ca, caKey, clusterId, clusterName, raftId, members)
+    QMap<QString, QString> externalEtcd; ///< its settings; empty for the embedded store
+    QD_FIELDS(certificate, ca, caKey, clusterId, clusterName, raftId, members, externalEtcd)
 };
 
 struct PairRequest {
