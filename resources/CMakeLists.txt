@@ -30,6 +30,9 @@ qd_install_link(agent QD_BINDIR coreos-cloudinit quarterdeck-cloudinit)
 qd_install_link(agent QD_BINDIR update_engine_client quarterdeck-update)
 qd_install_link(agent QD_BINDIR locksmithctl quarterdeck-update)
 qd_install_link(agent QD_BINDIR calicoctl quarterdeck-update)
+# Nodes have it as toolbox, a name that Debian's podman-toolbox owns.
+configure_file(node/quarterdeck-toolbox ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/quarterdeck-toolbox COPYONLY)
+install(PROGRAMS node/quarterdeck-toolbox TYPE BIN COMPONENT agent)
 # Only the node image has the link cgpt: Debian's cgpt package owns that name.
 # Not packaged: Debian's etcd-server owns a unit of this name.
 qd_install_link(etcd-alias QD_UNITDIR etcd.service etcd2.service)

@@ -364,6 +364,15 @@ QList<Setting> workloadSettings()
         {QStringLiteral("kube-port"), own("QD_KUBE_PORT"),
          QStringLiteral("port of the Kubernetes API, with TLS (default: 6443; 0 disables)"),
          [](Config &c, const QString &v) { return wholeNumber(c.kubePort, v, 0, 65535); }},
+        {QStringLiteral("pod-manifest-path"), own("QD_POD_MANIFEST_PATH"),
+         QStringLiteral("directory of the manifests of static pods, or off\n"
+                        "(default: /etc/quarterdeck/manifests)"),
+         [](Config &c, const QString &v) -> Result<void> {
+             if (v != u"off" && !v.startsWith(u'/'))
+                 return fail(code::badInput, QStringLiteral("expected an absolute path or off"));
+             c.podManifestPath = v == u"off" ? QString() : v;
+             return {};
+         }},
         {QStringLiteral("kube-insecure-port"), own("QD_KUBE_INSECURE_PORT"),
          QStringLiteral("port of the Kubernetes API without TLS, on loopback, usually 8080\n"
                         "(default: 0, disabled)"),

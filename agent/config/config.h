@@ -34,6 +34,8 @@ struct Config {
     quint16 fleetPort = 49153;    ///< fleet's HTTP API; 0 = not there, its local socket neither
     quint16 kubePort = 6443;      ///< the Kubernetes API; 0: off
     quint16 kubeInsecurePort = 0; ///< the same without TLS, on loopback; 0: off
+    /// The directory of static pods; empty: none.
+    QString podManifestPath = QStringLiteral("/etc/quarterdeck/manifests");
     int heartbeatMs = 100;
     int electionMs = 1000;
     int snapshotCount = 10'000; ///< entries between snapshots

@@ -589,6 +589,8 @@ Result<void> LocalCluster::enter(int number, const QStringList &command)
     if (const QByteArray path = qgetenv("PATH");
         !path.isEmpty() && !path.contains("/usr/local/sbin"))
         qputenv("PATH", path + ":/usr/local/sbin");
+    if (const QByteArray path = qgetenv("PATH"); !path.isEmpty())
+        qputenv("PATH", path + ":/opt/bin");
     QStringList words{QStringLiteral("nsenter"), QStringLiteral("--target"),
                       QString::number(pid),      QStringLiteral("--mount"),
                       QStringLiteral("--pid"),   QStringLiteral("--uts"),

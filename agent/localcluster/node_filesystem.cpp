@@ -25,9 +25,10 @@ namespace qd::host {
 namespace {
 
 /// The host's own Docker and containerd must not show through, in data or in configuration.
-constexpr std::array kPrivateDirectories{"/etc/docker",     "/etc/containerd",
-                                         "/var/lib/docker", "/var/lib/containerd",
-                                         "/var/lib/cni",    "/var/lib/coreos-install"};
+constexpr std::array kPrivateDirectories{
+    "/etc/docker",         "/etc/containerd",  "/var/lib/docker",
+    "/var/lib/containerd", "/var/lib/cni",     "/var/lib/coreos-install",
+    "/var/lib/machines",   "/var/lib/toolbox", "/etc/quarterdeck/manifests"};
 /// Mount points on a host that is itself a container. The node has its own.
 constexpr std::array kPrivateFiles{"/etc/hosts",       "/etc/resolv.conf", "/etc/hostname",
                                    "/etc/environment", "/etc/machine-id",  "/etc/passwd",
@@ -248,6 +249,10 @@ Result<void> mountEtc(const NodeSpec &spec, const NodeNetwork &network, const Ac
             "nameserver " + QByteArray(kSlirpDns.data()) + '\n');
     if (done)
         done = writeDefault(spec, QStringLiteral("hostname"), spec.name.toLatin1() + '\n');
+    if (done)
+        done = createDirectory(QStringLiteral("/etc/profile.d"));
+    if (done) // Debian's /etc/profile replaces PATH
+        done = writeDefault(spec, QStringLiteral("profile.d/opt-bin.sh"), "PATH=$PATH:/opt/bin\n");
     // Mount points for the node's own files.
     if (done)
         done = writeDefault(spec, QStringLiteral("environment"), {});
@@ -326,6 +331,7 @@ Result<void> mountBootDirectory(const NodeSpec &spec)
     for (const char *name : {"calicoctl", "cgpt", "update_engine_client", "locksmithctl"})
         QFile::link(kProgramsMount + "/quarterdeck-update", boot + "/bin/" + name);
     QFile::link(kProgramsMount + "/quarterdeck-cloudinit", boot + "/bin/coreos-cloudinit");
+    QFile::link(kProgramsMount + "/quarterdeck-toolbox", boot + "/bin/toolbox");
     if (bindPath(QFile::encodeName(boot + "/os-release"), "/etc/os-release"))
         mount(nullptr, "/etc/os-release", nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY, nullptr);
     return {};

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/workload_features.h"
 
+#include "agent/containers/machines.h"
 #include "agent/containers/service.h"
 #include "agent/docker/engine.h"
 #include "agent/images/image_service.h"
 #include "agent/membership/identity.h"
 #include "agent/metrics/service.h"
+#include "agent/nativeruntime/instance.h"
 #include "agent/nativeruntime/native_runtime.h"
 #include "agent/network/service.h"
 #include "agent/node/kube_features.h"
+#include "agent/tracing/service.h"
 
 #include <unistd.h>
 
@@ -39,10 +42,40 @@ struct Workloads : QObject {
 
     control::Feature containers;
 
+    std::unique_ptr<containers::Machines> machines;
+
+    control::Feature tracing;
+
     std::unique_ptr<metrics::Service> metrics;
 
     control::Feature kubernetes;
 };
+
+/// The containers of both runtimes, and those of pods.
+QList<Container> allContainersOf(const Workloads &all)
+{
+    QList<Container> rows = all.docker->runtime().containers() + all.native->containers();
+    for (const QString &uid : all.native->podUids()) {
+        for (const nativeruntime::Instance *instance : all.native->podContainers(uid))
+            rows.append(instance->container());
+    }
+    return rows;
+}
+
+void startNodeTools(const control::FeatureContext &context, Workloads &all)
+{
+    const auto list = [&all] { return allContainersOf(all); };
+    all.tracing = tracing::start(context, list);
+    all.machines = std::make_unique<containers::Machines>(list);
+    const auto follow = [&all](const auto *runtime, auto signal) {
+        QObject::connect(
+            runtime, signal, all.machines.get(), &containers::Machines::refresh,
+            Qt::QueuedConnection);
+    };
+    follow(&all.docker->runtime(), &containers::Runtime::changed);
+    follow(all.native.get(), &containers::Runtime::changed);
+    follow(all.native.get(), &nativeruntime::NativeRuntime::podChanged);
+}
 
 } // namespace
 
@@ -74,6 +107,8 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
     runtimes.push_back(all->native.get());
 
     all->containers = std::make_unique<containers::Service>(context, runtimes);
+
+    startNodeTools(context, *all);
 
     all->metrics = std::make_unique<metrics::Service>(context, runtimes);
 

@@ -79,7 +79,8 @@ Result<QString> programOf(const QString &command)
     static const QStringList folders{
         QStringLiteral("/usr/local/sbin"), QStringLiteral("/usr/local/bin"),
         QStringLiteral("/usr/sbin"),       QStringLiteral("/usr/bin"),
-        QStringLiteral("/sbin"),           QStringLiteral("/bin")};
+        QStringLiteral("/sbin"),           QStringLiteral("/bin"),
+        QStringLiteral("/opt/bin")};
     const QString file = QStandardPaths::findExecutable(command, folders);
     if (file.isEmpty())
         return fail(

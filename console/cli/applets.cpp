@@ -26,9 +26,10 @@ const QList<Applet> &applets()
         QList<Applet>{eventsApplet(), captureApplet(), auditApplet()} + systemctlApplets() +
         systemctlAskApplets() + systemctlWebApplets() + systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), nodeShellApplet(), topApplet()} +
-        locksmithApplets() + containerApplets() + imageApplets() + networkApplets() +
-        kubeconfigApplets() + podApplets() + releaseApplets() + rolloutApplets() + updateApplets() +
-        cloudConfigApplets() + QList<Applet>{logsApplet()} + helpApplets() + completionApplets());
+        locksmithApplets() + containerApplets() + traceApplets() + imageApplets() +
+        networkApplets() + kubeconfigApplets() + podApplets() + releaseApplets() +
+        rolloutApplets() + updateApplets() + cloudConfigApplets() + QList<Applet>{logsApplet()} +
+        helpApplets() + completionApplets());
     return all;
 }
 

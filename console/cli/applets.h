@@ -69,6 +69,7 @@ Applet captureApplet();
 Applet auditApplet();
 QList<Applet> containerApplets();
 Applet containerRunApplet();
+QList<Applet> traceApplets();
 QList<Applet> imageApplets();
 QList<Applet> networkApplets();
 QList<Applet> kubeconfigApplets();

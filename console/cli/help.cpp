@@ -146,6 +146,7 @@ QList<HelpSection> helpSections(const QList<Applet> &applets)
          {{"logs", {}},
           {"journal", {}},
           {"events", {}},
+          {"trace", "Trace processes, live or from a file."},
           {"audit", {}},
           {"top", {}},
           {"capture", {}}}},

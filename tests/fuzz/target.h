@@ -40,6 +40,7 @@ Target imageDocumentTarget();
 Target captureTarget();
 Target walSnapshotTarget();
 Target rebootTicketTarget();
+Target nodeToolsTarget();
 Target peerFrameTarget();
 Target snapshotShipTarget();
 Target raftMessageTarget();

@@ -15,6 +15,7 @@ struct WriteOptions {
     bool status = false; ///< the status subresource
     bool force = false;  ///< server-side apply takes over conflicting fields
     FieldValidation fieldValidation = FieldValidation::Warn;
+    QString uid = {}; ///< of a new mirror pod; empty: generated
 };
 
 struct Written {

@@ -3,6 +3,7 @@
 
 #include "agent/images/engine/reference.h"
 #include "agent/kube/core/pod_firewall.h"
+#include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/log_reader.h"
@@ -168,8 +169,12 @@ void PodWorker::advance()
 std::optional<Observation> PodWorker::observe()
 {
     Observation observation{
-        m_node.context.nowMs(), {}, m_sandboxId, inputs().podIp, m_node.context.nodeIp,
-        m_node.isSynced};
+        m_node.context.nowMs(),
+        {},
+        m_sandboxId,
+        inputs().podIp,
+        m_node.context.nodeIp,
+        m_node.isSynced || isStaticPodUid(m_uid)};
     bool isComplete = true;
     for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
         Run run = toRun(*instance);
@@ -198,7 +203,7 @@ void PodWorker::startOnce(TaskHandle &handle, Task<> task)
 Task<> PodWorker::perform(Action action)
 {
     if (action.type == Action::Type::CreateSandbox || action.type == Action::Type::Start) {
-        if (const QString hold = m_node.hold(); !hold.isEmpty())
+        if (const QString hold = m_node.hold(); !hold.isEmpty() && !isStaticPodUid(m_uid))
             co_return fail("Held", hold);
     }
     switch (action.type) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/start.h"
 
+#include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/pod_worker.h"
+#include "agent/kube/kubelet/static_pods.h"
 #include "agent/nativeruntime/log_reader.h"
 #include "shared/base/log.h"
 #include "shared/kube/status.h"
@@ -17,7 +19,9 @@ constexpr std::chrono::seconds kSyncRetryDelay{1};
 /// Keeps one PodWorker for each pod that is bound to this node or has left something on it.
 class Kubelet : public QObject, public LocalPods {
 public:
-    Kubelet(const NodeServices &node, QString unavailable);
+    Kubelet(
+        const NodeServices &node, const control::FeatureContext &agent,
+        const QString &manifestDirectory);
 
     Task<AttachmentPtr> logs(QString uid, QString container, LogOptions options) override;
     Task<AttachmentPtr> exec(QString uid, QString container, ExecOptions options) override;
@@ -30,6 +34,7 @@ private:
     void handle(const Change &change);
     void accept(const Object &pod);
     void add(const QJsonObject &pod);
+    void runStaticPods();
     void requestSync();
     Task<> synchronize();
     void reconcile();
@@ -43,14 +48,18 @@ private:
     std::map<QString, std::unique_ptr<PodWorker>> m_workers; ///< by UID
     std::multimap<Key, QString> m_readers; ///< the UIDs of the pods that refer to an object
     std::set<QString> m_unreadable;        ///< UIDs that have remains but no stored pod
+    StaticPods m_static;
     bool m_isHeld = !m_node.hold().isEmpty();
     bool m_needsSync = false;
     TaskHandle m_syncing;
 };
 
-Kubelet::Kubelet(const NodeServices &node, QString unavailable)
+Kubelet::Kubelet(
+    const NodeServices &node, const control::FeatureContext &agent,
+    const QString &manifestDirectory)
     : m_node(node)
-    , m_unavailable(std::move(unavailable))
+    , m_unavailable(agent.workloads.unavailable)
+    , m_static(node.context, agent, manifestDirectory, [this] { runStaticPods(); })
 {
     connect(&m_node.context.cache, &Cache::changed, this, &Kubelet::handle);
     connect(
@@ -83,12 +92,46 @@ void Kubelet::recover()
             m_unreadable.insert(uid);
         }
     }
+    StaticPods::Pods running;
+    for (const auto &[uid, worker] : m_workers) {
+        if (isStaticPodUid(uid))
+            running.insert(uid, worker->machine().pod());
+    }
+    m_static.start(running);
+}
+
+/// The new version of a static pod starts when the old one is gone, whose ports it may need.
+void Kubelet::runStaticPods()
+{
+    const StaticPods::Pods &wanted = m_static.pods();
+    std::set<Key> present;
+    for (const auto &[uid, worker] : m_workers) {
+        if (!isStaticPodUid(uid))
+            continue;
+        present.insert(worker->key());
+        if (!wanted.contains(uid))
+            worker->orphan();
+    }
+    for (auto pod = wanted.begin(); pod != wanted.end(); ++pod) {
+        if (!m_workers.contains(pod.key()) && !present.contains(keyOf(Kind::Pod, *pod))) {
+            add(*pod);
+            requestSync();
+        }
+    }
 }
 
 void Kubelet::handle(const Change &change)
 {
     const QString &nodeName = m_node.context.nodeName;
     const Key &key = change.object().key;
+    const auto isMirror = [&nodeName](const ObjectPtr &pod) {
+        return pod && pod->nodeName == nodeName && isStaticPodUid(pod->uid);
+    };
+    const bool mayUnblockMirror =
+        key.kind == Kind::Namespace || (!change.before && key.kind == Kind::Node) ||
+        (!change.after && key.kind == Kind::Pod && key.name.endsWith(nodeName));
+    if (mayUnblockMirror || isMirror(change.before) || isMirror(change.after))
+        m_static.requestMirroring();
     if (key.kind == Kind::Pod) {
         const bool isOurs = change.after && change.after->nodeName == nodeName;
         const bool isGone = change.before && change.before->nodeName == nodeName &&
@@ -99,7 +142,7 @@ void Kubelet::handle(const Change &change)
         // lose.
         const auto worker = isGone ? m_workers.find(change.before->uid) : m_workers.end();
         if (worker != m_workers.end() && change.before->deleting &&
-            worker->second->machine().isFinished())
+            worker->second->machine().isFinished() && !isMirror(change.before))
             worker->second->orphan();
         else if (worker != m_workers.end() || (isOurs && !m_node.isSynced))
             requestSync();
@@ -123,12 +166,17 @@ void Kubelet::followHold()
 
 void Kubelet::accept(const Object &pod)
 {
-    if (const auto worker = m_workers.find(pod.uid); worker != m_workers.end())
+    const auto worker = m_workers.find(pod.uid);
+    if (isStaticPodUid(pod.uid) && m_node.runtime.services()) {
+        if (worker != m_workers.end()) // a mirror only receives the status
+            worker->second->schedule();
+    } else if (worker != m_workers.end()) {
         worker->second->update(pod.json);
-    else if (m_node.runtime.services() && isPodUid(pod.uid))
+    } else if (m_node.runtime.services() && isPodUid(pod.uid)) {
         add(pod.json);
-    else
+    } else {
         refuse(std::make_shared<Object>(pod)).spawn(this, [](const Result<void> &) {});
+    }
 }
 
 void Kubelet::add(const QJsonObject &pod)
@@ -141,6 +189,8 @@ void Kubelet::add(const QJsonObject &pod)
     const auto forget = [this, uid] {
         std::erase_if(m_readers, [&uid](const auto &reader) { return reader.second == uid; });
         m_workers.erase(uid);
+        if (isStaticPodUid(uid))
+            runStaticPods();
     };
     connect(worker.get(), &PodWorker::removed, this, forget, Qt::QueuedConnection);
 }
@@ -186,9 +236,11 @@ void Kubelet::reconcile()
         add(
             {{"metadata", QJsonObject{{"uid", uid}}},
              {"spec", QJsonObject{{"containers", specs}}}});
+        if (isStaticPodUid(uid)) // its manifest is gone, or it would have a worker
+            m_workers.at(uid)->orphan();
     }
     for (const auto &[uid, worker] : m_workers) {
-        if (!bound.contains(uid))
+        if (!bound.contains(uid) && !isStaticPodUid(uid))
             worker->orphan();
     }
 }
@@ -301,11 +353,12 @@ Task<QMap<QString, containers::Counters>> Kubelet::counters(QString uid)
 
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet)
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
+    const QString &manifestDirectory)
 {
     auto kubelet = std::make_unique<Kubelet>(
-        NodeServices{context, runtime, images, [&fleet] { return fleet.podHold(); }},
-        agent.workloads.unavailable);
+        NodeServices{context, runtime, images, [&fleet] { return fleet.podHold(); }}, agent,
+        manifestDirectory);
     QObject::connect(&fleet, &fleet::Service::stateChanged, kubelet.get(), &Kubelet::followHold);
     return kubelet;
 }

@@ -10,8 +10,10 @@
 namespace qd::kube::kubelet {
 
 /// Runs the pods of this node until the result is destroyed, which leaves their containers running.
+/// An empty `manifestDirectory` means no static pods.
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
-    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet);
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
+    const QString &manifestDirectory);
 
 } // namespace qd::kube::kubelet

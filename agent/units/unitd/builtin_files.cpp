@@ -2,6 +2,7 @@
 #include "agent/units/unitd/builtin_files.h"
 
 #include "agent/units/engine/builtin_units.h"
+#include "agent/units/unitd/machine_units.h"
 
 #include <QDir>
 #include <QFile>
@@ -13,7 +14,8 @@ QString builtinUnitDirectory(const QString &runDirectory)
     return QDir::cleanPath(QDir(runDirectory).absoluteFilePath(QStringLiteral("builtin")));
 }
 
-Result<void> writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode)
+Result<void>
+writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode, bool withMachineUnits)
 {
     QDir directory(builtinUnitDirectory(runDirectory));
     directory.removeRecursively(); // it may be from another version
@@ -22,6 +24,8 @@ Result<void> writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMod
     const DockerUnits docker = dockerUnits(dockerMode, QDir(runDirectory).absolutePath());
     auto texts = builtinUnitTexts(QDir(runDirectory).absolutePath());
     texts.insert(docker.files);
+    const MachineUnits machine = withMachineUnits ? machineUnits() : MachineUnits();
+    texts.insert(machine.files);
     for (auto unit = texts.cbegin(); unit != texts.cend(); ++unit) {
         QFile file(directory.filePath(unit.key()));
         if (file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) &&
@@ -32,14 +36,15 @@ Result<void> writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMod
         return fail(code::io, QStringLiteral("cannot write %1: %2").arg(file.fileName(), reason));
     }
     auto aliases = builtinAliases();
+    aliases.insert(machine.links);
     if (docker.listensAtBoot) {
-        directory.mkdir(QStringLiteral("sockets.target.wants"));
         aliases.insert(
             QStringLiteral("sockets.target.wants/docker.socket"),
             QStringLiteral("../docker.socket"));
     }
     for (auto alias = aliases.cbegin(); alias != aliases.cend(); ++alias) {
         const QString link = directory.filePath(alias.key());
+        QDir().mkpath(QFileInfo(link).path());
         if (!QFile::link(*alias, link))
             return fail(code::io, QStringLiteral("cannot create the link %1").arg(link));
     }

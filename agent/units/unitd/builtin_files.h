@@ -12,7 +12,8 @@ namespace qd::units {
 QString builtinUnitDirectory(const QString &runDirectory);
 
 /// Writes the built-in units there, because `systemctl cat`, `set-default` and `add-wants` need
-/// files. All but Docker's also load without them.
-Result<void> writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode);
+/// files. All but Docker's and those of machine_units.h also load without them.
+Result<void>
+writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode, bool withMachineUnits);
 
 } // namespace qd::units

@@ -313,7 +313,10 @@ Result<void> Daemon::start()
 {
     if (auto prepared = prepareFolders(); !prepared)
         return prepared;
-    if (const auto written = writeBuiltinUnits(m_options.run, m_options.docker); !written)
+    // A node with its own Docker and system bus shares no service with a host.
+    const bool isMachine = m_options.docker == DockerMode::Own && !m_options.systemBus.isEmpty();
+    if (const auto written = writeBuiltinUnits(m_options.run, m_options.docker, isMachine);
+        !written)
         qCWarning(lcUnits).noquote()
             << "cannot write the built-in unit files:" << written.error().text();
     // Units run without a journal rather than not at all; what they say is lost then.

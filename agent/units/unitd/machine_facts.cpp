@@ -67,8 +67,8 @@ quint64 bootUs()
 
 QStringList serviceEnvironment()
 {
-    const QStringList out{
-        QStringLiteral("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")};
+    const QStringList out{QStringLiteral(
+        "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin")};
     const QString usual = QStringLiteral("/etc/locale.conf");
     const QString path = QFile::exists(usual) ? usual : QStringLiteral("/etc/default/locale");
     return out + unitfile::languageVariables(kernelWords(), textOf(path));

@@ -24,6 +24,7 @@ QList<Scene> containerScenes()
         withContainer("containers-usage", "web-1", {"key 3", "await CPU, now"}),
         withContainer("containers-inspect", "web-1", {"key 4", "await Hostname"}),
         withContainer("containers-shell", "web-1", {"key F", "key 5", "await nginx.conf"}),
+        withContainer("containers-trace", "web-1", {"key 6", "await nginx -s reload"}),
         withContainer("containers-remove", "web-1", {"key Delete", "await owns this container"}),
         at("containers-selection", "normal", "containers",
            {"await running", "key Down", "key Shift+Down", "key Shift+Down", "key Menu",

@@ -35,6 +35,7 @@ std::vector<Target> targets()
         sshFilesTarget(),
         containerRequestTarget(),
         nativeContainerTarget(),
+        nodeToolsTarget(),
         imageNameTarget(),
         imageDocumentTarget(),
         overlayValuesTarget(),

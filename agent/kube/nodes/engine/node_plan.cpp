@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/nodes/engine/node_plan.h"
 
+#include "agent/kube/core/static_pod.h"
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "shared/kube/pod.h"
@@ -223,7 +224,7 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
     std::vector<DrainStep> steps;
     for (const ObjectPtr &pod : state.podsOnNode(node.key.name)) {
         if (isPodTerminal(pod->json) || controllerKind(*pod) == u"DaemonSet" ||
-            (pod->deleting && !canConfirm))
+            isStaticPodUid(pod->uid) || (pod->deleting && !canConfirm))
             continue;
         DrainStep step{pod, UnitMove{.unit = kPodMovePrefix + podPath(*pod)}, !pod->deleting};
         const QString &controller = pod->controllerUid;

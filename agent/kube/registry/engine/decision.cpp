@@ -127,6 +127,8 @@ Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options,
     if (!in.current) {
         recordFields(); // the client does not own what the server generates
         initializeObject(in, object);
+        if (!options.uid.isEmpty())
+            setAt(object, "metadata.uid", options.uid);
     }
     const Result<bool> allocates = kind == Kind::Service ? allocateAddresses(in, object) : false;
     if (!allocates)

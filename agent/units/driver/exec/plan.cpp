@@ -375,7 +375,8 @@ QStringList programFolders(const ExecSettings &exec)
         return exec.searchPath;
     return {QStringLiteral("/usr/local/sbin"), QStringLiteral("/usr/local/bin"),
             QStringLiteral("/usr/sbin"),       QStringLiteral("/usr/bin"),
-            QStringLiteral("/sbin"),           QStringLiteral("/bin")};
+            QStringLiteral("/sbin"),           QStringLiteral("/bin"),
+            QStringLiteral("/opt/bin")};
 }
 
 std::optional<QList<int>> processorsOf(const ProcessTraits &traits)

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/engine/static_manifest.h"
+
+#include "agent/kube/admission/validation.h"
+#include "agent/kube/core/static_pod.h"
+#include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "agent/kube/schema/schema.h"
+#include "shared/base/text_file.h"
+#include "shared/kube/yaml.h"
+
+#include <QCryptographicHash>
+
+namespace qd::kube::kubelet {
+namespace {
+
+constexpr char kManifestAnnotation[] = "quarterdeck/manifest";
+
+Result<QJsonObject> readOnePod(const QByteArray &bytes)
+{
+    const auto documents = decodeText(bytes).and_then(parseYamlDocuments);
+    if (!documents)
+        return fail(documents.error());
+    if (documents->size() != 1)
+        return fail(
+            code::badInput,
+            QStringLiteral("expected one Pod, found %1 documents").arg(documents->size()));
+    const QJsonObject &document = documents->first();
+    if (stringAt(document, "apiVersion") != u"v1" || stringAt(document, "kind") != u"Pod")
+        return fail(code::badInput, "expected apiVersion: v1 and kind: Pod");
+    const auto conformed = schema::conform(Kind::Pod, document);
+    if (!conformed)
+        return fail(conformed.error());
+    if (!conformed->unknownFields.isEmpty())
+        return fail(code::badInput, "unknown field " + conformed->unknownFields.join(", "));
+    if (stringAt(document, "metadata.name").isEmpty())
+        return fail(code::badInput, "metadata.name is missing");
+    return conformed->object;
+}
+
+} // namespace
+
+Result<StaticManifest>
+parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QString &nodeName)
+{
+    auto read = readOnePod(bytes);
+    if (!read)
+        return fail(read.error());
+    QJsonObject &pod = *read;
+    if (const QString bound = stringAt(pod, "spec.nodeName"); !bound.isEmpty() && bound != nodeName)
+        return fail(code::badInput, "spec.nodeName must be empty or " + nodeName);
+    // The rest of the metadata and the status belong to a server, as in `kubectl get -o yaml`.
+    const QString ns = stringAt(pod, "metadata.namespace");
+    QJsonObject metadata{
+        {"name", stringAt(pod, "metadata.name") + u'-' + nodeName},
+        {"namespace", ns.isEmpty() ? "default" : ns}};
+    setAt(metadata, "labels", valueAt(pod, "metadata.labels"));
+    setAt(metadata, "annotations", valueAt(pod, "metadata.annotations"));
+    setEntry(metadata, "annotations", kManifestAnnotation, fileName);
+    setEntry(metadata, "annotations", "kubernetes.io/config.source", "file");
+    setAt(pod, "metadata", metadata);
+    removeAt(pod, "status");
+    setAt(pod, "spec.nodeName", nodeName);
+    // Before the defaults, so that a release with other defaults does not restart the pod.
+    const QString hash = QString::fromLatin1(
+        QCryptographicHash::hash(toCompactJson(pod), QCryptographicHash::Sha256).toHex().left(32));
+    setAt(pod, "metadata.uid", kStaticUidPrefix + hash);
+    for (const char *name : {"kubernetes.io/config.hash", "kubernetes.io/config.mirror"})
+        setEntry(pod, "metadata.annotations", name, hash);
+    const QJsonObject neverEvicted{{"operator", "Exists"}, {"effect", "NoExecute"}};
+    setAt(pod, "spec.tolerations", arrayAt(pod, "spec.tolerations") << neverEvicted);
+    schema::applyDefaults(Kind::Pod, pod);
+    const admission::Findings findings = admission::validate(Kind::Pod, pod, {});
+    if (!findings.errors.isEmpty())
+        return fail(invalidError(keyOf(Kind::Pod, pod), findings.errors));
+    if (!referencedObjects(pod).isEmpty())
+        return fail(code::badInput, "a static pod cannot refer to a ConfigMap or Secret");
+    return StaticManifest{pod, findings.warnings};
+}
+
+QString manifestFileOf(const QJsonObject &pod)
+{
+    return annotationOf(pod, kManifestAnnotation);
+}
+
+} // namespace qd::kube::kubelet

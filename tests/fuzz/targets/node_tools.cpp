@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/engine/static_manifest.h"
+#include "agent/tracing/activity.h"
+#include "shared/api/json_lines.h"
+#include "shared/tracing/report.h"
+#include "tests/fuzz/target.h"
+
+namespace qd::fuzz {
+
+/// The input is read as a filter, a trace file, a line of bpftrace and a static pod's manifest.
+Target nodeToolsTarget()
+{
+    const auto seeds = [] {
+        api::TraceFrame frame{.version = api::kTraceVersion, .intervalMs = 1000};
+        frame.records = {{.type = "process", .name = "sh", .cpuMs = 5, .bytes = 9}};
+        return QByteArrayList{
+            "not (proc.name in (a, 'b c') or fd.port>=80) and fd.name exists",
+            api::toJsonLine(frame),
+            R"({"type": "printf", "data": "open 0 5 19 1 6 0 7 8 -2|cat            /etc/hosts"})",
+            "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, "
+            "image: b}]}}"};
+    };
+    const auto run = [](const QByteArray &input) {
+        const auto filter = tracing::parseFilter(QString::fromUtf8(input));
+        const auto frames = tracing::decodeTraceFile(input);
+        const auto event = tracing::ProbeDecoder().decode(input);
+        const auto manifest = kube::kubelet::parseStaticManifest("a.yaml", input, "node");
+        const api::TraceRecord record = event.value_or(tracing::Observed()).record;
+        QStringList lines{tracing::eventLine(1, record, true), tracing::commandLine(record, true)};
+        for (const tracing::Chisel &chisel : tracing::chisels()) {
+            tracing::Ranking ranking(chisel, true);
+            for (const api::TraceFrame &frame : frames.value_or(QList<api::TraceFrame>()))
+                ranking.add(frame);
+            lines += ranking.lines();
+        }
+        QByteArray way;
+        for (const bool taken :
+             {bool(filter), filter && (*filter)(record), bool(frames), bool(event), bool(manifest)})
+            way += taken ? '1' : '0';
+        return Finding{lines.join(u' ').contains(u'\n') ? "a name breaks a line" : "", way};
+    };
+    return {"node-tools", seeds, run};
+}
+
+} // namespace qd::fuzz
