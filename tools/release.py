@@ -111,6 +111,7 @@ def main() -> int:
         if options.check:
             return 0
         programs: Programs = {name: stripped(built / name, options.build_dir / "stripped") for name in PROGRAMS}
+        programs = {**programs, "quarterdeck-toolbox": built / "quarterdeck-toolbox"}
         details = ["--component", source_component(built)]
         if options.broken:
             programs = {**programs, "quarterdeckd": BROKEN_AGENT}
