@@ -4,6 +4,7 @@
 #include "shared/api/methods/membership.h"
 #include "shared/base/log.h"
 #include "shared/rpc/methods.h"
+#include "shared/security/verify.h"
 
 #include <QTimer>
 #include <algorithm>
@@ -78,8 +79,31 @@ void Gatekeeper::admit(const security::Peer &peer, Done done)
     });
 }
 
+/// The reason "revoked" makes a worker stop its workloads, so it needs a linearizable read.
+Task<> Gatekeeper::decideWorker(security::Peer worker)
+{
+    if (check(worker) || !m_workers)
+        co_return check(worker);
+    const auto record = co_await m_workers->read(worker.identity.nodeId);
+    if (!record && record.error().code != code::notFound)
+        co_return fail(code::unreachable, record.error().text());
+    if (record && record->key == worker.key)
+        co_return check(worker);
+    Error removed{
+        code::denied,
+        QStringLiteral(
+            "The certificate of \"%1\" was revoked: the node was removed from the cluster.")
+            .arg(worker.identity.name),
+        {},
+        nullptr};
+    removed.detail.insert(QStringLiteral("reason"), security::reason::revoked);
+    co_return fail(removed);
+}
+
 Task<> Gatekeeper::decide(security::Peer peer)
 {
+    if (peer.identity.kind == security::Identity::Kind::Worker)
+        co_return co_await decideWorker(peer);
     m_registry.refreshRoster();
     // A node that has just started may have missed a revocation. Members cannot wait for that:
     // one that has moved needs this port to find the quorum.
@@ -95,6 +119,10 @@ Task<> Gatekeeper::decide(security::Peer peer)
 
 Result<void> Gatekeeper::check(const security::Peer &peer) const
 {
+    // The recorded key is what counts, so a certificate of a replaced CA can still be renewed.
+    if (m_workers && peer.identity.kind == security::Identity::Kind::Worker &&
+        m_workers->records().value(peer.identity.nodeId).key == peer.key)
+        return {};
     return checkControl(m_registry.state(), peer);
 }
 
@@ -134,7 +162,8 @@ Result<void> Gatekeeper::checkServer(const QList<QSslCertificate> &chain) const
 void Gatekeeper::noteSeen(const security::Peer &peer)
 {
     const State &state = m_registry.state();
-    if (isConsole(peer) || state.keys.contains(peer.key))
+    const bool isWorker = peer.identity.kind == security::Identity::Kind::Worker;
+    if (isConsole(peer) || isWorker || state.keys.contains(peer.key))
         m_seen.insert(peer.key, now());
     if (!isConsole(peer) || m_recording.contains(peer.key))
         return;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/access/registry.h"
+#include "agent/control/worker_directory.h"
 #include "agent/peer/gate.h"
 #include "shared/base/clock.h"
 #include "shared/rpc/gate.h"
@@ -21,6 +22,8 @@ public:
     Gatekeeper(Registry &registry, const Clock &clock, std::function<quint64()> leader);
 
     void start();
+    /// Workers are refused while this is null.
+    void setWorkers(control::WorkerDirectory *workers) { m_workers = workers; }
 
     Result<security::Peer> identify(const QList<QSslCertificate> &chain) const override;
     void admit(const security::Peer &peer, Done done) override;
@@ -43,6 +46,7 @@ Q_SIGNALS:
 
 private:
     Task<> decide(security::Peer peer);
+    Task<> decideWorker(security::Peer worker);
     /// Registry::sync(), unless it takes longer than `limitMs`.
     Task<> syncWithin(qint64 limitMs);
     qint64 now() const { return m_clock.wallUs() / 1'000'000; }
@@ -50,6 +54,7 @@ private:
     Registry &m_registry;
     const Clock &m_clock;
     std::function<quint64()> m_leader;
+    control::WorkerDirectory *m_workers = nullptr;
     qint64 m_startedMs = 0;
     bool m_synced = false;
     QHash<QString, qint64> m_seen;

@@ -203,6 +203,7 @@ Task<> LocalCa::recordSelf()
     own.expiry = m_credentials.certificate.expiryDate().toSecsSinceEpoch();
     own.lastSeen = qAbs(now - stored.lastSeen) < kLastSeenSeconds ? stored.lastSeen : now;
     own.raftId = QString::number(m_setup.raftId, 16);
+    own.servesWorkers = true;
     own.stagedCa = find(state.nextCa) ? state.nextCa : QString();
     if (own != stored) {
         // The mirror may be behind, so a lastSeen that is recent enough is kept.

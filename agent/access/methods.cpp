@@ -89,6 +89,13 @@ Task<api::Revocation> Service::revoke(api::RevokeRequest request)
     if (const auto synced = co_await m_registry.sync(); !synced)
         co_return fail(synced.error());
     const State &state = m_registry.state();
+    for (const AccessEntry &worker : m_workers->entries({}, now())) {
+        if (worker.id == request.id)
+            co_return fail(
+                code::conflict, QStringLiteral("%1 is the certificate of the worker %2. To revoke "
+                                               "it, remove the node: qdctl node remove %2")
+                                    .arg(worker.id, worker.name));
+    }
     const auto key = keyToRevoke(state, request, now());
     if (!key)
         co_return fail(key.error());

@@ -128,8 +128,10 @@ bool isCandidate(const State &state, const Peer &peer)
 
 Result<void> checkControl(const State &state, const Peer &peer)
 {
-    if (peer.identity.kind != security::Identity::Kind::Node)
+    if (peer.identity.kind == security::Identity::Kind::Person)
         return checkConsole(state, peer);
+    if (peer.identity.kind != security::Identity::Kind::Node)
+        return refusal(reason::notMember, peer, "does not belong to a worker of this cluster.");
     if (peer.key == state.ownKey)
         return {};
     if (auto accepted = checkNodeKey(state, peer); !accepted)
@@ -181,6 +183,23 @@ QStringList unrecordedMembers(const State &state)
             names.append(member.name);
     }
     return names;
+}
+
+Result<void> requireWorkerSupport(const State &state)
+{
+    QStringList names;
+    for (const Member &member : state.roster.members) {
+        const KeyRecord *record = recordOf(state, member);
+        const bool reserved = member.learner && member.machineId.isEmpty();
+        if (!reserved && !(record && record->servesWorkers))
+            names.append(member.name);
+    }
+    if (names.isEmpty())
+        return {};
+    return fail(
+        code::conflict, QStringLiteral("These voters are too old to support workers, or have never "
+                                       "started: %1. Upgrade and start them, or remove them.")
+                            .arg(names.join(QStringLiteral(", "))));
 }
 
 AccessEntry entryOf(const State &state, const QString &key, const KeyRecord &record, qint64 now)

@@ -51,6 +51,9 @@ const KeyRecord *recordOf(const State &state, const Member &member);
 /// The names of the members without a record.
 QStringList unrecordedMembers(const State &state);
 
+/// code::conflict names the members that are too old for workers, or have not said so yet.
+Result<void> requireWorkerSupport(const State &state);
+
 /// `seen` holds this node's own observations by key, which may be newer than the records.
 QList<AccessEntry>
 accessEntries(const State &state, const QHash<QString, qint64> &seen, qint64 now);

@@ -37,10 +37,11 @@ struct KeyRecord {
     // Nodes.
     QString raftId;   ///< in hex
     QString stagedCa; ///< the next CA, once the node has its key
+    bool servesWorkers = false;
 
     QD_FIELDS(
         version, kind, name, role, ca, expiry, lastSeen, revoked, verified, certificates, raftId,
-        stagedCa)
+        stagedCa, servesWorkers)
     bool operator==(const KeyRecord &) const = default;
 };
 

@@ -11,12 +11,14 @@ namespace {
 constexpr int kRosterPollMs = 500;
 constexpr int kSeenPollMs = 30'000;
 constexpr int kPublishDelayMs = 100;
+constexpr int kWorkerPublishDelayMs = 1'000;
 
 } // namespace
 
 Service::Service(LocalCa::Setup setup, const Cluster &cluster)
     : m_network(cluster.network)
     , m_usesPeerPort(cluster.usesPeerPort)
+    , m_store(cluster.store)
     , m_clock(cluster.clock)
     , m_machineId(setup.subject.identity.nodeId)
     , m_registry(cluster.store, cluster.roster)
@@ -48,10 +50,20 @@ Result<void> Service::start(control::ControlService &control)
         return loaded;
     m_network.setGate(m_gate);
     control.server().setGate(m_gate);
+    m_workers = std::make_unique<WorkerAccess>(m_registry, m_ca, m_store, control);
+    m_gate.setWorkers(&control.membership());
+    connect(&control.membership(), &control::WorkerDirectory::revoked, this, &Service::enforce);
+    connect(&control.membership(), &control::WorkerDirectory::changed, this, [this] {
+        if (!m_publishTimer.isActive())
+            m_publishTimer.start(kWorkerPublishDelayMs);
+    });
     control.admission().setHooks(
         {[this] { return m_ca.issuer().map([](const auto &) {}); },
          [this](const QByteArray &certificatePem, const auto &done) {
              recordPairing(certificatePem).spawn(&m_calls, done);
+         },
+         [this](const auto &call) {
+             m_workers->createToken(call.request()).spawn(m_workers.get(), call);
          }});
     addMethods(control.methods());
     m_registry.refreshRoster();
@@ -65,6 +77,8 @@ Result<void> Service::start(control::ControlService &control)
 
 void Service::stop()
 {
+    m_gate.setWorkers(nullptr);
+    m_workers.reset();
     m_ca.stop();
     m_rosterTimer.stop();
     m_seenTimer.stop();
@@ -105,7 +119,10 @@ void Service::publish()
 {
     QHash<QString, qint64> seen = m_gate.seen();
     seen.insert(m_registry.state().ownKey, now());
-    m_rows.assign(accessEntries(m_registry.state(), seen, now()));
+    QList<AccessEntry> entries = accessEntries(m_registry.state(), seen, now());
+    if (m_workers)
+        entries += m_workers->entries(seen, now());
+    m_rows.assign(entries);
 }
 
 api::CaRotation Service::progress() const
@@ -114,7 +131,10 @@ api::CaRotation Service::progress() const
     for (const security::Peer &peer :
          m_usesPeerPort || !m_control ? m_network.peers() : m_control->server().peers())
         reachable.insert(peer.identity.nodeId);
-    return rotationProgress(m_registry.state(), reachable, now());
+    api::CaRotation rotation = rotationProgress(m_registry.state(), reachable, now());
+    if (m_workers)
+        m_workers->addProgress(rotation);
+    return rotation;
 }
 
 } // namespace qd::access

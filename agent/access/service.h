@@ -4,6 +4,7 @@
 #include "agent/access/gatekeeper.h"
 #include "agent/access/local_ca.h"
 #include "agent/access/registry.h"
+#include "agent/access/worker_access.h"
 #include "shared/rpc/methods.h"
 
 #include <QObject>
@@ -44,6 +45,8 @@ public:
     /// For other listeners that accept the consoles' certificates.
     rpc::Gate &gate() { return m_gate; }
     const Result<security::Authority> &installedCa() const { return m_ca.installed(); }
+    /// Valid between start() and stop().
+    WorkerAccess &workers() { return *m_workers; }
 
 Q_SIGNALS:
     /// The gate may now refuse a certificate that it has admitted.
@@ -68,12 +71,14 @@ private:
 
     peer::Network &m_network;
     bool m_usesPeerPort;
+    store::StoreClient &m_store;
     const Clock &m_clock;
     QString m_machineId;
     control::ControlService *m_control = nullptr;
     Registry m_registry;
     Gatekeeper m_gate;
     LocalCa m_ca;
+    std::unique_ptr<WorkerAccess> m_workers;
     rpc::Collection<AccessEntry> m_rows;
     QTimer m_rosterTimer;
     QTimer m_seenTimer;

@@ -48,8 +48,17 @@ bool isOwnStore(const QByteArray &endpoints)
         QString::fromUtf8(endpoints));
 }
 
-void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &out)
+bool writesWorkerToken(const YamlNode *files)
 {
+    return files != nullptr && std::ranges::any_of(files->items, [](const YamlNode &file) {
+               const YamlNode *const path = child(&file, "path");
+               return path != nullptr && path->text == "/etc/quarterdeck/worker-token";
+           });
+}
+
+void noteServiceKeys(const YamlNode &root, bool isLocalNode, QList<Finding> &out)
+{
+    const YamlNode *const coreos = child(&root, "coreos");
     for (const char *const name : {"etcd", "etcd2", "fleet", "flannel", "locksmith"}) {
         const YamlNode *const section = child(coreos, name);
         if (section == nullptr || section->kind != YamlNode::Kind::Map)
@@ -77,10 +86,12 @@ void noteServiceKeys(const YamlNode *coreos, bool isLocalNode, QList<Finding> &o
         }
         const YamlNode *const proxy = child(section, "proxy");
         if (proxy != nullptr && !proxy->text.isEmpty() && proxy->text != "off" &&
-            child(coreos, "fleet") != nullptr)
+            child(coreos, "fleet") != nullptr && !writesWorkerToken(child(&root, "write_files")))
             warnAt(
                 out, *proxy,
-                QStringLiteral("a proxy runs no fleet units: units are scheduled only to members"));
+                QStringLiteral(
+                    "a proxy runs no fleet units unless it is a worker: write a token from "
+                    "`qdctl cluster token --kind worker` to /etc/quarterdeck/worker-token"));
     }
 }
 
@@ -127,7 +138,7 @@ QList<Finding> ineffectiveParts(const YamlNode &root, bool isLocalNode)
     QList<Finding> out;
     noteDuplicateKeys(root, out);
     const YamlNode *const coreos = child(&root, "coreos");
-    noteServiceKeys(coreos, isLocalNode, out);
+    noteServiceKeys(root, isLocalNode, out);
     noteAbsentUnits(child(coreos, "units"), out);
     const YamlNode *const oem = child(coreos, "oem");
     const YamlNode *const id = child(oem, "id");

@@ -248,6 +248,10 @@ QList<Setting> beginningSettings()
          QStringLiteral(
              "CA directory from `quarterdeckd authority`, for members that bootstrap together"),
          [](Config &c, const QString &v) { return text(c.authority, v); }},
+        {QStringLiteral("worker-token-file"), own("QD_WORKER_TOKEN_FILE"),
+         QStringLiteral("if this file holds a worker token, a new node joins --initial-cluster or\n"
+                        "--discovery as a worker (default: /etc/quarterdeck/worker-token)"),
+         [](Config &c, const QString &v) { return text(c.workerTokenFile, v); }},
         {QStringLiteral("dns-server"), own("QD_DNS_SERVER"),
          QStringLiteral(
              "IP address of the DNS server for --discovery-srv (default: the system resolver)"),

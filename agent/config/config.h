@@ -43,6 +43,8 @@ struct Config {
     QMap<QString, QString> metadata;
     /// Folder with ca.crt and ca.key, for members that start together; empty: a new authority.
     QString authority;
+    /// A new node joins as a worker if this file exists.
+    QString workerTokenFile = QStringLiteral("/etc/quarterdeck/worker-token");
     EtcdOptions etcd;                    ///< etcd's own flags
     QMap<QString, QString> externalEtcd; ///< see external_etcd.h
     QString dnsServer;                   ///< for --discovery-srv; empty: the system's

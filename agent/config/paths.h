@@ -20,6 +20,9 @@ struct NodePaths {
     QString identity() const { return state + QStringLiteral("/identity.json"); }
     /// Exists if the cluster's store is an external etcd.
     QString externalEtcd() const { return state + QStringLiteral("/external-etcd.json"); }
+    /// A worker's key, certificates and identity. It has neither pki() nor identity().
+    QString worker() const { return state + QStringLiteral("/worker"); }
+    QString workerIdentity() const { return worker() + QStringLiteral("/worker.json"); }
     QString bootId() const { return state + QStringLiteral("/boot_id"); }
     /// There while --force-new-cluster stays that has been done.
     QString madeAlone() const { return state + QStringLiteral("/made_alone"); }

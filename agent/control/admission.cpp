@@ -73,6 +73,11 @@ void Admission::addMethods(rpc::Methods &methods)
     rpc::serve(methods, api::kClusterJoin, this, &Admission::join);
     rpc::serve(methods, api::kClusterPair, this, &Admission::pair);
     rpc::serve(methods, api::kClusterToken, [this](const CallOf<api::kClusterToken> &call) {
+        if (call->kind == u"worker" && m_hooks.makeWorkerToken)
+            return m_hooks.makeWorkerToken(call);
+        if (call->ttl || call->name)
+            return call.reply(
+                fail(code::badInput, QStringLiteral("Only worker tokens have a TTL and a name.")));
         const QString role = call->role.value_or(QString());
         makeToken(call->kind, role, [call, role](const Result<QString> &token) {
             if (!token)
@@ -130,6 +135,11 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
 void Admission::take(
     const QByteArray &secret, const QString &kind, std::function<void(Result<Grant>)> done)
 {
+    if (m_store.getLocal({.key = kWorkerTokens + u'/' + security::JoinToken::secretName(secret)}))
+        return done(fail(
+            code::denied, QStringLiteral("The token is for a worker, not for a %1. Use it with "
+                                         "`quarterdeckd join --worker`.")
+                              .arg(kind)));
     store::GetRequest get;
     get.key = tokenKey(secret);
     get.quorum = true;

@@ -3,6 +3,7 @@
 
 #include "agent/control/interfaces.h"
 #include "agent/store/store_client.h"
+#include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
 #include "shared/rpc/serve.h"
 #include "shared/security/authority.h"
@@ -30,6 +31,8 @@ public:
         /// Records a console's certificate before the console receives it.
         std::function<void(const QByteArray &certificatePem, std::function<void(Result<void>)>)>
             record;
+        /// Handles cluster.token for the kind "worker".
+        std::function<void(const rpc::CallOf<api::kClusterToken> &)> makeWorkerToken = {};
     };
     void setHooks(Hooks hooks) { m_hooks = std::move(hooks); }
     /// `replaced`: it is not the cluster's first CA.
@@ -59,5 +62,7 @@ private:
 };
 
 inline constexpr int kTokenSeconds = 900;
+/// Apart from the single-use tokens, so that no agent of any version accepts one for a voter.
+inline const QString kWorkerTokens = QStringLiteral("/_qd/workers/tokens");
 
 } // namespace qd::control

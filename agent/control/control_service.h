@@ -43,6 +43,7 @@ public:
     Admission &admission() { return *m_admission; }
     /// The voters and the workers.
     WorkerDirectory &membership() { return m_membership; }
+    const Setup &setup() const { return m_setup; }
     rpc::Server &server() { return m_server; }
     NodeLinks &links() { return m_links; }
     rpc::Collection<Node> &nodes() { return m_nodes; }

@@ -31,6 +31,13 @@ Member workerMember(const QString &nodeId, const WorkerRecord &record)
             {},     false,       true,           record.key};
 }
 
+/// Kubernetes node names ignore case and replace punctuation, so these must differ in more.
+bool isSameName(const QString &one, const QString &other)
+{
+    const auto fold = [](QChar c) { return c.isLetterOrNumber() ? c.toLower() : QChar(u'-'); };
+    return std::ranges::equal(one, other, {}, fold, fold);
+}
+
 bool isAbsentKey(const Result<store::Event> &event)
 {
     return !event && event.error().code == store::etcdErrorCode(100);
@@ -46,7 +53,8 @@ Result<void> requireUnique(const QList<Member> &members, const Member &node)
         if (other.nodeId == node.nodeId)
             continue;
         // Commands accept a machine ID in place of a name.
-        if (other.name == node.name || other.nodeId == node.name || other.name == node.nodeId)
+        if (isSameName(other.name, node.name) || other.nodeId == node.name ||
+            other.name == node.nodeId)
             return fail(
                 code::badInput, QStringLiteral("A node named %1 already exists.").arg(other.name));
         if (other.address == node.address && (!isShared || other.controlPort == node.controlPort))
@@ -163,6 +171,11 @@ void WorkerDirectory::admit(const NewMember &who, std::function<void(Result<Admi
             code::badInput,
             QStringLiteral("The machine %1 is a worker. Promote it with: qdctl node promote %2")
                 .arg(who.nodeId, m_records.value(who.nodeId).name)));
+    // The first release with workers is also the first with store format 2.
+    if (!m_records.isEmpty() && who.storeFormat == 1)
+        return done(fail(
+            code::unsupported,
+            QStringLiteral("This agent is too old for a cluster that has workers. Upgrade it.")));
     const auto unique =
         requireUnique(withWorkers({}), {who.nodeId, who.name, who.address, who.controlPort, {}});
     if (!unique)

@@ -17,6 +17,7 @@
 #include <QCoreApplication>
 #include <QJsonDocument>
 #include <QJsonObject>
+#include <sys/socket.h>
 
 namespace qd::etcd {
 
@@ -152,6 +153,21 @@ Result<void> Service::start()
                 << "not listening on the legacy etcd client port:" << old.error().text();
     }
     return listening;
+}
+
+Result<int> Service::openRelayed(const QString &relay, bool encrypted)
+{
+    // Otherwise a worker would be a way around client certificates.
+    if (m_setup.encrypted != encrypted &&
+        std::ranges::count(m_setup.further, encrypted, &http::Place::encrypted) == 0)
+        return fail(
+            code::denied, QStringLiteral("The voter does not serve the etcd API over %1.")
+                              .arg(QLatin1String(encrypted ? "HTTPS" : "plain HTTP")));
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return fail(code::io, qt_error_string(errno));
+    m_server.adoptRelayed(ends[0], relay.toUtf8(), encrypted ? m_setup.tls : std::nullopt);
+    return ends[1];
 }
 
 void Service::handle(const Request &request, const Answer &answer)

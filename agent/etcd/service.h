@@ -69,6 +69,9 @@ public:
     /// code::io with the reason, such as an address that is taken.
     Result<void> start();
     quint16 port() const { return m_setup.encrypted ? m_server.tlsPort() : m_server.port(); }
+    /// Serves a client of the worker `relay` on a new socket pair, and returns the other end.
+    /// code::denied if no listener of this node accepts that kind of connection.
+    Result<int> openRelayed(const QString &relay, bool encrypted);
     quint16 figuresPort() const { return m_figures.port(); }
     qsizetype connections() const { return m_server.connections(); }
     /// Whether keys and members ask for a name and a password.

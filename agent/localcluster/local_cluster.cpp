@@ -61,6 +61,8 @@ Result<QString> ask(const QStringList &command, int timeoutMs = kProgramTimeoutM
 bool wasRemoved(const NodeSpec &spec)
 {
     QFile file(spec.stateDir() + QStringLiteral("/identity.json"));
+    if (!file.exists())
+        file.setFileName(spec.stateDir() + QStringLiteral("/worker/worker.json"));
     return file.open(QIODevice::ReadOnly) &&
            QJsonDocument::fromJson(file.readAll())[QLatin1String("removed")].toBool();
 }
@@ -68,7 +70,9 @@ bool wasRemoved(const NodeSpec &spec)
 template <class Nodes>
 const NodeSpec &firstMember(const Nodes &nodes)
 {
-    const auto member = std::find_if_not(nodes.begin(), nodes.end(), wasRemoved);
+    const auto member = std::find_if(nodes.begin(), nodes.end(), [](const NodeSpec &spec) {
+        return !wasRemoved(spec) && QFile::exists(spec.stateDir() + "/identity.json"); // no worker
+    });
     return member == nodes.end() ? nodes.front() : *member;
 }
 
@@ -117,7 +121,8 @@ bool isRunning(const NodeSpec &spec)
 
 bool LocalCluster::isAdmitted(const NodeSpec &spec)
 {
-    return QFile::exists(spec.stateDir() + QStringLiteral("/identity.json"));
+    return QFile::exists(spec.stateDir() + QStringLiteral("/identity.json")) ||
+           QFile::exists(spec.stateDir() + QStringLiteral("/worker/worker.json"));
 }
 
 bool LocalCluster::exists(const QString &dir)

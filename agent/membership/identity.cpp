@@ -99,13 +99,14 @@ Result<void> saveIdentity(const NodePaths &paths, const NodeIdentity &identity)
     return {};
 }
 
-Result<void> claimStateFolder(const NodePaths &paths)
+Result<void> claimStateFolder(const NodePaths &paths, bool replacesWorker)
 {
     const QString certificate = paths.pki() + QStringLiteral("/node.crt");
-    for (const QString &trace : {paths.identity(), paths.wal(), certificate}) {
+    const QString worker = replacesWorker ? QString() : paths.workerIdentity();
+    for (const QString &trace : {paths.identity(), paths.wal(), certificate, worker}) {
         // The log's folder may be a disk that somebody has mounted.
-        const bool isThere =
-            trace == paths.wal() ? !QDir(trace).isEmpty(QDir::Files) : QFile::exists(trace);
+        const bool isThere = trace == paths.wal() ? !QDir(trace).isEmpty(QDir::Files)
+                                                  : !trace.isEmpty() && QFile::exists(trace);
         if (isThere)
             return fail(
                 code::conflict, QStringLiteral("%1 already contains a node (%2 exists); to discard "

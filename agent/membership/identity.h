@@ -33,6 +33,7 @@ Result<NodeIdentity> loadIdentity(const NodePaths &paths);
 Result<void> saveIdentity(const NodePaths &paths, const NodeIdentity &identity);
 
 /// Makes the state folder (0700); code::conflict when a node lives there already.
-Result<void> claimStateFolder(const NodePaths &paths);
+/// `replacesWorker`: a worker there is being promoted.
+Result<void> claimStateFolder(const NodePaths &paths, bool replacesWorker = false);
 
 } // namespace qd::node

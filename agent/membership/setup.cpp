@@ -13,6 +13,7 @@
 
 #include <QCborArray>
 #include <QDateTime>
+#include <QFile>
 
 namespace qd::node {
 
@@ -105,7 +106,7 @@ void Joining::start(const QString &token, const QString &peer, Done done)
     if (!machine)
         return m_done(fail(machine.error()));
     // Before the token is used: what cannot be kept must not be asked for.
-    if (const auto claimed = claimStateFolder(m_config.paths); !claimed)
+    if (const auto claimed = claimStateFolder(m_config.paths, m_replacesWorker); !claimed)
         return m_done(fail(claimed.error()));
     m_client = std::make_unique<rpc::JoinClient>(*parsed);
     m_client->connectTo(
@@ -172,9 +173,12 @@ Result<NodeIdentity> Joining::accept(const QCborMap &answer) const
     return identity;
 }
 
-void TokenRequest::start(const Config &config, const QString &kind, const QString &role, Done done)
+void TokenRequest::start(const Config &config, const api::TokenRequest &request, Done done)
 {
     const auto identity = loadIdentity(config.paths);
+    if (!identity && QFile::exists(config.paths.workerIdentity()))
+        return done(fail(
+            code::denied, QStringLiteral("a worker cannot create tokens; run this on a voter")));
     if (!identity)
         return done(fail(identity.error()));
     const auto credentials = security::PkiFolder(config.paths.pki()).node();
@@ -192,11 +196,11 @@ void TokenRequest::start(const Config &config, const QString &kind, const QStrin
         const auto node = security::verifyNode(socket.peerCertificate(), root);
         return node ? Result<void>() : fail(node.error());
     };
-    rpc::dial(target, this, [this, kind, role, done](const Result<rpc::Dialled> &dialled) {
+    rpc::dial(target, this, [this, request, done](const Result<rpc::Dialled> &dialled) {
         if (!dialled)
             return done(fail(dialled.error()));
         m_connection = dialled->connection;
-        const QCborMap params = api::toMap(api::TokenRequest{kind, role});
+        const QCborMap params = api::toMap(request);
         // Whoever may read the node's key may admit others: the authority's key lies beside it.
         const QCborMap extra{
             {QStringLiteral("as"),

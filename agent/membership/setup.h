@@ -3,6 +3,7 @@
 
 #include "agent/config/config.h"
 #include "agent/membership/identity.h"
+#include "shared/api/methods/cluster.h"
 #include "shared/rpc/dial.h"
 #include "shared/rpc/join_client.h"
 
@@ -26,6 +27,8 @@ public:
     explicit Joining(Config config);
     ~Joining() override;
 
+    /// The state directory is that of a worker which is being promoted.
+    void replaceWorker() { m_replacesWorker = true; }
     /// `peer` is an address or address:port of any member. `done` once.
     void start(const QString &token, const QString &peer, Done done);
 
@@ -36,6 +39,7 @@ private:
     Config m_config;
     QByteArray m_key;
     Done m_done;
+    bool m_replacesWorker = false;
     std::unique_ptr<rpc::JoinClient> m_client;
 };
 
@@ -44,8 +48,7 @@ class TokenRequest final : public QObject {
     Q_OBJECT
 public:
     using Done = std::function<void(Result<QString>)>;
-    /// `kind`: node or console; `role` of a console.
-    void start(const Config &config, const QString &kind, const QString &role, Done done);
+    void start(const Config &config, const api::TokenRequest &request, Done done);
 
 private:
     std::shared_ptr<rpc::Connection> m_connection;

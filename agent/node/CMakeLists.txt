@@ -8,7 +8,7 @@ qd_library(qd_node
           qd_nativeruntime
           qd_events
           qd_docker
-          qd_access
+          qd_access qd_unitfile
           qd_externalstore
           qd_network
           qd_policy

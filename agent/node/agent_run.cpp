@@ -2,9 +2,30 @@
 #include "agent/node/agent_run.h"
 
 #include "agent/node/client_tls.h"
+#include "agent/node/worker_node.h"
+#include "shared/base/host_port.h"
 #include "shared/base/log.h"
+#include "shared/base/text_file.h"
+
+#include <QFile>
 
 namespace qd::node {
+namespace {
+
+bool hasWorkerToken(const Config &config)
+{
+    return !config.workerTokenFile.isEmpty() && QFile::exists(config.workerTokenFile);
+}
+
+bool hasFleetSettings(const Config &config)
+{
+    const QStringList variables = QProcessEnvironment::systemEnvironment().keys();
+    return !config.metadata.isEmpty() || std::ranges::any_of(variables, [](const QString &name) {
+        return name.startsWith(QLatin1String("FLEET_"));
+    });
+}
+
+} // namespace
 
 AgentRun::AgentRun(Config config)
     : m_config(std::move(config))
@@ -15,7 +36,17 @@ AgentRun::~AgentRun() = default;
 
 void AgentRun::start()
 {
+    if (isWorkerFolder(m_config.paths))
+        return beWorker();
     const bool isMember = loadIdentity(m_config.paths).has_value();
+    // A promoted worker keeps its configuration. A new one only looks up the voters, as a proxy
+    // does, so it never takes a voter's place in discovery.
+    const bool hasToken = hasWorkerToken(m_config);
+    if (hasToken && isMember)
+        m_config.etcd.proxy = EtcdOptions::Proxy::Off;
+    else if (
+        hasToken && isBootstrapAsked(m_config) && m_config.etcd.proxy == EtcdOptions::Proxy::Off)
+        m_config.etcd.proxy = EtcdOptions::Proxy::On;
     if (isMember && isBootstrapAsked(m_config))
         qCInfo(lcNode) << "ignoring the bootstrap options: this node already belongs to a cluster";
     if (isMember && m_config.etcd.proxy != EtcdOptions::Proxy::Off)
@@ -28,7 +59,7 @@ void AgentRun::start()
     // Before anything is made: what it would be made for could not be served.
     if (const auto tls = clientTls(m_config.etcd); !tls)
         return Q_EMIT ended(tls.error());
-    if (!isMember && isProxyFolder(m_config.paths))
+    if (!isMember && isProxyFolder(m_config.paths) && !(hasToken && isBootstrapAsked(m_config)))
         return beProxy({});
     if (isMember || !isBootstrapAsked(m_config)) {
         if (isMember || m_config.etcd.proxy == EtcdOptions::Proxy::Off)
@@ -60,7 +91,9 @@ void AgentRun::bootstrapped(const Result<Bootstrap::Outcome> &outcome)
             why.code = code::unreachable;
         return Q_EMIT ended(why);
     }
-    if (outcome->isProxy)
+    if (outcome->isProxy && hasWorkerToken(m_config))
+        joinWorker(outcome->cluster);
+    else if (outcome->isProxy)
         beProxy(outcome->cluster);
     else
         beMember();
@@ -94,8 +127,43 @@ void AgentRun::beMember()
     Q_EMIT ended(started.error());
 }
 
+void AgentRun::joinWorker(const QList<NamedPlace> &cluster)
+{
+    const auto token = readTextFile(m_config.workerTokenFile, kMaxConfigFileBytes);
+    if (!token)
+        return Q_EMIT ended(token.error());
+    QStringList peers;
+    for (const NamedPlace &voter : cluster)
+        peers.append(formatHostPort(voter.place.host, m_config.controlPort));
+    joinAsWorker(m_config, QString::fromUtf8(*token), peers, QDeadlineTimer::Forever)
+        .spawn(this, [this](const Result<WorkerIdentity> &joined) {
+            if (joined)
+                return beWorker();
+            Error why = joined.error().during(QStringLiteral("cannot join as a worker"));
+            if (why.code == code::denied) // that status means "removed", and prevents a restart
+                why.code = code::badInput;
+            Q_EMIT ended(why);
+        });
+}
+
+void AgentRun::beWorker()
+{
+    m_worker = std::make_unique<WorkerNode>(m_config);
+    connect(m_worker.get(), &WorkerNode::removed, this, &AgentRun::removed);
+    connect(m_worker.get(), &WorkerNode::restartAsked, this, &AgentRun::restartAsked);
+    const auto started = m_worker->start();
+    if (started)
+        return Q_EMIT ready();
+    Q_EMIT ended(started.error());
+}
+
 void AgentRun::beProxy(const QList<NamedPlace> &cluster)
 {
+    if (!m_config.workerTokenFile.isEmpty() && hasFleetSettings(m_config))
+        qCWarning(lcNode).noquote()
+            << "this node has fleet settings, but as a plain etcd proxy it runs no units. To make "
+               "it a worker, write a token from `qdctl cluster token --kind worker` to"
+            << m_config.workerTokenFile << "and restart the agent";
     m_proxy = std::make_unique<ProxyNode>(m_config, cluster);
     const auto started = m_proxy->start();
     if (started)

@@ -8,6 +8,8 @@
 
 namespace qd::node {
 
+class WorkerNode;
+
 /// The life of an agent's process: it comes to a cluster first when etcd's flags say how, then it
 /// is a member or a proxy, until it is told to stop.
 class AgentRun final : public QObject {
@@ -35,6 +37,8 @@ private:
     void bootstrapped(const Result<Bootstrap::Outcome> &outcome);
     void beMember();
     void beExternalNode();
+    void joinWorker(const QList<NamedPlace> &cluster);
+    void beWorker();
     void beProxy(const QList<NamedPlace> &cluster);
 
     Config m_config;
@@ -42,6 +46,7 @@ private:
     std::unique_ptr<Node> m_node;
     std::unique_ptr<ExternalNode> m_external;
     std::unique_ptr<ProxyNode> m_proxy;
+    std::unique_ptr<WorkerNode> m_worker;
 };
 
 } // namespace qd::node

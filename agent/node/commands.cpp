@@ -10,6 +10,7 @@
 #include "agent/membership/founding.h"
 #include "agent/membership/recovery.h"
 #include "agent/membership/setup.h"
+#include "agent/membership/worker_setup.h"
 #include "agent/node/agent_run.h"
 #include "agent/node/heap.h"
 #include "agent/node/host_share.h"
@@ -20,6 +21,7 @@
 #include "shared/base/open_files.h"
 #include "shared/base/stop_signals.h"
 #include "shared/options/gnu_parser.h"
+#include "shared/unitfile/time_span.h"
 
 #include <QCoreApplication>
 #include <QDir>
@@ -200,6 +202,23 @@ int runSharingHost(Config config)
     return runWith(config);
 }
 
+int joinWorker(const Config &config, const QString &token, const QStringList &peers)
+{
+    constexpr int kPatienceMs = 5'000; // for an election, or a voter that has just started
+    const auto report = [](const Result<WorkerIdentity> &joined) {
+        if (joined)
+            printf(
+                "%s is a worker of the cluster \"%s\". Start it with `quarterdeckd run`\n",
+                qPrintable(joined->name), qPrintable(joined->clusterName));
+        QCoreApplication::exit(joined ? kDone : complain(joined.error()));
+    };
+    QObject owner;
+    QTimer::singleShot(0, &owner, [&] {
+        joinAsWorker(config, token, peers, QDeadlineTimer(kPatienceMs)).spawn(&owner, report);
+    });
+    return QCoreApplication::exec();
+}
+
 } // namespace
 
 int runCommand(const QStringList &words)
@@ -217,6 +236,7 @@ int etcdCommand(const QStringList &words)
     defaults.name = QStringLiteral("default");
     defaults.paths.state.clear();
     defaults.paths.run.clear();
+    defaults.workerTokenFile.clear();
     int status = kFailed;
     auto config = plainConfig(words, &status, defaults);
     if (!config)
@@ -255,6 +275,15 @@ int tokenCommand(const QStringList &words)
         options::extractOption(left, QStringLiteral("kind")).value_or(QStringLiteral("node"));
     const QString role =
         options::extractOption(left, QStringLiteral("role")).value_or(QStringLiteral("viewer"));
+    api::TokenRequest wanted{kind, role};
+    wanted.name = options::extractOption(left, QStringLiteral("label"));
+    if (const auto ttl = options::extractOption(left, QStringLiteral("ttl"))) {
+        const auto us = unitfile::parseTimeSpan(*ttl);
+        if (!us)
+            return usage(
+                QStringLiteral("invalid --ttl \"%1\"; expected a span such as 12h").arg(*ttl));
+        wanted.ttl = qint64(*us / unitfile::kSecond + (*us % unitfile::kSecond == 0 ? 0 : 1));
+    }
     const auto agent = options::extractOption(left, QStringLiteral("address"));
     int status = kFailed;
     auto config = plainConfig(left, &status);
@@ -271,7 +300,7 @@ int tokenCommand(const QStringList &words)
     QMetaObject::invokeMethod(
         &request,
         [&] {
-            request.start(*config, kind, role, [](const Result<QString> &token) {
+            request.start(*config, wanted, [](const Result<QString> &token) {
                 if (token)
                     printf("%s\n", qPrintable(*token));
                 QCoreApplication::exit(token ? kDone : complain(token.error()));
@@ -284,6 +313,7 @@ int tokenCommand(const QStringList &words)
 int joinCommand(const QStringList &words)
 {
     QStringList left = words;
+    const bool asWorker = left.removeAll(QStringLiteral("--worker")) > 0;
     const auto peer = options::extractOption(left, QStringLiteral("peer"));
     QStringList rest;
     const auto config = configOf(left, &rest);
@@ -291,6 +321,8 @@ int joinCommand(const QStringList &words)
         return usage(config.error().text());
     if (!peer || rest.size() != 1)
         return usage(QStringLiteral("usage: quarterdeckd join TOKEN --peer ADDR [OPTIONS]"));
+    if (asWorker)
+        return joinWorker(*config, rest.first(), peer->split(u',', Qt::SkipEmptyParts));
     Joining joining(*config);
     QMetaObject::invokeMethod(
         &joining,

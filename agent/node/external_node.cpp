@@ -217,6 +217,10 @@ Result<void> ExternalNode::startServices()
         &access::Service::membersChanged);
     if (const auto started = m_access->start(m_services->control()); !started)
         return started;
+    rpc::serve(m_services->control().methods(), api::kNodeDemote, [](const auto &call) {
+        call.reply(fail(
+            code::unsupported, QStringLiteral("Nodes cannot be demoted on an external store.")));
+    });
     m_certificateTimer.start(kCertificateCheckMs);
     return m_services->start(*m_access);
 }

@@ -4,8 +4,10 @@
 #include "agent/access/service.h"
 #include "agent/externalstore/migration.h"
 #include "agent/membership/recovery.h"
+#include "agent/membership/worker_setup.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/heap.h"
+#include "agent/node/role_changes.h"
 #include "agent/raft/membership.h"
 #include "shared/base/log.h"
 #include "shared/security/pki_folder.h"
@@ -108,6 +110,7 @@ Node::Node(Config config)
 
 Node::~Node()
 {
+    m_roleChanges.reset();
     if (m_access)
         m_access->stop(); // it uses the services, which are destroyed first
 }
@@ -281,6 +284,8 @@ Result<void> Node::startAccess()
         cluster);
     if (const auto started = m_access->start(m_services->control()); !started)
         return started;
+    m_roleChanges = std::make_unique<RoleChanges>(
+        m_config, m_identity.self, m_services->control(), m_access->workers());
     m_repairTimer.start(kRepairCheckMs);
     return {};
 }
@@ -453,12 +458,16 @@ void Node::hasDiverged(const Error &why)
 
 void Node::wasRemoved()
 {
-    qCWarning(lcNode).noquote() << "this node was removed from the cluster"
-                                << m_identity.clusterName << "- stopping its units and exiting";
     m_identity.removed = true;
     if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
         qCWarning(lcNode).noquote() << saved.error().text();
     m_membership->stop();
+    if (isWorkerFolder(m_config.paths)) {
+        qCInfo(lcNode) << "this node was demoted; restarting as a worker";
+        return QTimer::singleShot(kFarewellMs, this, &Node::restartAsked);
+    }
+    qCWarning(lcNode).noquote() << "this node was removed from the cluster"
+                                << m_identity.clusterName << "- stopping its units and exiting";
     const auto gone = [this] {
         m_ticks.stop();
         Q_EMIT removed();

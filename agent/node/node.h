@@ -105,6 +105,7 @@ private:
     std::unique_ptr<access::Service> m_access;
     std::unique_ptr<Services> m_services;
     std::unique_ptr<externalstore::Migration> m_migration;
+    std::unique_ptr<QObject> m_roleChanges;
 };
 
 } // namespace qd::node

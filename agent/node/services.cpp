@@ -6,6 +6,7 @@
 #include "agent/enginelink/etcdctl_environment.h"
 #include "agent/fleet/leases/guard_process.h"
 #include "agent/journal/journal_reader.h"
+#include "agent/node/etcd_tunnel.h"
 #include "agent/node/features.h"
 #include "agent/node/http_access.h"
 #include "agent/node/workload_features.h"
@@ -259,6 +260,7 @@ Result<void> Services::start(access::Service *access)
         m_fleet.setHeard(std::move(heard));
     if (m_core.backend.isWorker())
         return {};
+    m_features.push_back(serveEtcdTunnels(m_control.methods(), m_etcd));
     if (const auto started = m_etcd.start(); !started)
         return started;
     startFleetServer();

@@ -31,7 +31,8 @@ fleet::LossWatch::Heard heardBy(const store::Replica &replica, const ClusterMemb
                 std::find_if(members.begin(), members.end(), [&](const MemberInfo &each) {
                     return each.id == peer.id && !each.machineId.isEmpty();
                 });
-            if (peer.id != status.id && member != members.end())
+            // A promoted worker is a silent learner until its agent has restarted.
+            if (peer.id != status.id && !peer.learner && member != members.end())
                 out.insert(member->machineId, hasAnswered(peer.progress));
         }
         return out;

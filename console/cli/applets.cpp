@@ -12,7 +12,7 @@ const QList<Applet> &applets()
             pairApplet(), profileListApplet(), profileUseApplet(), profileRemoveApplet(),
             clusterHealthApplet(), clusterTokenApplet(), nodeListApplet(), nodeTopApplet(),
             nodeRemoveApplet()} +
-        nodeTaskApplets() + accessApplets() +
+        nodeTaskApplets() + workerApplets() + accessApplets() +
         QList<Applet>{
             raftStatusApplet(), raftAlarmsApplet(), raftPromoteApplet(), raftTransferApplet(),
             raftRestartApplet(), storeGetApplet(), storeSetApplet(), storeLsApplet(),

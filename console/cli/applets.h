@@ -24,6 +24,7 @@ QList<Applet> accessApplets();
 Applet raftAlarmsApplet();
 Applet raftStatusApplet();
 Applet raftPromoteApplet();
+QList<Applet> workerApplets();
 Applet raftTransferApplet();
 Applet raftRestartApplet();
 /// The reboot lock: status, lock, unlock, set-max, reboot.

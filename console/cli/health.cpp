@@ -17,6 +17,8 @@ QString ailmentOf(const Node &node, const QList<RaftStatus> &raft)
             .arg(
                 node.name, QString::fromLatin1(
                                QMetaEnum::fromType<Node::State>().valueToKey(int(node.state))));
+    if (node.worker)
+        return {};
     const auto row = std::find_if(raft.cbegin(), raft.cend(), [&](const RaftStatus &status) {
         return status.nodeId == node.id;
     });

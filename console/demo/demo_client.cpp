@@ -153,6 +153,8 @@ DemoClient::answer(const QString &method, const QCborMap &params, const QString 
         const QString target = params.value(QLatin1String("nodeId")).toString();
         if (method == QLatin1String("node.remove"))
             return removeNode(target);
+        if (method == QLatin1String("node.demote"))
+            return demote(target);
         return setCordon(
             target,
             method == QLatin1String("node.cordon") ? Node::Cordon::Cordoned : Node::Cordon::None);
@@ -328,8 +330,29 @@ Result<QCborMap> DemoClient::transfer(const QString &nodeId)
     return QCborMap{{QStringLiteral("nodeId"), nodeId}};
 }
 
+Result<QCborMap> DemoClient::demote(const QString &nodeId)
+{
+    m_data.raft.removeIf([&](const RaftStatus &member) { return member.nodeId == nodeId; });
+    publish(QStringLiteral("raft"), {}, {nodeId});
+    setWorker(nodeId, true);
+    return QCborMap{};
+}
+
+void DemoClient::setWorker(const QString &nodeId, bool worker)
+{
+    const auto found = std::ranges::find(m_data.nodes, nodeId, &Node::id);
+    if (found == m_data.nodes.end() || found->worker == worker)
+        return;
+    Node node = *found;
+    node.worker = worker;
+    node.role = worker ? Node::Role::None : Node::Role::Follower;
+    node.raftId.clear();
+    setNode(node);
+}
+
 Result<QCborMap> DemoClient::promote(const QString &nodeId)
 {
+    setWorker(nodeId, false);
     for (RaftStatus &member : m_data.raft) {
         if (member.nodeId == nodeId)
             member.role = Node::Role::Follower;

@@ -80,6 +80,8 @@ private:
     Result<QCborMap> storeSet(const QCborMap &params);
     Result<QCborMap> storeDelete(const QCborMap &params);
     Result<QCborMap> transfer(const QString &nodeId);
+    Result<QCborMap> demote(const QString &nodeId);
+    void setWorker(const QString &nodeId, bool worker);
     Result<QCborMap> promote(const QString &nodeId);
     Result<QCborMap> removeNode(const QString &nodeId);
     Result<QCborMap> setCordon(const QString &nodeId, Node::Cordon cordon);

@@ -511,7 +511,7 @@ void ConsoleSession::inviteMember()
     QString address;
     m_nodes.forEach([&](const Node &node) {
         const bool leads = leader != nullptr && node.id == leader->nodeId;
-        const bool isMember = node.role != Node::Role::Proxy;
+        const bool isMember = node.role != Node::Role::Proxy && !node.worker;
         if (leads || (address.isEmpty() && isMember && node.state == Node::State::Ready))
             address = node.address;
     });

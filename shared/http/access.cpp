@@ -16,6 +16,8 @@ QString peerName(const Peer &peer, const QString &address)
 {
     if (peer.kind == Peer::Kind::Remote)
         return address;
+    if (peer.kind == Peer::Kind::Relayed)
+        return QStringLiteral("a client of the worker ") + address;
     if (peer.kind == Peer::Kind::Unknown) {
         const QString name = QStringLiteral("unidentified caller");
         return address.isEmpty() ? name : name + QStringLiteral(" at ") + address;
@@ -28,6 +30,8 @@ QString peerName(const Peer &peer, const QString &address)
 
 bool isPrivileged(const AccessPolicy &policy, const Peer &peer)
 {
+    if (peer.kind == Peer::Kind::Relayed)
+        return false;
     // A remote peer can only reach a listener that the operator opened beyond loopback.
     if (policy.open || peer.kind == Peer::Kind::Remote)
         return true;
@@ -53,6 +57,9 @@ QString callerName(const Request &request)
 
 QString denialMessage(const Request &request, const QString &attempt)
 {
+    if (peerOf(request).kind == Peer::Kind::Relayed)
+        return QStringLiteral("Permission denied: %1 may not %2; use a voter or qdctl")
+            .arg(callerName(request), attempt);
     return QStringLiteral("Permission denied: %1 may not %2; run as root or as a member of the "
                           "group %3")
         .arg(callerName(request), attempt, QLatin1String(kAdminGroup));

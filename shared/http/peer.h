@@ -15,6 +15,7 @@ struct Peer {
         Unknown, ///< the lookup failed, for example because the client closed its socket
         Local,   ///< a process in this network namespace, or on a Unix socket
         Remote,  ///< another host, connected to an address other than loopback
+        Relayed, ///< a client of a worker, which is never privileged
     };
     Kind kind = Kind::Unknown;
 

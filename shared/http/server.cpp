@@ -165,6 +165,15 @@ public:
         m_localListeners.push_back(std::move(*listener));
         return {};
     }
+    void adoptRelayed(int socket, const QByteArray &relay, const std::optional<TlsContext> &tls)
+    {
+        welcome(socket, [&](int connected, Connection &connection) {
+            return relayedStream(
+                tls ? tlsStream(m_poller, connected, *tls, connection.listener())
+                    : socketStream(m_poller, connected, connection.listener()),
+                relay);
+        });
+    }
     quint16 port() const { return m_listeners.empty() ? 0 : m_listeners.front()->serverPort(); }
     quint16 tlsPort() const
     {
@@ -333,6 +342,13 @@ quint16 Server::tlsPort() const
 quint16 Server::port() const
 {
     return d->port();
+}
+
+void Server::adoptRelayed(int socket, const QByteArray &relay, std::optional<TlsContext> tls)
+{
+    if (tls)
+        tls->refresh();
+    d->adoptRelayed(socket, relay, tls);
 }
 
 void Server::setTrustCheck(std::function<bool(const Client &)> check)

@@ -38,6 +38,9 @@ public:
     /// At a unix socket, for everybody on this machine. A file that nobody listens at any more
     /// makes way. code::io with the reason.
     Result<void> listenLocal(const QString &path);
+    /// Takes over a connected, non-blocking socket that the worker `relay` forwards. Its client is
+    /// never privileged.
+    void adoptRelayed(int socket, const QByteArray &relay, std::optional<TlsContext> tls);
     /// A client that fails this check gets 401 once 128 KiB of its input are buffered.
     void setTrustCheck(std::function<bool(const Client &)> check);
     /// Also accepts HTTP/2. Over TLS, a client that offers both protocols still gets HTTP/1.1.

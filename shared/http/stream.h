@@ -45,5 +45,7 @@ std::unique_ptr<Stream> socketStream(Poller &poller, int socket, Stream::Listene
 /// The same with TLS, whose handshake is yet to come.
 std::unique_ptr<Stream>
 tlsStream(Poller &poller, int socket, const TlsContext &context, Stream::Listener &listener);
+/// Wraps a stream that the worker named `relay` forwards for one of its clients.
+std::unique_ptr<Stream> relayedStream(std::unique_ptr<Stream> inner, const QByteArray &relay);
 
 } // namespace qd::http

@@ -52,6 +52,7 @@ public:
     bool worker = false;
 
     bool operator==(const Node &) const = default;
+    bool isVoter() const { return !worker && role != Role::Proxy && role != Role::Learner; }
     /// "Ready", "Ready, cordoned"
     QString stateText() const;
 };

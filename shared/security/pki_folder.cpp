@@ -90,6 +90,14 @@ Result<void> PkiFolder::saveNode(const QByteArray &certificatePem, const QByteAr
     return first(write(kNodeKey, keyPem), write(kNodeCertificate, certificatePem));
 }
 
+Result<QByteArray> PkiFolder::ensureNodeKey() const
+{
+    if (QFile::exists(file(kNodeKey)))
+        return read(kNodeKey);
+    return makeKey().and_then(
+        [this](const QByteArray &key) { return write(kNodeKey, key).map([&key] { return key; }); });
+}
+
 Result<Authority> PkiFolder::authority() const
 {
     const auto certificate = read(kAuthorityCertificate);

@@ -27,6 +27,9 @@ public:
     Result<void> saveAuthorityCertificate(const QByteArray &certificatePem) const;
     Result<void> saveNode(const QByteArray &certificatePem, const QByteArray &keyPem) const;
 
+    /// The node's key. It is created and saved if there is none.
+    Result<QByteArray> ensureNodeKey() const;
+
     Result<Authority> authority() const;
     Result<QByteArray> authorityCertificate() const;
     /// The node's certificate and key, ready for serverTls and clientTls.

@@ -92,11 +92,12 @@ Result<void> requireNode(const Peer &peer)
 {
     if (peer.identity.kind == Identity::Kind::Node)
         return {};
+    const bool isWorker = peer.identity.kind == Identity::Kind::Worker;
     return fail(Error{
         code::denied,
         QStringLiteral(
             "The certificate of \"%1\" is for the role %2; a node certificate is required.")
-            .arg(peer.identity.name, roleName(peer.identity.role)),
+            .arg(peer.identity.name, isWorker ? "worker" : roleName(peer.identity.role)),
         {{QStringLiteral("reason"), reason::wrongKind}},
         nullptr});
 }

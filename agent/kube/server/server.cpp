@@ -67,7 +67,8 @@ Server::Server(
             return true; // loopback only
         const auto peer =
             m_setup.access.gate.identify({QSslCertificate(client.certificate(), QSsl::Der)});
-        return peer && m_authenticator.isStillAccepted(*peer);
+        return peer && peer->identity.kind != security::Identity::Kind::Worker &&
+               m_authenticator.isStillAccepted(*peer);
     });
     listen(agent);
     rpc::serve(agent.methods, api::kKubeEndpoint, [this](const auto &call) {

@@ -50,7 +50,7 @@ void print(Invocation &run, QList<Node> nodes)
             {node.name,
              stateCell(node.stateText(), toneOf(node.state), reporter, staleness),
              node.address,
-             known ? word(node.role) : QString(),
+             node.worker ? QStringLiteral("Worker") : (known ? word(node.role) : QString()),
              qint64(node.unitCount),
              node.version,
              {node.id.left(8), Tone::Faint},

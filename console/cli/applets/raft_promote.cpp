@@ -12,6 +12,9 @@ void promote(Invocation &run)
         run.then(run.api().raftPromote(node.id), [&run, node] {
             if (run.json())
                 run.out().json(QJsonObject{{QStringLiteral("promoted"), node.id}});
+            else if (node.worker)
+                run.out().line(QStringLiteral("%1 is restarting, and votes once it has caught up")
+                                   .arg(visible(node.name)));
             else
                 run.out().line(QStringLiteral("%1 is now a voter").arg(visible(node.name)));
             run.finish();

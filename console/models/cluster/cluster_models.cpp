@@ -37,7 +37,7 @@ std::vector<Column<NodeRow>> nodeColumns()
         {[](const NodeRow &n) { return stateOf(n); }},
         {[](const NodeRow &n) { return nameOfRow(n); }},
         {[](const NodeRow &n) { return n.address; }},
-        {[](const NodeRow &n) { return nameOf(n.role); }},
+        {[](const NodeRow &n) { return n.worker ? NodesModel::tr("worker") : nameOf(n.role); }},
         {[](const NodeRow &n) { return QString::number(n.unitCount); },
          [](const NodeRow &a, const NodeRow &b) { return three(a.unitCount, b.unitCount); }, false},
         {[](const NodeRow &n) { return metadataText(n.metadata); }},
@@ -173,6 +173,13 @@ int NodesModel::readyCount() const
         out += node.state == Node::State::Ready && !isStale(node) ? 1 : 0;
     });
     return out;
+}
+
+int NodesModel::voterCount() const
+{
+    int count = 0;
+    forEach([&count](const NodeRow &node) { count += node.isVoter() ? 1 : 0; });
+    return count;
 }
 
 /// That a node is lost is the cluster's finding, not the node's report.

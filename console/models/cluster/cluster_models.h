@@ -38,6 +38,7 @@ class NodesModel : public QD_LIVE_TABLE(NodeRow) {
     QML_ELEMENT
     QML_UNCREATABLE("made by the session")
     Q_PROPERTY(int readyCount READ readyCount NOTIFY applied)
+    Q_PROPERTY(int voterCount READ voterCount NOTIFY applied)
 public:
     enum Columns {
         State,
@@ -56,6 +57,7 @@ public:
     explicit NodesModel(QObject *parent = nullptr);
     /// A ready node that does not respond is not counted.
     int readyCount() const;
+    int voterCount() const;
     void attach(std::unique_ptr<session::Subscription> source);
     /// Fills the usage columns. A stale sample leaves them empty.
     void setUsage(const QMap<QString, NodeUsage> &byMachineId);

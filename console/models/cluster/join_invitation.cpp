@@ -19,7 +19,7 @@ void JoinInvitation::issue(const QString &peer)
     m_busy = true;
     Q_EMIT changed();
     session::ClusterApi(*m_client)
-        .clusterToken(QStringLiteral("node"))
+        .clusterToken(m_forWorkers ? QStringLiteral("worker") : QStringLiteral("node"))
         .then(whileAlive(
             this, [this, peer, round = m_round](const Result<session::IssuedToken> &issued) {
                 if (round == m_round)
@@ -31,8 +31,8 @@ void JoinInvitation::take(const QString &peer, const Result<session::IssuedToken
 {
     m_busy = false;
     if (issued) {
-        m_command = QStringLiteral("quarterdeckd join %1 --peer %2 --address ADDRESS")
-                        .arg(issued->token, peer);
+        m_command = QStringLiteral("quarterdeckd join %1%2 --peer %3 --address ADDRESS")
+                        .arg(QLatin1String(m_forWorkers ? "--worker " : ""), issued->token, peer);
         m_expires = issued->expires;
     } else {
         m_trouble = issued.error().text();

@@ -17,6 +17,8 @@ class JoinInvitation : public QObject {
     Q_PROPERTY(QString command READ command NOTIFY changed)
     Q_PROPERTY(QDateTime expires READ expires NOTIFY changed)
     Q_PROPERTY(QString trouble READ trouble NOTIFY changed)
+    /// Whether the next token is a reusable one for workers.
+    Q_PROPERTY(bool forWorkers MEMBER m_forWorkers NOTIFY changed)
 public:
     explicit JoinInvitation(QObject *parent = nullptr)
         : QObject(parent)
@@ -42,6 +44,7 @@ private:
 
     QPointer<session::Client> m_client;
     bool m_busy = false;
+    bool m_forWorkers = false;
     quint64 m_round = 0;
     QString m_command;
     QDateTime m_expires;

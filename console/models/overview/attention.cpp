@@ -59,6 +59,11 @@ void Attention::checkQuorum()
     else if (m_state.staleness.cause == Cause::Disconnected)
         m_findings.append(
             {Tone::Bad, tr("The connection is lost"), tr("Showing the last known state"), "node"});
+    if (const auto voters = std::ranges::count_if(m_state.nodes, &Node::isVoter);
+        voters > kMaxAdvisedVoters)
+        m_findings.append(
+            {Tone::Warn, tr("The cluster has %1 voters").arg(voters),
+             tr("More than seven slow down every write. Demote some to workers."), "node"});
     for (const Alarm &alarm : m_state.alarms)
         m_findings.append(
             {Tone::Bad, tr("Raft alarm"), session::alarmText(alarm), "member", alarm.name});

@@ -26,6 +26,7 @@ public:
     static constexpr int kNearlyFullPercent = 90;
     static constexpr int kFullPercent = 97;
     static constexpr int kExpiryWarningDays = 14;
+    static constexpr int kMaxAdvisedVoters = 7;
 
     /// Errors before warnings, and causes (quorum, nodes) before their effects (workloads).
     static QList<Finding> problems(const ClusterState &state);

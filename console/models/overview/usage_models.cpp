@@ -6,6 +6,7 @@
 #include "shared/api/methods/events.h"
 #include "shared/api/methods/metrics.h"
 #include "shared/api/methods/reboots.h"
+#include "shared/api/methods/worker_membership.h"
 #include "shared/base/task.h"
 
 namespace qd::models {
@@ -65,6 +66,20 @@ void NodesController::reboot(const QString &nodeId)
                 Q_EMIT done(tr("Reboot of %1 queued").arg(name));
             else
                 Q_EMIT failed(tr("Cannot reboot %1").arg(name), queued.error().text());
+        });
+}
+
+void NodesController::demote(const QString &nodeId)
+{
+    if (!session() || !session()->client())
+        return;
+    const QString name = shownName(session()->nodes()->nameOfNode(nodeId), nodeId);
+    fromFuture(session::call(*session()->client(), api::kNodeDemote, {nodeId}))
+        .spawn(this, [this, name](const Result<void> &demoted) {
+            if (demoted)
+                Q_EMIT done(tr("Demoted %1 to worker").arg(name));
+            else
+                Q_EMIT failed(tr("Cannot demote %1").arg(name), demoted.error().text());
         });
 }
 

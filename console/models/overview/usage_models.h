@@ -48,6 +48,8 @@ class NodesController : public qd::models::VisibleModel {
 public:
     /// Queues a coordinated reboot.
     Q_INVOKABLE void reboot(const QString &nodeId);
+    /// Turns a voter into a worker.
+    Q_INVOKABLE void demote(const QString &nodeId);
 
 private:
     void follow(session::Client *client) override;

@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/worker_node.h"
+
+#include "agent/node/worker_backend.h"
+#include "shared/base/log.h"
+#include "shared/security/pki_folder.h"
+#include "shared/security/verify.h"
+
+#include <QDir>
+#include <QUdpSocket>
+
+namespace qd::node {
+namespace {
+
+constexpr int kFollowRetryMs = 2'000;
+constexpr int kRenewCallMs = 10'000;
+/// Lets the response to worker.becomeVoter leave before the restart.
+constexpr int kPromotionReplyMs = 100;
+
+bool isOwnAddress(const QString &address)
+{
+    return QUdpSocket().bind(QHostAddress(address));
+}
+
+/// How long a worker waits for a change before it checks its certificate again.
+int followLimitMs(const QSslCertificate &certificate)
+{
+    const qint64 lifeSeconds = certificate.effectiveDate().secsTo(certificate.expiryDate());
+    return int(std::clamp<qint64>(lifeSeconds, 1'000, 600'000)); // at most a thousandth of it
+}
+
+} // namespace
+
+WorkerNode::WorkerNode(Config config)
+    : m_config(std::move(config))
+    , m_etcd([this] { return m_store->connection(); })
+{
+    m_followTimer.setSingleShot(true);
+    connect(&m_followTimer, &QTimer::timeout, this, &WorkerNode::followVoters);
+}
+
+WorkerNode::~WorkerNode()
+{
+    m_following.cancel();
+    if (m_store)
+        m_store->disconnect(this);
+}
+
+Result<void> WorkerNode::start()
+{
+    if (m_config.etcd.proxy == EtcdOptions::Proxy::ReadOnly)
+        return fail(code::badInput, QStringLiteral("a worker does not support --proxy readonly"));
+    auto started = loadState();
+    if (!started)
+        return started;
+    m_store = std::make_unique<workers::RemoteStore>(m_identity.machineId, m_clock);
+    m_backend = makeWorkerBackend(m_identity, m_config.controlPort, *m_store);
+    started = loadCredentials().and_then([this] { return startServices(); }).and_then([this] {
+        return listenForEtcd();
+    });
+    if (!started)
+        return started;
+    connect(m_store.get(), &workers::RemoteStore::connected, this, &WorkerNode::followVoters);
+    connect(m_store.get(), &workers::RemoteStore::refused, this, &WorkerNode::handleRefusal);
+    m_store->setVoters(m_backend->membership().members());
+    m_store->start();
+    qCInfo(lcNode).noquote() << "node" << m_identity.name << m_identity.machineId << "of cluster"
+                             << m_identity.clusterName << "running at" << m_identity.address
+                             << "as a worker";
+    return {};
+}
+
+Result<void> WorkerNode::loadState()
+{
+    auto lock = StateLock::take(m_config.paths);
+    if (!lock)
+        return fail(lock.error());
+    m_lock = std::move(*lock);
+    auto identity = loadWorkerIdentity(m_config.paths);
+    if (!identity)
+        return fail(identity.error());
+    m_identity = std::move(*identity);
+    if (m_identity.removed)
+        return fail(
+            code::denied,
+            QStringLiteral("this worker was removed from the cluster \"%1\"; delete the "
+                           "directory %2 and join again")
+                .arg(m_identity.clusterName, m_config.paths.state));
+    QString address = m_config.address;
+    if (address.isEmpty() && !isOwnAddress(m_identity.address)) // DHCP has assigned another one
+        address = localAddressTowards(m_identity.voters.constFirst().address);
+    address = QHostAddress(address).toString();
+    if (!address.isEmpty() && std::exchange(m_identity.address, address) != address)
+        saveIdentity();
+    return discardVoterState(m_config.paths);
+}
+
+void WorkerNode::saveIdentity() const
+{
+    if (const auto saved = saveWorkerIdentity(m_config.paths, m_identity); !saved)
+        qCWarning(lcNode).noquote() << saved.error().text();
+}
+
+Result<void> WorkerNode::loadCredentials()
+{
+    auto credentials = security::PkiFolder(m_config.paths.worker()).node();
+    if (!credentials)
+        return fail(credentials.error());
+    m_credentials = std::move(*credentials);
+    m_caId = security::keyId(m_credentials.authority);
+    m_store->setCredentials(m_credentials);
+    if (m_services) {
+        m_services->control().setCredentials(m_credentials);
+        m_services->control().server().recheck();
+    }
+    return {};
+}
+
+Result<void> WorkerNode::startServices()
+{
+    NodeIdentity identity;
+    identity.cluster = idFromText(m_identity.clusterId);
+    identity.clusterName = m_identity.clusterName;
+    // From here on, also for a promotion, the stored identity overrides the defaults.
+    m_config.machineId = m_identity.machineId;
+    m_config.name = m_identity.name;
+    m_config.address = m_identity.address;
+    identity.self = thisMachine(m_config).value_or(MemberInfo());
+    m_services = std::make_unique<Services>(
+        m_config, identity, m_credentials, std::nullopt, std::nullopt,
+        Services::Core{*m_backend, m_clock});
+    connect(m_services.get(), &Services::restartAsked, this, &WorkerNode::restartAsked);
+    control::ControlService &control = m_services->control();
+    control.server().setGate(*this);
+    rpc::serve(control.methods(), api::kWorkerBecomeVoter, this, &WorkerNode::becomeVoter);
+    return m_services->start(nullptr);
+}
+
+Result<void> WorkerNode::listenForEtcd()
+{
+    for (const Endpoint &url : std::as_const(m_config.etcd.listenClient)) {
+        if (auto listening = m_etcd.listen({QHostAddress(url.host), url.port, url.isHttps()});
+            !listening)
+            return listening;
+    }
+    if (!m_config.etcd.listenClient.isEmpty())
+        return {};
+    const QHostAddress address(etcdAddress(m_config, m_identity.address));
+    if (m_config.etcdOldPort != 0) {
+        if (const auto old = m_etcd.listen({address, m_config.etcdOldPort}); !old)
+            qCWarning(lcNode).noquote() << old.error().text();
+    }
+    return m_etcd.listen({address, m_config.etcdPort});
+}
+
+Result<security::Peer> WorkerNode::identify(const QList<QSslCertificate> &chain) const
+{
+    return security::identify(chain, m_credentials.authority);
+}
+
+/// A worker does not know which consoles were revoked, so it admits none.
+Result<void> WorkerNode::check(const security::Peer &peer) const
+{
+    if (peer.identity.kind == security::Identity::Kind::Node &&
+        (peer.anchor == m_caId || peer.issuer == m_caId) &&
+        std::ranges::count(m_identity.voters, peer.identity.nodeId, &api::Voter::machineId) > 0)
+        return {};
+    return fail(
+        code::denied,
+        QStringLiteral("%1 is a worker and accepts only voters.").arg(m_identity.name));
+}
+
+Task<QCborMap> WorkerNode::callVoter(QString method, QCborMap params, int deadlineMs)
+{
+    auto calling = fromCallback<QCborMap>([&](const auto &done) {
+        if (const auto voter = m_store->connection())
+            voter->call(method, params, deadlineMs, done);
+        else
+            done(fail(code::unreachable, QStringLiteral("No voter is connected")));
+    });
+    co_return co_await calling;
+}
+
+void WorkerNode::followVoters()
+{
+    m_following.cancel();
+    m_followTimer.stop();
+    if (!m_store->isConnected() || m_promotion)
+        return;
+    m_following = followOnce().spawn(this, [this](const Result<void> &followed) {
+        const QString error = followed ? QString() : followed.error().text();
+        if (!followed && m_store->isConnected() && std::exchange(m_lastError, error) != error)
+            qCWarning(lcNode).noquote() << "cannot report to the voters:" << error;
+        m_followTimer.start(followed ? 0 : kFollowRetryMs);
+    });
+}
+
+/// Renews the certificate if needed, reports to the voter, and waits for a change of voters or CA.
+Task<> WorkerNode::followOnce()
+{
+    const QDateTime now = QDateTime::currentDateTimeUtc();
+    Result<void> renewed;
+    if ((!m_clusterCa.isEmpty() && m_clusterCa != m_caId) ||
+        security::isRenewalDue(m_credentials.certificate, now))
+        renewed = co_await renewCertificate();
+    api::WorkerReport report;
+    report.known.ca = m_caId;
+    // Without known voters the response comes at once, even if the report is rejected.
+    if (!std::exchange(m_followFailed, false) && renewed)
+        report.known.voters = m_identity.voters;
+    report.address = m_identity.address;
+    report.controlPort = m_config.controlPort;
+    report.expiry = m_credentials.certificate.expiryDate().toSecsSinceEpoch();
+    const auto answer = co_await callVoter(
+        api::kWorkerFollow.name, api::toMap(report), followLimitMs(m_credentials.certificate));
+    if (!answer && answer.error().code == code::deadline)
+        co_return {};
+    const auto set = answer ? api::fromCbor<api::VoterSet>(*answer) : fail(answer.error());
+    m_followFailed = !set;
+    if (!set)
+        co_return fail(set.error());
+    if (set->voters.isEmpty())
+        co_return fail(code::conflict, QStringLiteral("The voter knows no members yet"));
+    m_clusterCa = set->ca;
+    if (set->voters != m_identity.voters && !m_promotion) {
+        m_identity.voters = set->voters;
+        saveIdentity();
+        m_store->setVoters(m_backend->membership().members());
+        m_services->control().server().recheck();
+    }
+    co_return renewed;
+}
+
+Task<> WorkerNode::renewCertificate()
+{
+    const auto answer = co_await callVoter(api::kWorkerRenew.name, QCborMap(), kRenewCallMs);
+    const auto issued =
+        answer ? api::fromCbor<api::WorkerCertificate>(*answer) : fail(answer.error());
+    const security::PkiFolder pki(m_config.paths.worker());
+    const auto key = pki.ensureNodeKey();
+    if (!issued || !key)
+        co_return fail(issued ? key.error() : issued.error());
+    const QByteArray certificate = issued->certificate.toLatin1();
+    const QByteArray ca = issued->ca.toLatin1();
+    // The CA goes last: a new certificate also works beside the old CA, which a crash may leave.
+    auto saved = security::Credentials::fromPem(certificate, *key, ca)
+                     .and_then([&](const auto &) { return pki.saveNode(certificate, *key); })
+                     .and_then([&] { return pki.saveAuthorityCertificate(ca); })
+                     .and_then([this] { return loadCredentials(); });
+    if (!saved)
+        co_return saved;
+    m_clusterCa.clear();
+    if (security::isRenewalDue(m_credentials.certificate, QDateTime::currentDateTimeUtc()))
+        co_return fail(code::conflict, QStringLiteral("This node's clock is ahead of the voter's"));
+    qCInfo(lcNode) << "the worker's certificate was renewed";
+    co_return {};
+}
+
+void WorkerNode::handleRefusal(const Error &error)
+{
+    // A promotion ends with the revocation of the worker's certificate.
+    if (error.detail.value(QStringLiteral("reason")) != security::reason::revoked || m_promotion ||
+        std::exchange(m_identity.removed, true))
+        return;
+    qCWarning(lcNode).noquote() << "this node was removed from the cluster"
+                                << m_identity.clusterName << "- stopping its units and exiting";
+    saveIdentity();
+    m_services->fleet().leave([this] { Q_EMIT removed(); });
+}
+
+void WorkerNode::becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call)
+{
+    if (m_promotion)
+        return call.reply(fail(code::conflict, QStringLiteral("It is already being promoted.")));
+    if (const auto may = m_services->mayRestart(); !may)
+        return call.reply(may);
+    m_promotion = std::make_unique<Joining>(m_config);
+    m_promotion->replaceWorker();
+    m_promotion->start(call->token, call->peer, [this, call](const Result<NodeIdentity> &joined) {
+        if (!joined) {
+            m_promotion.release()->deleteLater(); // it is the caller
+            m_followTimer.start(0);
+            const auto discarded = discardVoterState(m_config.paths);
+            return call.reply(fail(discarded ? joined.error() : discarded.error()));
+        }
+        qCInfo(lcNode) << "this worker was promoted; restarting as a voter";
+        QDir(m_config.paths.worker()).removeRecursively();
+        call.reply({});
+        QTimer::singleShot(kPromotionReplyMs, this, &WorkerNode::restartAsked);
+    });
+}
+
+} // namespace qd::node

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/membership/setup.h"
+#include "agent/membership/state_lock.h"
+#include "agent/membership/worker_setup.h"
+#include "agent/node/etcd_tunnel.h"
+#include "agent/node/services.h"
+#include "agent/workers/remote_store.h"
+
+namespace qd::node {
+
+/// The agent of a node without a vote. It starts from its own files, whether or not a voter is
+/// reachable, and keeps its certificate and its list of voters current.
+///
+/// It is also the gate of its control port, which admits only the voters.
+class WorkerNode final : public QObject, private rpc::Gate {
+    Q_OBJECT
+public:
+    explicit WorkerNode(Config config);
+    ~WorkerNode() override;
+
+    /// code::denied: it was removed; code::conflict: the state directory is in use; code::io.
+    Result<void> start();
+
+Q_SIGNALS:
+    /// It was removed from the cluster and has stopped its units. The process must end.
+    void removed();
+    void restartAsked();
+
+private:
+    Result<security::Peer> identify(const QList<QSslCertificate> &chain) const override;
+    void admit(const security::Peer &peer, Done done) override { done(check(peer)); }
+    Result<void> check(const security::Peer &peer) const override;
+    Result<void> permit(const security::Peer &peer, const rpc::Call &) const override
+    {
+        return check(peer);
+    }
+
+    Result<void> loadState();
+    Result<void> loadCredentials();
+    Result<void> startServices();
+    Result<void> listenForEtcd();
+    void followVoters();
+    Task<> followOnce();
+    Task<> renewCertificate();
+    Task<QCborMap> callVoter(QString method, QCborMap params, int deadlineMs);
+    void saveIdentity() const;
+    void handleRefusal(const Error &error);
+    void becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call);
+
+    Config m_config;
+    WorkerIdentity m_identity;
+    security::Credentials m_credentials;
+    SystemClock m_clock;
+    QString m_caId;
+    QString m_clusterCa; ///< the CA that the voters last reported
+    bool m_followFailed = false;
+    QString m_lastError;
+    QTimer m_followTimer;
+    TaskHandle m_following;
+
+    std::unique_ptr<StateLock> m_lock;
+    std::unique_ptr<workers::RemoteStore> m_store;
+    std::unique_ptr<Backend> m_backend;
+    std::unique_ptr<Services> m_services;
+    EtcdTunnelListener m_etcd;
+    std::unique_ptr<Joining> m_promotion;
+};
+
+} // namespace qd::node
