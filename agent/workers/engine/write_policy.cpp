@@ -3,6 +3,7 @@
 
 #include "agent/events/engine/segment.h"
 #include "agent/fleet/engine/documents.h"
+#include "agent/kube/core/static_pod.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
@@ -331,7 +332,7 @@ bool WriteCheck::allowsNode(const kube::ObjectPtr &before, const kube::Object &a
 bool WriteCheck::allowsPod(const kube::ObjectPtr &before, const kube::ObjectPtr &after) const
 {
     const auto isMirror = [this](const kube::ObjectPtr &pod) {
-        return !pod || (pod->uid.startsWith(u"static-") && hasNode(pod->nodeName) &&
+        return !pod || (kube::isStaticPodUid(pod->uid) && hasNode(pod->nodeName) &&
                         kube::kubelet::referencedObjects(pod->json).isEmpty());
     };
     if (isMirror(before) && isMirror(after))
