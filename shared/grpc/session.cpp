@@ -157,6 +157,8 @@ Session::Session(MakeStream accept)
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, Callbacks::dataReceived);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::streamClosed);
     nghttp2_option_set_no_closed_streams(options, 1);
+    // etcd's clients put a whole URL in :authority, which HTTP's rules reject.
+    nghttp2_option_set_no_http_messaging(options, 1);
     const auto create = m_accept ? nghttp2_session_server_new2 : nghttp2_session_client_new2;
     if (create(&m_session, callbacks, this, options) != 0)
         qBadAlloc();

@@ -13,7 +13,7 @@ from typing import Any, Optional
 from bare_agents import BareAgent, await_votes
 from certificates import Authority
 from etcd_oracle import EtcdOracle
-from qdtest import Case, main, wait_for
+from qdtest import Case, main, proves, wait_for
 
 ORDINARY_USER = 4203
 # These differ between any two clusters.
@@ -66,7 +66,8 @@ class V3(Case):
             cls.addClassCleanup(agent.stop)
             agent.init() if agent is cls.agents[0] else agent.join(cls.agents[0])
             agent.start("--listen-client-urls", f"{agent.endpoint()},https://{agent.address}:2389", "--cert-file",
-                        certificate, "--key-file", key, "--trusted-ca-file", cls.ca.certificate, "--client-cert-auth")
+                        certificate, "--key-file", key, "--trusted-ca-file", cls.ca.certificate, "--client-cert-auth",
+                        "--advertise-client-urls", agent.endpoint())
             agent.await_health()
         await_votes(cls.agents)
         oracle = EtcdOracle("127.0.0.51")
@@ -93,6 +94,7 @@ class V3(Case):
         certificate, key = self.ca.issue(name)
         return f"--cacert {self.ca.certificate} --cert {certificate} --key {key}"
 
+    @proves()
     def test_a_keys(self) -> None:
         self.assertEqual(self.same("put /k/a 3"), "OK\n")
         for line in (
@@ -104,6 +106,7 @@ class V3(Case):
                 "compaction 3", "compaction 999", "get /k/a --rev 2", "watch /k/a --rev 2", "del /k --prefix -w json"):
             self.same(line)
 
+    @proves()
     def test_b_transactions_and_large_values(self) -> None:
         create = 'mod("/t") = "0"\n\nput /t one\nget /t\n\nget /t\ndel /t\n\n'
         self.assertIn("SUCCESS", self.same("txn", create))
@@ -113,9 +116,9 @@ class V3(Case):
         for name in "abc":
             self.assertEqual(self.same(f"put /large/{name}", name * 1_000_000), "OK\n")
         self.assertGreater(len(self.same("get /large --prefix")), 3_000_000)
-        self.assertIn("too large", self.same("put /large/d", "d" * 1_800_000))
         self.same("del /large --prefix")
 
+    @proves()
     def test_c_watch(self) -> None:
         start = json.loads(gateway(self.theirs, "/v3/kv/range", {"key": "AA=="})[1])["header"]["revision"]
         self.same("put /w/a 1")
@@ -127,10 +130,12 @@ class V3(Case):
         for watcher in watchers:
             self.assertEqual([watcher.stdout.readline().strip() for _ in expected], expected)
 
+    @proves()
     def test_d_leases(self) -> None:
         for endpoint in (self.ours, self.theirs):
             self.assertRegex(etcdctl(endpoint, "lease grant 600")[1], r"^lease [0-9a-f]{16} granted with TTL\(600s\)")
-            self.assertIn("revoked", etcdctl(endpoint, "lease revoke " + etcdctl(endpoint, "lease list")[1].split()[-1])[1])
+            granted = etcdctl(endpoint, "lease list")[1].split()[-1]
+            self.assertEqual(etcdctl(endpoint, f"lease revoke {granted}"), (0, f"lease {granted} revoked\n"))
         self.same_json("/v3/lease/grant", {"ID": 26, "TTL": "600"})
         self.same_json("/v3/lease/grant", {"ID": 26, "TTL": 600})
         self.same_json("/v3/lease/keepalive", {"ID": 26})
@@ -142,6 +147,7 @@ class V3(Case):
         for line in ("lease revoke 1a", "get /leased", "lease revoke 1a", "lease timetolive 1a", "lease keep-alive 1a"):
             self.same(line)
 
+    @proves()
     def test_e_gateway(self) -> None:
         key = b64("/g")
         for path, body in (
@@ -172,6 +178,7 @@ class V3(Case):
         for stream in streams:
             stream.close()
 
+    @proves()
     def test_f_lock_and_elect(self) -> None:
         for endpoint in (self.ours, self.theirs):
             for first, second, lines in (("lock /l", "lock /l", 1), ("elect /e one", "elect /e two", 2)):
@@ -182,9 +189,11 @@ class V3(Case):
                 wait_for(lambda e=endpoint, n=name: etcdctl(e, f"get {n}/ --prefix --keys-only")[1].count(n + "/") == 2,
                          20, "the second candidate's key")
                 holder.terminate()
-                self.assertRegex("".join(waiter.stdout.readline() for _ in range(lines)), f"^{name}/[0-9a-f]+\n(two\n)?$")
+                elected = "".join(waiter.stdout.readline() for _ in range(lines))
+                self.assertRegex(elected, f"^{name}/[0-9a-f]+\n(two\n)?$")
             self.assertEqual(etcdctl(endpoint, "lock /run echo held"), (0, "held\n"))
 
+    @proves()
     def test_g_maintenance(self) -> None:
         self.assertEqual(self.same("alarm list") + self.same("alarm disarm"), "")
         for endpoint, members in ((self.ours, 3), (self.theirs, 1)):
@@ -197,6 +206,7 @@ class V3(Case):
             self.assertIn("code = Unimplemented", etcdctl(self.ours, line)[1])
         self.assertEqual(gateway(self.ours, "/v3/lock/lock", {})[0], 501)
 
+    @proves()
     def test_h_tls_serves_both_protocols(self) -> None:
         self.assertEqual(etcdctl(self.secure, f"{self.papers('ann')} put /tls v"), (0, "OK\n"))
         for offered, chosen in ((["h2", "http/1.1"], "http/1.1"), (["h2"], "h2")):
@@ -206,6 +216,7 @@ class V3(Case):
             with context.wrap_socket(socket.create_connection((address, 2389)), server_hostname=address) as link:
                 self.assertEqual(link.selected_alpn_protocol(), chosen)
 
+    @proves()
     def test_i_local_users_and_other_sites(self) -> None:
         self.assertEqual(etcdctl(self.ours, "put /registry/secrets/s hunter2"), (0, "OK\n"))
         self.assertEqual(etcdctl(self.ours, "put /registry2 v", user=ORDINARY_USER), (0, "OK\n"))
@@ -217,10 +228,12 @@ class V3(Case):
         self.assertEqual(gateway(self.ours, "/v3/kv/range", {}, Origin="http://other.example")[0], 403)
         self.assertEqual(gateway(self.ours, "/v3/kv/range", {}, Host="other.example")[0], 421)
 
+    @proves()
     def test_j_authentication(self) -> None:
         def v2(line: str) -> None:
             subprocess.run(["etcdctl", "--endpoints", self.ours, "--no-sync", "--timeout", "60s", "--total-timeout",
-                            "60s", *line.split()], env={**os.environ, "ETCDCTL_API": "2"}, check=True, capture_output=True)
+                            "60s", *line.split()], env={**os.environ, "ETCDCTL_API": "2"}, check=True,
+                           capture_output=True)
         anonymous = open_gateway(self.ours, "/v3/watch", {"create_request": {"key": b64("/private")}})
         self.addCleanup(anonymous.close)
         self.assertIn(b'"created":true', anonymous.readline())

@@ -6,13 +6,14 @@ import subprocess
 
 from bare_agents import BareAgent, await_votes
 from local_cluster import call
-from qdtest import Case, main, wait_for
+from qdtest import Case, main, proves, wait_for
 from real_kubernetes import RealKubernetes, tool
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 
 
 class ApiServer(Case):
+    @proves()
     def test_leader_crash(self) -> None:
         agents = [BareAgent(f"m{n}", f"127.0.0.4{n}") for n in (1, 2, 3)]
         for agent in agents:
