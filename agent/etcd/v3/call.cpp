@@ -48,7 +48,7 @@ Error toStatus(const Error &error)
 int httpStatus(Code status)
 {
     static constexpr std::array kByCode{200, 408, 500, 400, 504, 404, 409, 403, 429,
-                                        400, 409, 400, 501, 500, 503, 500, 401};
+                                        412, 409, 400, 501, 500, 503, 500, 401};
     return kByCode.at(size_t(status));
 }
 
