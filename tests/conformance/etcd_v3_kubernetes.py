@@ -6,7 +6,7 @@ import subprocess
 
 from bare_agents import BareAgent, await_votes
 from local_cluster import call
-from qdtest import Case, main, proves, wait_for
+from qdtest import Case, main, proves, time_bound, wait_for
 from real_kubernetes import RealKubernetes, tool
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -39,7 +39,8 @@ class ApiServer(Case):
         self.addCleanup(watch.kill)
 
         def watched(count: int) -> list[str]:
-            return [json.loads(watch.stdout.readline())["object"]["metadata"].get("name") for _ in range(count)]
+            events = [json.loads(watch.stdout.readline() or "{}") for _ in range(count)]
+            return [event["object"]["metadata"]["name"] for event in events if event.get("type") == "ADDED"]
 
         names = [f"map-{number:02}" for number in range(30)]
         create(range(10, 20))
@@ -64,7 +65,8 @@ class ApiServer(Case):
              "/registry/configmaps/default/map-"],
             env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=True)
         self.assertEqual([key.rsplit("/", 1)[1] for key in stored.stdout.split()], names)
-        self.assertEqual(watched(10), names[20:])
+        with time_bound():  # after 3 s without a leader, the API server ends its watches
+            self.assertEqual(watched(10), names[20:])
 
 
 if __name__ == "__main__":

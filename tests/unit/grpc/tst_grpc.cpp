@@ -72,6 +72,8 @@ struct Producer final : grpc::ServerCall::Listener {
 
     void received(const QByteArray &message) override
     {
+        for (int i = 0; message == "flood" && i < 70; ++i)
+            call->send(QByteArray(1 << 20, 'x')); // without waiting
         left = message.toInt();
         writable();
     }
@@ -189,6 +191,9 @@ private Q_SLOTS:
             grpc::statusOf(callAndWait(channel, "/produce", large).error()),
             grpc::Code::ResourceExhausted);
         QCOMPARE(callAndWait(channel, "/produce", "0", 20).error().code, code::deadline);
+        QCOMPARE(
+            grpc::statusOf(callAndWait(channel, "/produce", "flood").error()),
+            grpc::Code::ResourceExhausted);
         QString ending;
         const auto stream = channel.open(
             "/produce", {}, [](const auto &) {},
