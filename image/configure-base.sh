@@ -8,7 +8,9 @@ groupadd --gid 500 core
 useradd --uid 500 --gid core --groups sudo,docker,systemd-journal --comment "CoreOS Admin" --shell /bin/bash \
     --password '*' --no-create-home core
 echo "ETCDCTL_API DEFAULT=2" >>/etc/security/pam_env.conf
+echo "PATH DEFAULT=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin" >>/etc/security/pam_env.conf
 systemctl enable systemd-networkd.service systemd-resolved.service docker.socket
+systemctl disable ssh.service # sshd.socket takes its place
 # docker.socket starts the first two on demand. The others maintain a system that has a package manager.
 systemctl disable docker.service containerd.service
 systemctl mask dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service kexec.service kexec-load.service \

@@ -101,6 +101,9 @@ def add_own_files(base: Base, usr: Path, version: str, public_key: bytes, scratc
     shutil.copytree(HERE / "usr", usr, dirs_exist_ok=True)
     shutil.copy(HERE / "coreos-install", usr / "bin")
     link(usr / "bin/cgpt", "quarterdeck-update")
+    link(usr / "bin/toolbox", "quarterdeck-toolbox")
+    link(usr / UNITS / "sockets.target.wants/sshd.socket", "../sshd.socket")
+    link(usr / UNITS / "multi-user.target.wants/sshd-keygen.service", "../sshd-keygen.service")
     for target, services in ENABLED.items():
         for service in services:
             link(usr / UNITS / f"{target}.wants/{service}.service", f"../{service}.service")

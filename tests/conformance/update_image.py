@@ -171,6 +171,18 @@ class Node(MachineCase):
         self.qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
         self.assertIn("10.0.2.15", self.machine.run("etcdctl set /kept yes && sudo fleetctl list-machines"))
 
+    @proves("T1", "T2", "T3", "T4", "T31")
+    def test_2_node_tools(self):
+        shell = self.machine.run
+        self.assertEqual(shell("bash -lc 'echo $PATH,$ROOTPATH'"),
+                         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin,")
+        self.assertEqual(shell("cat /etc/profile.env"), "export ROOTPATH='/opt/bin'")
+        self.assertIn(":/opt/bin", shell("sudo systemd-run --quiet --pipe printenv PATH"))
+        self.assertEqual(shell("systemctl is-active sshd.socket"), "active")
+        refusals = shell("sudo touch /usr/{bin/x,local/bin/x,lib/systemd/system/sshd.socket} 2>&1; true")
+        self.assertEqual(refusals.count("Read-only file system"), 3, refusals)
+        shell("type toolbox machinectl systemd-nspawn bpftrace")
+
     @proves("A1", "A13", "A23", "A25", "U46", "U64", "U70", "U144", "U148")
     def test_2_the_system_is_read_only_and_root_fills_the_disk(self):
         shell = self.machine.run

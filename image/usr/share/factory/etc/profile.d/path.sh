@@ -1,1 +1,3 @@
-PATH=$PATH:/usr/sbin:/opt/bin
+. /etc/profile.env
+PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin${ROOTPATH:+:$ROOTPATH}
+unset ROOTPATH
