@@ -6,10 +6,12 @@
 #include "agent/localcluster/ownership.h"
 #include "agent/localcluster/ports.h"
 #include "agent/localcluster/user_data.h"
+#include "shared/base/endpoint.h"
 #include "shared/options/gnu_parser.h"
 
 #include <QDir>
 #include <QFile>
+#include <QHostAddress>
 #include <cstdio>
 #include <filesystem>
 
@@ -178,6 +180,29 @@ Result<void> forget(const QString &dir)
     return {};
 }
 
+/// A node with its own network reaches this machine's loopback only through relayed ports.
+Result<void> relayEtcdPorts(NetworkSettings &settings, const QStringList &storeFlags)
+{
+    const qsizetype flag = storeFlags.indexOf(u"--etcd-endpoints");
+    if (!settings.isOwn || flag < 0)
+        return {};
+    const auto endpoints = endpointsFromUrls(storeFlags.value(flag + 1).split(u','));
+    for (const Endpoint &endpoint : endpoints.value_or(QList<Endpoint>())) {
+        const bool isRelayable = endpoint.host == u"127.0.0.1" || endpoint.host == u"localhost";
+        if (!isRelayable && !QHostAddress(endpoint.host).isLoopback())
+            continue;
+        if (!isRelayable || !parseHostPorts(QString::number(endpoint.port)))
+            return fail(
+                code::unsupported,
+                QStringLiteral("nodes with their own network cannot reach %1; use --network "
+                               "shared, or run etcd on 127.0.0.1 with a port such as 23790")
+                    .arg(endpoint.url()));
+        if (!settings.hostPorts.contains(endpoint.port))
+            settings.hostPorts.append(endpoint.port);
+    }
+    return {};
+}
+
 /// The stored settings, changed by the options.
 Result<NetworkSettings> requestedNetwork(const LocalOptions &options)
 {
@@ -207,6 +232,8 @@ Result<NetworkSettings> requestedNetwork(const LocalOptions &options)
             return fail(ports.error());
         settings->hostPorts = *ports;
     }
+    if (const auto relayed = relayEtcdPorts(*settings, options.storeFlags); !relayed)
+        return fail(relayed.error());
     return settings;
 }
 

@@ -3,6 +3,8 @@
 
 #include "agent/control/control_service.h"
 #include "agent/externalstore/migration.h"
+#include "shared/api/methods/worker_membership.h"
+#include "shared/rpc/serve.h"
 
 namespace qd::node {
 namespace {
@@ -29,6 +31,14 @@ ExternalBackend::ExternalBackend(const NodeIdentity &identity, const Core &core)
 void ExternalBackend::attach(control::ControlService &control, etcd::Service &)
 {
     externalstore::Migration::refuse(control.methods());
+    const auto refuse = [this](const QString &nodeId) {
+        return fromCallback<void>(
+            [this, nodeId](const auto &done) { m_core.nodes.promote(nodeId, done); });
+    };
+    control.membership().setPromoter(refuse);
+    rpc::serve(control.methods(), api::kNodeDemote, [this, refuse](const auto &call) {
+        refuse(call->nodeId).spawn(&m_tasks, call);
+    });
 }
 
 RaftStatus ExternalBackend::status() const

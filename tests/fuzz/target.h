@@ -41,6 +41,7 @@ Target captureTarget();
 Target walSnapshotTarget();
 Target rebootTicketTarget();
 Target nodeToolsTarget();
+Target externalLogTarget();
 Target peerFrameTarget();
 Target snapshotShipTarget();
 Target raftMessageTarget();

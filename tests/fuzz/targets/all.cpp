@@ -50,6 +50,7 @@ std::vector<Target> targets()
         kubeconfigTarget(),
         clusterDnsTarget(),
         rebootTicketTarget(),
+        externalLogTarget(),
         tableRowsTarget()};
 }
 
