@@ -41,6 +41,11 @@ public:
 
     const QString &prefix() const { return m_options.prefix; }
     Result<Ipv4> probeSource() const;
+    /// The machine IDs of the nodes that have had a subnet.
+    QStringList recordedNodes() const
+    {
+        return m_registry ? m_registry->records().keys() : QStringList();
+    }
     Result<ProbeTarget> probeTarget(const QString &nodeId) const;
 
 private:

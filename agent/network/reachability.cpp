@@ -45,7 +45,15 @@ Task<Reachability::Probes> Reachability::probeOthers()
     Probes probes;
     QList<Ipv4> addresses;
     QList<std::pair<qsizetype, QString>> sent; // the probe's index, and advice for a timeout
-    for (const control::Member &member : m_nodes.members()) {
+    QList<control::Member> members = m_nodes.members();
+    // A worker knows the other workers only from their subnets, and not by name.
+    if (std::ranges::find(members, m_nodes.self(), &control::Member::nodeId)->worker) {
+        for (const QString &nodeId : (*m_overlay)->recordedNodes()) {
+            if (std::ranges::count(members, nodeId, &control::Member::nodeId) == 0)
+                members.append({.nodeId = nodeId, .name = m_nodes.nameOf(nodeId)});
+        }
+    }
+    for (const control::Member &member : std::as_const(members)) {
         if (member.nodeId == m_nodes.self())
             continue;
         const auto target = (*m_overlay)->probeTarget(member.nodeId);

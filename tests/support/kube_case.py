@@ -253,6 +253,7 @@ class KubeCase(Case):
     """
 
     NODES = 1
+    WORKERS = 0  # they follow the NODES voters
     NETWORK = "shared"
     FLAGS = ()  # of `quarterdeckd local up`
     # A node that stalls for this long is lost, and so are its pods. Above 10 s, the leader also declares a peer lost
@@ -262,12 +263,12 @@ class KubeCase(Case):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(cls.NODES, network=cls.NETWORK)
+        cls.cluster = LocalCluster(cls.NODES, network=cls.NETWORK, workers=cls.WORKERS)
         cls.addClassCleanup(cls.cluster.stop)
-        ttl = cls.SINGLE_NODE_PRESENCE_TTL if cls.NODES == 1 else cls.PRESENCE_TTL
+        ttl = cls.SINGLE_NODE_PRESENCE_TTL if cls.cluster.count == 1 else cls.PRESENCE_TTL
         cls.cluster.start("--presence-ttl", str(ttl), *cls.FLAGS)
         if cls.NETWORK == "own":
-            for node in range(1, cls.NODES + 1):  # a pull of an unknown image fails at once
+            for node in range(1, cls.cluster.count + 1):  # a pull of an unknown image fails at once
                 cls.cluster.in_node(node, "sh", "-c", "echo nameserver 127.0.0.1 >/etc/resolv.conf")
             cls.import_images(sample_images.image(IMAGE))
         cls.api = cls.client()

@@ -45,6 +45,7 @@ def update_tool(*words: str) -> str:
 class UpdateCase(Case):
     """One cluster for the class. Nodes are numbered from 1."""
     count = 1
+    workers = 0
     base = "127.0.0.31"
     network = "shared"
     flags: tuple[str, ...] = ()  # of `quarterdeckd local up`
@@ -52,7 +53,7 @@ class UpdateCase(Case):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.cluster = LocalCluster(cls.count, cls.base, cls.network)
+        cls.cluster = LocalCluster(cls.count, cls.base, cls.network, cls.workers)
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start(*cls.flags)
 

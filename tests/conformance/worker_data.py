@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Units, pods and the network on workers, and the limits of what a worker may read and write.
+
+Node 1 is the voter. Nodes 2 and 3 are workers.
+"""
+import base64
+import json
+import os
+import signal
+from pathlib import Path
+
+from control_client import ControlClient
+from feed_client import FeedClient
+from kube_case import HTTPD, KubeCase, container, manifest, pod, service
+from qdtest import main, proves, wait_for
+
+FLEET = "/_coreos.com/fleet"
+
+
+class WorkerData(KubeCase):
+    WORKERS = 2
+    NETWORK = "own"
+
+    def machine_id(self, number):
+        return self.cluster.nodes()[f"node-{number}"]["id"]
+
+    def start_unit(self, name, placement):
+        path = Path(self.cluster.dir, name)
+        path.write_text(f"[Service]\nExecStart=/bin/sh -c 'echo on %H; exec sleep 9000'\n[X-Fleet]\n{placement}\n")
+        self.cluster.ctl("unit", "submit", str(path))
+        self.cluster.ctl("unit", "start", "--wait", "60", name, timeout=90)
+
+    def is_active(self, number, unit):
+        return self.cluster.in_node(number, "systemctl", "is-active", unit, check=False).returncode == 0
+
+    @proves("A32")
+    def test_1_units_run_on_workers(self):
+        self.start_unit("second.service", f"MachineID={self.machine_id(2)}\nSingleInstance=true")
+        self.start_unit("third.service", f"MachineID={self.machine_id(3)}")
+        self.start_unit("everywhere.service", "Global=true")
+        wait_for(lambda: all(self.is_active(number, "everywhere.service") for number in (1, 2, 3)), 30, "all copies")
+        self.assertEqual([self.is_active(number, "second.service") for number in (1, 2, 3)], [False, True, False])
+        wait_for(lambda: "on node-2" in self.cluster.ctl("unit", "status", "second.service").stdout, 30, "its log")
+        self.cluster.ctl("unit", "destroy", "second.service")
+        wait_for(lambda: not self.is_active(2, "second.service"), 30, "the unit has stopped")
+
+    @proves()
+    def test_2_pods_run_on_workers(self):
+        for name, node in (("client", "node-2"), ("web", "node-3")):
+            self.api.create(manifest("Secret", name, stringData={"word": f"for-{name}"}))
+            env = [{"name": "WORD", "valueFrom": {"secretKeyRef": {"name": name, "key": "word"}}}]
+            self.api.create(pod(name, container(script=f"echo $WORD; {HTTPD}", env=env), labels={"app": name},
+                                nodeSelector={"kubernetes.io/hostname": node}))
+        self.api.create(service("web"))
+        for name in ("client", "web"):
+            self.wait_ready(name, seconds=90)
+        wait_for(lambda: self.api.logs("client") == "for-client\n", 30, "the log, with the Secret")
+
+        def fetched():  # by the Service's name, across the overlay
+            return self.kubectl("exec", "client", "--", "timeout", "3", "wget", "-qO-",
+                                "http://web.default.svc.cluster.local", check=False).stdout
+        wait_for(lambda: fetched() == "web\n", 60, "the page of the other worker's pod")
+        wait_for(lambda: "Started" in [event["reason"] for event in self.api.events("web")], 30, "the kubelet's event")
+        wait_for(lambda: "node-3" in self.kubectl("top", "nodes", check=False).stdout, 30, "the worker's usage")
+        probes = json.loads(self.cluster.ctl("network", "test", "--json", check=False).stdout)["items"]
+        self.assertEqual(len(probes), 6, "each worker also probes the other")
+        self.assertIn("node-3", [row["nodeName"] for row in self.cluster.items("container", "list")])
+
+    @proves()
+    def test_3_a_worker_cannot_read_or_write_what_is_anothers(self):
+        own, other = self.machine_id(2), self.machine_id(3)
+        directory = Path(self.cluster.dir, "node-2", "state", "worker")
+        agent = self.cluster.agent_pid(2)
+        os.kill(agent, signal.SIGSTOP)  # or it would take its connection back
+        self.addCleanup(os.kill, agent, signal.SIGCONT)
+        with FeedClient(self.cluster.addresses[0], (directory / "node.crt", directory / "node.key")) as feed:
+            everything = b"".join(feed.keys.values())
+            self.assertIn(base64.b64encode(b"for-client"), everything)
+            self.assertNotIn(base64.b64encode(b"for-web"), everything)
+            self.assertNotIn("/registry/pods/default/web", feed.keys)
+            self.assertIn(f"{FLEET}/job/everywhere.service/object", feed.keys)
+            self.assertNotIn(f"{FLEET}/job/third.service/object", feed.keys)
+
+            self.assertIsNone(feed.put(f"{FLEET}/pause/{own}", "", 5))
+            for key, value in ((f"{FLEET}/states/third.service/{other}", json.dumps({"machineState": {"ID": other}})),
+                               (f"{FLEET}/pause/{other}", ""), (f"{FLEET}/lease/engine-leader", own),
+                               (f"{FLEET}/job/third.service/target", own), ("/registry/secrets/default/web", "{}")):
+                self.assertEqual(feed.put(key, value, 5), "denied", key)
+            self.assertEqual(feed.call("store.get", {"key": "/registry/secrets/default/web"})["error"]["code"], "denied")
+
+    @proves()
+    def test_4_a_worker_refuses_questions_about_the_cluster(self):
+        with ControlClient(self.cluster.addresses[0], self.credentials()[1:]) as client:
+            self.assertIn("result", client.call("agent.about", node=self.machine_id(3)))
+            self.assertIn("A worker does not serve", client.call("unit.list", node=self.machine_id(3))["error"]["message"])
+
+    @proves()
+    def test_5_a_worker_finishes_the_deletion_of_its_pod(self):
+        self.api.delete("Pod", "web")
+        self.wait_gone("Pod", "web", seconds=60)
+
+
+if __name__ == "__main__":
+    main()
