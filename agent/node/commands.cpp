@@ -367,6 +367,12 @@ int backupCommand(const QStringList &words)
         return status;
     if (!target || target->isEmpty())
         return usage(QStringLiteral("usage: quarterdeckd backup --state DIR --backup-dir DIR"));
+    if (usesExternalEtcd(*config))
+        return complain(
+            {code::unsupported,
+             QStringLiteral("this node's store is an external etcd; use `etcdctl snapshot save`"),
+             {},
+             nullptr});
     const auto made = backUp(config->paths, *target);
     if (!made)
         return complain(made.error());
