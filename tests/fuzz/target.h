@@ -58,6 +58,7 @@ Target containerRequestTarget();
 Target logSegmentTarget();
 Target nativeContainerTarget();
 Target overlayValuesTarget();
+Target networkPolicyTarget();
 Target clusterDnsTarget();
 Target storeCommandTarget();
 Target keyspaceTarget();

@@ -21,6 +21,7 @@ qd_test(tst_terminal_window SOURCES tst_terminal_window.cpp desk.h ssh_server.h 
 qd_test(tst_access_window SOURCES tst_access_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_containers_window AREA containers SOURCES tst_containers_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_trace_window AREA containers SOURCES tst_trace_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_policy_window AREA containers SOURCES tst_policy_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_pods_window AREA pods SOURCES tst_pods_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_overview_window SOURCES tst_overview_window.cpp desk.h LINKS ${window} qd_charts LABEL gui TIMEOUT 240)
 qd_test(tst_language_window SOURCES tst_language_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

@@ -40,6 +40,9 @@ QList<Scene> containerScenes()
         at("images", "normal", "images", {"await copies", "key Down"}),
         at("images-import", "normal", "images", {"key I", "await docker save"}),
         at("network", "normal", "network", {"await nodes ready", "key T", "await paths"}),
+        at("network-policy", "normal", "network",
+           {"await nodes ready", "key C", "type shop/web", "key Tab", "type shop/db", "key Tab",
+            "type 5432", "key Return", "await Allowed"}),
         at("network-hostile", "hostile", "network", {"await nodes ready", "key T", "await paths"})};
 }
 

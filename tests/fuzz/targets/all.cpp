@@ -39,6 +39,7 @@ std::vector<Target> targets()
         imageNameTarget(),
         imageDocumentTarget(),
         overlayValuesTarget(),
+        networkPolicyTarget(),
         dockerApiTarget(),
         kubeRequestTarget(),
         kubeValuesTarget(),
