@@ -40,6 +40,7 @@ qd_install_link(etcd-alias QD_UNITDIR etcd.service etcd2.service)
 qd_install_link(cli QD_BINDIR fleetctl qdctl)
 install(FILES units/hello.service units/web@.service DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
+install(DIRECTORY cloud-configs DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 
 install(FILES desktop/quarterdeck.desktop DESTINATION ${CMAKE_INSTALL_DATADIR}/applications COMPONENT console)
 install(FILES desktop/quarterdeck.svg DESTINATION ${CMAKE_INSTALL_DATADIR}/icons/hicolor/scalable/apps

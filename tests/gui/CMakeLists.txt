@@ -12,6 +12,7 @@ qd_test(tst_kv_window SOURCES tst_kv_window.cpp desk.h LINKS ${window} LABEL gui
 qd_test(tst_script_window SOURCES tst_script_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_members_window SOURCES tst_members_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_external_etcd_window SOURCES tst_external_etcd_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_workers_window SOURCES tst_workers_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_node_units_window SOURCES tst_node_units_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_journal_window SOURCES tst_journal_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_events_window SOURCES tst_events_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

@@ -60,7 +60,7 @@ void Attention::checkQuorum()
         m_findings.append(
             {Tone::Bad, tr("The connection is lost"), tr("Showing the last known state"), "node"});
     if (const auto voters = std::ranges::count_if(m_state.nodes, &Node::isVoter);
-        voters > kMaxAdvisedVoters)
+        voters > kMaxAdvisedVoters && !m_state.usesExternalEtcd)
         m_findings.append(
             {Tone::Warn, tr("The cluster has %1 voters").arg(voters),
              tr("More than seven slow down every write. Demote some to workers."), "node"});

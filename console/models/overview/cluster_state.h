@@ -20,6 +20,7 @@ struct ClusterState {
     session::Staleness staleness;
     QList<Node> nodes; ///< by name
     QList<Alarm> alarms;
+    bool usesExternalEtcd = false;
     /// All of them in a small cluster, otherwise some that are failing or unscheduled.
     QList<Unit> units;
     /// Of all units that are not global, by machine ID and Tone.

@@ -78,6 +78,7 @@ ClusterState OverviewModel::collect() const
     QList<RaftStatus> members;
     session()->raft()->forEach([&members](const RaftStatus &member) { members.append(member); });
     state.alarms = session::alarmsOf(members);
+    state.usesExternalEtcd = session()->raft()->usesExternalEtcd();
 
     const UnitsModel &units = *session()->units();
     if (units.total() <= kMaxListedUnits)

@@ -506,6 +506,9 @@ QList<Scene> raftScenes()
            {QStringLiteral("key A"), QStringLiteral("await Add a member"),
             QStringLiteral("click button Issue a token"), QStringLiteral("await Valid until")}),
         learner("raft-promote"),
+        at("nodes-add-workers", "normal", "nodes",
+           {QStringLiteral("click button Add workers"), QStringLiteral("await Add workers?"),
+            QStringLiteral("click button Issue a token"), QStringLiteral("await Valid until")}),
         member(
             "raft-remove", "normal", 2,
             {QStringLiteral("key Delete"), QStringLiteral("await The quorum becomes")}),

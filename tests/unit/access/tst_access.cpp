@@ -75,6 +75,32 @@ private Q_SLOTS:
         QCOMPARE(checkFrames(state, removed, 7, 1).value(), false);
     }
 
+    void workersNeedEveryVoterToSupportThem()
+    {
+        State state = threeMembers();
+        state.keys["k1"].servesWorkers = true;
+        state.keys.remove("k3"); // a released agent records no key
+        state.roster.members.append({4, {}, "reserved", true});
+        QVERIFY(requireWorkerSupport(state).error().message.contains(": node-2, node-3. Upgrade"));
+        state.keys["k2"].servesWorkers = true;
+        state.roster.members.removeAt(2);
+        QVERIFY(requireWorkerSupport(state));
+    }
+
+    void aWorkerPassesNeitherAsNodeNorAsConsole()
+    {
+        const auto authority = Authority::create("test");
+        const security::Subject subject{{Identity::Kind::Worker, "m2", Role::Admin, "w"}, {}};
+        const QSslCertificate worker(*authority->issueForKey(*security::makeKey(), subject));
+        const QSslCertificate root = certificateOf(*authority);
+        const auto peer = security::identify({worker}, root);
+        QCOMPARE(peer->identity, Identity({Identity::Kind::Worker, "m2", Role::None, "w"}));
+        QCOMPARE(verdict(security::verifyNode(worker, root)), "wrong_kind");
+        QCOMPARE(verdict(security::verifyRole(worker, root, Role::None)), "wrong_kind");
+        QCOMPARE(verdict(security::requireNode(*peer)), "wrong_kind");
+        QCOMPARE(verdict(checkControl(threeMembers(), *peer)), "not_member");
+    }
+
     void anUnknownMemberIsHeardWhileItMayBeTheLeader()
     {
         const State state = threeMembers();

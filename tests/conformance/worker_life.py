@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The life of a worker: joining, what it may and may not do, role changes, CA rotation and removal."""
+import json
+import os
+import re
+import socket
+import ssl
+import subprocess
+from pathlib import Path
+
+from bare_agents import BareAgent
+from control_client import ControlClient
+from local_cluster import LocalCluster, call, etcdctl, get, put
+from qdtest import Case, main, proves, wait_for
+
+DECLARATION = re.compile(r'inline constexpr (Method|Collection)<[^{]*\{\s*"([\w.]+)",(?:\s*Access::(\w+))?')
+
+
+def declarations():
+    headers = Path(os.environ["QD_SOURCE_DIR"], "shared/api/methods").glob("*.h")
+    return [found for header in headers for found in DECLARATION.findall(header.read_text())]
+
+
+class WorkerLife(Case):
+    """Three voters and the workers node-4 and node-5. The tests run in order."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = LocalCluster(3, "127.0.0.61", workers=2).start()
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.voter = cls.cluster.addresses[0]
+        cls.ctl = cls.cluster.ctl
+
+    def state(self, number):
+        return Path(self.cluster.dir, f"node-{number}", "state")
+
+    def credentials(self, number):
+        return self.state(number) / "worker/node.crt", self.state(number) / "worker/node.key"
+
+    def assert_holds_no_cluster_secret(self, number):
+        state = self.state(number)
+        self.assertEqual([path for pattern in ("ca*.key", "*.wal", "*.snap*") for path in state.rglob(pattern)], [])
+
+    def start_unit_on(self, number, name):
+        """Returns a function that gives the unit's process ID."""
+        path = Path(self.cluster.dir, name)
+        machine = self.cluster.nodes()[f"node-{number}"]["id"]
+        path.write_text(f"[Service]\nExecStart=/bin/sh -c 'etcdctl set /from/{name} up; exec sleep 600'\n"
+                        f"[X-Fleet]\nMachineID={machine}\n")
+        self.ctl("unit", "submit", str(path))
+        self.ctl("unit", "start", name)
+        wait_for(lambda: get(self.cluster.endpoint(1), f"/from/{name}") == "up", 20, "the unit's write")
+        return lambda: self.cluster.in_node(number, "systemctl", "show", "-p", "MainPID", "--value", name).stdout
+
+    def run_on(self, number, *command):
+        return self.ctl("systemd-run", "--node", f"node-{number}", "--pipe", "--quiet", "--", *command, check=False)
+
+    def join(self, token, *flags, name="extra", address="127.0.0.69"):
+        agent = BareAgent(name, address)
+        self.addCleanup(agent.stop)
+        return agent, agent.command("join", token, "--peer", self.voter, *agent.setup(), *flags)
+
+    def assert_refused(self, outcome, words):
+        self.assertEqual(outcome[1].returncode, 1, outcome[1].stderr)
+        self.assertIn(words, outcome[1].stderr)
+
+    @proves("A32", "U160")
+    def test_1_a_worker_runs_units_and_relays_the_etcd_api(self):
+        self.assertEqual({name: node["worker"] for name, node in self.cluster.nodes().items()},
+                         {f"node-{number}": number > 3 for number in range(1, 6)})
+        self.assertRegex(self.ctl("node", "list").stdout, r"node-4 +Ready +\S+ +Worker")
+        self.assertEqual(len(self.cluster.items("raft", "status")), 3)
+        self.assert_holds_no_cluster_secret(4)
+        self.start_unit_on(4, "first.service")
+        wait_for(lambda: "up" in self.ctl("journal", "-u", "first.service", "--node", "node-4").stdout, 10, "its log")
+        self.assertEqual(self.run_on(5, "hostname").stdout.strip(), "node-5")
+
+        endpoint = self.cluster.endpoint(4)
+        large = "x" * 700_000  # more than the credit of a stream
+        self.assertEqual(put(endpoint, "/large", large)["node"]["value"], large)
+        self.assertEqual(etcdctl(endpoint, "get", "--quorum", "/from/first.service").stdout, "up\n")
+        v3 = subprocess.run(["etcdctl", "--command-timeout=30s", "--endpoints", endpoint, "put", "k", "v"],
+                            env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=False)
+        self.assertEqual(v3.stdout, "OK\n", v3.stderr)
+        for method, path in (("PUT", "/v2/keys/_coreos.com/fleet/x?value=1"), ("GET", "/v2/keys/registry/secrets"),
+                             ("DELETE", "/v2/members/1"), ("PUT", "/v2/auth/enable")):
+            status, body = call(endpoint, method, path)
+            self.assertEqual(status, 403, path)
+            self.assertIn("a client of the worker node-4", body)
+
+    @proves()
+    def test_2_a_worker_is_denied_everything_that_is_not_on_its_list(self):
+        declared = declarations()
+        self.assertGreater(len(declared), 100)
+        with ControlClient(self.voter, self.credentials(4)) as worker:
+            for kind, name, access in declared:
+                if access in ("Worker", "Agent"):
+                    reply = worker.call(name, node=self.cluster.nodes()["node-2"]["id"])
+                elif kind == "Method":
+                    reply = worker.call(name, **{"as": {"role": "admin"}})
+                else:
+                    reply = worker.call("subscribe", {"collection": name}, **{"as": {"role": "admin"}})
+                self.assertEqual(reply.get("error", {}).get("code"), "denied", (name, reply))
+
+        with self.assertRaises((KeyError, OSError, IndexError)):  # another worker does not answer hello
+            ControlClient(self.cluster.addresses[4], self.credentials(4))
+        wait_for(lambda: "accepts only voters" in self.cluster.agent_log(5), 10, "the refusal")
+
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.load_cert_chain(*self.credentials(4))
+        self.assertEqual(call(f"https://{self.voter}:6443", "GET", "/api/v1/secrets", context=context)[0], 401)
+        context.set_alpn_protocols(["qd-raft/1"])
+        with context.wrap_socket(socket.create_connection((self.voter, 2380), timeout=30)):
+            wait_for(lambda: "is for the role worker" in self.cluster.agent_log(1), 10, "the peer port's refusal")
+
+        for purpose in ("sslclient", "sslserver"):
+            verified = subprocess.run(["openssl", "verify", "-purpose", purpose, "-CAfile",
+                                       self.state(4) / "worker/ca.crt", self.credentials(4)[0]],
+                                      capture_output=True, text=True, check=False)
+            self.assertIn("certificate purpose", verified.stdout + verified.stderr)
+
+    @proves("U169")
+    def test_3_a_worker_token_is_reusable_and_admits_only_workers(self):
+        token = self.ctl("cluster", "token", "--kind", "worker", "--ttl", "1h", "--label", "pool").stdout.strip()
+        self.assert_refused(self.join(token), "The token is for a worker")
+        self.assertIn("is for a worker", self.ctl("pair", token, "--address", self.voter, check=False).stderr)
+        node_token = self.ctl("cluster", "token", "--kind", "node").stdout.strip()
+        self.assert_refused(self.join(node_token, "--worker"), "Unknown worker token")
+
+        nodes = self.cluster.nodes()
+        for name in ("node-1", "node-4"):
+            self.assert_refused(self.join(token, "--worker", name=name.upper()), f"A node named {name} already")
+            self.assert_refused(self.join(token, "--worker", "--address", nodes[name]["address"]), f"belongs to {name}")
+            self.assert_refused(self.join(token, "--worker", "--machine-id", nodes[name]["id"]), "is already a")
+        self.assert_refused(self.join(node_token, "--machine-id", nodes["node-4"]["id"]), "is a worker")
+
+        for _ in range(2):  # the name and the address are free again after a removal
+            agent, joined = self.join(token, "--worker")
+            self.assertEqual(joined.returncode, 0, joined.stderr)
+            self.assertIn("cannot create tokens", agent.command("token", *agent.places()).stderr)
+            self.ctl("node", "remove", "extra")
+
+        (listed,) = [each for each in self.cluster.items("token", "list") if each["name"] == "pool"]
+        self.assertAlmostEqual(listed["expires"] - listed["created"], 3_600_000, delta=60_000)
+        self.ctl("token", "revoke", listed["id"])
+        self.assert_refused(self.join(token, "--worker"), "Unknown worker token")
+        brief = self.ctl("cluster", "token", "--kind", "worker", "--ttl", "1s", "--label", "brief").stdout.strip()
+        wait_for(lambda: "brief" not in self.ctl("token", "list").stdout, 10, "the token's expiry")
+        self.assert_refused(self.join(brief, "--worker"), "Unknown worker token")
+
+    @proves()
+    def test_4_promotion_and_demotion_keep_workloads_running(self):
+        def known_voters():
+            return {voter["name"] for voter in json.loads((self.state(4) / "worker/worker.json").read_text())["voters"]}
+
+        pids = {number: self.start_unit_on(number, f"steady{number}.service") for number in (3, 5)}
+        before = {number: pid() for number, pid in pids.items()}
+        self.ctl("node", "promote", "node-5")
+        wait_for(lambda: self.cluster.nodes()["node-5"]["role"] == "Follower", 30, "node-5 to vote")
+        self.assertFalse((self.state(5) / "worker").exists())
+
+        self.assertIn("rotate-ca", self.ctl("node", "demote", "node-3").stderr)
+        wait_for(lambda: "as a worker\n" in self.cluster.agent_log(3).rpartition("was demoted; restarting")[2]
+                 .partition("\n")[2], 30, "node-3 to restart")
+        wait_for(lambda: self.run_on(3, "true").returncode == 0, 20, "a command on node-3")
+        self.assertTrue(self.cluster.nodes()["node-3"]["worker"])
+        self.assert_holds_no_cluster_secret(3)
+        wait_for(lambda: known_voters() == {"node-1", "node-2", "node-5"}, 10, "node-4 to learn the voters")
+        self.ctl("cluster", "health", "--nodes", "5", "--wait", "30")
+        self.assertEqual({number: pid() for number, pid in pids.items()}, before)
+        self.assertIn("already a worker", self.ctl("node", "demote", "node-3", check=False).stderr)
+
+    @proves()
+    def test_5_workers_follow_a_ca_rotation(self):
+        token = self.ctl("cluster", "token", "--kind", "worker").stdout.strip()
+        absent, _ = self.join(token, "--worker")
+        old = (self.state(4) / "worker/ca.crt").read_text()
+        with ControlClient(self.voter, (self.state(1) / "pki/node.crt", self.state(1) / "pki/node.key")) as node:
+            self.assertIn("result", node.call("access.rotateCa", **{"as": {"role": "admin"}}))
+
+            def waiting():
+                return [each["name"] for each in node.call("access.rotation")["result"]["nodes"] if each["state"] != "done"]
+
+            wait_for(lambda: waiting() == ["extra"], 30, "the running nodes to switch")
+            self.assertEqual(node.call("access.rotation")["result"]["phase"], "reissuing")
+            absent.start()
+            wait_for(lambda: node.call("access.rotation")["result"]["phase"] == "complete", 30, "the absent worker")
+        self.assertNotEqual((self.state(4) / "worker/ca.crt").read_text(), old)
+        self.assert_holds_no_cluster_secret(4)
+        self.assertEqual(self.run_on(4, "true").returncode, 0)
+        self.assertNotIn(" valid ", self.ctl("token", "list").stdout)
+
+        self.ctl("node", "remove", "extra")
+        self.assertEqual(absent.await_end(60), 4)
+        self.assertIn("was removed from the cluster", absent.command("run", *absent.places()).stderr)
+
+    @proves()
+    def test_6_a_removed_worker_stops_its_units(self):
+        self.ctl("node", "remove", "node-4")
+        wait_for(lambda: not self.cluster.pid_of(4, "sleep", "600"), 30, "the unit to stop")
+        self.assertNotIn("node-4", self.cluster.nodes())
+        with self.assertRaises((KeyError, OSError, IndexError)):
+            ControlClient(self.voter, self.credentials(4))
+
+
+if __name__ == "__main__":
+    main()
