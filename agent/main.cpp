@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeckd: the agent of a node, and the commands around it.
+#include "agent/appc/programs.h"
 #include "agent/config/config.h"
 #include "agent/localcluster/commands.h"
 #include "agent/node/commands.h"
@@ -38,6 +39,7 @@ int help()
         "  local ...                manage a cluster on this machine; run without\n"
         "                           arguments for usage\n"
         "  host --dir DIR           run one node of a local cluster\n"
+        "  rkt, actool, docker2aci  run and build App Container images\n"
         "\n"
         "configuration files:\n"
         "  --config FILE            Quarterdeck configuration (TOML)\n"
@@ -72,6 +74,8 @@ int main(int argc, char **argv)
         qunsetenv(kNoGlib); // what this process starts chooses for itself
     QCoreApplication::setApplicationName(QStringLiteral("quarterdeckd"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
+    if (const auto status = qd::appc::runIfNamed(QCoreApplication::arguments()))
+        return *status;
     const QStringList words = QCoreApplication::arguments().mid(1);
     const QString verb = words.value(0);
     if (words.contains(QStringLiteral("--help")) || words.contains(QStringLiteral("-help")) ||

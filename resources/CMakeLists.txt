@@ -14,7 +14,7 @@ function(qd_install_link component directory link target)
         COMPONENT ${component})
 endfunction()
 
-foreach(unit quarterdeckd quarterdeck-unitd etcd2 coreos-cloudinit)
+foreach(unit quarterdeckd quarterdeck-unitd etcd2 coreos-cloudinit rkt-metadata)
     install(CODE "${install_paths}
         configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${unit}.service\"
                        \"\$ENV{DESTDIR}\${QD_UNITDIR}/${unit}.service\" @ONLY NO_SOURCE_PERMISSIONS)
@@ -26,6 +26,9 @@ install(PROGRAMS flannel/mk-docker-opts.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/
 install(PROGRAMS systemd/quarterdeck-docker-hook DESTINATION lib/quarterdeck COMPONENT agent)
 install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d COMPONENT agent)
 qd_install_link(agent QD_BINDIR etcd2 quarterdeckd)
+foreach(command rkt actool docker2aci)
+    qd_install_link(agent QD_BINDIR ${command} quarterdeckd)
+endforeach()
 qd_install_link(agent QD_BINDIR coreos-cloudinit quarterdeck-cloudinit)
 qd_install_link(agent QD_BINDIR update_engine_client quarterdeck-update)
 qd_install_link(agent QD_BINDIR locksmithctl quarterdeck-update)

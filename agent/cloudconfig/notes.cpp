@@ -99,7 +99,7 @@ void noteAbsentUnits(const YamlNode *units, QList<Finding> &out)
 {
     static const QRegularExpression absent(
         QStringLiteral("^((fleet|sshd)\\.socket|"
-                       "(etcd-member|flannel|flannel-docker-opts|rkt-[a-z]+)\\.service)$"));
+                       "(etcd-member|flannel|flannel-docker-opts|rkt-api|rkt-gc)\\.service)$"));
     if (units == nullptr)
         return;
     for (const YamlNode &unit : units->items) {

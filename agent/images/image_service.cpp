@@ -40,6 +40,7 @@ public:
     Private(const control::FeatureContext &context, DockerImages *docker);
 
     NativeLibrary &native() { return m_native; }
+    void addRktImages(RktImages &rkt);
 
 private:
     void start(const control::FeatureContext &context);
@@ -56,6 +57,7 @@ private:
 
     Result<QStringList> selectNodes(const QString &word) const;
     Task<ImageListing> remove(api::ImageRemove request);
+    Task<ImageListing> removeFromRkt(api::ImageRemove request);
     Task<QString> removeFromCatalog(api::ImageRemove request);
     Task<api::ImageDeleted> deleteHere(api::ImageDelete request);
     Task<ImageListing> prune(api::ImagePrune request);
@@ -63,6 +65,7 @@ private:
     QString m_unavailable;
     store::StoreClient &m_clusterStore;
     DockerImages *m_docker;
+    RktImages *m_rkt = nullptr;
     control::NodeLookup m_nodes;
     control::ClusterCollection<Image> m_rows;
     Transfers m_transfers;
@@ -166,6 +169,12 @@ void ImageService::Private::serveMethods(rpc::Methods &methods)
     serveTask(methods, api::kImageCollect, [this](const auto &) { return m_native.prune(); });
 }
 
+void ImageService::Private::addRktImages(RktImages &rkt)
+{
+    m_rkt = &rkt;
+    rkt.onImagesChanged(&m_tasks, [this] { publishRows(); });
+}
+
 void ImageService::Private::publishRows()
 {
     QMap<QString, Image> rows;
@@ -174,6 +183,8 @@ void ImageService::Private::publishRows()
     };
     for (const Image &row :
          m_native.rows() + (m_dockerSync ? m_dockerSync->rows() : QList<Image>()))
+        rows.insert(idOf(row), row);
+    for (const Image &row : m_rkt ? m_rkt->images() : QList<Image>())
         rows.insert(idOf(row), row);
     for (const Image &transfer : m_transfers.failed() + m_transfers.active()) {
         const QString id = idOf(transfer);
@@ -312,8 +323,43 @@ Task<QString> ImageService::Private::removeFromCatalog(api::ImageRemove request)
     co_return imported->digest;
 }
 
+/// Calls only the nodes that list the image: an older agent would remove its own of that name.
+Task<ImageListing> ImageService::Private::removeFromRkt(api::ImageRemove request)
+{
+    const api::ImageDelete deletion{request.name, kRktRuntime, {}};
+    const auto nodes = selectNodes(request.node);
+    if (!nodes)
+        co_return fail(nodes.error());
+    const auto before = co_await m_rows.gather();
+    ImageListing listing;
+    for (const control::NodeFailure &failure : before->failures) {
+        if (request.node.isEmpty() && failure.error.code != code::unsupported)
+            listing.warnings.append(failure.nodeName + ": not checked: " + failure.error.text());
+    }
+    for (const Image &row : before->rows) {
+        if (row.runtime != kRktRuntime || row.name != request.name || !nodes->contains(row.node))
+            continue;
+        auto call = row.node == m_nodes.self()
+                        ? deleteHere(deletion)
+                        : callPeer(m_nodes, row.node, api::kImageDelete, deletion, kPeerDeadlineMs);
+        const auto deleted = co_await call;
+        if (deleted)
+            listing.items.append(row);
+        else
+            listing.warnings.append(row.nodeName + ": " + deleted.error().text());
+    }
+    if (!listing.items.isEmpty())
+        co_return listing;
+    if (listing.warnings.isEmpty())
+        co_return fail(code::notFound, "No such image: " + request.name);
+    co_return fail(
+        code::conflict, "Cannot remove " + request.name + ": " + listing.warnings.join("; "));
+}
+
 Task<ImageListing> ImageService::Private::remove(api::ImageRemove request)
 {
+    if (request.runtime == kRktRuntime)
+        co_return co_await removeFromRkt(request);
     const auto nodes =
         checkRuntimeName(request.runtime).and_then([&] { return selectNodes(request.node); });
     const auto name = isDigest(request.name) ? request.name : normalizeName(request.name);
@@ -347,7 +393,8 @@ Task<ImageListing> ImageService::Private::remove(api::ImageRemove request)
         for (const QString &warning : deleted->warnings)
             listing.warnings.append(prefix + warning);
         for (const Image &row : before->rows) {
-            const bool isSelected = request.runtime.isEmpty() || request.runtime == row.runtime;
+            const bool isSelected = request.runtime.isEmpty() ? row.runtime != kRktRuntime
+                                                              : request.runtime == row.runtime;
             if (row.node == nodes->at(i) && row.name == *name && isSelected &&
                 !deleted->keptRuntimes.contains(row.runtime))
                 listing.items.append(row);
@@ -364,6 +411,12 @@ Task<api::ImageDeleted> ImageService::Private::deleteHere(api::ImageDelete reque
 {
     const api::ImageDelete wanted = std::move(request);
     api::ImageDeleted outcome;
+    if (wanted.runtime == kRktRuntime) {
+        if (!m_rkt)
+            co_return fail(code::unsupported, "This node has no rkt");
+        const auto removed = co_await m_rkt->removeImage(wanted.name);
+        co_return removed.map([&outcome] { return outcome; });
+    }
     const auto keep = [&outcome](const QString &runtime, const QString &why) {
         outcome.keptRuntimes.append(runtime);
         outcome.warnings.append(QStringLiteral("the %1 image stays: %2").arg(runtime, why));
@@ -440,6 +493,11 @@ Task<UnpackedImage> ImageService::prepareWith(QString name, PullPolicy policy, R
 void ImageService::setUsage(std::function<QMap<QString, int>()> usage)
 {
     d->native().setUsage(std::move(usage));
+}
+
+void ImageService::addRktImages(RktImages &rkt)
+{
+    d->addRktImages(rkt);
 }
 
 void ImageService::usageChanged()

@@ -19,6 +19,8 @@ public:
     Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
     void setUsage(std::function<QMap<QString, int>()> usage) override;
     void usageChanged() override;
+    /// Also lists and removes these images. They must outlive this object.
+    void addRktImages(RktImages &rkt);
 
 private:
     class Private;

@@ -35,6 +35,18 @@ public:
     virtual void usageChanged() = 0;
 };
 
+inline const QString kRktRuntime = QStringLiteral("rkt");
+
+/// The App Container images in rkt's store.
+class RktImages {
+public:
+    virtual ~RktImages() = default;
+    /// Rows with distinct names, without `id`, `node` and `nodeName`.
+    virtual QList<Image> images() const = 0;
+    virtual Task<> removeImage(QString imageName) = 0;
+    virtual void onImagesChanged(QObject *receiver, std::function<void()> handler) = 0;
+};
+
 /// The images of this node's Docker engine.
 class DockerImages : public QObject {
     Q_OBJECT

@@ -26,9 +26,17 @@ namespace {
 
 /// The host's own Docker and containerd must not show through, in data or in configuration.
 constexpr std::array kPrivateDirectories{
-    "/etc/docker",         "/etc/containerd",  "/var/lib/docker",
-    "/var/lib/containerd", "/var/lib/cni",     "/var/lib/coreos-install",
-    "/var/lib/machines",   "/var/lib/toolbox", "/etc/quarterdeck/manifests"};
+    "/etc/docker",
+    "/etc/containerd",
+    "/var/lib/docker",
+    "/var/lib/containerd",
+    "/etc/rkt",
+    "/var/lib/rkt",
+    "/var/lib/cni",
+    "/var/lib/coreos-install",
+    "/var/lib/machines",
+    "/var/lib/toolbox",
+    "/etc/quarterdeck/manifests"};
 /// Mount points on a host that is itself a container. The node has its own.
 constexpr std::array kPrivateFiles{"/etc/hosts",       "/etc/resolv.conf", "/etc/hostname",
                                    "/etc/environment", "/etc/machine-id",  "/etc/passwd",
@@ -330,6 +338,8 @@ Result<void> mountBootDirectory(const NodeSpec &spec)
         return done;
     for (const char *name : {"calicoctl", "cgpt", "update_engine_client", "locksmithctl"})
         QFile::link(kProgramsMount + "/quarterdeck-update", boot + "/bin/" + name);
+    for (const char *name : {"rkt", "actool", "docker2aci"})
+        QFile::link(kProgramsMount + "/quarterdeckd", boot + "/bin/" + name);
     QFile::link(kProgramsMount + "/quarterdeck-cloudinit", boot + "/bin/coreos-cloudinit");
     QFile::link(kProgramsMount + "/quarterdeck-toolbox", boot + "/bin/toolbox");
     if (bindPath(QFile::encodeName(boot + "/os-release"), "/etc/os-release"))

@@ -74,6 +74,8 @@ CgroupOwners Service::cgroupOwners() const
     for (const containers::Runtime *runtime : m_runtimes) {
         for (const Container &container : runtime->containers()) {
             const WorkloadKey key{QStringLiteral("container"), container.name};
+            if (container.runtime == u"rkt") // a pod counts as part of the unit that runs it
+                continue;
             if (container.runtime != u"docker") {
                 owners.insert(container.unit, key);
                 continue;

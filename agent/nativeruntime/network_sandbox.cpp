@@ -111,6 +111,9 @@ runPlugin(const SandboxSetup &setup, const char *command, const QJsonObject &con
           QStringLiteral("CNI_CONTAINERID=") + setup.id,
           QStringLiteral("CNI_NETNS=") + (QFile::exists(path) ? path : QString()),
           QStringLiteral("CNI_IFNAME=eth0"),
+          setup.requestedAddress.isEmpty()
+              ? QStringLiteral("CNI_ARGS=")
+              : "CNI_ARGS=IgnoreUnknown=1;IP=" + setup.requestedAddress,
           QStringLiteral("CNI_PATH=") + directories.join(u':')}});
     if (output)
         return QJsonDocument::fromJson(*output).object();

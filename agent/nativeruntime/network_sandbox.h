@@ -31,6 +31,8 @@ public:
     /// Reserves the ports and creates the namespace and the files. A container may be created
     /// after this; its process waits for connect().
     Task<> create();
+    /// Makes connect() use this address instead of the next free one.
+    void requestAddress(const QString &address) { m_setup.requestedAddress = address; }
     /// Attaches the namespace to the bridge and publishes the ports.
     Task<> connect();
     /// Takes over a sandbox that an earlier agent created.
@@ -50,6 +52,7 @@ public:
         QString id;
         SandboxSpec spec;
         QList<containers::PortMapping> ports;
+        QString requestedAddress = {};
     };
 
 private:

@@ -20,6 +20,8 @@ public:
     /// An O_PATH descriptor of any type of file. What is missing of the path is created as
     /// directories with the root's mode.
     Result<FileDescriptor> openOrCreate(const QString &path) const;
+    /// An O_PATH descriptor, opened with these additional flags.
+    Result<FileDescriptor> resolve(const QString &path, int flags) const;
     /// Resolves USER[:GROUP] with the account files in this root; they may be missing.
     Result<Credentials> lookUpUser(const QString &spec) const;
 
@@ -28,7 +30,6 @@ private:
         : m_root(std::move(root))
     {
     }
-    Result<FileDescriptor> resolve(const QString &path, int flags) const;
 
     FileDescriptor m_root;
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/workload_features.h"
 
+#include "agent/appc/rkt_runtime.h"
 #include "agent/containers/machines.h"
 #include "agent/containers/service.h"
 #include "agent/docker/engine.h"
@@ -35,6 +36,8 @@ struct Workloads : QObject {
     control::Feature network;
 
     std::unique_ptr<docker::Engine> docker;
+
+    std::unique_ptr<appc::RktRuntime> rkt;
 
     std::unique_ptr<images::ImageService> images;
 
@@ -105,6 +108,10 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     all->native = std::make_unique<nativeruntime::NativeRuntime>(context, *all->images);
     runtimes.push_back(all->native.get());
+
+    all->rkt = std::make_unique<appc::RktRuntime>(context);
+    all->images->addRktImages(*all->rkt);
+    runtimes.push_back(all->rkt.get());
 
     all->containers = std::make_unique<containers::Service>(context, runtimes);
 

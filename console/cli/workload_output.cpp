@@ -19,6 +19,13 @@ Option runtimeOption(const QString &help)
     return option;
 }
 
+Option anyRuntimeOption(const QString &help)
+{
+    Option option = runtimeOption(help);
+    option.choices.append("rkt");
+    return option;
+}
+
 QString shortId(const QString &id)
 {
     constexpr qsizetype kDigits = 12;

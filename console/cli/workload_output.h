@@ -14,6 +14,8 @@ namespace qd::cli {
 Option
 singleOption(const QString &name, const QString &value, const QString &help, QChar letter = {});
 Option runtimeOption(const QString &help);
+/// Also accepts rkt, whose pods and images qdctl cannot create.
+Option anyRuntimeOption(const QString &help);
 /// The first 12 digits of an ID or digest.
 QString shortId(const QString &id);
 /// "5 min ago"; empty for an invalid time.

@@ -25,6 +25,10 @@ struct Image {
     Q_PROPERTY(QString node MEMBER node)
     Q_PROPERTY(QString nodeName MEMBER nodeName)
     Q_PROPERTY(bool stale MEMBER stale)
+    Q_PROPERTY(QString signer MEMBER signer)
+    Q_PROPERTY(QString signerKey MEMBER signerKey)
+    Q_PROPERTY(QStringList annotations MEMBER annotations)
+    Q_PROPERTY(QStringList dependencies MEMBER dependencies)
 
 public:
     enum class State { Ready, Pulling, Importing, Failed };
@@ -32,7 +36,7 @@ public:
 
     QString id;      ///< node, runtime and name
     QString name;    ///< such as "busybox:latest"
-    QString runtime; ///< "docker" or "native"
+    QString runtime; ///< "docker", "native" or "rkt"
     QString digest;  ///< of the image's configuration; empty during a pull
     qint64 sizeBytes = 0;
     QDateTime created;
@@ -44,7 +48,11 @@ public:
     QString message;       ///< the current step, or the cause of a failure
     QString node;          ///< machine ID
     QString nodeName;
-    bool stale = false; ///< the node is unreachable; this is the last known state
+    bool stale = false;       ///< the node is unreachable; this is the last known state
+    QString signer;           ///< the user ID of the key whose signature rkt verified; empty: none
+    QString signerKey;        ///< that key's fingerprint
+    QStringList annotations;  ///< of an ACI: "authors: ..." and the like
+    QStringList dependencies; ///< of an ACI: a tree, with two spaces of indentation for each level
 
     bool operator==(const Image &) const = default;
 };

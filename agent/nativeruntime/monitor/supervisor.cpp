@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/nativeruntime/monitor/cgroups.h"
 #include "agent/nativeruntime/monitor/commands.h"
 #include "agent/nativeruntime/monitor/container_input.h"
 #include "agent/nativeruntime/monitor/descriptor_passing.h"
@@ -53,17 +54,6 @@ void logNotice(const std::string &text)
     writeFully(STDOUT_FILENO, LogFramer(kMonitorPriority).add(text + '\n'));
 }
 
-/// The monitor's cgroup in the hierarchy whose line in /proc/self/cgroup has `marker` before it.
-std::optional<std::string> ownCgroup(const std::string &marker)
-{
-    const std::string groups = '\n' + readSmallFile("/proc/self/cgroup");
-    const size_t line = groups.find(marker);
-    if (line == std::string::npos)
-        return std::nullopt;
-    const size_t start = line + marker.size();
-    return groups.substr(start, groups.find('\n', start) - start);
-}
-
 /// Whether the kernel has killed a process of the container for lack of memory.
 bool hasOomKills(const std::string &id)
 {
@@ -75,24 +65,6 @@ bool hasOomKills(const std::string &id)
                      "/memory.events");
     return events.find("\noom_kill ") != std::string::npos &&
            events.find("\noom_kill 0\n") == std::string::npos;
-}
-
-/// Makes runc create the container's cgroup below the unit's.
-void prepareCgroups()
-{
-    // On a hybrid hierarchy, runc 1.1 resolves a relative path against the root of the unified
-    // tree, which would take the container out of its unit. Without the mount it leaves it alone.
-    umount2("/sys/fs/cgroup/unified", MNT_DETACH);
-    if (access("/sys/fs/cgroup/cgroup.controllers", F_OK) != 0)
-        return;
-    // On cgroup v2, runc creates a sibling of its own cgroup, and only leaves may have processes.
-    const auto own = ownCgroup("\n0::");
-    if (!own)
-        return;
-    const std::string leaf = "/sys/fs/cgroup" + *own + "/monitor";
-    mkdir(leaf.c_str(), 0755);
-    const FileDescriptor members(open((leaf + "/cgroup.procs").c_str(), O_WRONLY | O_CLOEXEC));
-    writeFully(members.get(), "0");
 }
 
 /// Mounts the root in a private mount namespace, so that the mount ends with the monitor however

@@ -24,6 +24,12 @@ writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode, bool withM
     const DockerUnits docker = dockerUnits(dockerMode, QDir(runDirectory).absolutePath());
     auto texts = builtinUnitTexts(QDir(runDirectory).absolutePath());
     texts.insert(docker.files);
+    if (dockerMode == DockerMode::Own) // the node can run containers
+        texts.insert(
+            QStringLiteral("rkt-metadata.service"),
+            "[Unit]\nDescription=rkt metadata service\n\n"
+            "[Service]\nType=notify\nExecStart=/usr/bin/rkt metadata-service\n\n"
+            "[Install]\nWantedBy=multi-user.target\n");
     const MachineUnits machine = withMachineUnits ? machineUnits() : MachineUnits();
     texts.insert(machine.files);
     for (auto unit = texts.cbegin(); unit != texts.cend(); ++unit) {

@@ -68,7 +68,7 @@ Applet containerListApplet()
     applet.details = "A node that cannot be reached is reported as a warning on standard error.";
     applet.options = {
         singleOption("node", "NAME", "only the containers of this node"),
-        runtimeOption("only the containers of this runtime: native or docker"),
+        anyRuntimeOption("only the containers of this runtime: native, docker or rkt"),
         {"quiet", {}, "print only the IDs", u'q'}};
     applet.examples =
         QStringList{"qdctl container list", "qdctl container list --node node-2 --json"};

@@ -42,12 +42,29 @@ Cell imageStateCell(const Image &image)
 
 void printImages(Invocation &run, const QList<Image> &images)
 {
-    Table table({"NAME", "NODE", "RUNTIME", "ID", "SIZE", "CONTAINERS", "IMPORTED", "STATE"});
-    for (const Image &image : images)
-        table.add(
-            {image.name, image.nodeName, image.runtime, shortId(image.digest),
-             numberCell(bytesText(double(image.sizeBytes))), qint64(image.containers),
-             QString(image.imported ? "yes" : "no"), imageStateCell(image)});
+    // Only rkt's images have signatures.
+    const bool hasSigners = std::ranges::count(images, QStringLiteral("rkt"), &Image::runtime) > 0;
+    QStringList titles{"NAME", "NODE", "RUNTIME", "ID", "SIZE", "CONTAINERS", "IMPORTED", "STATE"};
+    if (hasSigners)
+        titles.append("SIGNED BY");
+    Table table(titles);
+    for (const Image &image : images) {
+        QList<Cell> cells{
+            image.name,
+            image.nodeName,
+            image.runtime,
+            shortId(image.digest),
+            numberCell(bytesText(double(image.sizeBytes))),
+            qint64(image.containers),
+            QString(image.imported ? "yes" : "no"),
+            imageStateCell(image)};
+        if (hasSigners)
+            cells.append(
+                image.signer.isEmpty() && image.runtime == u"rkt"
+                    ? Cell("not verified", Tone::Warning)
+                    : Cell(image.signer));
+        table.add(cells);
+    }
     table.print(run.out());
 }
 
@@ -59,7 +76,7 @@ Applet imageListApplet()
     applet.details = "A node that cannot be reached is reported as a warning on standard error.";
     applet.options = {
         singleOption("node", "NAME", "only the images of this node"),
-        runtimeOption("only the images of this runtime: native or docker")};
+        anyRuntimeOption("only the images of this runtime: native, docker or rkt")};
     applet.examples = QStringList{"qdctl image list", "qdctl image list --node node-2 --json"};
     applet.run = [](Invocation &run) { listWorkloads(run, api::kImageList, printImages); };
     return applet;
@@ -189,7 +206,7 @@ Applet imageRemoveApplet()
     applet.arguments = {{"IMAGE", "image name, as shown by `qdctl image list`"}};
     applet.options = {
         singleOption("node", "NAME", "only from this node"),
-        runtimeOption("only from this runtime: native or docker")};
+        anyRuntimeOption("only from this runtime: native or docker; or from rkt")};
     applet.examples = QStringList{"qdctl image rm web:1.4", "qdctl image rm --node node-2 web:1.4"};
     applet.exits = QStringList{"1 the request failed, on all nodes or on some"};
     applet.run = [](Invocation &run) {

@@ -40,7 +40,11 @@ std::vector<Column<Image>> imageColumns()
          compareBy<&Image::containers, Image>, false},
         {[](const Image &row) { return row.imported ? ImageTable::tr("yes") : QString(); }},
         {[](const Image &row) { return row.digest.section(u':', -1).left(12); }},
-        createdColumn<Image>()};
+        createdColumn<Image>(),
+        {[](const Image &row) {
+            return row.signer.isEmpty() && row.runtime == u"rkt" ? ImageTable::tr("not verified")
+                                                                 : row.signer;
+        }}};
 }
 
 } // namespace

@@ -14,7 +14,18 @@ class ImageTable : public QD_NODE_ROW_TABLE(Image) {
     Q_PROPERTY(QString summary READ summary NOTIFY applied)
     Q_PROPERTY(int unreachableCount READ unreachableCount NOTIFY applied)
 public:
-    enum Columns { State, Name, NodeName, Runtime, Size, Containers, Imported, Digest, Created };
+    enum Columns {
+        State,
+        Name,
+        NodeName,
+        Runtime,
+        Size,
+        Containers,
+        Imported,
+        Digest,
+        Created,
+        Signer
+    };
     Q_ENUM(Columns)
     explicit ImageTable(QObject *parent = nullptr);
 
