@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/appc/cli/command_line.h"
 
+#include "agent/appc/engine/manifest.h"
 #include "agent/images/files.h"
 #include "shared/options/go_parser.h"
 
