@@ -361,7 +361,8 @@ private Q_SLOTS:
                 const auto read = real.execute(RangeRequest{kToEnd, kToEnd, 0, at});
                 QCOMPARE(read.has_value(), at >= model.compacted);
                 KvModel::Keys found;
-                for (const KeyValue &each : std::get<RangeResponse>(read.value_or(Response())).kvs)
+                const Response response = read.value_or(Response());
+                for (const KeyValue &each : std::get<RangeResponse>(response).kvs)
                     found[each.key] = each;
                 QVERIFY(!read || found == model.revisions.at(size_t(at)));
             }
