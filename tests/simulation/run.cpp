@@ -56,6 +56,7 @@ public:
     {
         if (usesV3(seed))
             v3.emplace(cluster, seed ^ 0x3e7cd);
+        startsInV3 = seed % 5 != 0;
     }
 
     void live()
@@ -64,6 +65,9 @@ public:
         clients.begin();
         if (v3)
             v3->begin();
+        // It switches on only while every member responds, which faults make rare.
+        if (v3 && startsInV3)
+            cluster.runUntil([this] { return v3->revisions() > 0; }, kCatchUpUs);
         faulty.begin();
         cluster.run(kFaultyUs);
         faulty.end();
@@ -81,6 +85,7 @@ public:
     Clients clients;
     Faulty faulty;
     std::optional<V3Clients> v3;
+    bool startsInV3 = false;
 
 private:
     bool repair(qint64 us)
