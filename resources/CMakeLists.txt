@@ -36,14 +36,16 @@ qd_install_link(agent QD_BINDIR calicoctl quarterdeck-update)
 # Nodes have it as toolbox, a name that Debian's podman-toolbox owns.
 configure_file(node/quarterdeck-toolbox ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/quarterdeck-toolbox COPYONLY)
 install(PROGRAMS node/quarterdeck-toolbox TYPE BIN COMPONENT agent)
+qd_install_link(agent QD_BINDIR confd quarterdeck-balancer)
+qd_install_link(agent QD_BINDIR vulcand quarterdeck-balancer)
 # Only the node image has the link cgpt: Debian's cgpt package owns that name.
 # Not packaged: Debian's etcd-server owns a unit of this name.
 qd_install_link(etcd-alias QD_UNITDIR etcd.service etcd2.service)
 
 qd_install_link(cli QD_BINDIR fleetctl qdctl)
 install(FILES units/hello.service units/web@.service DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
-install(DIRECTORY scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
 install(DIRECTORY cloud-configs DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
+install(DIRECTORY examples scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
 
 install(FILES desktop/quarterdeck.desktop DESTINATION ${CMAKE_INSTALL_DATADIR}/applications COMPONENT console)
 install(FILES desktop/quarterdeck.svg DESTINATION ${CMAKE_INSTALL_DATADIR}/icons/hicolor/scalable/apps

@@ -5,7 +5,7 @@
 set -euo pipefail
 [ $# = 1 ] || { echo "usage: $0 DIR" >&2; exit 2; }
 target=$(realpath -m "$1")
-packages=(docker.io containerd runc tini docker-registry busybox-static kubernetes-client)
+packages=(docker.io containerd runc tini docker-registry busybox-static kubernetes-client nginx)
 
 [ "$(cat "$target/packages" 2>/dev/null)" != "${packages[*]}" ] || exit 0
 mkdir -p "$(dirname "$target")"

@@ -14,7 +14,7 @@ from typing import Mapping, Union
 
 BOARD = "quarterdeck-local"
 PROGRAMS = ("quarterdeckd", "quarterdeck-unitd", "quarterdeck-keeper", "quarterdeck-monitor", "quarterdeck-cloudinit",
-            "quarterdeck-update")
+            "quarterdeck-update", "quarterdeck-balancer")
 BROKEN_AGENT = b"#!/bin/sh\necho 'quarterdeckd: this release is broken on purpose' >&2\nexit 1\n"
 
 # The entries of the image's bin directory: a file to copy, the target of a symbolic link, or the content.

@@ -340,6 +340,8 @@ Result<void> mountBootDirectory(const NodeSpec &spec)
         QFile::link(kProgramsMount + "/quarterdeck-update", boot + "/bin/" + name);
     for (const char *name : {"rkt", "actool", "docker2aci"})
         QFile::link(kProgramsMount + "/quarterdeckd", boot + "/bin/" + name);
+    for (const char *name : {"confd", "vulcand"})
+        QFile::link(kProgramsMount + "/quarterdeck-balancer", boot + "/bin/" + name);
     QFile::link(kProgramsMount + "/quarterdeck-cloudinit", boot + "/bin/coreos-cloudinit");
     QFile::link(kProgramsMount + "/quarterdeck-toolbox", boot + "/bin/toolbox");
     if (bindPath(QFile::encodeName(boot + "/os-release"), "/etc/os-release"))

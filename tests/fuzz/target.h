@@ -32,6 +32,7 @@ Target replInputTarget();
 Target tableRowsTarget();
 Target releaseHeaderTarget();
 Target omahaTarget();
+Target balancerTarget();
 Target updateRecordTarget();
 Target updateConfTarget();
 Target sshFilesTarget();

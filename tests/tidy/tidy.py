@@ -17,7 +17,7 @@ MAX_LINE, MAX_FUNCTION, MAX_FILE = 100, 70, 800
 # Decision code: no clock, timer, file, socket or random source of its own.
 PURE = ("agent/raft/", "agent/store/", "agent/kv/", "agent/units/engine/", "agent/fleet/engine/", "agent/scheduler/",
         "shared/unitfile/", "shared/codec/", "agent/events/engine/", "agent/images/engine/", "agent/network/engine/",
-        "shared/kube/", "agent/kube/schema/", "agent/kube/admission/",
+        "agent/balancer/engine/", "shared/kube/", "agent/kube/schema/", "agent/kube/admission/",
         "agent/update/omaha/", *(f"agent/update/{module}/engine/" for module in ("client", "server", "reboot")),
         *(f"agent/kube/{module}/engine/"
           for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns", "streams")))

@@ -1,0 +1,1 @@
+qd_library(qd_balancer_engine LINKS qd_base Qt6::Core)
