@@ -74,20 +74,20 @@ Result<api::KvPage> readKvPage(const kv::Client &keyspace, const KvQuery &query)
     page.revision = query.range.revision > 0 ? query.range.revision : keyspace.status().revision;
     qsizetype bytes = 0;
     const auto walked = keyspace.walkLocal(query.request(), [&](const kv::Record &record) {
-        if (query.hidesSecrets && isKvSecret(*record.key))
+        if (query.hidesSecrets && isKvSecret(record.key()))
             return true;
         page.more = page.items.size() == api::kKvPageRows || bytes >= query.pageBytes;
         if (page.more)
             return false;
         const KvEntry entry{
-            kvKeyName(*record.key),
-            kv::bytesOf(*record.key),
+            kvKeyName(record.key()),
+            kv::bytesOf(record.key()),
             kv::bytesOf(record.value().substr(0, query.valueBytes)),
             qint64(record.size),
-            record.createRevision,
+            record.createRevision(),
             record.modRevision,
-            record.version,
-            kvLeaseText(record.lease)};
+            record.version(),
+            kvLeaseText(record.lease())};
         bytes += entry.name.size() + entry.key.size() + entry.value.size();
         page.items.append(entry);
         return true;

@@ -14,23 +14,23 @@ constexpr qint64 kMaxRevision = qint64(1) << 62;
 qint64 recordCost(const Record &record)
 {
     constexpr size_t kOverheadBytes = 64;
-    return qint64(kOverheadBytes + record.key->size() + record.size);
+    return qint64(kOverheadBytes + record.key().size() + record.size);
 }
 
 quint64 recordHash(const Record &record)
 {
-    quint64 hash = store::mixed(quint64(record.modRevision), QByteArrayView(*record.key));
-    for (const qint64 part : {record.createRevision, record.version, record.lease})
+    quint64 hash = store::mixed(quint64(record.modRevision), QByteArrayView(record.key()));
+    for (const qint64 part : {record.createRevision(), record.version(), record.lease()})
         hash = store::mixed(hash, quint64(part));
     return store::mixed(hash, QByteArrayView(record.value()));
 }
 
 void saveRecord(ByteWriter &out, const Record &record)
 {
-    out.bytes(QByteArrayView(*record.key));
+    out.bytes(QByteArrayView(record.key()));
     out.bytes(QByteArrayView(record.value()));
     for (const qint64 part :
-         {record.modRevision, record.createRevision, record.version, record.lease})
+         {record.modRevision, record.createRevision(), record.version(), record.lease()})
         out.number<qint64>(part);
 }
 
@@ -39,7 +39,7 @@ void saveRecord(ByteWriter &out, const Record &record)
 KeyValue Record::toKeyValue(bool withValue) const
 {
     const QByteArray shown = withValue && size > 0 ? bytesOf(value()) : QByteArray();
-    return {bytesOf(*key), createRevision, modRevision, version, shown, lease};
+    return {bytesOf(key()), createRevision(), modRevision, version(), shown, lease()};
 }
 
 quint64 History::sum() const
@@ -47,10 +47,26 @@ quint64 History::sum() const
     return store::mixed(store::mixed(m_sum, quint64(m_revision)), quint64(m_compacted));
 }
 
+History::Position History::lowerBound(std::string_view key) const
+{
+    const auto isBefore = [key](const Record *record) { return record->key() < key; };
+    const auto block = std::partition_point(
+        m_index.begin(), m_index.end(), [&](const auto &each) { return isBefore(each.back()); });
+    if (block == m_index.end())
+        return {m_index.size(), 0};
+    const auto at = std::partition_point(block->begin(), block->end(), isBefore);
+    return {size_t(block - m_index.begin()), size_t(at - block->begin())};
+}
+
+Record *History::newestOf(std::string_view key, Position at) const
+{
+    return at.block < m_index.size() && newestAt(at)->key() == key ? newestAt(at) : nullptr;
+}
+
 const Record *History::find(std::string_view key) const
 {
-    const auto at = m_keys.find(key);
-    return at != m_keys.end() && at->second->isLive() ? at->second : nullptr;
+    const Record *const newest = newestOf(key, lowerBound(key));
+    return newest && newest->isLive() ? newest : nullptr;
 }
 
 History::Log::const_iterator History::logFrom(qint64 revision) const
@@ -60,19 +76,43 @@ History::Log::const_iterator History::logFrom(qint64 revision) const
     });
 }
 
-History::Keys::iterator History::slot(std::string_view key)
+void History::insert(Position at, Record *record)
 {
-    const auto at = m_keys.lower_bound(key);
-    return at != m_keys.end() && at->first == key ? at : m_keys.emplace_hint(at, key, nullptr);
+    constexpr ptrdiff_t kBlockKeys = 256;
+    if (m_index.empty())
+        m_index.emplace_back();
+    if (at.block == m_index.size())
+        at = {at.block - 1, m_index.back().size()};
+    std::vector<Record *> &block = m_index[at.block];
+    block.insert(block.begin() + ptrdiff_t(at.offset), record);
+    if (std::ssize(block) < kBlockKeys)
+        return;
+    std::vector<Record *> upper(block.begin() + kBlockKeys / 2, block.end());
+    block.resize(kBlockKeys / 2);
+    block.shrink_to_fit();
+    m_index.insert(m_index.begin() + ptrdiff_t(at.block) + 1, std::move(upper));
 }
 
-const Record &History::append(Keys::iterator key, const Record &fields, std::string_view value)
+const Record &History::append(
+    Position at, qint64 revision, const Record::Fields &fields, std::string_view key,
+    std::string_view value)
 {
-    auto *const record = new (::operator new(sizeof(Record) + value.size())) Record(fields);
-    std::copy(value.begin(), value.end(), reinterpret_cast<char *>(record + 1));
-    record->size = value.size();
-    record->key = &key->first;
-    record->previous = std::exchange(key->second, record);
+    const bool isPlain =
+        fields.version == 1 && fields.createRevision == revision && fields.lease == 0;
+    const Record::Form form = fields.version == 0 ? Record::Tombstone
+                              : isPlain           ? Record::Created
+                                                  : Record::Full;
+    const size_t head = sizeof(Record) + (form == Record::Full ? sizeof(fields) : 0);
+    auto *const memory = static_cast<char *>(::operator new(head + key.size() + value.size()));
+    auto *const record = new (memory)
+        Record{newestOf(key, at), revision, quint32(value.size()), quint32(key.size()), form};
+    if (form == Record::Full)
+        new (memory + sizeof(Record)) Record::Fields(fields);
+    std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), memory + head));
+    if (record->previous)
+        m_index[at.block][at.offset] = record;
+    else
+        insert(at, record);
     m_liveKeys += int(record->isLive()) - int(record->previous && record->previous->isLive());
     ++m_records;
     m_bytes += recordCost(*record);
@@ -94,19 +134,17 @@ void History::release(Record *record)
 const Record &
 History::put(qint64 revision, std::string_view key, std::string_view value, qint64 lease)
 {
-    const auto at = slot(key);
-    const Record *const old = at->second && at->second->isLive() ? at->second : nullptr;
-    const Record fields{
-        .modRevision = revision,
-        .createRevision = old ? old->createRevision : revision,
-        .version = old ? old->version + 1 : 1,
-        .lease = lease};
-    return append(at, fields, value);
+    const Position at = lowerBound(key);
+    const Record *const old = newestOf(key, at);
+    const Record::Fields fields =
+        old && old->isLive() ? Record::Fields{old->createRevision(), old->version() + 1, lease}
+                             : Record::Fields{revision, 1, lease};
+    return append(at, revision, fields, key, value);
 }
 
 const Record &History::remove(qint64 revision, std::string_view key)
 {
-    return append(slot(key), {.modRevision = revision}, {});
+    return append(lowerBound(key), revision, {}, key, {});
 }
 
 /// The records of `revision` itself stay in the log, so that a watch can start there.
@@ -121,10 +159,14 @@ void History::compact(qint64 revision)
         if (record->isLive() || record->modRevision == revision)
             continue;
         // A tombstone that has a successor is released with that record's predecessor.
-        if (const auto key = m_keys.find(*record->key); key->second == record) {
-            release(record);
-            m_keys.erase(key);
-        }
+        const Position place = lowerBound(record->key());
+        if (newestAt(place) != record)
+            continue;
+        std::vector<Record *> &block = m_index[place.block];
+        block.erase(block.begin() + ptrdiff_t(place.offset));
+        if (block.empty())
+            m_index.erase(m_index.begin() + ptrdiff_t(place.block));
+        release(record);
     }
     m_log.erase(m_log.cbegin(), kept);
 }
@@ -136,8 +178,8 @@ void History::save(ByteWriter &out) const
     out.number<qint64>(m_compacted);
     out.number<qint64>(m_records);
     if (m_records > qint64(m_log.size())) {
-        for (const auto &key : m_keys) {
-            const Record *oldest = key.second;
+        for (Position at; at.block < m_index.size(); at = next(at)) {
+            const Record *oldest = newestAt(at);
             while (oldest->previous)
                 oldest = oldest->previous;
             if (oldest->modRevision < m_compacted)
@@ -159,29 +201,29 @@ bool History::restore(ByteReader &in)
     for (qint64 i = 0; i < count; ++i) {
         const std::string_view key = viewOf(in.view());
         const std::string_view value = viewOf(in.view());
-        Record fields;
-        for (qint64 *part :
-             {&fields.modRevision, &fields.createRevision, &fields.version, &fields.lease})
-            *part = in.number<qint64>();
-        const bool isInOrder =
-            fields.modRevision < m_compacted
-                ? m_log.empty() && (m_keys.empty() || m_keys.rbegin()->first < key)
-                : m_log.empty() || m_log.back()->modRevision <= fields.modRevision;
-        if (!in.ok() || !isInOrder || key.empty() || fields.modRevision > m_revision ||
-            fields.version < 0 || fields.version > kMaxRevision)
+        const auto revision = in.number<qint64>();
+        const Record::Fields fields{in.number<qint64>(), in.number<qint64>(), in.number<qint64>()};
+        const Position at = lowerBound(key);
+        const bool isInOrder = revision < m_compacted
+                                   ? m_log.empty() && at.block == m_index.size()
+                                   : m_log.empty() || m_log.back()->modRevision <= revision;
+        if (!in.ok() || !isInOrder || key.empty() || revision > m_revision || fields.version < 0 ||
+            fields.version > kMaxRevision)
             return false;
-        append(slot(key), fields, value);
+        append(at, revision, fields, key, value);
     }
     return in.ok() && count >= 0;
 }
 
 void History::clear()
 {
-    for (auto &key : m_keys) {
-        while (key.second)
-            ::operator delete(std::exchange(key.second, key.second->previous));
+    for (const auto &block : m_index) {
+        for (Record *record : block) {
+            while (record)
+                ::operator delete(std::exchange(record, record->previous));
+        }
     }
-    m_keys.clear();
+    m_index.clear();
     m_log.clear();
     m_revision = 1;
     m_compacted = -1;

@@ -5,8 +5,6 @@
 #include "shared/base/bytes.h"
 
 #include <deque>
-#include <map>
-#include <string>
 #include <string_view>
 
 namespace qd::kv {
@@ -48,25 +46,49 @@ inline QByteArray prefixEnd(QByteArray prefix)
     return prefix;
 }
 
-/// One version of a key. Its value follows it in the same allocation.
+/// One version of a key. The same allocation continues with its Fields, if it needs them, then its
+/// key and its value.
 struct Record {
-    const std::string *key = nullptr;
+    enum Form : quint32 {
+        Tombstone,
+        Created, ///< version 1 without a lease, which needs no Fields
+        Full,
+    };
+    struct Fields {
+        qint64 createRevision = 0;
+        qint64 version = 0; ///< 0: a tombstone
+        qint64 lease = 0;
+    };
+
     Record *previous = nullptr; ///< null: there was none, or it was compacted
     qint64 modRevision = 0;
-    qint64 createRevision = 0;
-    qint64 version = 0; ///< 0: a tombstone
-    qint64 lease = 0;
-    size_t size = 0;
+    quint32 size = 0; ///< of the value
+    quint32 keySize : 30 = 0;
+    Form form : 2 = Tombstone;
 
-    bool isLive() const { return version != 0; }
-    std::string_view value() const { return {reinterpret_cast<const char *>(this + 1), size}; }
+    bool isLive() const { return form != Tombstone; }
+    Fields fields() const
+    {
+        if (form == Full)
+            return *reinterpret_cast<const Fields *>(this + 1);
+        return form == Created ? Fields{modRevision, 1, 0} : Fields();
+    }
+    qint64 createRevision() const { return fields().createRevision; }
+    qint64 version() const { return fields().version; }
+    qint64 lease() const { return fields().lease; }
+    std::string_view key() const
+    {
+        const size_t offset = sizeof(Record) + (form == Full ? sizeof(Fields) : 0);
+        return {reinterpret_cast<const char *>(this) + offset, keySize};
+    }
+    std::string_view value() const { return {key().data() + keySize, size}; }
     KeyValue toKeyValue(bool withValue = true) const;
 };
 
 /// Every version of every key since the last compaction.
 ///
-/// Each key points to its newest record, and each record to its predecessor. The log lists the
-/// records from the compacted revision on, in the order of their writes.
+/// The index points to each key's newest record, and each record to its predecessor. The log lists
+/// the records from the compacted revision on, in the order of their writes.
 class History {
 public:
     using Log = std::deque<Record *>;
@@ -89,9 +111,10 @@ public:
     template <class Visit>
     void forEach(const KeyRange &range, qint64 revision, Visit visit) const
     {
-        for (auto at = m_keys.lower_bound(range.key);
-             at != m_keys.end() && range.contains(at->first); ++at) {
-            const Record *record = at->second;
+        for (Position at = lowerBound(range.key); at.block < m_index.size(); at = next(at)) {
+            const Record *record = newestAt(at);
+            if (!range.contains(record->key()))
+                return;
             while (record && record->modRevision > revision)
                 record = record->previous;
             if (!record || !record->isLive())
@@ -116,13 +139,29 @@ public:
     void clear();
 
 private:
-    using Keys = std::map<std::string, Record *, std::less<>>;
+    /// A place in the index. Its end is the block after the last.
+    struct Position {
+        size_t block = 0;
+        size_t offset = 0;
+    };
 
-    Keys::iterator slot(std::string_view key);
-    const Record &append(Keys::iterator key, const Record &fields, std::string_view value);
+    Position lowerBound(std::string_view key) const;
+    Position next(Position at) const
+    {
+        return at.offset + 1 < m_index[at.block].size() ? Position{at.block, at.offset + 1}
+                                                        : Position{at.block + 1, 0};
+    }
+    Record *newestAt(Position at) const { return m_index[at.block][at.offset]; }
+    /// Null if another key is there.
+    Record *newestOf(std::string_view key, Position at) const;
+    void insert(Position at, Record *record);
+    const Record &append(
+        Position at, qint64 revision, const Record::Fields &fields, std::string_view key,
+        std::string_view value);
     void release(Record *record);
 
-    Keys m_keys;
+    /// Each key's newest record, sorted by key, in blocks that are never empty.
+    std::vector<std::vector<Record *>> m_index;
     Log m_log;
     qint64 m_revision = 1;
     qint64 m_compacted = -1;

@@ -149,9 +149,9 @@ bool Keyspace::read(ByteReader &in)
     bool leasesExist = true;
     const KeyRange all{{}, std::string_view("\0", 1)};
     m_history.forEach(all, m_history.revision(), [&](const Record &record) {
-        if (m_leases.find(record.lease))
-            m_leases.attach(record.lease, *record.key);
-        else if (record.lease != 0)
+        if (m_leases.find(record.lease()))
+            m_leases.attach(record.lease(), record.key());
+        else if (record.lease() != 0)
             leasesExist = false;
     });
     return leasesExist;

@@ -12,7 +12,7 @@ namespace qd::kv {
 struct Lease {
     qint64 ttl = 0;        ///< as granted, in seconds
     qint64 deadlineUs = 0; ///< by the store's clock
-    /// Views of the History's keys.
+    /// Views of the keys in their newest records.
     std::set<std::string_view> keys;
 };
 

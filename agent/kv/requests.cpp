@@ -5,6 +5,7 @@
 #include "agent/kv/wire.h"
 
 #include <algorithm>
+#include <map>
 
 namespace qd::kv {
 namespace {

@@ -12,15 +12,15 @@ std::strong_ordering compareOperand(const Record &record, const Compare &compare
 {
     switch (compare.target) {
     case Compare::Target::Version:
-        return record.version <=> compare.version;
+        return record.version() <=> compare.version;
     case Compare::Target::Create:
-        return record.createRevision <=> compare.createRevision;
+        return record.createRevision() <=> compare.createRevision;
     case Compare::Target::Mod:
         return record.modRevision <=> compare.modRevision;
     case Compare::Target::Value:
         return record.value() <=> viewOf(compare.value);
     case Compare::Target::Lease:
-        return record.lease <=> compare.lease;
+        return record.lease() <=> compare.lease;
     }
     return std::strong_ordering::equal;
 }
@@ -45,9 +45,9 @@ bool sortsBefore(const Record &a, const Record &b, RangeRequest::SortTarget targ
 {
     switch (target) {
     case RangeRequest::SortTarget::Version:
-        return a.version < b.version;
+        return a.version() < b.version();
     case RangeRequest::SortTarget::Create:
-        return a.createRevision < b.createRevision;
+        return a.createRevision() < b.createRevision();
     case RangeRequest::SortTarget::Mod:
         return a.modRevision < b.modRevision;
     case RangeRequest::SortTarget::Value:
@@ -55,7 +55,7 @@ bool sortsBefore(const Record &a, const Record &b, RangeRequest::SortTarget targ
     case RangeRequest::SortTarget::Key:
         break;
     }
-    return *a.key < *b.key;
+    return a.key() < b.key();
 }
 
 /// A bound of 0 is absent.
@@ -121,7 +121,7 @@ bool Transaction::holds(const Compare &compare) const
         found = true;
         all = all && satisfies(record, compare);
     });
-    return found ? all : compare.target != Compare::Target::Value && satisfies({}, compare);
+    return found ? all : compare.target != Compare::Target::Value && satisfies(Record(), compare);
 }
 
 RangeResponse Transaction::execute(const RangeRequest &request) const
@@ -138,7 +138,7 @@ RangeResponse Transaction::execute(const RangeRequest &request) const
         ++response.count;
         if (!request.countOnly && found.size() <= wanted &&
             isWithin(record.modRevision, request.minModRevision, request.maxModRevision) &&
-            isWithin(record.createRevision, request.minCreateRevision, request.maxCreateRevision))
+            isWithin(record.createRevision(), request.minCreateRevision, request.maxCreateRevision))
             found.push_back(&record);
     });
     const bool descends = request.sortOrder == RangeRequest::SortOrder::Descend;
@@ -161,17 +161,17 @@ PutResponse Transaction::execute(const PutRequest &request)
     const Record &record = m_history.put(
         m_revision, viewOf(request.key),
         old && request.ignoreValue ? old->value() : viewOf(request.value),
-        old && request.ignoreLease ? old->lease : request.lease);
+        old && request.ignoreLease ? old->lease() : request.lease);
     PutResponse response;
     response.header.revision = m_revision;
     if (const Record *previous = record.previous; previous && previous->isLive()) {
-        if (previous->lease != 0)
-            m_leases.detach(previous->lease, *record.key);
+        if (previous->lease() != 0)
+            m_leases.detach(previous->lease(), record.key());
         if (request.prevKv && m_wantsResponse)
             response.prevKv = previous->toKeyValue();
     }
-    if (record.lease != 0)
-        m_leases.attach(record.lease, *record.key);
+    if (record.lease() != 0)
+        m_leases.attach(record.lease(), record.key());
     m_watchers.changed(record);
     return response;
 }
@@ -184,9 +184,9 @@ DeleteRangeResponse Transaction::execute(const DeleteRangeRequest &request)
         ++response.deleted;
         if (request.prevKv && m_wantsResponse)
             response.prevKvs.push_back(record.toKeyValue());
-        if (record.lease != 0)
-            m_leases.detach(record.lease, *record.key);
-        m_watchers.changed(m_history.remove(m_revision, *record.key));
+        if (record.lease() != 0)
+            m_leases.detach(record.lease(), record.key());
+        m_watchers.changed(m_history.remove(m_revision, record.key()));
     });
     response.header.revision = m_history.revision();
     return response;

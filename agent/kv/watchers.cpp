@@ -55,7 +55,7 @@ public:
         using Filter = WatchCreateRequest::Filter;
         const auto &filters = m_request.filters;
         const Filter excluding = record.isLive() ? Filter::NoPut : Filter::NoDelete;
-        return record.modRevision >= m_request.startRevision && range.contains(*record.key) &&
+        return record.modRevision >= m_request.startRevision && range.contains(record.key()) &&
                std::find(filters.begin(), filters.end(), excluding) == filters.end();
     }
     bool isBehind() const { return m_next != 0; }
@@ -123,10 +123,10 @@ private:
         Event &event = m_batch.emplace_back();
         event.type = record.isLive() ? Event::Type::Put : Event::Type::Delete;
         event.kv = record.toKeyValue();
-        m_batchBytes += sizeof(Event) + record.key->size() + record.size;
+        m_batchBytes += sizeof(Event) + record.key().size() + record.size;
         if (m_request.prevKv && record.previous && record.previous->isLive()) {
             event.prevKv = record.previous->toKeyValue();
-            m_batchBytes += record.key->size() + record.previous->size;
+            m_batchBytes += record.key().size() + record.previous->size;
         }
     }
 
@@ -163,7 +163,7 @@ void Watchers::changed(const Record &record)
         if (!watcher->isBehind() && watcher->wants(record))
             watcher->fallBehind(record.modRevision);
     };
-    const auto ofKey = m_ofKey.equal_range(*record.key);
+    const auto ofKey = m_ofKey.equal_range(record.key());
     for (auto at = ofKey.first; at != ofKey.second; ++at)
         mark(at->second);
     std::for_each(m_ofRange.begin(), m_ofRange.end(), mark);

@@ -4,6 +4,7 @@
 #include "agent/kv/client.h"
 #include "agent/kv/history.h"
 
+#include <map>
 #include <set>
 
 namespace qd::kv {

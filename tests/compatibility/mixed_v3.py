@@ -74,7 +74,7 @@ class MixedV3(Case):
         with old_agents():
             three.start(await_ready=False)
         self.assertNotEqual(three.await_end(), 0)
-        self.assertIn("cannot decode", three.log())
+        self.assertIn("does not decode", three.log())
 
 
 if __name__ == "__main__":

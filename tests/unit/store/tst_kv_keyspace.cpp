@@ -303,7 +303,11 @@ private Q_SLOTS:
         KvFixture f;
         for (const char *key : {"a", "b", "a"})
             f.run(PutRequest{key, "value"});
-        f.run(DeleteRangeRequest{"a", kToEnd});
+        std::set<QByteArray> sorted; // enough keys for several blocks of the index
+        for (int i = 0; i < 2'000; ++i)
+            f.run(PutRequest{*sorted.insert("k" + QByteArray::number(i * 7'919 % 2'003)).first});
+        QCOMPARE(f.keysOf({"k", "l"}), QByteArrayList(sorted.begin(), sorted.end()).join());
+        QCOMPARE(f.run(DeleteRangeRequest{"a", kToEnd}).deleted, 2'002);
         f.run(CompactionRequest{f.run(PutRequest{"z"}).header.revision});
         KvFixture fresh;
         fresh.run(PutRequest{"z"});
