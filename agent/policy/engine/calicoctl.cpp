@@ -243,7 +243,8 @@ void CalicoPlanner::remove(const QString &key)
     write.key = key;
     write.dir = write.recursive =
         below != m_command.keys.end() && below.key().startsWith(key + u'/');
-    if (write.dir || m_command.keys.contains(key))
+    write.prevIndex = m_command.keys.value(key).index;
+    if (write.dir || write.prevIndex != 0)
         m_plan.writes.append(write);
 }
 

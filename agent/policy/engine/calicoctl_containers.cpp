@@ -198,7 +198,7 @@ Result<void> CalicoPlanner::assign(Ipv4 address)
     if (m_command.keys.contains(assignmentKey(*pool, address)) ||
         std::ranges::any_of(m_calico.workloads, hasIt))
         return refuse("IP address is already assigned in pool " + pool->text());
-    put(assignmentKey(*pool, address), QByteArray());
+    put(assignmentKey(*pool, address), m_command.host.toUtf8());
     return {};
 }
 

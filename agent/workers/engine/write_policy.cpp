@@ -82,7 +82,7 @@ private:
     bool allowsSemaphore();
     bool allowsSubnetLease();
     bool allowsLogSegment(const QString &name) const;
-    bool allowsCalicoKey(const QStringList &path) const;
+    bool allowsCalicoKey(const QStringList &path);
     bool allowsObject(const kube::Key &key);
     bool allowsNode(const kube::ObjectPtr &before, const kube::Object &after) const;
     bool allowsPod(const kube::ObjectPtr &before, const kube::ObjectPtr &after) const;
@@ -287,8 +287,15 @@ bool WriteCheck::allowsLogSegment(const QString &name) const
            std::ranges::all_of(segment->entries, isOwn);
 }
 
-bool WriteCheck::allowsCalicoKey(const QStringList &path) const
+bool WriteCheck::allowsCalicoKey(const QStringList &path)
 {
+    // The assignment of an address has its host's name as the value.
+    if (path.size() == 6 && path.first(4).join(u'/') == u"v1/ipam/v4/assignment") {
+        m_dependsOnValue = true;
+        return !m_request.dir && !m_request.recursive &&
+               (!m_current || hasNode(QString::fromUtf8(m_current->value))) &&
+               (m_isDelete || hasNode(QString::fromUtf8(m_request.value)));
+    }
     const QStringList below = path.first() == u"bgp" ? path.mid(1) : path;
     return below.value(0) == u"v1" && below.value(1) == u"host" && hasNode(below.value(2));
 }
