@@ -81,7 +81,7 @@ class Bootstrap(Case):
         self.assertIn("ignoring the bootstrap options", agents[1].log())
         wait_for(lambda: members(agents[1]) == before, 10, "the same members")
 
-    @proves("E27", "E88")
+    @proves("E27", "E88", "A95")
     def test_2_by_variables_and_a_fourth_that_was_added(self):
         agents, (fourth,) = self.agents(1, 2, 3), self.agents(4)
         self.authority(agents[0])

@@ -63,7 +63,7 @@ class BusServices(MachineCase):
         self.assertEqual(done.returncode, 0, (done, self.machine.run("journalctl", "-n", "30").stdout))
         return done.stdout
 
-    @proves("S4", "S138")
+    @proves("S4", "S138", "A49")
     def test_1_the_first_call_starts_the_bus_and_the_service(self):
         self.assertEqual(self.machine.show("dbus.service", "ActiveState"), "inactive")
         shown = self.tool("hostnamectl")

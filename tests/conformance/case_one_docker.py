@@ -64,7 +64,7 @@ class CaseOneWithContainers(DockerCase):
     def await_state(self, unit, *state):
         wait_for(lambda: self.states(1).get(unit) == state, 60, f"{unit} to be {state}")
 
-    @proves("K4", "K23", "K25", "K26", "K27")
+    @proves("K4", "K23", "K25", "K26", "K27", "A29")
     def test_1_two_pairs_run_and_register(self):
         self.run_at(1, "submit", "apache@.service", "apache-secretary@.service", cwd=self.templates)
         for port in (8080, 8081):
@@ -85,7 +85,7 @@ class CaseOneWithContainers(DockerCase):
             self.assertEqual(self.fetch(f"{address}:{port}", node=self.others(node)[0]), "It works!")
             self.await_container(f"apache.{port}", unit=apache_pair(port)[0])
 
-    @proves("K3")
+    @proves("K3", "A36")
     def test_2_the_pair_of_a_lost_node_moves(self):
         lost, kept = (self.place(apache_pair(port)[0]) for port in (8081, 8080))
         free = self.others(lost, kept)[0]

@@ -200,7 +200,7 @@ class Node(Case):
             return [entry for entry in self.machine.journal("-u", "etcd2.service") if words in entry["MESSAGE"]]
         wait_for(said, 10, f'"{words}" in the journal')
 
-    @proves("E20", "E43", "E44", "E89", "U31")
+    @proves("E20", "E43", "E44", "E89", "U31", "A79", "A81", "U18")
     def test_1_a_member_comes_by_its_cloud_config(self):
         # Who has not been added is refused, and tries again.
         told = self.boot()

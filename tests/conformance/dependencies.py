@@ -57,7 +57,7 @@ class Dependencies(MachineCase):
         self.do("start", "b.service", f"{name}.service")
         return self.machine.show(f"{name}.service", "MainPID"), self.machine.show("b.service", "MainPID")
 
-    @proves("S51", "S53", "S54", "S57", "S59", "K5")
+    @proves("S51", "S53", "S54", "S57", "S59", "K5", "A52")
     def test_1_a_start(self):
         for name in ("requires", "wants", "binds", "loose"):
             self.do("start", name)
@@ -151,7 +151,7 @@ class Dependencies(MachineCase):
         self.assertIn("Description=The second\n", shown[0])
         self.assertRegex(shown[0], r"Wants=(b.service late.service|late.service b.service)\n")
 
-    @proves("S5", "S55")
+    @proves("S5", "S55", "A7")
     def test_9_all_at_once_unless_they_are_ordered(self):
         self.do("start", "all.target")
         begun, ended = [], []

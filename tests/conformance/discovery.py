@@ -42,7 +42,7 @@ class Discovery(Case):
             "--listen-client-urls", f"http://{agent.address}:2379",
             "--advertise-client-urls", f"http://{agent.address}:2379", *more, await_ready=await_ready)
 
-    @proves("E30", "E31", "E33", "E35", "E37")
+    @proves("E30", "E31", "E33", "E35", "E37", "A71", "A72", "A74", "A75")
     def test_1_the_service_makes_tokens_and_shows_them(self):
         made = [call(self.at, "GET", "/new") for _ in range(2)]
         for status, url in made:
@@ -90,7 +90,7 @@ class Discovery(Case):
         alone.await_health(40)
         self.assertEqual([each["name"] for each in members(alone)], [alone.name])
 
-    @proves("E14", "E15", "E32", "E34", "E85")
+    @proves("E14", "E15", "E32", "E34", "E85", "A82")
     def test_2_three_find_each_other_and_a_fourth_is_a_proxy(self):
         agents, (late,) = self.agents(1, 2, 3), self.agents(4)
         url = call(self.at, "GET", "/new")[1]

@@ -84,7 +84,7 @@ class DockerOnEveryNode(DockerCase):
             self.assertEqual(self.unit_property("docker.service", "SubState", node), "dead")
             self.assertEqual(self.cluster.pid_of(node, "dockerd"), 0)
 
-    @proves()
+    @proves("P32")
     def test_2_the_example_serves_pages_across_the_overlay(self):
         self.run_at(1, "submit", os.path.join(SOURCE, "resources", "units", "web@.service"))
         self.run_at(1, "start", "--no-block", "web@1", "web@2", "web@3")

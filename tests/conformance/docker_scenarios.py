@@ -105,7 +105,7 @@ class DockerScenarios(DockerCase):
     def restart_docker(self, node, script):
         self.sh(f"{script}\nsystemctl daemon-reload; systemctl reset-failed; systemctl restart docker", node)
 
-    @proves("C1", "C2", "C3", "C5", "C6", "C9", "C10", "C21", "C33")
+    @proves("C1", "C2", "C3", "C5", "C6", "C9", "C10", "C21", "C33", "A27", "A57", "C4", "U68")
     def test_a01_namespaces(self):
         first, _ = self.start("one"), self.start("two", "--hostname", "node-1", script="exec sleep 777")
         pid = self.inspect("one", ".State.Pid")
@@ -255,7 +255,7 @@ class DockerScenarios(DockerCase):
         self.assertEqual(self.docker("ps", "--all", "--format", "{{.Names}}"), "vol")
         self.assertTrue(self.exists(self.volume_path("vol") + "/topic"))
 
-    @proves("C57", "C59", "C60")
+    @proves("C57", "C59", "C60", "A58")
     def test_a11_link(self):
         identifier = self.start("mysql_service", "--expose", "3306")
         self.start("web_service", "--link", "mysql_service:db")
@@ -274,7 +274,8 @@ class DockerScenarios(DockerCase):
         self.await_container("mysql_service", address=moved)
         self.assertEqual(self.inside("web_service", "grep -w db /etc/hosts").split()[0], moved)
 
-    @proves("C27", "C63", "C65", "C66", "C67", "C68", "C69", "C70", "C71", "C102")
+    @proves("C27", "C63", "C65", "C66", "C67", "C68", "C69", "C70", "C71", "C102", "A57", "C90", "M2",
+            "M5")
     def test_a12_commit_push_and_run_elsewhere(self):
         (self.work / "htpasswd").write_text(HTPASSWD)
         self.start_registry("--volume", f"{self.work}/htpasswd:/htpasswd", "--env", "REGISTRY_AUTH_HTPASSWD_REALM=test",
@@ -346,7 +347,7 @@ class DockerScenarios(DockerCase):
         self.build("child", "FROM parent\n")
         self.assertEqual(self.docker("run", "--rm", "child", "/inherited"), "/inherited")
 
-    @proves("C91", "C92", "C93", "C94", "C95", "C96")
+    @proves("C91", "C92", "C93", "C94", "C95", "C96", "A27", "M4", "M5")
     def test_a14_private_registry(self):
         self.start_registry()
         name = "localhost:5000/apache"
@@ -426,7 +427,7 @@ class DockerScenarios(DockerCase):
         finally:
             self.restart_docker(1, "rm /etc/docker/daemon.json")
 
-    @proves("C12")
+    @proves("C12", "P3")
     def test_b6_traffic_that_leaves_the_overlay_is_masqueraded(self):
         self.start("outside", "--network", "host", node=2,
                    script="mkdir /www; exec httpd -f -v -p 0.0.0.0:8081 -h /www")

@@ -202,7 +202,7 @@ class FleetScenarios(FleetCase):
 
     # AF-1 (metadata), AF-10 (a machine that comes later), AF-15, AF-16 (in order; the power cut: units.py)
 
-    @proves("F9", "F11", "F60", "F66", "F67", "F68", "F69")
+    @proves("F9", "F11", "F60", "F66", "F67", "F68", "F69", "A55")
     def test_7_a_machine_is_switched_off_and_on(self):
         number = self.start("hello.service", SLEEP)
         self.assertEqual(self.start("bound.service", SLEEP, f"MachineID={self.ids[number]}"), number)

@@ -65,7 +65,7 @@ class Fleetctl(Case):
 
     # AF-1, AF-2
 
-    @proves("F6", "F7", "F8", "F12", "F15", "F81", "F82")
+    @proves("F6", "F7", "F8", "F12", "F15", "F81", "F82", "A54")
     def test_1_machines_are_listed_alike_everywhere(self):
         listings = {self.run_at(number, "list-machines").stdout for number in (1, 2, 3)}
         self.assertEqual(len(listings), 1)

@@ -94,7 +94,7 @@ class PodCase(KubeCase):
 
 
 class Pods(PodCase):
-    @proves("P52", "P53", "P107", "P110", "P111", "P112", "P114")
+    @proves("P52", "P53", "P107", "P110", "P111", "P112", "P114", "P65")
     def test_containers_share_a_sandbox(self):
         names = "readlink /proc/self/ns/ipc; readlink /proc/self/ns/net"
         server = container("server", f"({names}) >/dev/shm/names; {HTTPD}", restartPolicy="Always",

@@ -120,7 +120,7 @@ class Scenarios(KubeCase):
         self.wait_backends("apache", new)
         self.assertEqual(self.spec_of_service("apache")["clusterIP"], before["clusterIP"])
 
-    @proves("P116", "P122")
+    @proves("P116", "P122", "P137")
     def test_labels_decide_membership(self):
         mismatch = web_controller("mismatch")
         mismatch["spec"]["selector"] = {"app": "other"}

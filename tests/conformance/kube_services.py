@@ -182,7 +182,7 @@ class Services(KubeCase):
         """A machine on the nodes' network that reaches node 2."""
         return self.enterContext(NewNamespace()).join_lan(self.nodes[1], "192.168.231.200")
 
-    @proves("P131", "P151")
+    @proves("P131", "P151", "P64")
     def test_cluster_ip_balances_over_the_selected_pods(self):
         address = self.api.create(service("echo"))["spec"]["clusterIP"]
         for client, space in self.pods.items():

@@ -79,7 +79,7 @@ class Members(Case):
         with time_bound():
             self.assertLessEqual(statistics.median(gaps), MOST_GAP)
 
-    @proves("E5")
+    @proves("E5", "A44")
     def test_1_leadership_moves_between_two_writes(self):
         cluster, gaps = self.cluster, []
         for _ in range(6):

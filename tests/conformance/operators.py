@@ -205,7 +205,7 @@ class Operators(MachineCase):
         self.do("stop", "graphical.target")
         self.assertEqual(self.machine.show("emergency.target", "LoadState"), "loaded")
 
-    @proves("S4", "S6")
+    @proves("S4", "S6", "A49")
     def test_h_a_service_comes_with_its_first_client(self):
         self.do("start", "echo.socket")
         self.assertEqual(self.machine.show("echo.service", "ActiveState"), "inactive")

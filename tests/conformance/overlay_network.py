@@ -193,7 +193,7 @@ class OverlayNetwork(OverlayCase):
         self.addCleanup(self.delete, lease_key(PEER_SUBNET))
         self.await_nodes("a warning about the distant peer", lambda row: "one layer 2 network" in row["message"])
 
-    @proves("P7", "P8", "P11", "P12", "P20", "P33", "P41")
+    @proves("P7", "P8", "P11", "P12", "P20", "P33", "P41", "P6")
     def test_11_udp(self):
         self.put(f"{PREFIX}/config", '{"Network": "10.244.0.0/16"}')
         self.await_ready(backend="udp")

@@ -63,7 +63,7 @@ class OverlayUnits(Case):
                             "flannel[.0]|FLANNEL|subnet.env|network")
         self.assertFalse(os.path.exists(f"{self.agent.dir}/state/network"))
 
-    @proves("P22", "P23", "P25", "P26", "P27", "P30", "P31")
+    @proves("P22", "P23", "P25", "P26", "P27", "P30", "P31", "P13", "P16", "P29")
     def test_auto_waits_for_the_unit(self):
         self.start_agent("auto")
         self.node.sh(f"""ETCDCTL_API=2 {ETCDCTL} set {PREFIX}/config '{{"Network": "10.9.0.0/16"}}'""")

@@ -31,7 +31,7 @@ class Places(MachineCase):
                 if line.split()[4] == where]
 
     @unittest.skipUnless(os.path.exists("/dev/autofs"), "this kernel has no automounter")
-    @proves("S131", "S134", "S133")
+    @proves("S131", "S134", "S133", "A50")
     def test_1_the_first_look_mounts_and_idleness_unmounts(self):
         self.assertEqual(self.machine.systemctl("start", "run-a-place.automount").returncode, 0, self.machine.log())
         self.assertEqual(self.sub("run-a-place.automount"), "waiting")

@@ -41,7 +41,7 @@ class AnyEngine:
         self.launch("needs-store.service", NEEDS_STORE)
         self.assertEqual(self.node("systemctl", "is-active", "etcd", "etcd2").split(), ["active", "active"])
 
-    @proves()
+    @proves("A97")
     def test_3_a_cloud_config_can_start_them(self):
         path = Path(self.cluster.dir, "user-data")
         path.write_text(CLOUD_CONFIG)

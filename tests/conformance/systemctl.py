@@ -317,7 +317,7 @@ class Systemctl(Machine):
         self.call("stop", "telling")
         self.assertEqual(self.machine.processes("sleep 471"), [])
 
-    @proves("S7", "S68")
+    @proves("S7", "S68", "A48")
     def test_nothing_of_a_service_is_left(self):
         self.call("start", "daemon")
 

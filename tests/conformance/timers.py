@@ -34,7 +34,7 @@ class Timers(MachineCase):
     def list_timers(self, *words):
         return json.loads(self.machine.systemctl("list-timers", "--output=json", *words).stdout)
 
-    @proves("S95", "S104")
+    @proves("S95", "S104", "A50", "U135")
     def test_1_it_starts_its_service_when_it_is_due(self):
         self.start("soon.timer")
         self.machine.await_message("soon.service", "done by soon.service")

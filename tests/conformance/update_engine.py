@@ -59,11 +59,14 @@ class OnANode(UpdateCase):
     def seconds_to_next_check(self) -> float:
         return float(self.status(1).get("nextCheck") or 0) / 1000 - time.time()
 
-    @proves("U108", "U110", "U111", "U113", "U118", "U120", "U121", "U122", "U124")
+    @proves("U108", "U110", "U111", "U113", "U118", "U120", "U121", "U122", "U124", "A14", "A16", "A18", "A22")
     def test_update(self) -> None:
         self.omaha.offer("2.0.0", self.release)
+        application = self.sh(1, "systemd-run --quiet --unit app sleep infinity; systemctl show -p MainPID app")
         run = self.client("-update")
         self.assertEqual(run.returncode, 0, run.stderr)
+        self.assertEqual(self.sh(1, "systemctl is-active --quiet app && systemctl show -p MainPID app"), application)
+        self.assertEqual(self.cluster.nodes()["node-1"]["cordon"], "None")
         self.assertRegex(run.stdout, rf"\A({STATUS_BLOCK})+\Z")
         self.assertRegex(run.stderr, rf"\A({LOG_LINE}\n)+\Z")
         self.assertIn("Update succeeded -- reboot needed.", run.stderr)
@@ -89,7 +92,7 @@ class OnANode(UpdateCase):
         self.assertEqual(operations(self.sh(1, "cat /run/watch.out"))[-4:],
                          ["UPDATE_AVAILABLE", "DOWNLOADING", "FINALIZING", "UPDATED_NEED_REBOOT"])
 
-    @proves("U81", "U89", "U116", "U117", "U119")
+    @proves("U81", "U89", "U116", "U117", "U119", "A15")
     def test_checks(self) -> None:
         run = self.client("-update")
         self.assertEqual(run.returncode, 1)
@@ -144,7 +147,7 @@ class OnANode(UpdateCase):
             self.assertEqual(self.omaha.offsets[0], 0)
             self.assertTrue(0 < self.omaha.offsets[1] <= 700_000, self.omaha.offsets)
 
-    @proves("U76")
+    @proves("U76", "A20")
     def test_wrong_checksum(self) -> None:
         self.omaha.offer("2.0.0", self.release)
         self.omaha.sha256 = bytes(32)

@@ -92,7 +92,7 @@ def setUpModule():
 
 
 class Installer(Case):
-    @proves()
+    @proves("A100", "A104")
     def test_a_refused_installation_leaves_the_target_unchanged(self):
         target, small = scratch_file("target", "data", 8 * GIB), scratch_file("small", "data", GIB)
         truncated = SCRATCH / "truncated"
@@ -154,7 +154,7 @@ class Node(MachineCase):
         self.machine.run(f"printf '%s\\n' GROUP=beta HEALTH_DELAY=1 REBOOT_NOTICE=0 {' '.join(lines)} | "
                          "sudo tee /etc/coreos/update.conf && sudo systemctl restart update-engine && sync")
 
-    @proves("A102", "A105", "U1", "U40")
+    @proves("A102", "A105", "U1", "U40", "A42", "A103", "A109")
     def test_1_the_installed_disk_boots_and_creates_a_cluster(self):
         self.assertIn("Installing cloud-config...\nSuccess! Quarterdeck beta is installed on", self.installed.stdout)
         self.assertIn("No problems found", self.table_check)
@@ -183,7 +183,7 @@ class Node(MachineCase):
         self.assertEqual(refusals.count("Read-only file system"), 3, refusals)
         shell("type toolbox machinectl systemd-nspawn bpftrace")
 
-    @proves("A1", "A13", "A23", "A25", "U46", "U64", "U70", "U144", "U148")
+    @proves("A1", "A13", "A23", "A25", "U46", "U64", "U70", "U144", "U148", "A100", "U114")
     def test_2_the_system_is_read_only_and_root_fills_the_disk(self):
         shell = self.machine.run
         refusals = shell("sudo touch /{usr,usr/local/bin,bin,sbin,lib,lib64}/x 2>&1; true")
@@ -191,6 +191,8 @@ class Node(MachineCase):
         self.assertEqual(shell("sudo touch /{etc,opt/bin,usr/share/oem}/x && findmnt -no SOURCE /usr/share/oem"),
                          "/dev/vda6")
         self.assertGreater(int(shell("findmnt -bno SIZE /")), 5 * GIB)
+        self.assertEqual(shell("readlink -f /etc/os-release; wc -l </etc/os-release").split(),
+                         ["/usr/lib/os-release", "9"])
         self.assertEqual(shell("type -P apt apt-get dpkg perl python3; ls -d /etc/apt; getent passwd core"),
                          "core:x:500:500:CoreOS Admin:/home/core:/bin/bash")
         shell("type cgpt update_engine_client locksmithctl coreos-cloudinit qdctl runc skopeo umoci /usr/sbin/nft")

@@ -46,7 +46,7 @@ class SlotCase(UpdateCase):
 class Slots(SlotCase):
     base = "127.0.0.171"
 
-    @proves("U70", "U148")
+    @proves("U70", "U148", "U68")
     def test_1_a_new_node_runs_the_build_tree_from_slot_a(self):
         self.assertEqual([self.slot_flags(1, slot) for slot in (USR_A, USR_B)], [(1, 0, 1), (0, 0, 0)])
         self.assertEqual(self.sh(1, f"cgpt show {self.disk(1)} | grep -c ' 2097152 '"), "2")
@@ -185,7 +185,7 @@ class CloudConfig(SlotCase):
         wait_for(lambda: self.unit_state("coreos-cloudinit") in ("active", "failed"), 60, "coreos-cloudinit")
         self.assertEqual(self.sh(1, "systemctl is-active coreos-cloudinit || journalctl -t coreos-cloudinit"), "active")
 
-    @proves("U62")
+    @proves("U62", "A40", "A41", "U79")
     def test_1_it_is_applied_at_every_boot_and_only_to_the_node(self):
         # The real cloud-config is installed only after the node has shown that it is isolated.
         self.wait_applied()

@@ -152,7 +152,7 @@ class Reboots(RebootCase):
         self.assertIn("send-need-reboot", self.locksmithctl(1, "help"))
         self.assertIn("version", self.locksmithctl(1, "-version"))
 
-    @proves("U77", "U90", "U91", "U92", "U97", "U127")
+    @proves("U77", "U90", "U91", "U92", "U97", "U127", "A60")
     def test_2_voters_reboot_one_at_a_time_although_three_slots_are_free(self):
         self.locksmithctl(1, "set-max", "3")
         self.start_unit("movable.service", SLEEPER)
@@ -213,7 +213,7 @@ class Reboots(RebootCase):
         self.assertEqual(self.cordoned(), set())
         self.sh(1, "update_engine_client -reset_status")
 
-    @proves("U96", "U97", "U132", "U137")
+    @proves("U96", "U97", "U132", "U137", "A59")
     def test_4_the_lock_is_held_until_the_node_is_healthy(self):
         self.inside(2, "/etc/systemd/system/gate.service").write_text(SLEEPER)
         self.configure(2, REBOOT_STRATEGY="off", HEALTH_UNITS="gate.service")
@@ -296,7 +296,7 @@ class TimerRecipe(RebootCase):
         cls.flags = ("--cloud-config", user_data.name)
         super().setUpClass()
 
-    @proves("U93", "U129", "U130", "U132", "U133", "U136", "U137")
+    @proves("U93", "U129", "U130", "U132", "U133", "U136", "U137", "U134")
     def test_the_timers_service_reboots_into_a_staged_update(self):
         wait_for(lambda: self.cluster.in_node(1, "systemctl", "is-active", "update-window.timer", check=False).stdout
                  == "active\n", 30, "the timer")

@@ -32,7 +32,7 @@ class Rollout(UpdateCase):
     def events(self, kind):
         return self.cluster.items("events", "--kind", kind)
 
-    @proves("U67", "U69", "U77", "U171")
+    @proves("U67", "U69", "U77", "U171", "A11", "A24")
     def test_1_a_release_reaches_every_node_and_no_write_is_lost(self):
         unit = Path(self.cluster.dir, "steady.service")
         unit.write_text("[Service]\nExecStart=/bin/sleep 9000\n")

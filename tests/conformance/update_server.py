@@ -136,7 +136,7 @@ class UpdateServer(Case):
         row = node.row("release.list", version=version)
         return [each for each in self.nodes if each.name in row["copies"] and (each.files / row["sha256"]).exists()]
 
-    @proves("U84")
+    @proves("U84", "A12")
     def test_01_the_built_in_channels_need_no_write(self):
         self.assertEqual({row["name"]: row["next"] for row in self.first.call("channel.list")["items"]},
                          {"alpha": "beta", "beta": "stable", "stable": ""})

@@ -66,7 +66,7 @@ class Machine(MachineCase):
         self.assertEqual(run.returncode, status, run.stdout + run.stderr)
         return run.stdout + run.stderr
 
-    @proves("U42", "U43", "U44", "U45", "U50")
+    @proves("U42", "U43", "U44", "U45", "U50", "U47")
     def test_users_are_created_once_and_before_files(self):
         self.assertNotIn(HASH[13:], self.apply(USERS))
         self.assertEqual(self.sh("getent passwd qd-fan qd-own qd-bare | cut -d: -f2,5-").splitlines(),
@@ -78,6 +78,7 @@ class Machine(MachineCase):
                          ["qd-elsewhere", "qd-fan"])
         self.assertLess(int(self.sh("id -u qd-daemon")), 1000)
         self.assertEqual(self.sh("getent shadow qd-fan qd-daemon | cut -d: -f2").split(), [HASH, "*"])
+        self.assertEqual(self.sh("getent shadow qd-fan").count(":"), 8)
         self.assertEqual(self.sh("stat -c '%U:%G %a' /home/qd-fan/note"), "qd-fan:qd-fan 640")
 
         before = self.sh("cat /etc/passwd /etc/group")
@@ -121,7 +122,7 @@ class Machine(MachineCase):
         self.assertEqual(self.sh("cd /run/private; ls -A; cat *").split(), ["authorized_keys", "secret"])
         self.apply("write_files: [{path: /var/run/through-a-system-link}]")
 
-    @proves("U13")
+    @proves("U13", "U41")
     def test_host_name_from_compressed_user_data(self):
         self.apply(gzip.compress((HEADER + "hostname: core-01\nmanage_etc_hosts: localhost\n").encode()))
         self.assertEqual(self.sh("hostname; cat /etc/hostname /etc/hosts").splitlines(),
@@ -143,6 +144,26 @@ class Machine(MachineCase):
         self.assertLessEqual({"GROUP=beta", "REBOOT_STRATEGY=reboot"},
                              set(self.sh("cat /etc/coreos/update.conf").split()))
 
+    @proves("U30", "U32", "U34", "U36", "U141")
+    def test_units_are_enabled_masked_and_given_each_command(self):
+        content = ("[Unit]\nAuthor=Me\n[Service]\nType=oneshot\nRemainAfterExit=yes\n[Install]\n"
+                   "WantedBy=multi-user.target\n[Service]\n"
+                   + "".join(f"Exec{step}=/bin/sh -c 'echo {step}$ALL_PROXY >>/run/steps'\n"
+                             for step in ("Start", "Stop", "Reload")))
+
+        def steps(*units, **sections):
+            self.apply(json.dumps({"coreos": {"units": units}, **sections}))
+            return self.sh("cat /run/steps; : >/run/steps").split()
+        self.assertEqual(steps({"name": "verbs.service", "content": content, "enable": True, "command": "start"},
+                               {"name": "unwanted.service", "mask": True}), ["Start"])
+        self.assertEqual(self.sh("systemctl is-enabled verbs unwanted || true").split(), ["enabled", "masked"])
+        for command, expected in (("reload", "Reload"), ("try-restart", "Stop Start"), ("reload-or-restart", "Reload"),
+                                  ("reload-or-try-restart", "Reload"), ("stop", "Stop"), ("try-restart", "")):
+            self.assertEqual(steps({"name": "verbs.service", "command": command}), expected.split(), command)
+        proxy = {"path": "/etc/systemd/system/verbs.service.d/proxy.conf",
+                 "content": "[Service]\nEnvironment=ALL_PROXY=:proxy\n"}
+        self.assertEqual(steps({"name": "verbs.service", "command": "restart"}, write_files=[proxy]), ["Start:proxy"])
+
     @proves("U12")
     def test_a_script_runs_in_a_transient_unit(self):
         for script, message in ((b"#!/bin/sh -e\n[[ $private_ipv4 ]] && echo at $private_ipv4\n", "at 192.0.2.7"),
@@ -152,7 +173,7 @@ class Machine(MachineCase):
             self.assertRegex(unit, r"^coreos-cloudinit-\w+\.service$")
             self.machine.await_message(unit, message)
 
-    @proves()
+    @proves("U37")
     def test_network_units_restart_networkd_once(self):
         output = self.apply("coreos: {units: [{name: a.network, content: x, command: stop}, "
                             "{name: b.netdev, content: y, runtime: true}]}")
@@ -245,7 +266,7 @@ class Sources(Case):
         files.clear()
         self.assertIn("No datasources available", self.cloudinit(flag, "--patience=0", status=1))
 
-    @proves()
+    @proves("A43", "U2", "U63", "U66")
     def test_a_boot_applies_every_stage_in_order(self):
         def stage(name):
             return HEADER + f"write_files: [{{path: /{name}}}, {{path: /last, content: {name}}}]"
@@ -266,6 +287,48 @@ class Sources(Case):
         self.assertEqual((self.root / "last").read_text(), "user")
         self.assertIn('"proc-cmdline"', self.cloudinit("--from-proc-cmdline"))
         self.assertIn('"cloud-drive"', self.cloudinit(f"--from-configdrive={self.root}/media/configdrive"))
+
+    @proves("A67", "U4", "U5", "U6", "U15", "U23", "U24", "U39")
+    def test_every_section_in_the_usual_yaml_forms(self):
+        fleet = {"agent-ttl": "30s", "engine-reconcile-interval": "2.5", "etcd-cafile": "/ca", "etcd-certfile": "/crt",
+                 "etcd-keyfile": "/key", "etcd-key-prefix": "/p", "etcd-request-timeout": "1.5",
+                 "etcd-servers": "http://127.0.0.1:2379", "metadata": "a=b", "public-ip": "10.0.0.1", "verbosity": "1"}
+        path = self.write("user-data", HEADER + f"""manage_etc_hosts: localhost  # a trailing comment
+write_files:
+- path: "/block"
+      # a comment at any depth
+  content: |
+    one # stays
+      two
+- path: '/binary'
+  content: !!binary aGVsbG8=
+ssh_authorized_keys:
+    - {KEY.format("a")}
+coreos:
+  oem:
+    id: ami
+    name: Amazon EC2
+    version-id: 0.0.7
+    home-url: http://example.test/
+    bug-report-url: http://example.test/bugs
+  flannel:
+    etcd-prefix: /other/network
+  fleet: {json.dumps(fleet).replace('"1"', "1").replace('"2.5"', "2.5").replace('"1.5"', "1.5")}
+users:
+  - name: ada
+hostname: core-07
+""")
+        self.assertNotIn("warning", self.cloudinit("--validate", f"--from-file={path}"))
+        self.cloudinit(f"--from-file={path}")
+        self.assertEqual([(self.root / name).read_text() for name in ("block", "binary", "etc/hosts")],
+                         ["one # stays\n  two\n", "hello", "127.0.0.1 localhost core-07\n"])
+        self.assertEqual((self.root / "etc/oem-release").read_text().splitlines(), [
+            "ID=ami", "VERSION_ID=0.0.7", 'NAME="Amazon EC2"', 'HOME_URL="http://example.test/"',
+            'BUG_REPORT_URL="http://example.test/bugs"'])
+        self.assertEqual((self.root / "run/flannel/options.env").read_text(), "FLANNELD_ETCD_PREFIX=/other/network\n")
+        self.assertCountEqual(
+            (self.root / "run/systemd/system/fleet.service.d/20-cloudinit.conf").read_text().splitlines()[1:],
+            [f'Environment="FLEET_{key.upper().replace("-", "_")}={value}"' for key, value in fleet.items()])
 
     @proves("U14")
     def test_ignition_is_skipped(self):

@@ -45,7 +45,7 @@ class Methods(Case):
     def stored(self):
         return self.cluster.ctl("cloud-config", "get", "node-1").stdout
 
-    @proves("U61")
+    @proves("U61", "U54")
     def test_1_a_preview_neither_changes_nor_reveals_files(self):
         wait_for(lambda: self.node("systemctl", "is-active", "coreos-cloudinit") == "active\n", 30, "the first run")
         self.cluster.in_node(1, "sh", "-c", "echo '# private' >>/etc/coreos/update.conf")

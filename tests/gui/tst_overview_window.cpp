@@ -129,6 +129,7 @@ private Q_SLOTS:
 
     void nodesShowUsageAndTakeBulkActions()
     {
+        QD_PROVES("A2");
         Desk desk;
         QVERIFY(desk.connected());
         models::NodesModel &nodes = *desk.session().nodes();

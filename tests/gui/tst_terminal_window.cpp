@@ -72,6 +72,7 @@ private Q_SLOTS:
 
     void anAdminsShellUsesTheControlConnection()
     {
+        QD_PROVES("A2");
         SshDesk desk(*m_server);
         QVERIFY(desk.connected());
         Q_EMIT desk.session().showObject("shell", "hello.service", "node-2");

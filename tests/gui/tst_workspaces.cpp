@@ -468,6 +468,7 @@ private Q_SLOTS:
 
     void aRolloutIsPromotedAndTuned()
     {
+        QD_PROVES("U172");
         UpdatesDesk desk("normal", {1280, 1100}); // notifications must not cover the groups
         QVERIFY(desk.open());
         QVERIFY(desk.says("Downloading 62%"));

@@ -92,7 +92,7 @@ private Q_SLOTS:
     }
     void addressesArePutInAsText()
     {
-        QD_PROVES("U9");
+        QD_PROVES("U9", "A77");
         const NodeAddresses known{"10.0.0.11", "192.0.2.11", "fd00::11", {}};
         QCOMPARE(
             substituted(

@@ -102,7 +102,7 @@ class TestCloudconfigApply : public QObject {
 private Q_SLOTS:
     void everyFlagOfEtcdIsAKey()
     {
-        QD_PROVES("E42");
+        QD_PROVES("E42", "U17");
         // ch5 4.1; what only prints something is no setting.
         const QStringList flags =
             QString(
@@ -142,7 +142,7 @@ private Q_SLOTS:
     }
     void aSectionBecomesADropInWithALineAKey()
     {
-        QD_PROVES("E43", "E44");
+        QD_PROVES("E43", "E44", "A80", "U16", "U19");
         const auto plan = planFor(kDiscovery);
         QVERIFY2(plan.has_value(), qPrintable(plan ? QString() : plan.error().text()));
         Engine engine;
@@ -162,7 +162,7 @@ private Q_SLOTS:
     }
     void theOldSectionGoesToTheOldUnit()
     {
-        QD_PROVES("E44");
+        QD_PROVES("E44", "A78", "U21");
         const auto plan = planFor("coreos:\n  etcd:\n    addr: $private_ipv4:2379\n"
                                   "    peer-addr: $private_ipv4:2380\n");
         QVERIFY(plan.has_value());
@@ -201,6 +201,7 @@ private Q_SLOTS:
     }
     void valuesAreReadByTheirFieldsType()
     {
+        QD_PROVES("U7", "U20", "U25");
         const auto plan =
             planFor("coreos:\n  etcd2:\n    proxy: on\n    debug: on\n  fleet:\n"
                     "    metadata: z-region=china, ip=$private_ipv4\n  locksmith:\n"
@@ -223,7 +224,7 @@ private Q_SLOTS:
     }
     void ourAgentIsToldOfEtcdAndFleet()
     {
-        QD_PROVES("F10", "F13");
+        QD_PROVES("F10", "F13", "A96", "U20", "U22");
         const auto plan = planFor("coreos:\n  etcd2:\n    name: a\n  fleet:\n    metadata: x=y\n"
                                   "    public-ip: $private_ipv4\n");
         QCOMPARE(
@@ -256,7 +257,7 @@ private Q_SLOTS:
     }
     void unitsAreWrittenThenReadThenCommanded()
     {
-        QD_PROVES("U38");
+        QD_PROVES("U38", "U29", "U33", "U35");
         const auto plan = planFor(
             "coreos:\n  units:\n    - name: etcd2.service\n      command: start\n"
             "    - name: a.service\n      runtime: true\n      enable: true\n      content: |\n"
@@ -287,6 +288,7 @@ private Q_SLOTS:
     }
     void filesAreReplacedAsAWhole()
     {
+        QD_PROVES("U52");
         const QString path = m_dir.filePath(QStringLiteral("deep/er/file"));
         const auto plan = planFor("write_files:\n  - path: /deep/er/file\n    content: new\n");
         QVERIFY(QDir().mkpath(m_dir.filePath(QStringLiteral("deep/er"))));
