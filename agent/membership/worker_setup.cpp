@@ -10,6 +10,7 @@
 #include <QDir>
 #include <QJsonDocument>
 #include <QJsonObject>
+#include <QNetworkProxy>
 #include <QRandomGenerator>
 #include <QSaveFile>
 #include <QUdpSocket>
@@ -18,7 +19,6 @@ namespace qd::node {
 namespace {
 
 constexpr int kJoinRetryMs = 1'000;
-constexpr int kResolveMs = 2'000;
 
 Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QString peer)
 {
@@ -33,7 +33,7 @@ Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QStri
     if (const auto connected = co_await connecting; !connected)
         co_return fail(connected.error());
     if (config.address.isEmpty())
-        config.address = localAddressTowards(voter->host);
+        config.address = client->localAddress();
     const auto request = makeWorkerRequest(config);
     if (!request)
         co_return fail(request.error());
@@ -148,11 +148,13 @@ Result<WorkerIdentity> saveJoinedWorker(
         .map([&identity] { return identity; });
 }
 
-QString localAddressTowards(const QString &host)
+QString localAddressTowards(const QString &ip)
 {
     QUdpSocket probe;
-    probe.connectToHost(host, rpc::kControlPort);
-    return probe.waitForConnected(kResolveMs) ? probe.localAddress().toString() : QString();
+    probe.setProxy(QNetworkProxy::NoProxy);
+    probe.connectToHost(QHostAddress(ip), rpc::kControlPort); // synchronous for UDP
+    return probe.state() == QAbstractSocket::ConnectedState ? probe.localAddress().toString()
+                                                            : QString();
 }
 
 Task<WorkerIdentity>

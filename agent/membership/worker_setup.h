@@ -36,8 +36,8 @@ Result<WorkerIdentity> saveJoinedWorker(
     const NodePaths &paths, const api::WorkerJoinRequest &request,
     const api::WorkerJoinReply &reply);
 
-/// The address from which this machine reaches `host`; empty without a route. Sends nothing.
-QString localAddressTowards(const QString &host);
+/// The address from which this machine reaches `ip`; empty without a route. Sends nothing.
+QString localAddressTowards(const QString &ip);
 
 /// Joins through the first of `peers` (ADDRESS or ADDRESS:PORT) that accepts, and retries
 /// temporary failures for `patience`. The token's secret is sent only to the CA that it names.

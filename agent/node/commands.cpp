@@ -47,6 +47,7 @@ constexpr int kCannotReach = 3;
 constexpr int kRemoved = 4;
 constexpr int kTimerPollUs = 5'000;
 constexpr int kAfterLeasesMs = 1'000; ///< by then the guard has ended what had none any more
+constexpr int kWorkerJoinMs = 5'000;  ///< outlasts an election, or the start of a voter
 constexpr int kSettledMs = 3'000;
 
 int statusOf(const Error &error)
@@ -202,21 +203,13 @@ int runSharingHost(Config config)
     return runWith(config);
 }
 
-int joinWorker(const Config &config, const QString &token, const QStringList &peers)
+void reportWorkerJoin(const Result<WorkerIdentity> &joined)
 {
-    constexpr int kPatienceMs = 5'000; // for an election, or a voter that has just started
-    const auto report = [](const Result<WorkerIdentity> &joined) {
-        if (joined)
-            printf(
-                "%s is a worker of the cluster \"%s\". Start it with `quarterdeckd run`\n",
-                qPrintable(joined->name), qPrintable(joined->clusterName));
-        QCoreApplication::exit(joined ? kDone : complain(joined.error()));
-    };
-    QObject owner;
-    QTimer::singleShot(0, &owner, [&] {
-        joinAsWorker(config, token, peers, QDeadlineTimer(kPatienceMs)).spawn(&owner, report);
-    });
-    return QCoreApplication::exec();
+    if (joined)
+        printf(
+            "%s is a worker of the cluster \"%s\". Start it with `quarterdeckd run`\n",
+            qPrintable(joined->name), qPrintable(joined->clusterName));
+    QCoreApplication::exit(joined ? kDone : complain(joined.error()));
 }
 
 } // namespace
@@ -321,12 +314,16 @@ int joinCommand(const QStringList &words)
         return usage(config.error().text());
     if (!peer || rest.size() != 1)
         return usage(QStringLiteral("usage: quarterdeckd join TOKEN --peer ADDR [OPTIONS]"));
-    if (asWorker)
-        return joinWorker(*config, rest.first(), peer->split(u',', Qt::SkipEmptyParts));
     Joining joining(*config);
     QMetaObject::invokeMethod(
         &joining,
         [&] {
+            if (asWorker) {
+                const QStringList peers = peer->split(u',', Qt::SkipEmptyParts);
+                joinAsWorker(*config, rest.first(), peers, QDeadlineTimer(kWorkerJoinMs))
+                    .spawn(&joining, reportWorkerJoin);
+                return;
+            }
             joining.start(rest.first(), *peer, [](const Result<NodeIdentity> &joined) {
                 if (joined)
                     printf(

@@ -109,10 +109,8 @@ Result<void> WorkerNode::loadCredentials()
     m_credentials = std::move(*credentials);
     m_caId = security::keyId(m_credentials.authority);
     m_store->setCredentials(m_credentials);
-    if (m_services) {
+    if (m_services) // open connections stay open, as between voters
         m_services->control().setCredentials(m_credentials);
-        m_services->control().server().recheck();
-    }
     return {};
 }
 
@@ -162,7 +160,6 @@ Result<security::Peer> WorkerNode::identify(const QList<QSslCertificate> &chain)
 Result<void> WorkerNode::check(const security::Peer &peer) const
 {
     if (peer.identity.kind == security::Identity::Kind::Node &&
-        (peer.anchor == m_caId || peer.issuer == m_caId) &&
         std::ranges::count(m_identity.voters, peer.identity.nodeId, &api::Voter::machineId) > 0)
         return {};
     return fail(
@@ -189,7 +186,8 @@ void WorkerNode::followVoters()
         return;
     m_following = followOnce().spawn(this, [this](const Result<void> &followed) {
         const QString error = followed ? QString() : followed.error().text();
-        if (!followed && m_store->isConnected() && std::exchange(m_lastError, error) != error)
+        const bool isLost = !followed && followed.error().code == code::unknownOutcome;
+        if (!followed && !isLost && std::exchange(m_lastError, error) != error)
             qCWarning(lcNode).noquote() << "cannot report to the voters:" << error;
         m_followTimer.start(followed ? 0 : kFollowRetryMs);
     });

@@ -55,6 +55,11 @@ QString JoinClient::fingerprint() const
                                 : security::fingerprintText(security::keyFingerprint(m_authority));
 }
 
+QString JoinClient::localAddress() const
+{
+    return m_connection ? m_connection->socket().localAddress().toString() : QString();
+}
+
 void JoinClient::ask(const QString &method, QCborMap params, Answer done)
 {
     if (!m_connection) {

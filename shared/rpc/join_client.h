@@ -26,6 +26,8 @@ public:
         const QString &address, quint16 port, std::function<void(Result<QSslCertificate>)> done);
     /// The fingerprint for people to compare; empty before `connectTo` is done.
     QString fingerprint() const;
+    /// This end of the connection; empty before `connectTo` is done.
+    QString localAddress() const;
     /// `cluster.join` or `cluster.pair`: adds the token's secret to the parameters.
     void ask(const QString &method, QCborMap params, Answer done);
 

@@ -155,7 +155,7 @@ class Architectures(Case):
                          {"etcdserver": (False, "10.0.0.101"), "worker-1": (True, "10.0.0.31"),
                           "worker-2": (True, "10.0.0.32")})
         self.assertEqual(self.etcdctl(workers[0], "set", "/shared", "yes").stdout, "yes\n")
-        self.assertEqual(self.must(workers[0], "find", "/var/lib/quarterdeck", "-name", "*.wal", "-o", "-name", "ca.key"), "")
+        self.assertNotRegex(self.must(workers[0], "find", "/var/lib/quarterdeck"), r"\.wal|ca\.key")
         self.start_unit("app.service", "")
         (host,) = wait_for(lambda: self.running_on([voter, *workers], "app.service"), 30, "the unit")
         self.assertIn(host, workers)
@@ -202,8 +202,7 @@ class Architectures(Case):
         Path(self.folder, "proxy.yml").write_text(text)
         proxy = self.boot(f"{self.folder}/proxy.yml", "proxy", 60)
         self.assertIn("/etc/quarterdeck/worker-token", proxy.applied)
-        wait_for(lambda: any("To make it a worker" in entry["MESSAGE"] for entry in proxy.journal("-u", "quarterdeckd")),
-                 30, "the agent's warning")
+        wait_for(lambda: "To make it a worker" in str(proxy.journal("-u", "quarterdeckd")), 30, "the agent's warning")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The life of a worker: joining, what it may and may not do, role changes, CA rotation and removal."""
+import glob
 import json
 import os
 import re
@@ -180,7 +181,8 @@ class WorkerLife(Case):
             self.assertIn("result", node.call("access.rotateCa", **{"as": {"role": "admin"}}))
 
             def waiting():
-                return [each["name"] for each in node.call("access.rotation")["result"]["nodes"] if each["state"] != "done"]
+                nodes = node.call("access.rotation")["result"]["nodes"]
+                return [each["name"] for each in nodes if each["state"] != "done"]
 
             wait_for(lambda: waiting() == ["extra"], 30, "the running nodes to switch")
             self.assertEqual(node.call("access.rotation")["result"]["phase"], "reissuing")
@@ -202,6 +204,28 @@ class WorkerLife(Case):
         self.assertNotIn("node-4", self.cluster.nodes())
         with self.assertRaises((KeyError, OSError, IndexError)):
             ControlClient(self.voter, self.credentials(4))
+
+
+class Renewal(Case):
+    @proves()
+    def test_a_worker_renews_its_certificate_when_it_is_due(self):
+        voter, worker = BareAgent("voter", "127.0.0.71"), BareAgent("worker", "127.0.0.72")
+        self.addCleanup(voter.stop)
+        self.addCleanup(worker.stop)
+        token = voter.init().start().must("token", *voter.places(), "--kind", "worker")
+        worker.must("join", "--worker", token, "--peer", f"127.0.0.70,{voter.address}", *worker.setup())
+        certificate = Path(worker.dir, "state/worker/node.crt")
+        issued = certificate.read_text()
+        voter.stop(keep=True)
+        (faketime,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+        later = {"LD_PRELOAD": faketime, "FAKETIME": "+300d", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                 "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        worker.start(env=later)  # while no voter is up
+        self.assertEqual(call(worker.endpoint(), "GET", "/health")[0], 503)
+        voter.start(env=later)
+        wait_for(lambda: certificate.read_text() != issued, 30, "a new certificate")
+        worker.stop(keep=True)
+        worker.start(env={**later, "FAKETIME": "+400d"}).await_health()
 
 
 if __name__ == "__main__":
