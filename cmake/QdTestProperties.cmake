@@ -10,7 +10,7 @@ set(QD_AREA_DIRECTORIES_units nodeunits systemd unitfile units units_bus units_d
 set(QD_AREA_DIRECTORIES_journal journal logs)
 set(QD_AREA_DIRECTORIES_fleet fleet fleetctl scheduler)
 set(QD_AREA_DIRECTORIES_console charts gui items metrics model models scripting session terminal window)
-set(QD_AREA_DIRECTORIES_containers containers docker images nativeruntime network)
+set(QD_AREA_DIRECTORIES_containers appc containers docker images nativeruntime network)
 set(QD_AREA_DIRECTORIES_pods kube kube_schema kube_server kube_controllers kube_scheduling kubelet kube_streams kube_services)
 set(QD_AREA_DIRECTORIES_base api base codec control grpc http rpc security)
 

@@ -36,6 +36,7 @@ Target balancerTarget();
 Target updateRecordTarget();
 Target updateConfTarget();
 Target sshFilesTarget();
+Target appContainerTarget();
 Target imageNameTarget();
 Target imageDocumentTarget();
 Target captureTarget();

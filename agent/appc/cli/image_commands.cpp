@@ -18,7 +18,7 @@ Result<bool> askToTrust()
         fputs("Are you sure you want to trust this key (yes/no)? ", stdout);
         fflush(stdout);
         if (fgets(answer, sizeof answer, stdin) == nullptr)
-            return invalid("no answer on standard input (try --skip-fingerprint-review)");
+            return invalid("standard input has ended (try --skip-fingerprint-review)");
         if (const QByteArray word = QByteArray(answer).trimmed(); word == "yes" || word == "no")
             return word == "yes";
         printLine("Please enter 'yes' or 'no'");

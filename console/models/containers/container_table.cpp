@@ -94,6 +94,9 @@ QStringList ContainerTable::verbsOf(const QString &id) const
     const Container *const row = find(id);
     if (row == nullptr)
         return {};
+    if (row->runtime == u"rkt") // a pod runs only once
+        return row->state == Container::State::Running ? QStringList{"stop", "remove"}
+                                                       : QStringList{"remove"};
     switch (row->state) {
     case Container::State::Running:
         return {"stop", "restart", "pause", "remove"};
