@@ -76,6 +76,8 @@ Result<int> enterPod(const CommandLine &line)
         index >= 0, "specify app using \"rkt enter --app= ...\"; the pod has " + names.join(", ")));
     RETURN_IF_ERROR(
         require(apps[index].pid > 0, "app " + quoted(names[index]) + " isn't currently running"));
+    if (command.value(0) == u"--")
+        command.removeFirst();
     if (command.isEmpty()) {
         printNote("No command specified, assuming \"/bin/bash\"");
         command.append("/bin/bash");
