@@ -35,6 +35,7 @@ set -e
 hostname "$1"
 mountpoint -q /etc
 mountpoint -q /var/lib
+echo container-other >/run/systemd/container # not a local node: the examples write only there and to /run
 touch /run/quarterdeck/boot.env
 sh {RESOURCES}/systemd/quarterdeck-generator /run/systemd/system
 rm /run/quarterdeck/boot.env
@@ -66,8 +67,9 @@ class Architectures(Case):
         self.addCleanup(machine.remove)
         self.addCleanup(machine.stop)
         machine.address = f"10.0.0.{host}"
-        ip("link", "add", f"lan{host}", "type", "veth", "peer", "name", "eth0", "netns", str(machine.first))
-        ip("link", "set", f"lan{host}", "master", BRIDGE, "up")
+        link = f"lan{machine.first}"
+        ip("link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", str(machine.first))
+        ip("link", "set", link, "master", BRIDGE, "up")
         self.must(machine, "sh", "-c", FIRST_BOOT, "sh", name)
         if not static:
             self.must(machine, "sh", "-c", f"ip address add {machine.address}/24 dev eth0 && ip link set eth0 up")
@@ -190,6 +192,7 @@ class Architectures(Case):
             self.start_unit(name, f"Global=true\nMachineMetadata=Role={role}")
             wait_for(lambda n=name, m=machines: self.running_on(voters + workers, n) == m, 30, name)
             self.assertIn(f"GROUP={group}\n", self.must(machines[0], "cat", "/etc/coreos/update.conf"))
+        self.assertRegex(self.ctl("update", "status"), r"(?s)core-0 +\S+ +stable .*worker-1 +\S+ +beta ")
         voters[0].stop()
         for worker in workers:
             wait_for(lambda w=worker: self.etcdctl(w, "set", "/after", "yes").returncode == 0, 40, "a failover")
