@@ -157,7 +157,7 @@ class V3(Case):
                 ("/v3/kv/txn", {"compare": [{"key": key, "target": "VERSION", "result": "GREATER", "version": 1}],
                                 "success": [{"request_txn": {"success": [{"requestRange": {"key": key}}]}}]}),
                 ("/v3/kv/deleterange", {"key": key, "prev_kv": True}), ("/v3/lease/revoke", {"ID": "5"}),
-                ("/v3/lease/leases", {}), ("/v3/maintenance/alarm", {}),
+                ("/v3/lease/leases", {}),
                 ("/v3/auth/authenticate", {"name": "a", "password": "b"})):
             self.same_json(path, body)
         for body in ("{", "[]", {"key": "not base64"}, {"key": key, "limit": 1.5}):
@@ -202,6 +202,7 @@ class V3(Case):
                              r"^http\S+, [0-9a-f]+, 3\.4\.\d+, [\d.]+ \w+, (true|false), false, \d+, \d+, \d+, \n$")
             self.assertRegex(etcdctl(endpoint, "member list")[1],
                              r"^([0-9a-f]+, started, m\d, http\S+:2380, http\S+, false\n){%d}$" % members)
+        self.assertEqual(list(json.loads(gateway(self.ours, "/v3/maintenance/alarm", {})[1])), ["header"])
         for line in ("defrag", "user list", "endpoint hashkv", "member remove 1"):
             self.assertIn("code = Unimplemented", etcdctl(self.ours, line)[1])
         self.assertEqual(gateway(self.ours, "/v3/lock/lock", {})[0], 501)

@@ -290,8 +290,7 @@ void alarm(const ContextPtr &context, const CallPtr &call, const QByteArray &mes
                     grpc::Code::FailedPrecondition,
                     QStringLiteral("the alarm ends when its cause is removed: free space, or "
                                    "replace a corrupt member")));
-            pending->call->send(response); // as in etcd 3.4, without a header
-            pending->call->finish();
+            pending->reply(response);
         });
 }
 
