@@ -6,6 +6,7 @@
 #include "shared/base/log.h"
 #include "shared/security/pki_folder.h"
 
+#include <QDir>
 #include <QFile>
 
 namespace qd::node {
@@ -94,7 +95,8 @@ Result<void> ExternalNode::enterStateDirectory()
 /// Only once: an empty prefix later means that the data was lost, or that the prefix is wrong.
 bool ExternalNode::mayCreateCluster() const
 {
-    return m_identity.founder && !m_identity.started && m_identity.founders.size() <= 1;
+    return m_identity.founder && !m_identity.started && m_identity.founders.size() <= 1 &&
+           QDir(m_config.paths.wal()).isEmpty(QDir::Files);
 }
 
 Result<ExternalEtcdOptions> ExternalNode::etcdOptions() const

@@ -304,7 +304,7 @@ Result<void> mayRestart(const QList<RaftStatus> &members, const QString &nodeId)
         return fail(code::notFound, QStringLiteral("it is not a Raft member"));
     if (!self->reachable)
         return fail(code::nodeUnreachable, QStringLiteral("it cannot be reached"));
-    if (!votes(*self))
+    if (!votes(*self) || (!self->etcdPrefix.isEmpty() && !self->leader.isEmpty()))
         return {};
     const RaftStatus *leader = leaderOf(members);
     if (!leader)
