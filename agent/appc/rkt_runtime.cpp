@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/appc/rkt_runtime.h"
 
-#include "agent/appc/pods.h"
+#include "agent/appc/stage1.h"
 #include "agent/appc/store.h"
 #include "agent/containers/syntax.h"
 #include "agent/nativeruntime/counters.h"
@@ -335,6 +335,9 @@ Task<> RktRuntime::act(QString id, api::ContainerAction action)
         co_return fail(
             code::unsupported,
             "Cannot " + action.verb + " a rkt pod: it can only be stopped, killed and removed.");
+    if (action.verb == u"stop" && action.timeoutSeconds != 0 &&
+        action.timeoutSeconds != kPodStopTimeout.count())
+        co_return fail(code::unsupported, "The stop timeout of a rkt pod must be 10 seconds or 0.");
     const QStringList stop{
         "stop", action.verb == u"stop" && action.timeoutSeconds > 0 ? "--force=false" : "--force",
         found->pod.uuid};

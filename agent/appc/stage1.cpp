@@ -16,7 +16,6 @@
 namespace qd::appc {
 namespace {
 
-constexpr std::chrono::seconds kPodStopTimeout{10};
 constexpr size_t kRelayBytes = 1 << 20; ///< the largest pipe
 constexpr int kCannotStartApp = 125;
 

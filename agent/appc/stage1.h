@@ -5,7 +5,9 @@
 
 namespace qd::appc {
 
-/// Makes stage1 kill the apps at once. SIGTERM gives them ten seconds.
+/// Between SIGTERM and SIGKILL.
+inline constexpr std::chrono::seconds kPodStopTimeout{10};
+/// Makes stage1 kill the apps at once.
 inline constexpr int kKillPodSignal = SIGUSR1;
 /// Of APP/log, which is then renamed to APP/log.1.
 inline constexpr qint64 kMaxAppLogBytes = 1 << 20;

@@ -158,11 +158,11 @@ Result<void> applyStartOptions(const CommandLine &line, PodRecord &record)
     return nativeruntime::findRunc().map([](const QString &) {});
 }
 
-/// The innermost service or scope in the process's cgroup path.
+/// The service whose cgroup the process is in; empty if there is none.
 QString ownUnit()
 {
-    const auto path =
-        monitor::ownCgroup(":name=systemd:").value_or(monitor::ownCgroup("\n0::").value_or(""));
+    const std::string path =
+        monitor::ownCgroup("\n0::").value_or(monitor::ownCgroup(":name=systemd:").value_or(""));
     QString unit;
     for (const QString &name : QString::fromStdString(path).split(u'/'))
         unit = name.endsWith(u".service") || name.endsWith(u".scope") ? name : unit;
