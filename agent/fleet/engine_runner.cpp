@@ -45,7 +45,7 @@ EngineRunner::EngineRunner(
                 m_soon.start();
             return;
         }
-        if (m_clock.monotonicMs() - m_startedMs < m_setup.graceMs) {
+        if (isStarting()) {
             for (const MachineDocument &machine : m_mirror.state().machines()) {
                 if (!machine.isWorker)
                     m_seen.insert(machine.id);
@@ -161,6 +161,11 @@ void EngineRunner::noticeOutage()
     m_graceOver.start(m_setup.graceMs);
 }
 
+bool EngineRunner::isStarting() const
+{
+    return m_clock.monotonicMs() - m_startedMs < m_setup.graceMs;
+}
+
 bool EngineRunner::awaitsMachines() const
 {
     return m_clock.monotonicMs() - m_graceFromMs < m_setup.graceMs;
@@ -173,9 +178,8 @@ bool EngineRunner::isAwaited(const PlannedUnit &unit) const
     if (!awaitsMachines() || unit.target.isEmpty() || state.machines().contains(unit.target) ||
         unit.desired == Unit::Target::Inactive)
         return false;
-    const bool isStarting = m_clock.monotonicMs() - m_startedMs < m_setup.graceMs;
     return m_setup.awaitsAllAfterOutage || state.isWorker(unit.target) ||
-           (isStarting && !m_seen.contains(unit.target));
+           (isStarting() && !m_seen.contains(unit.target));
 }
 
 void EngineRunner::withholdAwaited(const QSet<QString> &units)
@@ -234,7 +238,8 @@ void EngineRunner::informPlanner()
     }
     for (const QString &name : doubtful)
         m_planner->removeUnit(name); // told of it anew, it decides anew, and says why
-    if (!m_awaited.isEmpty() && !awaitsMachines())
+    const bool hasStarted = std::exchange(m_wasStarting, isStarting()) && !m_wasStarting;
+    if (!m_awaited.isEmpty() && (!awaitsMachines() || hasStarted))
         changes.units.unite(std::exchange(m_awaited, {}));
     for (const QString &id : std::as_const(changes.machines)) {
         const bool mayBeAwaited = awaitsMachines() && !state.machines().contains(id) &&

@@ -64,6 +64,7 @@ private:
     template <class Listener>
     void tell(Listener &listener, const QSet<QString> &machines, const QSet<QString> &units) const;
     void noticeOutage();
+    bool isStarting() const;
     bool awaitsMachines() const;
     bool isAwaited(const PlannedUnit &unit) const;
     void withholdAwaited(const QSet<QString> &units);
@@ -101,6 +102,7 @@ private:
     qint64 m_balanceAtMs = 0; ///< when to look next whether the load is even
     qint64 m_leadsUntilMs = 0;
     quint64 m_leaseIndex = 0;
+    bool m_wasStarting = true; ///< as of the last round
     bool m_claiming = false;
     bool m_isNew = false; ///< it leads, and has not looked at the tasks yet
     bool m_stopped = false;

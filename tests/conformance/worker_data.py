@@ -86,13 +86,15 @@ class WorkerData(KubeCase):
                                (f"{FLEET}/pause/{other}", ""), (f"{FLEET}/lease/engine-leader", own),
                                (f"{FLEET}/job/third.service/target", own), ("/registry/secrets/default/web", "{}")):
                 self.assertEqual(feed.put(key, value, 5), "denied", key)
-            self.assertEqual(feed.call("store.get", {"key": "/registry/secrets/default/web"})["error"]["code"], "denied")
+            response = feed.call("store.get", {"key": "/registry/secrets/default/web"})
+            self.assertEqual(response["error"]["code"], "denied")
 
     @proves()
     def test_4_a_worker_refuses_questions_about_the_cluster(self):
         with ControlClient(self.cluster.addresses[0], self.credentials()[1:]) as client:
             self.assertIn("result", client.call("agent.about", node=self.machine_id(3)))
-            self.assertIn("A worker does not serve", client.call("unit.list", node=self.machine_id(3))["error"]["message"])
+            response = client.call("unit.list", node=self.machine_id(3))
+            self.assertIn("A worker does not serve", response["error"]["message"])
 
     @proves()
     def test_5_a_worker_finishes_the_deletion_of_its_pod(self):

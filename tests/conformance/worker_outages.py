@@ -2,6 +2,7 @@
 """Workers through an update, the loss of all voters, and their own loss. Nodes 4 and 5 are the workers."""
 import json
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from qdtest import main, proves, wait_for
@@ -44,11 +45,11 @@ class WorkerOutages(UpdateCase):
             self.cluster.crash(number)
         self.cluster.restart_agent(4)
         wait_for(lambda: "its units keep running" in self.cluster.agent_log(4), 60, "the worker has lost its presence")
-        for number in VOTERS:
-            self.cluster.start_node(number)
+        with ThreadPoolExecutor() as pool:  # each start waits for a quorum
+            list(pool.map(self.cluster.start_node, VOTERS))
+        returned = time.monotonic()
         wait_for(lambda: self.runs_on(4), 60, "the unit's state")
-        time.sleep(TTL + 2)  # until the scheduler no longer waits for absent nodes
-        self.assertTrue(self.runs_on(4), self.row())
+        wait_for(lambda: time.monotonic() > returned + TTL + 2 and self.runs_on(4), 60, "the end of the grace period")
         self.assertEqual((self.main_pid(4), self.main_pid(5)), (pid, "0"))
 
     @proves()

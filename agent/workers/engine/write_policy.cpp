@@ -111,7 +111,7 @@ bool WriteCheck::isAllowed()
     if (m_request.dir || m_request.recursive)
         return false;
     if (key == update::kTicketDirectory + u'/' + m_id || key == kNetworkRecords + u'/' + m_id)
-        return true;
+        return m_request.value.size() <= update::kMaxTicketBytes; // all workers receive these
     if (const auto group = update::groupOf(key))
         return key == update::semaphoreKey(*group) && allowsSemaphore();
     if (const QStringList path = pathBelow(kNetworkRoot + "/subnets", key); path.size() == 1)

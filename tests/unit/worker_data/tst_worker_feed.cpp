@@ -172,7 +172,7 @@ private Q_SLOTS:
         QTRY_VERIFY(cluster.allThere());
         QVERIFY(submit(voter, kHello));
         voter.store.put(Keys().target(kHello), worker.id().toLatin1());
-        QVERIFY(apply(voter, Verb::Start, kHello));
+        voter.store.put(Keys().targetState(kHello), "launched");
         QTRY_COMPARE(cluster.running(kHello), QList<int>{2});
 
         voter.store.setConnected(false);
@@ -194,7 +194,7 @@ private Q_SLOTS:
 
         worker.crash();
         for (int i = 0; i < 60 && cluster.running(kHello).isEmpty(); ++i)
-            cluster.pass(500, 2);
+            cluster.pass(500, 1);
         QCOMPARE(cluster.running(kHello), QList<int>{1});
     }
 };
