@@ -40,8 +40,7 @@ QString machineName(const Container &container)
 bool hasOwnUnit(const Container &container, const QString &cgroups)
 {
     static const QRegularExpression unit(
-        R"(^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*+/([^/\n]+))",
-        QRegularExpression::MultilineOption);
+        R"(^0::(?:/[^/\n]+\.slice)*+/([^/\n]+))", QRegularExpression::MultilineOption);
     return unit.match(cgroups).captured(1) ==
            (container.runtime == u"docker" ? "docker-" + container.id + ".scope" : container.unit);
 }

@@ -126,7 +126,7 @@ void Probe::readEvents()
         const QByteArray line = m_process->readLine();
         if (++m_lines > kMaxLines && m_decoder.isReady)
             ++m_decoder.lost;
-        else if (const auto event = m_decoder.decode(line))
+        else if (const auto event = m_decoder.decode(line); event && m_decoder.isReady)
             m_events.append(*event);
     }
 }

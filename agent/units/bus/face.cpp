@@ -5,7 +5,9 @@
 #include "agent/units/bus/methods.h"
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/properties.h"
+#include "agent/units/bus/transient.h"
 #include "agent/units/bus/wire_types.h"
+#include "shared/base/text_file.h"
 #include "shared/unitfile/unit_name.h"
 
 namespace qd::units::bus {
@@ -207,6 +209,7 @@ void Face::connectSignals()
     });
     connect(manager, &Manager::unitChanged, this, [this](const QString &unit) {
         tellUnitChanged(unit);
+        requestScopeStop(unit);
     });
     connect(manager, &Manager::jobAdded, this, [this, path](quint32 id, const QString &unit) {
         tell(QStringLiteral("JobNew"), {id, path(jobPath(id)), unit});
@@ -280,6 +283,20 @@ void Face::tellUnitChanged(const QString &name)
         tellChanged(path, typeInterface(unit->id), ofType.values, ofType.invalidated);
     const ChangedProperties ofUnit = changedUnitProperties(m_context, *unit);
     tellChanged(path, kUnitInterface, ofUnit.values, ofUnit.invalidated);
+}
+
+/// systemd-nspawn then ends its container, whose first process may ignore SIGTERM.
+void Face::requestScopeStop(const QString &name)
+{
+    const Unit *unit = m_context.manager.unit(name);
+    if (!unit || unit->type != UnitType::Scope || unit->scoped.state != ScopeState::StopSigterm)
+        return;
+    const QString text = readFileBytes(unit->fragmentPath, kMaxUnitFileBytes).value_or("");
+    const QString controller =
+        text.section(u'\n' + QString(kControllerComment), 1).section(u'\n', 0, 0);
+    if (!controller.isEmpty())
+        m_system.broadcast(QDBusMessage::createTargetedSignal(
+            controller, unitPath(unit->id), typeInterface(unit->id), "RequestStop"));
 }
 
 void Face::startForBus(const QString &unit)

@@ -71,6 +71,7 @@ private:
         const QString &path, const QString &interface, const QVariantMap &values,
         const QStringList &invalidated);
     void tellUnitChanged(const QString &unit);
+    void requestScopeStop(const QString &name);
     void startForBus(const QString &unit);
     Moment now() const;
 

@@ -72,6 +72,10 @@ Result<TransientUnit> readTransientUnit(const QString &unit, const QList<Setting
         options += *read;
     }
     out.text = textOf(options);
+    for (const Setting &setting : properties) {
+        if (setting.name == u"Controller")
+            out.text += kControllerComment + setting.value.toString().toUtf8().simplified() + '\n';
+    }
     return out;
 }
 

@@ -11,6 +11,9 @@
 /// (StartTransientUnit; systemd1-dbus.md A.1).
 namespace qd::units::bus {
 
+/// Precedes the bus name of a scope's controller in its file, where it outlasts the engine.
+inline constexpr char kControllerComment[] = "# Controller: ";
+
 struct TransientUnit {
     QString name;
     QByteArray text;                            ///< of its file

@@ -43,6 +43,7 @@ private Q_SLOTS:
     {
         const QString uid = uidOnNode(kWebManifest);
         QVERIFY(isStaticPodUid(uid));
+        QCOMPARE(uid.size(), 36);
         const QByteArray fromWindows = QByteArray(kWebManifest).replace("\n", "\t# note\r\n");
         QCOMPARE(uidOnNode("\xef\xbb\xbf" + fromWindows), uid);
         QCOMPARE(uidOnNode(kWebManifest + "status:\n  phase: Failed\n"), uid);

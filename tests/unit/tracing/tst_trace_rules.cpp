@@ -41,9 +41,9 @@ std::pair<QString, bool> randomExpression(QRandomGenerator &random, int depth)
 {
     if (depth == 0) {
         const int bound = 3996 + random.bounded(3);
-        const QList<std::pair<QString, bool>> all{
-            {"<", 3997 < bound},   {"<=", 3997 <= bound}, {">", 3997 > bound},
-            {">=", 3997 >= bound}, {"=", 3997 == bound},  {"!=", 3997 != bound}};
+        const QList<std::pair<QString, bool>> all{{"<", 3997 < bound},  {"<=", 3997 <= bound},
+                                                  {">", 3997 > bound},  {">=", 3997 >= bound},
+                                                  {"=", 3997 == bound}, {"!=", 3997 != bound}};
         const auto &one = all[random.bounded(6)];
         return {"proc.pid" + one.first + QString::number(bound), one.second};
     }
@@ -75,7 +75,8 @@ private Q_SLOTS:
             QVERIFY2(!parseFilter(text).value()(open), text);
         api::TraceRecord connection = sampleRecord("connection", "http");
         connection.target = "10.0.0.2:4711->10.0.0.3:80";
-        QVERIFY(parseFilter("fd.ip=10.0.0.3 and fd.port=4711 and fd.type=ipv4").value()(connection));
+        QVERIFY(
+            parseFilter("fd.ip=10.0.0.3 and fd.port=4711 and fd.type=ipv4").value()(connection));
         QVERIFY(!parseFilter("fd.port!=80").value()(connection));
     }
 
@@ -139,10 +140,12 @@ private Q_SLOTS:
         event.target = "/a\nb";
         event.result = 3;
         QCOMPARE(
-            eventLine(7, event, false), "7 11:30:19.000042000 1 cat (3997) < open fd=3 name=/a\\nb");
+            eventLine(7, event, false),
+            "7 11:30:19.000042000 1 cat (3997) < open fd=3 name=/a\\nb");
         QCOMPARE(
-            eventLine(7, event, true), "7 11:30:19.000042000 1 ubuntu01 (0123456789ab) cat (3997:1) "
-                                       "< open fd=3 name=/a\\nb");
+            eventLine(7, event, true),
+            "7 11:30:19.000042000 1 ubuntu01 (0123456789ab) cat (3997:1) "
+            "< open fd=3 name=/a\\nb");
         event.type = "execve";
         event.command = "ls --color=auto";
         QCOMPARE(commandLine(event, true), "3990 11:30:19 root@ubuntu01) ls --color=auto");
@@ -193,7 +196,8 @@ private Q_SLOTS:
         const auto exec = decoder.decode(probeLine("execve 1 5 19 1 6 0 70 80 6|ls             "));
         QCOMPARE(exec.value().record.command, "ls -l");
         QCOMPARE(exec.value().pidNamespace, 80U);
-        const auto open = decoder.decode(probeLine("open 0 5 19 1 6 0 7 8 -2|a|b            /\\n\xff"));
+        const auto open =
+            decoder.decode(probeLine("open 0 5 19 1 6 0 7 8 -2|a|b            /\\n\xff"));
         QCOMPARE(open.value().record.name, "a|b");
         QCOMPARE(open.value().record.target, QString("/\n") + QChar(QChar::ReplacementCharacter));
         decoder.decode(R"({"type": "lost_events", "data": {"events": 12}})");
@@ -202,14 +206,16 @@ private Q_SLOTS:
 
     void onlyAContainerWithItsOwnUnitBecomesAMachine()
     {
-        const Container docker{.id = "ab", .name = "_my_db.1", .runtime = "docker", .unit = "db.service"};
+        const Container docker{
+            .id = "ab", .name = "_my_db.1", .runtime = "docker", .unit = "db.service"};
         QCOMPARE(containers::machineName(docker), "my-db-1");
         QVERIFY(containers::hasOwnUnit(docker, "0::/system.slice/docker-ab.scope\n"));
         QVERIFY(!containers::hasOwnUnit(docker, "0::/system.slice/db.service/ab\n"));
         QVERIFY(!containers::hasOwnUnit(docker, "1:name=systemd:/docker/ab\n0::/docker/ab\n"));
         const Container native{.runtime = "native", .unit = "c.service"};
-        QVERIFY(containers::hasOwnUnit(native, "2:cpu:/\n1:name=systemd:/a.slice/c.service/x\n"));
-        QVERIFY(!containers::hasOwnUnit(native, "0::/system.slice/unitd.service/a.slice/c.service"));
+        QVERIFY(containers::hasOwnUnit(native, "1:name=systemd:/x\n0::/a.slice/c.service/x\n"));
+        QVERIFY(
+            !containers::hasOwnUnit(native, "0::/system.slice/unitd.service/a.slice/c.service"));
     }
 };
 

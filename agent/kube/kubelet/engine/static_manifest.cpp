@@ -13,6 +13,8 @@
 namespace qd::kube::kubelet {
 namespace {
 
+/// The store accepts no other length.
+constexpr qsizetype kStoredUidLength = 36;
 constexpr char kManifestAnnotation[] = "quarterdeck/manifest";
 
 Result<QJsonObject> readOnePod(const QByteArray &bytes)
@@ -63,7 +65,7 @@ parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QStr
     // Before the defaults, so that a release with other defaults does not restart the pod.
     const QString hash = QString::fromLatin1(
         QCryptographicHash::hash(toCompactJson(pod), QCryptographicHash::Sha256).toHex().left(32));
-    setAt(pod, "metadata.uid", kStaticUidPrefix + hash);
+    setAt(pod, "metadata.uid", (kStaticUidPrefix + hash).left(kStoredUidLength));
     for (const char *name : {"kubernetes.io/config.hash", "kubernetes.io/config.mirror"})
         setEntry(pod, "metadata.annotations", name, hash);
     const QJsonObject neverEvicted{{"operator", "Exists"}, {"effect", "NoExecute"}};
