@@ -90,6 +90,16 @@ Result<void> createSandbox(const SandboxSetup &setup)
     return done;
 }
 
+/// A fixed address gets a fixed MAC address, so that its neighbours' ARP entries stay valid.
+QString addressArguments(const QString &address)
+{
+    if (address.isEmpty())
+        return {};
+    const quint64 mac = quint64(0x0251) << 32 | QHostAddress(address).toIPv4Address();
+    const QByteArray bytes = QByteArray::fromHex(QByteArray::number(mac, 16));
+    return "IgnoreUnknown=1;IP=" + address + ";MAC=" + QString::fromLatin1(bytes.toHex(':'));
+}
+
 Result<QJsonObject>
 runPlugin(const SandboxSetup &setup, const char *command, const QJsonObject &config)
 {
@@ -110,10 +120,7 @@ runPlugin(const SandboxSetup &setup, const char *command, const QJsonObject &con
          {QStringLiteral("CNI_COMMAND=") + QLatin1String(command),
           QStringLiteral("CNI_CONTAINERID=") + setup.id,
           QStringLiteral("CNI_NETNS=") + (QFile::exists(path) ? path : QString()),
-          QStringLiteral("CNI_IFNAME=eth0"),
-          setup.requestedAddress.isEmpty()
-              ? QStringLiteral("CNI_ARGS=")
-              : "CNI_ARGS=IgnoreUnknown=1;IP=" + setup.requestedAddress,
+          QStringLiteral("CNI_IFNAME=eth0"), "CNI_ARGS=" + addressArguments(setup.requestedAddress),
           QStringLiteral("CNI_PATH=") + directories.join(u':')}});
     if (output)
         return QJsonDocument::fromJson(*output).object();
