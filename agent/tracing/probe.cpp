@@ -43,8 +43,8 @@ tracepoint:sched:sched_process_exec { LOCATE
     $size = curtask->mm->arg_end - curtask->mm->arg_start; $done = (uint64)0;
     unroll(4) {
         if ($done < $size) {
-            printf("arguments %d %d|%rx", cpu, $done,
-                buf(uptr(curtask->mm->arg_start + $done), $size - $done > 128 ? 128 : $size - $done));
+            printf("arguments %d %d|%rx", cpu, $done, buf(uptr(curtask->mm->arg_start + $done),
+                $size - $done > 128 ? 128 : $size - $done));
         }
         $done += 128;
     }

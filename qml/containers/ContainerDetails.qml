@@ -32,6 +32,10 @@ DetailPane {
         {
             "value": "shell",
             "text": qsTr("Shell")
+        },
+        {
+            "value": "trace",
+            "text": qsTr("Trace")
         }
     ]
     property string tab: "overview"
@@ -65,7 +69,7 @@ DetailPane {
         }
         if (modifiers !== Qt.NoModifier)
             return false;
-        if (key >= Qt.Key_1 && key <= Qt.Key_5)
+        if (key >= Qt.Key_1 && key <= Qt.Key_6)
             details.openTab(details.tabs[key - Qt.Key_1].value);
         else if (key === Qt.Key_F)
             details.expanded = !details.expanded;
@@ -230,6 +234,13 @@ DetailPane {
             visible: details.tab === "inspect"
             session: details.model.session
             container: details.container
+        }
+        ContainerTracePane {
+            anchors.fill: parent
+            visible: details.tab === "trace"
+            session: details.model.session
+            container: details.container
+            stale: details.stale
         }
         ContainerShells {
             id: shells

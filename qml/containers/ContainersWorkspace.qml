@@ -118,12 +118,17 @@ Workspace {
             shortcut: "N"
             enabled: containers.mayChange
             onTriggered: workspace.beginRun()
+        },
+        Command {
+            text: qsTr("Open a saved trace…")
+            glyph: "pulse"
+            onTriggered: tracePicker.open()
         }
     ]
     keyHelp: [
         {
-            "keys": "1 … 5",
-            "what": qsTr("Overview, logs, usage, inspect, shell")
+            "keys": "1 … 6",
+            "what": qsTr("Overview, logs, usage, inspect, shell, trace")
         },
         {
             "keys": "Ctrl Shift ← →",
@@ -278,6 +283,14 @@ Workspace {
                         onTriggered: keys => workspace.showTab(keys[0], "shell")
                     },
                     RowAction {
+                        objectName: "trace"
+                        text: qsTr("Trace")
+                        glyph: "pulse"
+                        bulk: false
+                        permitted: workspace.session.mayOperate
+                        onTriggered: keys => workspace.showTab(keys[0], "trace")
+                    },
+                    RowAction {
                         readonly property var row: workspace.rows.record(table.targetKeys[0] ?? "")
 
                         text: qsTr("Go to unit")
@@ -325,6 +338,21 @@ Workspace {
                 if (!details.expanded && !details.activeFocus)
                     table.forceActiveFocus();
             }
+        }
+    }
+    FilePicker {
+        id: tracePicker
+
+        objectName: "openTraceFile"
+        title: qsTr("Open a saved trace")
+        nameFilters: [qsTr("Traces (*.trace)")]
+        onChosen: file => traceFile.get().show(file)
+    }
+    OnDemand {
+        id: traceFile
+
+        sourceComponent: TraceFileDialog {
+            session: workspace.session
         }
     }
     RunContainerDialog {
