@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/tools/commands.h"
+#include "shared/base/file_descriptor.h"
 #include "shared/base/text_file.h"
+#include "shared/base/unix_address.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QLocalSocket>
+#include <cerrno>
 #include <cstdio>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace qd::update::tools {
 namespace {
 
-constexpr int kCalicoTimeoutMs = 120'000;
+constexpr timeval kCalicoTimeout{120, 0};
 constexpr qsizetype kMaxCalicoInputBytes = 256 << 10;
 constexpr qsizetype kMaxCalicoOutputBytes = 64 << 20;
 
@@ -49,20 +52,27 @@ int calicoFailure(const QString &message, int status = 1)
 /// With HTTP/1.0, the response ends with the connection.
 int postToCalicoSocket(const QByteArray &body)
 {
-    QLocalSocket socket;
     const QString path = qEnvironmentVariable("QD_RUN", "/run/quarterdeck") + "/calico.sock";
-    socket.connectToServer(path);
-    if (!socket.waitForConnected(kCalicoTimeoutMs))
-        return calicoFailure(
-            "Cannot connect to the agent at " + path + ": " + socket.errorString());
-    socket.write(
-        "POST / HTTP/1.0\r\nContent-Length: " + QByteArray::number(body.size()) + "\r\n\r\n" +
-        body);
+    const auto address = unixAddress(path.toLocal8Bit());
+    const QByteArray request =
+        "POST / HTTP/1.0\r\nContent-Length: " + QByteArray::number(body.size()) + "\r\n\r\n" + body;
+    const FileDescriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const int fd = socket.get();
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kCalicoTimeout, sizeof kCalicoTimeout);
+    if (!address ||
+        ::connect(fd, reinterpret_cast<const sockaddr *>(&*address), sizeof *address) != 0 ||
+        ::send(fd, request.data(), size_t(request.size()), MSG_NOSIGNAL) != request.size()) {
+        const QString reason = qt_error_string(address ? errno : ENAMETOOLONG);
+        return calicoFailure("Cannot reach the agent at " + path + ": " + reason);
+    }
     QByteArray response;
-    while (response.size() <= kMaxCalicoOutputBytes && socket.waitForReadyRead(kCalicoTimeoutMs))
-        response += socket.readAll();
+    ssize_t count = 0;
+    char buffer[4096];
+    while (response.size() <= kMaxCalicoOutputBytes &&
+           (count = ::read(fd, buffer, sizeof buffer)) > 0)
+        response.append(buffer, count);
     const qsizetype end = response.indexOf("\r\n\r\n");
-    if (end < 0 || socket.state() == QLocalSocket::ConnectedState)
+    if (end < 0 || count != 0)
         return calicoFailure("No complete response from the agent; the outcome is unknown.");
     std::fputs(response.constData() + end + 4, stdout); // errors too, as in the original
     return response.mid(9, 3) == "200" ? 0 : 1;
