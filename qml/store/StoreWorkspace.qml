@@ -23,8 +23,17 @@ Workspace {
     // The entry whose deletion is being confirmed, as it was shown.
     property var doomed: ({})
     property bool undoable: false
+    property bool showsV3: false
 
+    function showV3(shown: bool): void {
+        workspace.showsV3 = shown;
+        (shown ? v3 : treeView).forceActiveFocus();
+    }
     function focusFilter(): bool {
+        if (workspace.showsV3) {
+            v3.focusFilter();
+            return true;
+        }
         filter.forceActiveFocus();
         filter.selectAll();
         return true;
@@ -64,12 +73,15 @@ Workspace {
         actions.remove(entry.key, entry.dir, entry.modifiedIndex, workspace.undoable);
     }
     function reveal(kind: string, key: string, node: string): void {
+        if (workspace.showsV3)
+            workspace.showV3(false);
         filter.clear();
         workspace.tree.goTo(key);
     }
 
     title: qsTr("Store")
-    keyHelp: workspace.editing ? editor.keyHelp : [
+    mainTable: workspace.showsV3 ? v3.table : null
+    keyHelp: workspace.showsV3 ? [] : workspace.editing ? editor.keyHelp : [
         {
             "keys": "↑ ↓",
             "what": qsTr("Select a key")
@@ -87,7 +99,8 @@ Workspace {
             "what": qsTr("Copy the value")
         }
     ]
-    commands: [
+    commands: workspace.showsV3 ? v3.commands : workspace.v2Commands
+    readonly property list<Command> v2Commands: [
         Command {
             id: newCommand
 
@@ -196,10 +209,17 @@ Workspace {
             glyph: "refresh"
             shortcut: "F5"
             onTriggered: workspace.tree.reload()
+        },
+        Command {
+            text: qsTr("Show the v3 keyspace")
+            shortcut: "3"
+            enabled: !workspace.editing
+            onTriggered: workspace.showV3(true)
         }
     ]
     Keys.onPressed: event => {
-        event.accepted = !workspace.editing && event.matches(StandardKey.Copy);
+        event.accepted = !workspace.showsV3 && !workspace.editing
+                && event.matches(StandardKey.Copy);
         if (event.accepted)
             pane.copy();
     }
@@ -230,6 +250,7 @@ Workspace {
         id: bar
 
         width: parent.width
+        visible: !workspace.showsV3
         title: workspace.title
         summary: {
             if (workspace.missing !== "")
@@ -298,8 +319,22 @@ Workspace {
             hint: qsTr("Reload (F5)")
             onClicked: workspace.tree.reload()
         }
+        KeyspaceSwitch {
+            value: "v2"
+            enabled: !workspace.editing
+            onChosen: value => workspace.showV3(value === "v3")
+        }
+    }
+    KvView {
+        id: v3
+
+        anchors.fill: parent
+        visible: workspace.showsV3
+        session: workspace.session
+        onSwitchWanted: workspace.showV3(false)
     }
     UiSplit {
+        visible: !workspace.showsV3
         anchors.top: bar.bottom
         anchors.bottom: parent.bottom
         width: parent.width
@@ -403,7 +438,7 @@ Workspace {
     }
     DropArea {
         anchors.fill: parent
-        enabled: importCommand.enabled
+        enabled: importCommand.enabled && !workspace.showsV3
         onEntered: drag => drag.accepted = drag.urls.length === 1
                            && String(drag.urls[0]).startsWith("file://")
         onDropped: drop => transfer.importFile(drop.urls[0])
