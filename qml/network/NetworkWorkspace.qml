@@ -3,7 +3,8 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The overlay network: its configuration, nodes and leases, and a reachability test.
+// The overlay network: its configuration, nodes and leases, and a reachability test; and network
+// policy.
 Workspace {
     id: workspace
 
@@ -96,6 +97,47 @@ Workspace {
             "kind": "text"
         }
     ]
+    readonly property var policyColumns: [
+        {
+            "title": qsTr("State"),
+            "column": PolicyTable.State,
+            "width": 120 + nodes.extraWidth,
+            "kind": "state"
+        },
+        {
+            "title": qsTr("Name"),
+            "column": PolicyTable.Name,
+            "width": 0,
+            "kind": "text"
+        },
+        {
+            "title": qsTr("Node"),
+            "column": PolicyTable.NodeName,
+            "width": 110,
+            "kind": "text",
+            "from": 900
+        },
+        {
+            "title": qsTr("Address"),
+            "column": PolicyTable.Address,
+            "width": 136,
+            "kind": "mono",
+            "from": 1040
+        },
+        {
+            "title": qsTr("Ingress"),
+            "column": PolicyTable.Ingress,
+            "width": 220,
+            "kind": "text"
+        },
+        {
+            "title": qsTr("Egress"),
+            "column": PolicyTable.Egress,
+            "width": 220,
+            "kind": "text",
+            "from": 780
+        }
+    ]
     readonly property bool mayTest: workspace.session.link === ConsoleSession.Live
                                     && !network.testing && network.nodes.total > 0
 
@@ -122,6 +164,15 @@ Workspace {
             shortcut: "T"
             enabled: workspace.mayTest
             onTriggered: workspace.runTest()
+        },
+        Command {
+            text: qsTr("Check a connection")
+            glyph: "link"
+            shortcut: "C"
+            onTriggered: {
+                policyCheck.focusSource();
+                body.show(policyCheck);
+            }
         }
     ]
     keyHelp: [
@@ -142,6 +193,16 @@ Workspace {
         session: workspace.session
         active: workspace.visible
         onTestFinished: showResult.restart()
+        onCheckChanged: showVerdict.restart()
+    }
+    Timer {
+        id: showVerdict
+
+        interval: 100
+        onTriggered: {
+            if (Object.keys(network.verdict).length > 0)
+                body.show(policyCheck);
+        }
     }
     // Scrolls to the result once it has been laid out.
     Timer {
@@ -168,7 +229,10 @@ Workspace {
             label: qsTr("Filter nodes and leases")
             placeholderText: filter.label
             model: network.nodes
-            onTextChanged: network.leases.filter = filter.text
+            onTextChanged: {
+                network.leases.filter = filter.text;
+                network.policy.filter = filter.text;
+            }
             onDismissed: nodes.forceActiveFocus()
         }
         UiButton {
@@ -187,7 +251,8 @@ Workspace {
 
         anchors.top: bar.bottom
         width: parent.width
-        lines: network.mergeByCause([...network.nodes.problems, ...network.warnings])
+        lines: network.mergeByCause([...network.nodes.problems, ...network.policy.problems,
+                                     ...network.warnings])
     }
     DetailBody {
         id: body
@@ -256,6 +321,41 @@ Workspace {
                 columns: workspace.leaseColumns
                 emptyText: qsTr("No leases. A node leases a subnet when its overlay is on and "
                                 + "/coreos.com/network/config is set.")
+            }
+            TablePanel {
+                objectName: "policyEndpoints"
+                width: parent.width
+                title: qsTr("Network policy")
+                model: network.policy
+                columns: workspace.policyColumns
+                emptyText: qsTr("No policy selects a pod or container.")
+                table.rowActions: [
+                    RowAction {
+                        text: qsTr("Check a connection from here")
+                        glyph: "link"
+                        bulk: false
+                        onTriggered: keys => {
+                            policyCheck.setSource(network.policy.nameOf(keys[0]));
+                            body.show(policyCheck);
+                        }
+                    },
+                    RowAction {
+                        text: qsTr("Check a connection to here")
+                        glyph: "link"
+                        bulk: false
+                        onTriggered: keys => {
+                            policyCheck.setTarget(network.policy.nameOf(keys[0]));
+                            body.show(policyCheck);
+                        }
+                    }
+                ]
+            }
+            PolicyCheckPanel {
+                id: policyCheck
+
+                width: parent.width
+                model: network
+                live: workspace.session.link === ConsoleSession.Live
             }
         }
     }
