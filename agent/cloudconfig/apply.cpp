@@ -54,7 +54,8 @@ private:
     const QString &m_root;
     UnitEngine &m_engine;
     const std::function<void(const QString &)> &m_say;
-    bool m_written = false;                             ///< something that the engine must read
+    bool m_written = false;       ///< something that the engine must read
+    bool m_wroteUnitPath = false; ///< write_files may have changed a unit or drop-in
     QStringList m_skippedUsers{QStringLiteral("core")}; ///< below a root, these may not exist
 };
 
@@ -193,7 +194,7 @@ Result<void> Run::command(const UnitCommand &command)
 
 Result<void> Run::finish(const QList<UnitCommand> &commands)
 {
-    if (m_written) {
+    if (m_written || (m_wroteUnitPath && !commands.isEmpty())) {
         if (const auto good = m_engine.reload(); !good)
             return good;
     }

@@ -77,7 +77,7 @@ private Q_SLOTS:
             {"{{add 1 `2`}}", "argument 2 is a string"},
             {"{{div 1 0}}", "division by zero"},
             {"{{$x}}", "undefined variable $x"},
-            {"{{" + QString(5'000, u'('), "nested more than 100 levels"},
+            {"{{" + QString(5'000, u'(') + "}}", "nested more than 100 levels"},
             {"{{define `t`}}{{template `t`}}{{end}}{{template `t`}}", "too deeply"},
             {"{{$s := seq 1 9999}}{{range $s}}{{range $s}}{{end}}{{end}}",
              "more than 5000000 steps"},
