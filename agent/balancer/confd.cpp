@@ -207,7 +207,7 @@ private:
             } else if (!listing) {
                 co_await sleepFor(kConfdRetry);
             } else {
-                const auto changed = co_await m_etcd->waitForChange(resource.keys, listing->index);
+                const auto changed = co_await m_etcd->nextChange(resource.keys, listing->index);
                 if (!logged(changed))
                     co_await sleepFor(kConfdRetry);
             }

@@ -104,6 +104,7 @@ Result<void> Run::keys(const Plan &plan, const QString &keySet)
 
 Result<void> Run::file(FileWrite file)
 {
+    m_wroteUnitPath = m_wroteUnitPath || file.path.contains(QLatin1String("/systemd/system/"));
     m_say(QStringLiteral("Writing file to \"%1\"").arg(file.path));
     if (!m_root.isEmpty() && m_skippedUsers.contains(file.owner.section(u':', 0, 0)) &&
         !ownerOf(file.owner))
