@@ -17,6 +17,13 @@ Item {
     readonly property var cordons: actions.nodes.current
         ? Array.from(actions.table?.targetKeys ?? []).map(key => actions.nodes.record(key).cordon)
         : []
+    readonly property bool mayAdminister: actions.live && actions.session.mayAdminister
+    readonly property bool isWorker: actions.nodes.current.worker === true
+    // On an external etcd, nodes do not change their role.
+    readonly property bool mayChangeRole: actions.mayAdminister
+                                          && !actions.session.raft.usesExternalEtcd
+    readonly property bool isVoter: ["Leader", "Follower", "Candidate"]
+        .includes(actions.nodes.current.role)
 
     readonly property list<RowAction> all: [
         RowAction {
@@ -78,6 +85,33 @@ Item {
             permitted: actions.session.mayAdminister
             enabled: actions.live && actions.session.mayAdminister
             onTriggered: keys => rebootDialog.askMany(keys)
+        },
+        RowAction {
+            objectName: "promote"
+            text: qsTr("Promote to voter…")
+            bulk: false
+            permitted: actions.session.mayAdminister
+            enabled: actions.mayChangeRole && actions.isWorker
+            onTriggered: keys => actions.promote(keys[0])
+        },
+        RowAction {
+            objectName: "demote"
+            text: qsTr("Demote to worker…")
+            bulk: false
+            danger: true
+            permitted: actions.session.mayAdminister
+            enabled: actions.mayChangeRole && actions.isVoter && actions.nodes.voterCount > 1
+            onTriggered: keys => actions.demote(keys[0])
+        },
+        RowAction {
+            objectName: "removeWorker"
+            text: qsTr("Remove worker…")
+            danger: true
+            permitted: actions.session.mayAdminister
+            enabled: actions.mayAdminister && actions.isWorker
+            // Voters are removed in the Raft workspace, which shows the resulting quorum.
+            onTriggered: keys => removeDialog.askMany(
+                Array.from(keys).filter(key => actions.nodes.record(key).worker))
         }
     ]
 
@@ -94,6 +128,12 @@ Item {
             planDialog.begin("drain", keys[0]);
         else
             drainDialog.askMany(keys);
+    }
+    function promote(key: string): void {
+        promoteDialog.askMany([key]);
+    }
+    function demote(key: string): void {
+        demoteDialog.askMany([key]);
     }
     function show(kind: string, key: string): void {
         actions.session.showObject(kind, "", actions.nodes.nameOfNode(key));
@@ -118,6 +158,38 @@ Item {
         actText: qsTr("Drain")
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => actions.act("drain", keys)
+    }
+    ConfirmDialog {
+        id: promoteDialog
+
+        title: qsTr("Promote this worker to a voter?")
+        text: qsTr("It receives the CA's key and a copy of the store. Its workloads keep running. "
+                   + "The number of voters becomes %1.").arg(actions.nodes.voterCount + 1)
+        actText: qsTr("Promote")
+        nameOf: key => actions.nodes.nameOfNode(key)
+        onConfirmedMany: keys => actions.session.promote(keys[0], promoteDialog.subject)
+    }
+    ConfirmDialog {
+        id: demoteDialog
+
+        title: qsTr("Demote this voter to a worker?")
+        text: qsTr("It deletes its log and the CA's key. Its workloads keep running. The number of "
+                   + "voters becomes %1. The key may survive on its disk, so replace the CA "
+                   + "afterwards.").arg(actions.nodes.voterCount - 1)
+        actText: qsTr("Demote")
+        nameOf: key => actions.nodes.nameOfNode(key)
+        onConfirmedMany: keys => controller.demote(keys[0])
+    }
+    ConfirmDialog {
+        id: removeDialog
+
+        title: qsTr("Remove this worker?")
+        manyTitle: qsTr("Remove these workers?")
+        text: qsTr("A removed worker stops its workloads, and its certificate is revoked.")
+        actText: qsTr("Remove")
+        nameOf: key => actions.nodes.nameOfNode(key)
+        onConfirmedMany: keys => keys.forEach(
+            key => actions.session.removeNode(key, actions.nodes.nameOfNode(key)))
     }
     ConfirmDialog {
         id: rebootDialog

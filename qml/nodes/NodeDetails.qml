@@ -13,7 +13,8 @@ DetailPane {
     readonly property var node: details.session.nodes.current
     readonly property string nodeId: details.visible ? details.node.id ?? "" : ""
     readonly property bool isProxy: details.node.role === "Proxy"
-    readonly property bool isVoter: !details.isProxy && details.node.role !== "Learner"
+    readonly property bool isReplica: !details.isProxy && details.node.worker !== true
+    readonly property bool isVoter: details.isReplica && details.node.role !== "Learner"
     readonly property var metadata: details.node.metadata ?? ({})
     readonly property int maxUnits: 200
     property var units: []
@@ -147,8 +148,8 @@ DetailPane {
                 fields: [
                     {
                         "label": qsTr("Voter"),
-                        "value": details.isVoter ? qsTr("yes") : details.isProxy ? qsTr("no")
-                                                                                 : qsTr("not yet")
+                        "value": details.isVoter ? qsTr("yes") : details.isReplica ? qsTr("not yet")
+                                                                                   : qsTr("no")
                     },
                     {
                         "label": qsTr("Write quorum"),
@@ -156,7 +157,7 @@ DetailPane {
                     },
                     {
                         "label": qsTr("Store"),
-                        "value": details.isProxy ? qsTr("no replica") : qsTr("full replica")
+                        "value": details.isReplica ? qsTr("full replica") : qsTr("no replica")
                     },
                     {
                         "label": qsTr("Join token"),

@@ -56,4 +56,19 @@ Flow {
         hint: qsTr("Show this node's events (E)")
         onClicked: verbs.actions.show("events", verbs.node.id)
     }
+    UiButton {
+        objectName: "nodePromote"
+        visible: verbs.actions.mayChangeRole && verbs.actions.isWorker
+        text: qsTr("Promote")
+        hint: qsTr("Make this worker a voter")
+        onClicked: verbs.actions.promote(verbs.node.id)
+    }
+    UiButton {
+        objectName: "nodeDemote"
+        visible: verbs.actions.mayChangeRole && verbs.actions.isVoter
+                 && verbs.actions.nodes.voterCount > 1
+        text: qsTr("Demote")
+        hint: qsTr("Make this voter a worker")
+        onClicked: verbs.actions.demote(verbs.node.id)
+    }
 }

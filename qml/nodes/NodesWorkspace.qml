@@ -129,6 +129,14 @@ Workspace {
             return qsTr("%1 of %2 ready").arg(place.nodes.readyCount).arg(place.nodes.total);
         }
 
+        UiButton {
+            objectName: "addWorkers"
+            visible: place.session.mayAdminister
+            enabled: actions.mayAdminister
+            text: qsTr("Add workers")
+            hint: qsTr("Issue a reusable join token for nodes without a vote")
+            onClicked: addDialog.begin()
+        }
         TableFilter {
             id: filter
 
@@ -140,8 +148,25 @@ Workspace {
             onDismissed: table.forceActiveFocus()
         }
     }
-    UiSplit {
+    AddMemberDialog {
+        id: addDialog
+
+        session: place.session
+        forWorkers: true
+        onClosed: table.forceActiveFocus()
+    }
+    NoticeStrip {
+        id: voterWarning
+
+        objectName: "voterWarning"
         anchors.top: bar.bottom
+        width: parent.width
+        lines: place.nodes.voterCount > 7 && !place.session.raft.usesExternalEtcd
+               ? [qsTr("The cluster has %1 voters. More than seven slow down every write. Demote "
+                       + "some to workers.").arg(place.nodes.voterCount)] : []
+    }
+    UiSplit {
+        anchors.top: voterWarning.bottom
         anchors.bottom: parent.bottom
         width: parent.width
 

@@ -8,11 +8,13 @@ UiDialog {
     id: dialog
 
     required property ConsoleSession session
+    property bool forWorkers: false
     readonly property JoinInvitation invitation: dialog.session.invitation
     readonly property bool issued: dialog.invitation.command !== ""
 
     function begin(): void {
         dialog.invitation.forget();
+        dialog.invitation.forWorkers = dialog.forWorkers;
         dialog.open();
         issueButton.forceActiveFocus(Qt.TabFocusReason);
     }
@@ -25,7 +27,7 @@ UiDialog {
         if (dialog.issued)
             copyButton.forceActiveFocus(Qt.TabFocusReason);
     }
-    title: qsTr("Add a member?")
+    title: dialog.forWorkers ? qsTr("Add workers?") : qsTr("Add a member?")
     width: 620
     onClosed: dialog.invitation.forget()
 
@@ -41,7 +43,11 @@ UiDialog {
         UiText {
             objectName: "addMemberText"
             width: parent.width
-            text: dialog.session.raft.withOneMore + " "
+            text: dialog.forWorkers
+                  ? qsTr("Workers run workloads, but have no vote and no copy of the store. A "
+                         + "token admits any number of them for 24 hours; anyone who has it can "
+                         + "join.")
+                  : dialog.session.raft.withOneMore + " "
                   + qsTr("The node joins as a learner, and votes once it has caught up. A token "
                          + "admits one node within 15 minutes; anyone who has it can join.")
             color: Theme.textMuted
@@ -86,7 +92,8 @@ UiDialog {
             width: parent.width
             visible: dialog.issued
             text: qsTr("Valid until %1. After joining, start the node with quarterdeckd run.")
-                  .arg(Qt.formatTime(dialog.invitation.expires, "HH:mm:ss"))
+                  .arg(Qt.formatDateTime(dialog.invitation.expires,
+                                         dialog.forWorkers ? "yyyy-MM-dd HH:mm" : "HH:mm:ss"))
             color: Theme.textMuted
             wrapMode: Text.Wrap
         }

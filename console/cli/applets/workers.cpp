@@ -93,6 +93,8 @@ QList<Applet> workerApplets()
     revoke.examples = QStringList{"qdctl token revoke 3f9a1c07b2d4"};
     revoke.run = [](Invocation &run) {
         const QString id = run.values().text("ID");
+        if (id.startsWith(u"qd1.")) // the audit log would record the secret
+            return run.wrongUsage("Give the token's ID from `qdctl token list`, not the token.");
         run.then(session::call(run.client(), api::kTokenRevoke, {id}), [&run, id] {
             printOutcome(run, "revoked", id, QStringLiteral("revoked %1").arg(visible(id)));
         });
