@@ -13,6 +13,7 @@ namespace {
 /// about one election.
 constexpr int kFirstDeadlineMs = 1'500;
 constexpr int kMaxDeadlineSteps = 6;
+constexpr qsizetype kMinTimedOutAttempts = 3;
 /// etcd hashes the password, which is slow by design.
 constexpr int kLoginDeadlineMs = 5'000;
 
@@ -182,14 +183,16 @@ Task<QByteArray> EtcdClient::invoke(const char *path, QByteArray request)
             m_timeouts = 0;
             co_return response;
         }
-        if (response.error().code == code::deadline)
+        const bool timedOut = response.error().code == code::deadline;
+        if (timedOut)
             m_timeouts = std::min(m_timeouts + 1, kMaxDeadlineSteps);
         const QString errorCode = errorCodeOf(response.error());
         mayHaveApplied = mayHaveApplied || errorCode == code::unknownOutcome;
         const bool isTransient = errorCode == code::unknownOutcome || errorCode == code::noLeader;
         if (isTransient && endpoint == m_current)
             failOver();
-        if (!isTransient || attempt >= m_endpoints.size())
+        if (!isTransient ||
+            attempt >= std::max(m_endpoints.size(), timedOut ? kMinTimedOutAttempts : 1))
             co_return fail(
                 mayHaveApplied ? code::unknownOutcome : errorCode,
                 QStringLiteral("etcd at %1: %2")

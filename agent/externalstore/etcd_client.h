@@ -27,7 +27,7 @@ public:
     /// Ends with a slash.
     const QByteArray &prefix() const { return m_prefix; }
 
-    /// Tries each endpoint once, starting with the current one.
+    /// Tries each endpoint, starting with the current one.
     template <class Response, class Request>
     Task<Response> call(const char *path, const Request &request)
     {

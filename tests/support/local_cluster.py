@@ -10,11 +10,14 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+from external_etcd import ExternalEtcd
 from qdtest import on_test_net, program, wait_for
 
 
 # With QD_TEST_ENGINE=systemd the nodes' engine is Debian's systemd instead of quarterdeck-unitd: the same stories.
 SYSTEMD = os.environ.get("QD_TEST_ENGINE") == "systemd"
+# With QD_TEST_STORE=etcd the store of each cluster is Debian's etcd.
+ON_ETCD = os.environ.get("QD_TEST_STORE") == "etcd"
 # ./qd unpacks Docker, runc and the registry here (tools/fetch_node_tools.sh).
 NODE_TOOLS = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "build",
                           "node-tools")
@@ -43,6 +46,7 @@ class LocalCluster:
         self.node_ips = [f"192.168.231.{11 + i}" for i in range(count)] if network == "own" else []
         self.dir = tempfile.mkdtemp(prefix="qd-cluster-")
         self.count = count
+        self.etcd = None
         self.base = on_test_net(base)
         self.addresses = [on_test_net(base, i) for i in range(count)]
 
@@ -51,6 +55,9 @@ class LocalCluster:
         host = ["--host", os.path.join(os.path.dirname(__file__), "systemd_host.py")] if SYSTEMD else []
         if self.network == "own":  # systemd_host.py has no such network
             host = ["--network", "own", "--tools", NODE_TOOLS]
+        if ON_ETCD:
+            self.etcd = self.etcd or ExternalEtcd().start()
+            more = (*self.etcd.flags(), *more)
         if self.worker_numbers:
             more = ("--workers", str(len(self.worker_numbers)), *more)
         self.local("up", "--nodes", str(self.voters), "--base", self.base, *host, *more, timeout=150)
@@ -66,6 +73,8 @@ class LocalCluster:
 
     def end(self):
         subprocess.run([program("quarterdeckd"), "local", "down", "--dir", self.dir], timeout=120, check=False)
+        if self.etcd:
+            self.etcd.stop()
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def local(self, verb, *arguments, timeout=90):

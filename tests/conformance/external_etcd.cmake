@@ -1,0 +1,19 @@
+# An existing etcd v3 cluster as the store.
+qd_python_test(conformance_external_store AREA store SCRIPT external_store.py TIMEOUT 240 COST 25 LABEL conformance)
+qd_python_test(conformance_external_faults AREA store SCRIPT external_faults.py TIMEOUT 240 COST 60 LABEL conformance FULL)
+
+# Runs the default tier of a suite on Debian's etcd. Further arguments select its tests. Its proofs are not recorded.
+function(qd_test_on_etcd area suite)
+    qd_add_test(NAME conformance_${suite}_on_etcd AREA ${area} store TIMEOUT 400 LABEL conformance FULL
+        COMMAND env -u QD_PROOFS -u QD_TEST_TIER QD_TEST_STORE=etcd python3 ${CMAKE_CURRENT_SOURCE_DIR}/${suite}.py ${ARGN})
+endfunction()
+
+qd_test_on_etcd(cli keys_api -k ByHttp.test_s)
+qd_test_on_etcd(fleet fleetctl)
+qd_test_on_etcd(fleet fleet_runs)
+qd_test_on_etcd(pods kube_pods)
+qd_test_on_etcd(pods kube_workloads)
+qd_test_on_etcd(containers overlay_network)
+qd_test_on_etcd(update reboot_lock)
+qd_test_on_etcd(update update_reboots Reboots)
+qd_test_on_etcd(update update_rollout)
