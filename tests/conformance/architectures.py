@@ -12,7 +12,7 @@ import tempfile
 from pathlib import Path
 
 from bare_agents import BareAgent
-from local_cluster import NODE_TOOLS, call
+from local_cluster import NODE_TOOLS, call, get, put
 from qdtest import Case, main, program, proves, wait_for
 from unit_machine import UnitMachine
 
@@ -206,6 +206,32 @@ class Architectures(Case):
         proxy = self.boot(f"{self.folder}/proxy.yml", "proxy", 60)
         self.assertIn("/etc/quarterdeck/worker-token", proxy.applied)
         wait_for(lambda: "To make it a worker" in str(proxy.journal("-u", "quarterdeckd")), 30, "the agent's warning")
+
+    @proves()
+    def test_6_a_worker_follows_a_restored_voter_and_replaces_it(self):
+        voter, worker = BareAgent("voter", "127.0.0.21"), BareAgent("worker", "127.0.0.22")
+        self.addCleanup(voter.stop)
+        self.addCleanup(worker.stop)
+        voter.init().start()
+        self.ctl("pair", voter.must("token", *voter.places(), "--kind", "console", "--role", "admin"),
+                 "--address", voter.address)
+        worker.must("join", "--worker", self.ctl("cluster", "token", "--kind", "worker").strip(),
+                    "--peer", voter.address, *worker.setup())
+        worker.start().await_health()
+        self.assertTrue(put(worker.endpoint(), "/kept", "yes"))
+        voter.must("backup", *voter.places(), "--backup-dir", f"{self.folder}/backup")
+        voter.kill()
+        shutil.rmtree(f"{voter.dir}/state")
+        shutil.move(f"{self.folder}/backup", f"{voter.dir}/state")
+        voter.start("--force-new-cluster")
+        wait_for(lambda: get(worker.endpoint(), "/kept") == "yes", 30, "the restored key")
+
+        self.ctl("node", "promote", "worker")
+        wait_for(lambda: "Follower" in self.ctl("node", "list"), 30, "the worker's vote")
+        self.ctl("node", "demote", "voter")  # the leader, and the node that qdctl is connected to
+        wait_for(lambda: "running at 127.0.0.21 as a worker" in voter.log(), 30, "the restart")
+        wait_for(lambda: put(voter.endpoint(), "/kept", "still"), 30, "a write through the former voter")
+        self.assertRegex(self.ctl("node", "list"), r"voter .* Worker ")
 
 
 if __name__ == "__main__":
