@@ -115,8 +115,8 @@ class ExternalFaults(Case):
         peer = f"http://127.0.0.1:{self.etcd.ports[0] + 1}"
         self.etcd.kill()
         shutil.rmtree(f"{self.etcd.dir}/m0")
-        subprocess.run(["env", "ETCDCTL_API=3", "etcdctl", "snapshot", "restore", f"{self.etcd.dir}/backup", "--name", "m0",
-                        "--data-dir", f"{self.etcd.dir}/m0", "--initial-cluster", f"m0={peer}",
+        subprocess.run(["env", "ETCDCTL_API=3", "etcdctl", "snapshot", "restore", f"{self.etcd.dir}/backup",
+                        "--name", "m0", "--data-dir", f"{self.etcd.dir}/m0", "--initial-cluster", f"m0={peer}",
                         "--initial-advertise-peer-urls", peer], check=True, capture_output=True, timeout=60)
         self.etcd.start_members()
         self.write(agent, "/other", "1")
@@ -176,7 +176,8 @@ class PodsMoveToEtcd(KubeCase):
             self.api.create(pod(f"after-{node}", nodeName=f"node-{node}"))
             new = self.wait_ready(f"after-{node}")
             self.assertGreater(int(new["metadata"]["resourceVersion"]), int(old["metadata"]["resourceVersion"]))
-            self.assertEqual(self.wait_ready(f"before-{node}")["status"]["containerStatuses"], old["status"]["containerStatuses"])
+            kept = self.wait_ready(f"before-{node}")
+            self.assertEqual(kept["status"]["containerStatuses"], old["status"]["containerStatuses"])
 
 
 if __name__ == "__main__":

@@ -69,8 +69,8 @@ class ExternalStore(Case):
         self.cluster.ctl("store", "rm", "--recursive", "/writes")
 
     def v3(self, *words):
-        subprocess.run(["etcdctl", "--endpoints", self.cluster.endpoint(1), "--command-timeout", "30s", *words], check=True,
-                       capture_output=True, timeout=60, env={**os.environ, "ETCDCTL_API": "3"})
+        subprocess.run(["etcdctl", "--endpoints", self.cluster.endpoint(1), "--command-timeout", "30s", *words],
+                       check=True, capture_output=True, timeout=60, env={**os.environ, "ETCDCTL_API": "3"})
 
     @proves()
     def test_1_a_migration_that_would_lose_or_mix_data_is_refused(self):
@@ -108,7 +108,8 @@ class ExternalStore(Case):
         self.assertEqual([self.cluster.pid_of(node, "sleep") for node in (1, 2)], self.workloads)
         self.assertIn("/site/a/cluster", self.etcd.keys("/site/a/"))
         self.assert_refused(self.migrate(*self.etcd.flags("/site/b")), "already uses an external etcd")
-        backup = self.cluster.in_node(1, program("quarterdeckd"), "backup", "--state", f"{self.cluster.dir}/node-1/state",
+        backup = self.cluster.in_node(1, program("quarterdeckd"), "backup",
+                                      "--state", f"{self.cluster.dir}/node-1/state",
                                       "--backup-dir", f"{self.cluster.dir}/backup", check=False)
         self.assert_refused(backup, "etcdctl snapshot save")
 
@@ -134,11 +135,14 @@ class ExternalStore(Case):
         self.etcd.write_password("second")  # etcd invalidates the user's tokens
         self.etcd.ctl("user", "passwd", "qd", "--interactive=false", text="second\n")
         writer.await_writes()
-        leader = wait_for(lambda: [name for name, state in self.etcd_states().items() if state == "leader"], 20, "a leader")[0]
+        leader = wait_for(lambda: [name for name, state in self.etcd_states().items() if state == "leader"], 20,
+                          "a leader")[0]
         self.etcd.kill(int(leader[1:]))
         self.assert_nothing_lost(writer)
-        wait_for(lambda: sorted(self.etcd_states().values()) == ["follower", "leader", "unreachable"], 20, "a new leader")
-        wait_for(lambda: re.search(rf"{leader} .* unreachable", self.cluster.ctl("raft", "status").stdout), 20, "the table's row")
+        wait_for(lambda: sorted(self.etcd_states().values()) == ["follower", "leader", "unreachable"], 20,
+                 "a new leader")
+        wait_for(lambda: re.search(rf"{leader} .* unreachable", self.cluster.ctl("raft", "status").stdout), 20,
+                 "the table's row")
 
     @proves()
     def test_5_workloads_and_watches_survive_an_outage_and_a_compaction(self):
@@ -151,7 +155,8 @@ class ExternalStore(Case):
             wait_for(lambda: (self.health(1), self.health(2)) == (503, 503), 20, "unhealthy nodes")
             self.assertGreaterEqual(call(self.cluster.endpoint(1), "GET", "/v2/keys/watched/first")[0], 500)
             self.assertEqual(get(self.cluster.endpoint(2), "/watched/first"), "1")
-            wait_for(lambda: "could not renew this node's presence" in self.cluster.agent_log(2), 20, "the presence's end")
+            wait_for(lambda: "could not renew this node's presence" in self.cluster.agent_log(2), 20,
+                     "the end of the presence")
 
             paused = self.cluster.agent_pid(2)
             os.kill(paused, signal.SIGSTOP)

@@ -14,7 +14,7 @@ _PORTS = itertools.count(23790, 2)
 
 
 class ExternalEtcd:
-    """`count` members. If `secure`, they require a client certificate, and the user "qd" may use only keys below /site."""
+    """`count` members. If `secure`, they require a client certificate, and the user "qd" may use only /site/."""
 
     def __init__(self, count=1, secure=False, flags=()):
         self.dir = tempfile.mkdtemp(prefix="qd-etcd-")
@@ -48,7 +48,8 @@ class ExternalEtcd:
         self.start_members()
         if self.secure:
             for command in ("user add root:unused", "user grant-role root root", "user add qd:first", "role add qd",
-                            "role grant-permission qd --prefix readwrite /site/", "user grant-role qd qd", "auth enable"):
+                            "role grant-permission qd --prefix readwrite /site/", "user grant-role qd qd",
+                            "auth enable"):
                 self.ctl(*command.split())
             self.write_password("first")
         return self
@@ -77,8 +78,8 @@ class ExternalEtcd:
         """Runs etcdctl as etcd's root user; its completed process."""
         running = ",".join(url for url, process in zip(self.urls(), self.processes) if process)
         run = subprocess.run(["etcdctl", "--endpoints", running, "--dial-timeout", "20s", "--command-timeout", "20s",
-                              *self.root, *words], input=text, capture_output=True, text=True, errors="replace", timeout=90,
-                             check=False, env={**os.environ, "ETCDCTL_API": "3"})
+                              *self.root, *words], input=text, capture_output=True, text=True, errors="replace",
+                             timeout=90, check=False, env={**os.environ, "ETCDCTL_API": "3"})
         if check and run.returncode != 0:
             raise AssertionError(f"etcdctl {' '.join(words)} exited {run.returncode}: {run.stderr}")
         return run
