@@ -142,12 +142,16 @@ private Q_SLOTS:
         const QTemporaryDir data;
         const Store store(data.path());
         QVERIFY(store.lock(LOCK_SH));
-        const QByteArray record =
-            R"({"version":1,"signer":"Lin","id":"sha512-)" + QByteArray(128, 'a') +
-            R"(","manifest":"{\"acKind\":\"ImageManifest\",\"acVersion\":\"0.6.1\",\"name\":\"a\",)"
-            R"(\"dependencies\":[{\"imageName\":\"a\"}]}"})";
-        QVERIFY(writeFile(data.filePath("cas/info/old.json"), record));
-        QVERIFY(writeFile(data.filePath("cas/info/new.json"), R"({"version":2})"));
+        const QByteArray manifest = "{`acKind`:`ImageManifest`,`acVersion`:`0.6.1`,`name`:`a`,`"
+                                    "dependencies`:[{`imageName`:`a`}]}";
+        QJsonObject record{
+            {"version", 1},
+            {"signer", "Lin"},
+            {"id", "sha512-" + QString(128, u'a')},
+            {"manifest", QString(manifest).replace(u'`', u'"')}};
+        QVERIFY(writeFile(data.filePath("cas/info/old.json"), QJsonDocument(record).toJson()));
+        record.insert(u"version", 2);
+        QVERIFY(writeFile(data.filePath("cas/info/new.json"), QJsonDocument(record).toJson()));
         QStringList warnings;
         const QList<StoredImage> images = store.list(&warnings);
         QCOMPARE(images.size(), 1);
