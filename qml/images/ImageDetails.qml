@@ -11,10 +11,15 @@ DetailPane {
     readonly property var image: details.model.table.current
     readonly property var cells: details.model.table.currentCells
 
+    // The runtime of a removal from all nodes. Docker and the native runtime share their names.
+    function scopeOf(image: var): string {
+        return image.runtime === "rkt" ? "rkt" : "";
+    }
     function askToRemove(ids: var, everywhere: bool): void {
         const images = ids.map(id => details.model.table.record(id));
-        const names = images.map(image => image.name);
-        const isFirst = (image, index) => names.indexOf(image.name) === index;
+        const nameOf = image => details.scopeOf(image) + "/" + image.name;
+        const names = images.map(nameOf);
+        const isFirst = (image, index) => names.indexOf(nameOf(image)) === index;
         removeDialog.images = everywhere ? images.filter(isFirst) : images;
         removeDialog.everywhere = everywhere;
         if (removeDialog.images.length === 1)
@@ -27,7 +32,7 @@ DetailPane {
     function remove(): void {
         for (const image of removeDialog.images) {
             details.model.remove(image.name, removeDialog.everywhere ? "" : image.node,
-                                 removeDialog.everywhere ? "" : image.runtime);
+                                 removeDialog.everywhere ? details.scopeOf(image) : image.runtime);
         }
     }
 
@@ -57,7 +62,9 @@ DetailPane {
             objectName: "removeImageEverywhere"
             danger: true
             text: qsTr("Remove from all nodes")
-            hint: qsTr("Remove the image from both runtimes on all nodes (Shift+Del)")
+            hint: details.image.runtime === "rkt"
+                  ? qsTr("Remove the image from rkt on all nodes (Shift+Del)")
+                  : qsTr("Remove the image from both runtimes on all nodes (Shift+Del)")
             enabled: details.model.mayChange
             onClicked: details.askToRemove([details.image.id], true)
         }
@@ -74,7 +81,7 @@ DetailPane {
 
             x: Theme.lg
             width: details.width - Theme.lg * 2
-            labelWidth: 84
+            labelWidth: 92
             fields: [
                 {
                     "label": qsTr("Status"),
@@ -87,6 +94,24 @@ DetailPane {
                 {
                     "label": qsTr("Runtime"),
                     "value": details.image.runtime ?? ""
+                },
+                {
+                    "label": qsTr("Signed by"),
+                    "value": details.cells[ImageTable.Signer] ?? ""
+                },
+                {
+                    "label": qsTr("Signing key"),
+                    "value": details.image.signerKey ?? "",
+                    "mono": true
+                },
+                {
+                    "label": qsTr("Depends on"),
+                    "value": Array.from(details.image.dependencies ?? []).join("\n"),
+                    "mono": true
+                },
+                {
+                    "label": qsTr("Annotations"),
+                    "value": Array.from(details.image.annotations ?? []).join("\n")
                 },
                 {
                     "label": qsTr("Size"),
@@ -121,7 +146,9 @@ DetailPane {
 
         title: removeDialog.everywhere ? qsTr("Remove this image from all nodes?")
                                        : qsTr("Remove this image?")
-        text: removeDialog.everywhere
+        text: removeDialog.everywhere && removeDialog.image.runtime === "rkt"
+              ? qsTr("rkt on every node removes it. To get it back, fetch it.")
+              : removeDialog.everywhere
               ? qsTr("Both runtimes on every node remove it. To get it back, pull or import it.")
               : qsTr("The %1 runtime on %2 removes it. Other nodes keep their copies.")
                 .arg(removeDialog.image.runtime ?? "").arg(removeDialog.image.nodeName ?? "")

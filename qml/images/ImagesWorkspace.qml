@@ -4,7 +4,7 @@ import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
-// The images of both runtimes on each node, and their transfers.
+// The images of all runtimes on each node, and their transfers.
 Workspace {
     id: workspace
 
@@ -38,6 +38,13 @@ Workspace {
             "from": 520
         },
         {
+            "title": qsTr("Signed by"),
+            "column": ImageTable.Signer,
+            "width": 200,
+            "kind": "text",
+            "from": 920
+        },
+        {
             "title": qsTr("Size"),
             "column": ImageTable.Size,
             "width": 92,
@@ -64,7 +71,7 @@ Workspace {
             "width": 116,
             "kind": "mono",
             "quiet": true,
-            "from": 1000
+            "from": 1200
         },
         {
             "title": qsTr("Created"),
@@ -72,7 +79,7 @@ Workspace {
             "width": 76,
             "kind": "number",
             "quiet": true,
-            "from": 880
+            "from": 1040
         }
     ]
 

@@ -351,7 +351,7 @@ private Q_SLOTS:
     void imagesArePulledImportedAndRemoved()
     {
         WorkloadDesk desk;
-        QVERIFY(desk.open("images", "6 images, 12 copies"));
+        QVERIFY(desk.open("images", "9 images, 15 copies"));
         QVERIFY(desk.says("Copying from node-1, 31.6 MiB of 48.6 MiB"));
         desk.press(Qt::Key_P);
         QVERIFY(desk.says("Pull an image"));

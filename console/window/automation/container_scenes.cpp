@@ -40,7 +40,7 @@ QList<Scene> containerScenes()
         at("images", "normal", "images", {"await copies", "key Down"}),
         at("images-signed", "normal", "images",
            {"await copies", "key Down", "key Down", "key Down", "key Down", "key Down", "key Down",
-            "key Down", "key Down"}),
+            "key Down", "key Down", "key Down", "key Down"}),
         at("images-import", "normal", "images", {"key I", "await docker save"}),
         at("network", "normal", "network", {"await nodes ready", "key T", "await paths"}),
         at("network-policy", "normal", "network",
