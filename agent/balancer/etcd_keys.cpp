@@ -163,7 +163,7 @@ Task<EtcdKeys::Listing> EtcdKeys::list(QString key)
     co_return out;
 }
 
-Task<> EtcdKeys::waitForChange(QStringList keys, quint64 index)
+Task<> EtcdKeys::nextChange(QStringList keys, quint64 index)
 {
     const QByteArray query = "wait=true&recursive=true&waitIndex=" + QByteArray::number(index + 1);
     std::vector<std::unique_ptr<Call>> calls;

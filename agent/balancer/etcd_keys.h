@@ -34,7 +34,7 @@ public:
     Task<Listing> list(QString key);
     /// Completes when something at or below one of `keys` may have changed after `index`, and at
     /// the latest after a minute, because a member that is cut off reports nothing.
-    Task<> waitForChange(QStringList keys, quint64 index);
+    Task<> nextChange(QStringList keys, quint64 index);
     /// `ttlSeconds` 0: no expiry.
     Task<> set(QString key, QByteArray value, int ttlSeconds);
     /// With everything below it.

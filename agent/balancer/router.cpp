@@ -114,7 +114,7 @@ private:
             Result<void> outcome =
                 listing.map([this](const EtcdKeys::Listing &found) { apply(found.values); });
             if (outcome)
-                outcome = co_await m_etcd->waitForChange(watched, listing->index);
+                outcome = co_await m_etcd->nextChange(watched, listing->index);
             if (outcome)
                 continue;
             if (std::exchange(m_storeError, outcome.error().text()) != outcome.error().text())
