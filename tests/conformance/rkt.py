@@ -405,6 +405,22 @@ class RktMore(RktCase):
             self.assertEqual(process.wait(100), 0)
             self.assertIn("state=exited", self.rkt("status", (self.work / "uuid").read_text()).stdout)
 
+    @proves("C132")
+    def test_a_plain_unit_stops_the_pod_and_reports_its_status(self):
+        self.rkt("fetch", self.app("idle", IDLE), self.app("failing", "exit 9"))
+        (self.root / "etc/systemd/system/plain@.service").write_text(
+            "[Service]\nExecStart=/usr/bin/rkt run --uuid-file-save=/run/%i.uuid example.test/%i\n")
+        self.node("sh", "-c", "systemctl daemon-reload; systemctl start plain@idle; systemctl start plain@failing")
+
+        def show(name, field):
+            return self.node("systemctl", "show", "--value", "-p", field, f"plain@{name}").stdout.strip()
+        wait_for(lambda: show("failing", "ActiveState") == "failed", 30, "the unit fails")
+        self.assertEqual(show("failing", "ExecMainStatus"), "9")
+        wait_for(lambda: "up\n" in self.node("journalctl", "-u", "plain@idle", "-o", "cat").stdout, 30, "the app logs")
+        self.node("systemctl", "stop", "plain@idle")
+        self.assertEqual(show("idle", "Result"), "success")
+        self.assertIn("state=exited", self.rkt("status", (self.root / "run/idle.uuid").read_text()).stdout)
+
     @proves("C196")
     def test_socket_activation(self):
         self.app("lazy", "echo $LISTEN_FDS $LISTEN_PID $$ $(readlink /proc/self/fd/3); exit 4", app={
