@@ -6,6 +6,7 @@ A machine is a unit engine in its own namespaces, on a bridge. It has the packag
 import base64
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -149,6 +150,7 @@ class Architectures(Case):
     def test_3_development_cluster(self):
         voter = self.boot("development-voter.yml", "store", 101, static=True)
         self.pair(voter)
+        self.await_nodes(1)
         self.ctl("node", "cordon", "etcdserver")
         self.values["WORKER_TOKEN"] = self.token(voter, "--kind", "worker")
         workers = [self.boot("development-worker.yml", f"worker-{number}", 30 + number) for number in (1, 2)]
@@ -228,6 +230,7 @@ class Architectures(Case):
 
         self.ctl("node", "promote", "worker")
         wait_for(lambda: "Follower" in self.ctl("node", "list"), 30, "the worker's vote")
+        wait_for(lambda: re.search(r"worker +node +node +valid +\d", self.ctl("access", "list")), 20, "its record")
         self.ctl("node", "demote", "voter")  # the leader, and the node that qdctl is connected to
         wait_for(lambda: "running at 127.0.0.21 as a worker" in voter.log(), 30, "the restart")
         wait_for(lambda: put(voter.endpoint(), "/kept", "still"), 30, "a write through the former voter")

@@ -161,7 +161,8 @@ class WorkerLife(Case):
         wait_for(lambda: self.cluster.nodes()["node-5"]["role"] == "Follower", 30, "node-5 to vote")
         self.assertFalse((self.state(5) / "worker").exists())
 
-        self.assertIn("rotate-ca", self.ctl("node", "demote", "node-3").stderr)
+        # It is refused until the new voter has recorded that it supports workers.
+        wait_for(lambda: "rotate-ca" in self.ctl("node", "demote", "node-3", check=False).stderr, 20, "the demotion")
         wait_for(lambda: "as a worker\n" in self.cluster.agent_log(3).rpartition("was demoted; restarting")[2]
                  .partition("\n")[2], 30, "node-3 to restart")
         wait_for(lambda: self.run_on(3, "true").returncode == 0, 20, "a command on node-3")
