@@ -127,6 +127,18 @@ Result<MemberInfo> NodeRecords::find(const QString &nodeId) const
     return fail(code::notFound, QStringLiteral("Unknown node %1.").arg(nodeId));
 }
 
+/// Another node than the leader whose presence has not expired.
+Result<MemberInfo> NodeRecords::successor() const
+{
+    for (const MemberInfo &member : list().members) {
+        const QString presence =
+            QStringLiteral("/_coreos.com/fleet/machines/%1/object").arg(member.machineId);
+        if (member.id != m_store.leader() && m_store.getLocal({.key = presence}))
+            return member;
+    }
+    return fail(code::nodeUnreachable, QStringLiteral("there is no other node"));
+}
+
 Task<> NodeRecords::update(Edit edit)
 {
     for (int attempt = 1;; ++attempt) {
@@ -218,7 +230,7 @@ void NodeRecords::transferLeadership(
 
 Task<QString> NodeRecords::transfer(QString nodeId)
 {
-    const auto member = find(nodeId);
+    const auto member = nodeId.isEmpty() ? successor() : find(nodeId);
     if (!member)
         co_return fail(member.error());
     m_store.transferLeadership(member->id);
@@ -227,7 +239,7 @@ Task<QString> NodeRecords::transfer(QString nodeId)
     const auto transferred = co_await wait;
     if (!transferred)
         co_return fail(code::deadline, QStringLiteral("the leadership transfer timed out"));
-    co_return nodeId;
+    co_return member->machineId;
 }
 
 } // namespace qd::externalstore

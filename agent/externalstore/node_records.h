@@ -50,6 +50,7 @@ private:
     Task<> update(Edit edit);
     Task<QString> transfer(QString nodeId);
     Result<node::MemberInfo> find(const QString &nodeId) const;
+    Result<node::MemberInfo> successor() const;
     void review();
 
     node::MemberInfo m_self;
