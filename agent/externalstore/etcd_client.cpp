@@ -46,6 +46,12 @@ QString errorCodeOf(const Error &error)
     return code::unknownOutcome;
 }
 
+QString describe(const Endpoint &endpoint, const Error &error)
+{
+    const QString place = endpoint.url() + QStringLiteral(": ");
+    return QStringLiteral("etcd at ") + place + error.text().remove(place);
+}
+
 Result<void> checkOptions(const node::ExternalEtcdOptions &options, const QList<Endpoint> &all)
 {
     const auto invalid = [](const char *text) { return fail(code::badInput, QLatin1String(text)); };
@@ -195,8 +201,7 @@ Task<QByteArray> EtcdClient::invoke(const char *path, QByteArray request)
             attempt >= std::max(m_endpoints.size(), timedOut ? kMinTimedOutAttempts : 1))
             co_return fail(
                 mayHaveApplied ? code::unknownOutcome : errorCode,
-                QStringLiteral("etcd at %1: %2")
-                    .arg(m_endpoints[endpoint].url(), response.error().text()));
+                describe(m_endpoints[endpoint], response.error()));
     }
 }
 

@@ -186,14 +186,14 @@ int runWith(const Config &config)
 
 Result<NodeIdentity> initOnEtcd(const Config &config)
 {
-    QEventLoop loop;
+    QObject owner;
     std::optional<Result<NodeIdentity>> made;
-    initExternalCluster(config).spawn(&loop, [&](const Result<NodeIdentity> &result) {
+    initExternalCluster(config).spawn(&owner, [&](const Result<NodeIdentity> &result) {
         made = result;
-        loop.quit();
+        QCoreApplication::exit();
     });
     while (!made)
-        loop.exec();
+        QCoreApplication::exec();
     return *made;
 }
 

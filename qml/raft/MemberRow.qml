@@ -26,6 +26,10 @@ Item {
     readonly property string progressText: {
         if (row.modelData.role === "leader")
             return qsTr("leader");
+        if (row.modelData.etcdPrefix && !row.modelData.reachable)
+            return qsTr("unreachable");
+        if (row.modelData.etcdPrefix)
+            return row.modelData.leader ? qsTr("follower") : qsTr("no leader");
         if (!row.followed)
             return qsTr("unknown");
         return row.modelData.active ? row.modelData.progress : qsTr("unreachable");
@@ -33,6 +37,8 @@ Item {
     readonly property int progressTone: {
         if (row.modelData.role === "leader")
             return Tone.Good;
+        if (row.modelData.etcdPrefix)
+            return row.modelData.reachable && row.modelData.leader ? Tone.Good : Tone.Bad;
         if (!row.followed)
             return Tone.Neutral;
         if (!row.modelData.active)

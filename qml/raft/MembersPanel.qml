@@ -111,7 +111,7 @@ Panel {
         removeDialog.close();
     }
 
-    title: qsTr("Members")
+    title: panel.raft.usesExternalEtcd ? qsTr("Nodes") : qsTr("Members")
     note: panel.known ? "" : qsTr("select one to act on it")
     tools: [
         UiButton {

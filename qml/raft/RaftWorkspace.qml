@@ -14,6 +14,7 @@ Workspace {
     readonly property var leader: workspace.raft.leader
     readonly property bool led: workspace.leader.nodeId !== undefined
     readonly property bool majority: workspace.raft.reachableCount >= workspace.raft.needed
+    readonly property bool onEtcd: workspace.raft.usesExternalEtcd
     readonly property bool shown: workspace.raft.total > 0
 
     function scroll(by: real): void {
@@ -46,6 +47,7 @@ Workspace {
         Command {
             text: logPanel.whole ? qsTr("Show the newest entries") : qsTr("Show the whole log")
             shortcut: "W"
+            enabled: !workspace.onEtcd
             onTriggered: logPanel.whole = !logPanel.whole
         },
         Command {
@@ -99,6 +101,8 @@ Workspace {
         summary: {
             if (!workspace.shown)
                 return "";
+            if (workspace.onEtcd)
+                return qsTr("The store is an external etcd");
             return qsTr("%1 of %2 members reachable, quorum is %3")
                 .arg(workspace.raft.reachableCount).arg(workspace.raft.total)
                 .arg(workspace.raft.needed);
@@ -138,11 +142,18 @@ Workspace {
                 color: Theme.warn
                 wrapMode: Text.WordWrap
             }
+            EtcdPanel {
+                objectName: "etcdPanel"
+                visible: workspace.onEtcd
+                width: parent.width
+                session: workspace.session
+            }
             Row {
                 id: figures
 
                 readonly property real each: (width - spacing * 4) / 5
 
+                visible: !workspace.onEtcd
                 width: parent.width
                 spacing: Theme.lg
 
@@ -187,6 +198,7 @@ Workspace {
                 id: logPanel
 
                 objectName: "logPanel"
+                visible: !workspace.onEtcd
                 width: parent.width
                 raft: workspace.raft
             }
@@ -205,6 +217,7 @@ Workspace {
             }
             StorePanel {
                 objectName: "storePanel"
+                visible: !workspace.onEtcd
                 width: parent.width
                 raft: workspace.raft
             }
@@ -212,7 +225,8 @@ Workspace {
                 readonly property real above: y + Theme.lg * 2
                 readonly property real each: (width - spacing * 2) / 3
 
-                visible: !workspace.session.recorded // sampled only from a live cluster
+                // Sampled only from the Raft log of a live cluster.
+                visible: !workspace.session.recorded && !workspace.onEtcd
                 width: parent.width
                 height: Math.max(200, flick.height - above)
                 spacing: Theme.md

@@ -49,10 +49,13 @@ QuorumTracker::update(const QList<RaftStatus> &members, const QString &selfId, q
     QuorumStatus status;
     status.nodeId = selfId;
     bool hasLeader = false;
+    bool hasLostEtcd = false; // reported only after a grace period of its own
     for (const RaftStatus &member : members) {
         if (member.nodeId == selfId) {
             status.nodeName = member.nodeName;
             hasLeader = !member.leader.isEmpty();
+            hasLostEtcd =
+                std::ranges::count(member.alarms, Alarm::Kind::Unavailable, &Alarm::kind) > 0;
         }
         if (member.role != Node::Role::Learner) {
             ++status.voters;
@@ -68,7 +71,7 @@ QuorumTracker::update(const QList<RaftStatus> &members, const QString &selfId, q
     const bool inMinority = status.reachableVoters <= status.voters / 2;
     const qint64 leaderlessMs = nowMs - lastContactMs;
     const bool inGrace = leaderlessMs < (inMinority ? minorityGraceMs : kElectionGraceMs);
-    m_quorum = hasLeader || (m_quorum && inGrace);
+    m_quorum = hasLeader || (m_quorum && inGrace && !hasLostEtcd);
 
     status.quorum = m_quorum;
     status.staleSeconds = m_quorum ? 0 : leaderlessMs / 1'000;

@@ -138,6 +138,10 @@ class ExternalFaults(Case):
         wait_for(lambda: self.cluster.leader() == 1, 20, "a new leader")
         wait_for(lambda: put(self.cluster.endpoint(3), "/from-worker", "1"), 20, "a write through the worker")
         self.assertEqual(get(self.cluster.endpoint(1), "/from-worker"), "1")
+        self.etcd.kill()
+        wait_for(lambda: "external etcd is unavailable" in self.cluster.ctl("cluster", "health", check=False).stderr,
+                 20, "the cause in the health report")
+        self.assertIn("quorum", self.cluster.ctl("node", "list").stderr)
 
 
 class PodsMoveToEtcd(KubeCase):
