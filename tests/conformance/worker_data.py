@@ -11,7 +11,7 @@ from pathlib import Path
 
 from control_client import ControlClient
 from feed_client import FeedClient
-from kube_case import HTTPD, KubeCase, container, manifest, pod, service
+from kube_case import HTTPD, IMAGE, KubeCase, container, manifest, pod, service
 from qdtest import main, proves, wait_for
 
 FLEET = "/_coreos.com/fleet"
@@ -64,7 +64,9 @@ class WorkerData(KubeCase):
         wait_for(lambda: "node-3" in self.kubectl("top", "nodes", check=False).stdout, 30, "the worker's usage")
         probes = json.loads(self.cluster.ctl("network", "test", "--json", check=False).stdout)["items"]
         self.assertEqual(len(probes), 6, "each worker also probes the other")
-        self.assertIn("node-3", [row["nodeName"] for row in self.cluster.items("container", "list")])
+        self.cluster.ctl("container", "run", "--node", "node-3", "-d", IMAGE, "sleep", "9000")
+        wait_for(lambda: [row["nodeName"] for row in self.cluster.items("container", "list")] == ["node-3"], 30,
+                 "the container on the worker")
 
     @proves()
     def test_3_a_worker_cannot_read_or_write_what_is_anothers(self):
@@ -100,6 +102,19 @@ class WorkerData(KubeCase):
     def test_5_a_worker_finishes_the_deletion_of_its_pod(self):
         self.api.delete("Pod", "web")
         self.wait_gone("Pod", "web", seconds=60)
+
+    @proves()
+    def test_6_a_pod_outlasts_the_voter_and_a_restart_of_its_agent(self):
+        def marker(script):  # /tmp of a restarted container would be empty
+            return self.kubectl("exec", "client", "--", "sh", "-c", script, check=False).stdout
+        wait_for(lambda: marker("echo kept | tee /tmp/marker") == "kept\n", 60, "the marker")
+        self.cluster.crash(1)
+        self.cluster.restart_agent(2)
+        wait_for(lambda: "No connection to voter" in self.cluster.agent_log(2).split(" as a worker")[-1], 30,
+                 "the new agent")
+        self.cluster.start_node(1)
+        wait_for(lambda: marker("cat /tmp/marker") == "kept\n", 60, "the same container")
+        self.assertEqual(self.wait_ready("client", seconds=60)["status"]["containerStatuses"][0]["restartCount"], 0)
 
 
 if __name__ == "__main__":
