@@ -28,13 +28,18 @@ struct Options {
     int presenceTtl = 0;
 };
 
+qint64 expiryOf(const security::Credentials &credentials)
+{
+    return credentials.certificate.expiryDate().toSecsSinceEpoch();
+}
+
 class SimulatedWorker : public QObject {
 public:
     SimulatedWorker(
         const api::WorkerJoinRequest &self, const api::WorkerJoinReply &joined,
         const security::Credentials &credentials, int presenceTtl)
         : m_machineId(self.machineId)
-        , m_report{{}, self.address, self.controlPort, credentials.certificate.expiryDate().toSecsSinceEpoch()}
+        , m_report{{}, self.address, self.controlPort, expiryOf(credentials)}
         , m_store(self.machineId, m_clock)
         , m_fleet(
               {.machineId = self.machineId,
