@@ -157,7 +157,7 @@ QJsonObject Ranking::json() const
         data.append(QJsonArray::fromStringList(key) << value);
     const QStringList names = headings();
     QJsonArray info;
-    for (const QString &name : names.mid(1) << names.first())
+    for (const QString &name : names.mid(1) + names.first(1))
         info.append(QJsonObject{{"name", name}, {"desc", name}, {"is_key", name != names.first()}});
     return {{"ts", double(m_timeUs) * 1000}, {"data", data}, {"info", info}};
 }

@@ -268,7 +268,7 @@ coreos:
     @proves("T44", "T46", "T47", "T49", "T50", "T52", "T53", "T56")
     def test_9_rankings(self):
         self.run_container("idle")
-        self.run_container("busy", "nc -l -p 81 >/dev/null & trap exit TERM; "
+        self.run_container("busy", "sleep 100000 | nc -l -p 81 >/dev/null & trap exit TERM; "
                                    "until netstat -ltn | grep -q :81; do sleep 0.1; done; "
                                    "while head -c 300000 /dev/urandom | tee /tmp/data; do sleep 0.1; done | "
                                    "nc 127.0.0.1 81 & while :; do :; done")
