@@ -274,7 +274,7 @@ Workspace {
 
             objectName: "storeFilter"
             anchors.verticalCenter: parent.verticalCenter
-            width: workspace.width < 900 ? 200 : 280
+            width: workspace.width < 900 ? 150 : 280
             wrong: workspace.tree.filterError !== ""
             label: qsTr("Filter loaded keys, or go to a path")
             placeholderText: qsTr("Filter, or /path")
