@@ -188,7 +188,7 @@ QList<Applet> kvApplets()
          .details = "A viewer's export has no keys that contain /secrets/.",
          .arguments = {prefix},
          .options = {revision},
-         .examples = {"qdctl kv export /app/ >app.jsonl"},
+         .examples = {"qdctl kv export /app/"},
          .json = false,
          .run = exportKvKeys},
         {.words = {"kv", "import"},

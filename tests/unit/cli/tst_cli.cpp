@@ -138,7 +138,7 @@ private Q_SLOTS:
         row("cluster health --wait", "--wait needs a value: --wait SECONDS");
         row("store ls --json=yes", "--json takes no value");
         row("cluster token --kind nodes",
-            "Invalid --kind \"nodes\"; expected one of node, console");
+            "Invalid --kind \"nodes\"; expected one of node, worker, console");
         row("run a.js.x --jsn", ""); // the script's own
         row("unit start", "UNIT is missing");
     }
@@ -239,7 +239,7 @@ private Q_SLOTS:
             {"--profile p unit st", "start status stop|"},
             {"help store h", "history|"},
             {"unit list --wa", "--watch|"},
-            {"cluster token --kind ", "console node|"},
+            {"cluster token --kind ", "console node worker|"},
             {"cluster token --kind=n", "--kind=node|"},
             {"run a.js --", "|"},
             {"unit cat a ", "|"},

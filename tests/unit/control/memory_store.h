@@ -83,8 +83,10 @@ public:
     void failWatchers(const Error &error)
     {
         const QList<int> ids = m_watchers.keys();
-        for (const int id : ids)
-            m_watchers[id].handler(fail(error));
+        for (const int id : ids) {
+            if (const auto handler = m_watchers.value(id).handler)
+                handler(fail(error)); // it may end its watch
+        }
     }
     QStringList keys() const { return m_keys.keys(); }
     std::optional<qint64> ttl(const QString &key) const { return m_keys.value(key).ttl; }
@@ -99,7 +101,13 @@ public:
         }
         return out;
     }
-    qsizetype watchers() const { return m_watchers.size(); }
+    /// Without the agent's own watches.
+    qsizetype watchers() const
+    {
+        return std::count_if(m_watchers.begin(), m_watchers.end(), [](const Watcher &each) {
+            return !each.key.startsWith(u"/_qd/");
+        });
+    }
     /// Events that wait for watchers who have paused.
     qsizetype missed() const
     {
