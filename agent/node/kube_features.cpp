@@ -109,7 +109,8 @@ control::Feature startKubernetes(
         all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
         all->controllers = kube::controllers::start(context, *all->leadership);
     }
-    all->kubelet = kube::kubelet::start(context, agent, runtime, images, core.fleet, config.podManifestPath);
+    all->kubelet =
+        kube::kubelet::start(context, agent, runtime, images, core.fleet, config.podManifestPath);
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);
     all->proxy = kube::proxy::start(context, agent);

@@ -354,7 +354,7 @@ class AcrossNodes(ToolCase):
     @proves()
     def test_2_a_drain_leaves_static_pods(self):
         before = self.wait_ready("edge-node-3")
-        self.cluster.ctl("node", "drain", "node-3", "--yes", timeout=120)
+        self.cluster.ctl("node", "drain", "node-3", timeout=120)
         self.assertEqual(self.api.get("Pod", "edge-node-3")["metadata"], before["metadata"])
 
     @proves("A63")
@@ -368,14 +368,16 @@ class AcrossNodes(ToolCase):
         write("old", 100001)
         self.wait_ready("old-node-1", seconds=60)
         self.cluster.crash(2)
-        self.cluster.crash(1)
-        self.cluster.start_node(1)
+        boot = self.sh("cat /proc/sys/kernel/random/boot_id")
+        self.attempt("systemctl reboot --force")
+        wait_for(lambda: self.attempt("cat /proc/sys/kernel/random/boot_id").stdout.strip() not in ("", boot), 90,
+                 "the node has rebooted")
         wait_for(lambda: runs(100001), 60, "the pod runs after a reboot")
         write("new", 100002)
         self.sh(f"rm {MANIFESTS}/old.json")
         wait_for(lambda: runs(100002) and not runs(100001), 60, "the pods follow their files")
         process = runs(100002)
-        self.cluster.restart_agent(1)
+        os.kill(self.cluster.agent_pid(1), signal.SIGKILL)
         self.cluster.start_node(2)
         self.wait_ready("new-node-1", seconds=90)
         self.wait_gone("Pod", "old-node-1")
