@@ -73,12 +73,13 @@ private Q_SLOTS:
         Desk desk;
         QVERIFY(openTraceTab(desk));
         QVERIFY(desk.says("nginx -s reload"));
-        Q_EMIT desk.client().stream("trace.capture")->ended(
-            {code::notFound, "There is no method \"trace.capture\"."});
+        Q_EMIT desk.client()
+            .stream("trace.capture")
+            ->ended({code::notFound, "There is no method \"trace.capture\"."});
         QVERIFY(desk.says("too old to trace"));
         QVERIFY(!desk.accessible().contains("nginx -s reload"));
     }
 };
 
-QD_TEST_MAIN(TestTraceWindow)
+QD_GUI_TEST_MAIN(TestTraceWindow)
 #include "tst_trace_window.moc"
