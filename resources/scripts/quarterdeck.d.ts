@@ -828,7 +828,7 @@ interface AccessEntry {
 }
 
 interface Alarm {
-    readonly kind: ("Corrupt" | "Diverged" | "NoSpace" | "Split");
+    readonly kind: ("Corrupt" | "Diverged" | "NoSpace" | "Split" | "Unavailable");
     readonly member: string;
     readonly name: string;
     readonly since: Time;
@@ -894,6 +894,17 @@ interface ContainerUsage {
     readonly processes: number;
 }
 
+interface EtcdMember {
+    readonly id: string;
+    readonly name: string;
+    readonly url: string;
+    readonly state: string;
+    readonly version: string;
+    readonly term: number;
+    readonly index: number;
+    readonly dbBytes: number;
+}
+
 interface FleetTask {
     readonly id: string;
     readonly kind: ("Cordon" | "Drain" | "Failover" | "Rebalance" | "Rollout");
@@ -931,6 +942,10 @@ interface Image {
     readonly node: string;
     readonly nodeName: string;
     readonly stale: boolean;
+    readonly signer: string;
+    readonly signerKey: string;
+    readonly annotations: string[];
+    readonly dependencies: string[];
 }
 
 interface JournalBoot {
@@ -975,6 +990,17 @@ interface JournalQuery {
     readonly catalog: boolean;
 }
 
+interface KvEntry {
+    readonly name: string;
+    readonly key: string;
+    readonly value: string;
+    readonly size: number;
+    readonly createRevision: number;
+    readonly modRevision: number;
+    readonly version: number;
+    readonly lease: string;
+}
+
 interface MachineVerdict {
     readonly machineId: string;
     readonly machineName: string;
@@ -1000,6 +1026,7 @@ interface Node {
     readonly version: string;
     readonly lastSeen: Time;
     readonly presence: number;
+    readonly worker: boolean;
 }
 
 interface NodeJob {
@@ -1141,6 +1168,19 @@ interface PodState {
     readonly memoryRequestBytes: number;
 }
 
+interface PolicyEndpoint {
+    readonly id: string;
+    readonly name: string;
+    readonly state: ("Degraded" | "Enforced" | "Failed" | "Waiting");
+    readonly message: string;
+    readonly addresses: string[];
+    readonly ingress: string[];
+    readonly egress: string[];
+    readonly node: string;
+    readonly nodeName: string;
+    readonly stale: boolean;
+}
+
 interface QuorumStatus {
     readonly nodeId: string;
     readonly nodeName: string;
@@ -1185,6 +1225,8 @@ interface RaftStatus {
     readonly watchers: number;
     readonly alarms: Alarm[];
     readonly reachable: boolean;
+    readonly etcdPrefix: string;
+    readonly etcdMembers: EtcdMember[];
 }
 
 interface RebootQueue {
@@ -1446,6 +1488,8 @@ interface Collections {
     images: {row: Image, parameters: {}};
     /** The images of the connected node. Role: viewer. */
     nodeImages: {row: Image, parameters: {}};
+    /** One page of the v3 keys with a prefix, without Secrets. Role: viewer. */
+    kv: {row: KvEntry, parameters: {prefix?: string, after?: string}};
     /** The current usage of all nodes and their largest workloads. Role: viewer. */
     nodeUsage: {row: NodeUsage, parameters: {}};
     /** One row: the current usage of the connected node. Role: viewer. */
@@ -1458,6 +1502,10 @@ interface Collections {
     nodeOverlay: {row: OverlayNode, parameters: {}};
     /** The overlay's subnet leases. Role: viewer. */
     subnetLeases: {row: SubnetLease, parameters: {}};
+    /** The filtered pods and containers of all nodes. Role: viewer. */
+    policyEndpoints: {row: PolicyEndpoint, parameters: {}};
+    /** The filtered pods and containers of the connected node. Role: viewer. */
+    nodePolicyEndpoints: {row: PolicyEndpoint, parameters: {}};
     /** One node's units. Role: viewer. */
     nodeUnits: {row: NodeUnit, parameters: {node?: string, unit?: string}};
     /** One node's queued jobs. Role: viewer. */
@@ -1530,8 +1578,8 @@ interface Api {
         set(request?: {node?: string, text?: string, apply?: boolean}, node?: string): {path: string, text: string};
     };
     readonly cluster: {
-        /** Create a single-use join token. Role: admin. */
-        token(request?: {kind?: string, role?: string}, node?: string): {token: string, expires: Time};
+        /** Create a join token. Only a worker token is reusable. Role: admin. */
+        token(request?: {kind?: string, role?: string, ttl?: number, name?: string}, node?: string): {token: string, expires: Time};
         /** Get whether the node is in contact with a quorum. Role: viewer. */
         quorum(request?: {}, node?: string): QuorumStatus;
     };
@@ -1607,6 +1655,18 @@ interface Api {
         /** Get the port and the CA of this node's Kubernetes API. Role: viewer. */
         endpoint(request?: {}, node?: string): {port: number, serverName: string, authority: string};
     };
+    readonly kv: {
+        /** Get the revision and size of the v3 keyspace. Role: viewer. */
+        status(request?: {}, node?: string): {enabled: boolean, revision: number, compactRevision: number, keys: number, leases: number, watchers: number, bytes: number, noSpace: boolean};
+        /** Get one page of v3 keys, with up to 64 KiB of each value. Role: viewer. */
+        list(request?: {key?: string, prefix?: boolean, after?: string, revision?: number}, node?: string): {items: KvEntry[], more: boolean, revision: number};
+        /** Stream a revision number, then whole v3 keys at that revision. Role: viewer. */
+        read(request: {key?: string, prefix?: boolean, after?: string, revision?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** List v3 leases. Role: viewer. */
+        leases(request?: {id?: string}, node?: string): {items: {id: string, ttl: number, grantedTtl: number}[], more: boolean};
+        /** Set a v3 key. Role: operator. */
+        put(request?: {key?: string, value?: string}, node?: string): {};
+    };
     readonly metrics: {
         /** Get the last hour's usage of a node or workload. Role: viewer. */
         history(request?: {node?: string, kind?: string, name?: string, stepSeconds?: number}, node?: string): {end: Time, stepSeconds: number, series: {name: string, values: number[]}[], sharedHost: string, cpuCapacityMillicores: number, memoryCapacityBytes: number, diskCapacityBytes: number, nodes: number, warnings: string[]};
@@ -1620,6 +1680,10 @@ interface Api {
         status(request?: {}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
         /** Send probes between the nodes across the overlay. Role: viewer. */
         test(request?: {node?: string}, node?: string): {items: {from: string, to: string, reachable: boolean, roundTripUs: number, error: string}[]};
+        /** Find out whether network policy allows a connection. Role: viewer. */
+        check(request?: {from?: string, to?: string, port?: string}, node?: string): {allowed: boolean, from: string, to: string, egress: {allowed: boolean, rule: string}, ingress: {allowed: boolean, rule: string}, warnings: string[]};
+        /** List the pods and containers whose traffic is filtered. Role: viewer. */
+        policy(request?: {}, node?: string): {items: PolicyEndpoint[], warnings: string[]};
     };
     readonly node: {
         /** List the nodes. Role: viewer. */
@@ -1634,6 +1698,8 @@ interface Api {
         drain(request?: {nodeId?: string, deadline?: number, atOnce?: number}, node?: string): FleetTask;
         /** Open an interactive shell on a node or inside a unit. Role: admin. */
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Demote a voter to worker. Role: admin. */
+        demote(request?: {nodeId?: string}, node?: string): {};
     };
     readonly nodeunit: {
         /** Get a unit's state and processes. Role: viewer. */
@@ -1658,7 +1724,7 @@ interface Api {
     readonly raft: {
         /** Get every member's Raft status. Role: viewer. */
         status(request?: {}, node?: string): {revision: number, items: RaftStatus[]};
-        /** Promote a learner to voter. Role: admin. */
+        /** Promote a learner or a worker to voter. Role: admin. */
         promote(request?: {nodeId?: string}, node?: string): {};
         /** Transfer leadership. Role: operator. */
         transfer(request?: {nodeId?: string}, node?: string): {nodeId: string};
@@ -1686,6 +1752,8 @@ interface Api {
         remove(request?: {version?: string, board?: string}, node?: string): {};
     };
     readonly store: {
+        /** Move the cluster's data to an external etcd. Role: admin. */
+        migrate(request?: {etcd?: Record<string, string>}, node?: string): {keys: number, bytes: number, index: number, prefix: string, settingsFile: string};
         /** Get a key or one page of a directory. Role: viewer. */
         get(request?: {key?: string, recursive?: boolean, sorted?: boolean, quorum?: boolean, after?: string}, node?: string): {entry: StoreEntry, children: StoreEntry[], more?: boolean, index: number};
         /** Stream a key or directory of any size. Role: viewer. */
@@ -1698,6 +1766,16 @@ interface Api {
         history(request: {key?: string, recursive?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
         /** Stream the events of a key. Role: viewer. */
         watch(request: {key?: string, recursive?: boolean, after?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+    };
+    readonly token: {
+        /** List the worker tokens. Role: admin. */
+        list(request?: {}, node?: string): {items: {id: string, name: string, created: Time, expires: Time, valid: boolean}[]};
+        /** Revoke a worker token. Role: admin. */
+        revoke(request?: {id?: string}, node?: string): {};
+    };
+    readonly trace: {
+        /** Stream the activity of a node's processes. Role: operator. */
+        capture(request: {node?: string, filter?: string, sources?: string[]}, onLine: (line: any) => void, node?: string): Stoppable;
     };
     readonly unit: {
         /** Roll out a template or global unit. Role: operator. */
