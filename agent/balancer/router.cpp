@@ -14,7 +14,6 @@ namespace qd::balancer {
 namespace {
 
 constexpr std::chrono::seconds kRouterRetry(1);
-constexpr qsizetype kMaxRoutedBodyBytes = 16 << 20;
 
 const QList<Flag> kRouterFlags = {
     {"etcd", "URL", "an etcd endpoint; repeatable (default: as etcdctl)"},
@@ -32,6 +31,8 @@ const QList<Flag> kRouterFlags = {
     {"endpointReadTimeout", "TIME", "to wait for a server (default 50s)"},
     {"serverReadTimeout", "TIME", "for a client to send its request (default 60s)"},
     {"serverWriteTimeout", "TIME", "to wait for a client to read (default 60s)"},
+    {"maxConnections", "N", "clients at once (default 1024)"},
+    {"maxBodyBytes", "N", "of a request, which is held in memory (default 1048576)"},
     {"log", "console", "the log goes to standard error"},
     {"logSeverity", "LEVEL", "INFO, WARN (default) or ERROR"}};
 
@@ -77,6 +78,10 @@ public:
             return fail(
                 code::badInput,
                 m_prefix == u"/" ? "-etcdKey must name a directory" : "-log must be console");
+        const auto connections = flags.number("maxConnections", 1024, 1, 1'000'000);
+        const auto bodyBytes = flags.number("maxBodyBytes", 1 << 20, 0, 1 << 30);
+        if (!connections || !bodyBytes)
+            return fail((connections ? bodyBytes : connections).error());
         const QString user = flags.text("etcdUsername");
         auto etcd = EtcdKeys::create(
             {flags.value("etcd"),
@@ -88,9 +93,11 @@ public:
         m_etcd = std::move(*etcd);
         m_proxy.emplace(m_log, times[0], times[1]);
         m_server.emplace(
-            std::bind_front(&RouterProxy::handle, &*m_proxy),
-            http::Limits{
-                .bodyBytes = kMaxRoutedBodyBytes, .requestMs = times[2], .stalledMs = times[3]});
+            std::bind_front(&RouterProxy::handle, &*m_proxy), http::Limits{
+                                                                  .bodyBytes = *bodyBytes,
+                                                                  .connections = *connections,
+                                                                  .requestMs = times[2],
+                                                                  .stalledMs = times[3]});
         return m_log.setLevel(flags.text("logSeverity", "WARN"))
             .and_then([&] {
                 return listenAt(

@@ -216,6 +216,9 @@ class Balancer(Case):
         self.assertEqual((seen["path"], seen["body"], seen["Host"]), ("/api/a%20b?c=d", "text", "site"))
         self.assertRegex(seen["X-Forwarded-For"], r"^127[\d.]+$")
         self.assertEqual(self.request("/api/x", "HEAD"), (200, {}))
+        with socket.create_connection((ROUTER, 8181), 60) as client:
+            client.sendall(b"POST /api/x HTTP/1.1\r\nHost: site\r\nContent-Length: 1048577\r\n\r\n")
+            self.assertIn(b" 413 ", client.makefile("rb").readline())
 
         self.etcd("set", "/vulcand/frontends/f2/middlewares/auth", "{}")
         wait_for(lambda: self.request("/api/x")[0] == 501, 30, "the frontend with a middleware to refuse")
