@@ -171,9 +171,10 @@ Applet traceApplet(const QString &verb, const QString &summary)
     Applet applet;
     applet.words = QStringList{"trace", verb};
     applet.summary = summary;
-    applet.details = "Without --chisel, prints the events execve, chdir and open. Chisels: " +
-                     chisels.join(", ") + ". Filter fields: " + tracing::filterFields().join(", ") +
-                     u'.';
+    applet.details = "Without --chisel, prints the events execve, chdir and open.\nChisels: " +
+                     chisels.join(", ") +
+                     ".\nFilter fields: " + tracing::filterFields().mid(0, 8).join(", ") + ",\n" +
+                     tracing::filterFields().mid(8).join(", ") + u'.';
     applet.arguments = {{"FILTER", "such as container.name=web", Argument::Count::Any}};
     applet.options = {
         {"chisel", "NAME", "print a ranking, or the commands (spy_users)", u'c', chisels},
