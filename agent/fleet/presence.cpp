@@ -11,6 +11,12 @@ namespace {
 constexpr int kLooksPerTtl = 24;
 constexpr int kMostRestMs = 500;
 constexpr qint64 kSettledMs = 5'000; ///< by then consensus hears an agent that has started
+
+/// Whether a migration to an external etcd has frozen the store (store::kFreezeKey).
+bool isStoreFrozen(store::StoreClient &store)
+{
+    return store.getLocal({QStringLiteral("/_qd/migration")}).has_value();
+}
 } // namespace
 
 Presence::Presence(
@@ -99,10 +105,11 @@ void Presence::beat()
         if (!self)
             return;
         self->m_inFlight = false;
-        const bool isFull = !event && event.error().code == code::noSpace;
-        if (isFull || (!event && !self->m_there))
+        const bool isPaused =
+            !event && (event.error().code == code::noSpace || isStoreFrozen(self->m_store));
+        if (isPaused || (!event && !self->m_there))
             Q_EMIT self->storeUnwritable();
-        if (isFull)
+        if (isPaused)
             return self->confirm();
         self->m_failed = !event;
         if (!event) {
@@ -118,7 +125,7 @@ void Presence::beat()
     });
 }
 
-/// A store that is out of space rejects renewals, but also stops expiring keys. The machine is
+/// A store that is out of space or frozen rejects renewals, but stops expiring keys. The machine is
 /// therefore present for as long as a linearizable read finds its key.
 void Presence::confirm()
 {

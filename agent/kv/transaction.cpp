@@ -4,6 +4,7 @@
 #include "agent/kv/requests.h"
 
 #include <algorithm>
+#include <numeric>
 
 namespace qd::kv {
 namespace {
@@ -64,6 +65,12 @@ bool isWithin(qint64 revision, qint64 min, qint64 max)
     return (min == 0 || revision >= min) && (max == 0 || revision <= max);
 }
 
+bool passesFilters(const Record &record, const RangeRequest &request)
+{
+    return isWithin(record.modRevision, request.minModRevision, request.maxModRevision) &&
+           isWithin(record.createRevision(), request.minCreateRevision, request.maxCreateRevision);
+}
+
 /// Whether the limit can be applied in key order. etcd does so for a sort target without an order.
 bool limitsBeforeSorting(const RangeRequest &request)
 {
@@ -109,8 +116,55 @@ Result<void> Transaction::check(const TxnRequest &request)
                                 : Result<void>();
         if (!checked)
             return checked;
+        // Also without m_wantsResponse: every member must reach the same decision.
+        reserveResponse(op);
+        if (m_responseBytes > kMaxTxnResponseBytes)
+            return etcdError("txn response would exceed 32 MiB, so the txn was not applied; read "
+                             "fewer keys in it, or use a range request");
     }
     return {};
+}
+
+void Transaction::reserveResponse(const RequestOp &op)
+{
+    if (op.range)
+        m_responseBytes += maxResponseBytes(*op.range);
+    if (op.deleteRange && op.deleteRange->prevKv)
+        m_responseBytes += maxResponseBytes({op.deleteRange->key, op.deleteRange->rangeEnd});
+    if (!op.put)
+        return;
+    if (op.put->prevKv)
+        m_responseBytes += maxResponseBytes({op.put->key});
+    const std::string_view key = viewOf(op.put->key);
+    m_putSizes[key] = op.put->ignoreValue ? m_history.find(key)->size : op.put->value.size();
+}
+
+/// Earlier deletes are ignored, and a limit is assumed to select the largest keys.
+size_t Transaction::maxResponseBytes(const RangeRequest &request) const
+{
+    constexpr size_t kBytesPerKey = 128;
+    if (request.countOnly)
+        return 0;
+    std::vector<size_t> sizes;
+    const auto add = [&](std::string_view key, size_t valueSize) {
+        sizes.push_back(kBytesPerKey + key.size() + (request.keysOnly ? 0 : valueSize));
+    };
+    const KeyRange range = rangeOf(request);
+    const bool isCurrent = request.revision <= 0;
+    m_history.forEach(
+        range, isCurrent ? m_history.revision() : request.revision, [&](const Record &record) {
+            if (passesFilters(record, request))
+                add(record.key(), record.size);
+        });
+    for (auto at = m_putSizes.lower_bound(range.key);
+         isCurrent && at != m_putSizes.end() && range.contains(at->first); ++at)
+        add(at->first, at->second);
+    auto end = sizes.end();
+    if (request.limit > 0 && request.limit < std::ssize(sizes)) {
+        end = sizes.begin() + request.limit;
+        std::nth_element(sizes.begin(), end, sizes.end(), std::greater<>());
+    }
+    return std::accumulate(sizes.begin(), end, size_t(0));
 }
 
 bool Transaction::holds(const Compare &compare) const
@@ -136,9 +190,7 @@ RangeResponse Transaction::execute(const RangeRequest &request) const
     const qint64 revision = request.revision > 0 ? request.revision : m_history.revision();
     m_history.forEach(rangeOf(request), revision, [&](const Record &record) {
         ++response.count;
-        if (!request.countOnly && found.size() <= wanted &&
-            isWithin(record.modRevision, request.minModRevision, request.maxModRevision) &&
-            isWithin(record.createRevision(), request.minCreateRevision, request.maxCreateRevision))
+        if (!request.countOnly && found.size() <= wanted && passesFilters(record, request))
             found.push_back(&record);
     });
     const bool descends = request.sortOrder == RangeRequest::SortOrder::Descend;

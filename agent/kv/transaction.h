@@ -4,7 +4,13 @@
 #include "agent/kv/leases.h"
 #include "agent/kv/watchers.h"
 
+#include <map>
+
 namespace qd::kv {
+
+/// The limit on the keys and values in the response to a Txn, which can list a key many times. It
+/// decides whether a log entry takes effect, so it is part of the store's format.
+inline constexpr size_t kMaxTxnResponseBytes = 32UL * 1024 * 1024;
 
 /// Whether a revision can be read. 0 or less is the current one.
 Result<void> checkRevision(const History &history, qint64 revision);
@@ -41,6 +47,9 @@ private:
     Result<void> check(const PutRequest &request) const;
     static Result<void> check(const DeleteRangeRequest &) { return {}; }
     Result<void> check(const TxnRequest &request);
+    /// Adds an upper bound on the size of the operation's response to m_responseBytes.
+    void reserveResponse(const RequestOp &op);
+    size_t maxResponseBytes(const RangeRequest &request) const;
     bool holds(const Compare &compare) const;
 
     RangeResponse execute(const RangeRequest &request) const;
@@ -56,6 +65,9 @@ private:
     /// The outcome of each nested comparison. As in etcd, all are decided before the first write.
     std::vector<bool> m_path;
     size_t m_step = 0;
+    size_t m_responseBytes = 0;
+    /// The value sizes of the puts checked so far, by key. Later operations can read them.
+    std::map<std::string_view, size_t> m_putSizes;
 };
 
 } // namespace qd::kv

@@ -59,6 +59,7 @@ public:
                std::find(filters.begin(), filters.end(), excluding) == filters.end();
     }
     bool isBehind() const { return m_next != 0; }
+    size_t batchBytes() const { return m_batchBytes; }
     void fallBehind(qint64 revision)
     {
         if (isBehind())
@@ -171,8 +172,16 @@ void Watchers::changed(const Record &record)
 
 void Watchers::beforeCompaction()
 {
+    // Each watch copies its events. Those beyond the limit are canceled if they lose any.
+    constexpr size_t kMaxCollectedBytes = 64UL * 1024 * 1024;
+    size_t bytes = 0;
     for (const auto &each : m_all)
-        each.second->collect();
+        bytes += each.second->batchBytes();
+    for (auto at = m_all.begin(); at != m_all.end() && bytes < kMaxCollectedBytes; ++at) {
+        const size_t before = at->second->batchBytes();
+        at->second->collect();
+        bytes += at->second->batchBytes() - before;
+    }
 }
 
 void Watchers::beforeRestore()

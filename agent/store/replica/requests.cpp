@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/store/replica/keyspace.h"
 #include "agent/store/replica/replica.h"
 #include "shared/base/bytes.h"
 
@@ -31,6 +32,12 @@ bool isClusterKey(const QString &key)
     return (key.startsWith(u"/_qd/") || key.startsWith(u"/_coreos.com/") ||
             key.startsWith(u"/coreos.com/updateengine/")) &&
            !key.contains(u"/..");
+}
+
+/// Whether a migration has frozen the store. No key can be renewed then, so the clock stops.
+bool isFrozenForMigration(const StateMachine &machine)
+{
+    return machine.get({kFreezeKey}).has_value();
 }
 
 } // namespace
@@ -462,6 +469,8 @@ void Replica::expireRequests()
 qint64 Replica::leaderClockUs()
 {
     const qint64 now = m_world.clock.monotonicMs();
+    if (isFrozenForMigration(m_world.machine)) // rejected writes carry the time too
+        m_time.stand(now);
     const qint64 us = m_time.hasBegun() ? m_time.at(now) : m_world.clock.wallUs();
     m_time.heard(std::max(us, m_clockUs), now);
     return m_time.at(now);
@@ -484,7 +493,7 @@ void Replica::commitClock()
 {
     const qint64 now = m_world.clock.monotonicMs();
     // Also on a follower, whose clock would otherwise jump ahead if it became the leader.
-    if (!findRoom())
+    if (!findRoom() || isFrozenForMigration(m_world.machine))
         return m_time.stand(now); // with the writes: who cannot renew a key does not lose it
     if (!isLeader())
         return;

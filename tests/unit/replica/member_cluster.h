@@ -31,6 +31,8 @@ public:
         if (command.type == CommandType::Write) {
             ++applied;
             m_values[command.write.key] = {command.write.value + slip, command.expirationUs};
+            if (command.write.kind == WriteRequest::Kind::Delete)
+                m_values.erase(command.write.key);
         }
         return Event{};
     }

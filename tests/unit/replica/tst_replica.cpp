@@ -481,6 +481,45 @@ private Q_SLOTS:
             },
             35));
     }
+
+    void theClockStopsWhileAMigrationFreezesTheStore_data()
+    {
+        QTest::addColumn<bool>("changesLeader");
+        QTest::newRow("same leader") << false;
+        QTest::newRow("new leader") << true;
+    }
+    void theClockStopsWhileAMigrationFreezesTheStore()
+    {
+        QFETCH(bool, changesLeader);
+        Cluster cluster(3);
+        QVERIFY(cluster.elected());
+        const auto write = [&cluster](const QString &key, std::optional<qint64> ttl = {}) {
+            WriteRequest request = put(key, "1");
+            request.ttl = ttl;
+            Answer answer;
+            cluster.leader()->replica->write(request, 5'000, answer.handler());
+            cluster.settle();
+            return cluster.turnUntil([&] { return answer.ok(); });
+        };
+        QVERIFY(write(kKey, 3));
+        QVERIFY(write("/_qd/migration"));
+        for (int i = 0; i < 100; ++i) { // 15 s, with writes between the ticks
+            cluster.clock.nowMs += 50;
+            QVERIFY(write("/other"));
+            cluster.turn();
+        }
+        if (changesLeader) {
+            cluster.leader()->up = false;
+            QVERIFY(cluster.elected());
+        }
+        Answer thawed;
+        cluster.leader()->replica->write(
+            {WriteRequest::Kind::Delete, "/_qd/migration"}, 5'000, thawed.handler());
+        QVERIFY(cluster.turnUntil([&] { return thawed.ok(); }));
+        const auto hasExpired = [&] { return valueAt(*cluster.leader(), kKey) == "(none)"; };
+        QVERIFY(!cluster.turnUntil(hasExpired, 20));
+        QVERIFY(cluster.turnUntil(hasExpired, 20));
+    }
 };
 
 QD_TEST_MAIN(TestReplica)

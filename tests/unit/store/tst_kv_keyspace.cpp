@@ -164,6 +164,65 @@ bool stepKvModel(KvFixture &real, KvModel &model, Random &random)
 class TestKvKeyspace : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void anOversizedTxnResponseIsRefusedBeforeAnyChange()
+    {
+        KvFixture f;
+        const QByteArray large(1 << 20, 'x');
+        for (int i = 10; i < 50; ++i)
+            f.run(PutRequest{"k" + QByteArray::number(i), large});
+        const auto reads = [](size_t count, const RangeRequest &range) {
+            return txnOp({{}, std::vector<RequestOp>(count, {.range = range})});
+        };
+        std::vector<RequestOp> overwrites;
+        for (int i = 10; i < 50; ++i)
+            overwrites.push_back(
+                {.put = PutRequest{.key = "k" + QByteArray::number(i), .prevKv = true}});
+        const RequestOp keep{.put = PutRequest{.key = "k10", .ignoreValue = true}};
+        const std::vector<std::vector<RequestOp>> refused{
+            {reads(32, {"k10"})},
+            {putOp("a"), reads(16, {"k10"}), reads(16, {"k11"})},
+            {putOp("a", large), reads(32, {"a"})},
+            {keep, reads(32, {.key = "k10", .minModRevision = 42})},
+            {putOp("a"), reads(1, {.key = "k", .rangeEnd = "l", .limit = 32})},
+            {{.deleteRange = DeleteRangeRequest{"k", "l", true}}},
+            overwrites};
+        const quint64 sum = f.keyspace.sum();
+        for (const auto &ops : refused) {
+            for (const bool wantsResponse : {true, false}) {
+                const auto response =
+                    f.keyspace.execute(TxnRequest{{}, ops}, {0, 1, wantsResponse});
+                QVERIFY(!response);
+                QVERIFY(response.error().message.contains("would exceed 32 MiB"));
+                QCOMPARE(f.keyspace.sum(), sum);
+            }
+        }
+        for (const RequestOp &op :
+             {reads(31, {"k10"}), reads(1, {.key = "k", .rangeEnd = "l", .limit = 31}),
+              reads(100, {.key = "k", .rangeEnd = "l", .keysOnly = true}),
+              reads(100, {.key = "k", .rangeEnd = "l", .countOnly = true})})
+            QCOMPARE(f.errorOf(TxnRequest{{}, {op}, {reads(32, {"k10"})}}), "");
+        QCOMPARE(f.run(RangeRequest{kToEnd, kToEnd}).kvs.size(), 40U);
+        QCOMPARE(f.run(DeleteRangeRequest{kToEnd, kToEnd, true}).prevKvs.size(), 40U);
+    }
+
+    void aCompactionCopiesALimitedAmountForWatches()
+    {
+        KvFixture f;
+        std::deque<KvObserver> observers;
+        for (int i = 0; i < 70; ++i)
+            observers.emplace_back(f.keyspace, WatchCreateRequest{"a"});
+        f.run(PutRequest{"a", QByteArray(1 << 20, 'x')});
+        f.run(PutRequest{"b"});
+        f.run(CompactionRequest{3});
+        f.deliver();
+        int served = 0;
+        for (const KvObserver &observer : observers) {
+            served += int(observer.events.size());
+            QCOMPARE(observer.compactRevision, observer.events.empty() ? 3 : 0);
+        }
+        QCOMPARE(served, 64);
+    }
+
     void rangesSortFilterAndLimit()
     {
         KvFixture f;
