@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/lease_holder.h"
 
+#include "agent/fleet/store_freeze.h"
 #include "agent/fleet/store_mirror.h"
 #include "shared/base/log.h"
 
@@ -105,14 +106,15 @@ void LeaseHolder::ask(const QString &unit, qint64 nowMs)
     m_store.write(request, [here, unit, nowMs](const Result<store::Event> &event) {
         if (!here || !here->m_leases.awaits(unit, nowMs))
             return;
-        if (!event && event.error().code == code::noSpace && here->m_leases.isHeld(unit))
+        if (isStorePaused(here->m_store, event) && here->m_leases.isHeld(unit))
             here->confirm(unit, nowMs);
         else
             here->answered(unit, event);
     });
 }
 
-/// A store that is out of space stops expiring keys, so the lease may still have time left.
+/// A store that is out of space or frozen stops expiring keys, so the lease may still have time
+/// left.
 void LeaseHolder::confirm(const QString &unit, qint64 askedMs)
 {
     const QPointer<LeaseHolder> here(this);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/presence.h"
 
+#include "agent/fleet/store_freeze.h"
 #include "agent/fleet/store_mirror.h"
 #include "shared/base/log.h"
 
@@ -11,12 +12,6 @@ namespace {
 constexpr int kLooksPerTtl = 24;
 constexpr int kMostRestMs = 500;
 constexpr qint64 kSettledMs = 5'000; ///< by then consensus hears an agent that has started
-
-/// Whether a migration to an external etcd has frozen the store (store::kFreezeKey).
-bool isStoreFrozen(store::StoreClient &store)
-{
-    return store.getLocal({QStringLiteral("/_qd/migration")}).has_value();
-}
 } // namespace
 
 Presence::Presence(
@@ -105,8 +100,7 @@ void Presence::beat()
         if (!self)
             return;
         self->m_inFlight = false;
-        const bool isPaused =
-            !event && (event.error().code == code::noSpace || isStoreFrozen(self->m_store));
+        const bool isPaused = isStorePaused(self->m_store, event);
         if (isPaused || (!event && !self->m_there))
             Q_EMIT self->storeUnwritable();
         if (isPaused)
