@@ -100,6 +100,7 @@ def add_own_files(base: Base, usr: Path, version: str, public_key: bytes, scratc
         base.copy_libraries(program, scratch / "libraries")  # fails if the base lacks one
     shutil.copytree(HERE / "usr", usr, dirs_exist_ok=True)
     shutil.copy(HERE / "coreos-install", usr / "bin")
+    link(usr / "bin/actool", "quarterdeckd")
     link(usr / "bin/cgpt", "quarterdeck-update")
     link(usr / "bin/toolbox", "quarterdeck-toolbox")
     link(usr / UNITS / "sockets.target.wants/sshd.socket", "../sshd.socket")

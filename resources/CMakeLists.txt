@@ -26,7 +26,8 @@ install(PROGRAMS flannel/mk-docker-opts.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/
 install(PROGRAMS systemd/quarterdeck-docker-hook DESTINATION lib/quarterdeck COMPONENT agent)
 install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d COMPONENT agent)
 qd_install_link(agent QD_BINDIR etcd2 quarterdeckd)
-foreach(command rkt actool docker2aci)
+# Only nodes have the link actool: Debian's appc-spec owns that name. `quarterdeckd actool` runs it.
+foreach(command rkt docker2aci)
     qd_install_link(agent QD_BINDIR ${command} quarterdeckd)
 endforeach()
 qd_install_link(agent QD_BINDIR coreos-cloudinit quarterdeck-cloudinit)

@@ -58,12 +58,17 @@ Result<ImageTree> Fetcher::fetch(const QString &reference, const QString &signat
     return tree;
 }
 
+Result<StoredImage> Fetcher::findStored(const QString &id) const
+{
+    return findById(m_store.list(), id).and_then([this](const auto &image) {
+        return accepted(image);
+    });
+}
+
 Result<StoredImage> Fetcher::fetchOne(const QString &reference, const QString &signature) const
 {
     if (matchesWhole(reference, "sha512-[0-9a-f]*"))
-        return findById(m_store.list(), reference).and_then([this](const auto &image) {
-            return accepted(image);
-        });
+        return findStored(reference);
     if (reference.startsWith(u"file://"))
         return fetchFile(QUrl(reference).toLocalFile(), signature);
     if (matchesWhole(reference, "(https?|docker)://.+"))
@@ -240,6 +245,8 @@ Result<StoredImage> Fetcher::import(const Candidate &candidate) const
          .fetchedBytes = QFileInfo(candidate.archive()).size(),
          .signer = signer->userId,
          .fingerprint = signer->fingerprint,
+         .signingKey = signer->signingKey,
+         .signatureExpires = signer->expires,
          .urls = candidate.url.isEmpty() ? QStringList() : QStringList{candidate.url}},
         aci->manifest};
     if (candidate.wanted && candidate.wanted->imageName != image.manifest.name &&
@@ -259,8 +266,15 @@ Result<StoredImage> Fetcher::import(const Candidate &candidate) const
 Result<StoredImage> Fetcher::accepted(const StoredImage &image) const
 {
     const QString &fingerprint = image.record.fingerprint;
-    if (m_settings.skipsSignature || isTrustedFor(m_settings, fingerprint, image.manifest.name))
+    if (m_settings.skipsSignature)
         return image;
+    if (isTrustedFor(m_settings, fingerprint, image.manifest.name)) {
+        const Signer signer{
+            {}, fingerprint, image.record.signingKey, image.record.signatureExpires};
+        if (const auto valid = checkSigner(m_settings, signer); !valid)
+            return fail(valid.error().during("image " + image.name()));
+        return image;
+    }
     if (fingerprint.isEmpty())
         return fail(
             code::denied, "the stored image " + image.name() +

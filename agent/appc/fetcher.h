@@ -11,13 +11,15 @@ enum class StorePolicy { StoreFirst, StoreOnly, NoStore };
 /// Finds, downloads and verifies images. The caller holds the store's lock.
 ///
 /// Unless the settings skip signatures, it only returns images that were signed by a key that is
-/// trusted for their name now, also from the store.
+/// trusted for their name and valid now, also from the store.
 class Fetcher {
 public:
     Fetcher(Settings settings, StorePolicy policy);
 
     /// `reference` is an ID, a file, a URL or a name. `signature` is a file, or empty.
     Result<ImageTree> fetch(const QString &reference, const QString &signature = {}) const;
+    /// Checks the trust of one stored image, without its dependencies.
+    Result<StoredImage> findStored(const QString &id) const;
 
 private:
     /// An archive in a private directory.

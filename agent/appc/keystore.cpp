@@ -29,6 +29,24 @@ QMap<QString, QString> keyFiles(const Settings &settings)
     return files;
 }
 
+QStringList newestFirst(QStringList paths)
+{
+    std::sort(paths.begin(), paths.end(), [](const QString &a, const QString &b) {
+        return QFileInfo(a).lastModified() > QFileInfo(b).lastModified();
+    });
+    return paths;
+}
+
+Result<QByteArray> readKeyPackets(const QString &path)
+{
+    const auto keys = readFileBytes(path, kMaxOpenPgpBytes).and_then(parsePublicKeys);
+    if (!keys)
+        return fail(keys.error().during("keystore: cannot use " + path));
+    if (keys->size() != 1 || keys->first().fingerprint != QFileInfo(path).fileName())
+        return invalid("keystore: fingerprint mismatch: " + path);
+    return keys->first().packets;
+}
+
 } // namespace
 
 Result<QString> trustKey(const Settings &settings, const PublicKey &key, const QString &prefix)
@@ -53,22 +71,28 @@ bool isTrustedFor(const Settings &settings, const QString &fingerprint, const QS
     return files.contains("root.d/" + fingerprint);
 }
 
+Result<void> checkSigner(const Settings &settings, const Signer &signer)
+{
+    QByteArray copies;
+    for (const QString &path : newestFirst(keyFiles(settings).values())) {
+        if (!path.endsWith(signer.fingerprint))
+            continue;
+        const auto packets = readKeyPackets(path);
+        RETURN_IF_ERROR(packets);
+        copies.prepend(*packets);
+    }
+    return checkValidity(copies, signer, QDateTime::currentDateTimeUtc());
+}
+
 Result<Signer> verifySignature(
     const Settings &settings, const QString &file, const QString &signature, const QString &scratch)
 {
     // gpgv uses the first copy of a key, and the newest file may have its revocation.
-    QStringList paths = keyFiles(settings).values();
-    std::sort(paths.begin(), paths.end(), [](const QString &a, const QString &b) {
-        return QFileInfo(a).lastModified() > QFileInfo(b).lastModified();
-    });
     QByteArray keyring;
-    for (const QString &path : std::as_const(paths)) {
-        const auto keys = readFileBytes(path, kMaxOpenPgpBytes).and_then(parsePublicKeys);
-        if (!keys)
-            return fail(keys.error().during("keystore: cannot use " + path));
-        if (keys->size() != 1 || keys->first().fingerprint != QFileInfo(path).fileName())
-            return invalid("keystore: fingerprint mismatch: " + path);
-        keyring += keys->first().packets;
+    for (const QString &path : newestFirst(keyFiles(settings).values())) {
+        const auto packets = readKeyPackets(path);
+        RETURN_IF_ERROR(packets);
+        keyring += *packets;
     }
     RETURN_IF_ERROR(writeFile(scratch + "/keyring.gpg", keyring));
     const auto status = runProgram(

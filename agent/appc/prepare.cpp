@@ -182,6 +182,7 @@ Result<LockedPod> preparePod(const Settings &settings, PodRequest request)
         QDir(settings.dataDirectory).absoluteFilePath("pods"), "embryo",
         QUuid::createUuid().toString(QUuid::WithoutBraces)};
     pod.record.created = QDateTime::currentDateTimeUtc();
+    pod.record.verified = !settings.skipsSignature;
     RETURN_IF_ERROR(makeDirectory(pod.path()));
     auto lock = pod.lock();
     RETURN_IF_ERROR(lock);

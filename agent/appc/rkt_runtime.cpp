@@ -320,6 +320,21 @@ QList<Container> RktRuntime::containers() const
     return rows;
 }
 
+QList<Container> RktRuntime::machines() const
+{
+    QList<Container> rows;
+    for (const Pod &pod : std::as_const(d->snapshot.pods)) {
+        const auto leader =
+            std::ranges::find_if(pod.record.apps, [](const AppRecord &app) { return app.pid > 0; });
+        if (!pod.isRunning() || !pod.record.ownsUnit || leader == pod.record.apps.end())
+            continue;
+        Container &row = rows.emplace_back(rktContainerRow(pod, *leader));
+        row.id = pod.uuid;
+        row.name = "rkt-" + pod.uuid;
+    }
+    return rows;
+}
+
 Task<containers::Started> RktRuntime::run(api::ContainerRun)
 {
     co_return fail(code::unsupported, "Start a pod with rkt run, on the node or in a unit.");

@@ -16,6 +16,8 @@ public:
 
     QString name() const override;
     QList<Container> containers() const override;
+    /// One row named rkt-UUID for each running pod that has a unit of its own.
+    QList<Container> machines() const;
     Task<containers::Started> run(api::ContainerRun request) override;
     Task<> act(QString id, api::ContainerAction action) override;
     Task<QString> inspect(QString id) override;

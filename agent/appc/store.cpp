@@ -136,6 +136,8 @@ Result<StoredImage> Store::add(const QString &archive, StoredImage image) const
         if (record.fingerprint.isEmpty()) {
             record.signer = known->record.signer;
             record.fingerprint = known->record.fingerprint;
+            record.signingKey = known->record.signingKey;
+            record.signatureExpires = known->record.signatureExpires;
         }
     }
     record.imported = QDateTime::currentDateTimeUtc();

@@ -20,9 +20,12 @@ struct ImageRecord {
     qint64 fetchedBytes = 0;
     QString signer;      ///< empty: no signature was verified
     QString fingerprint; ///< of the signer's primary key
+    QString signingKey;  ///< the fingerprint of that key or of a subkey
+    QDateTime signatureExpires;
     QStringList urls;
     QD_FIELDS(
-        version, id, manifest, imported, latest, sizeBytes, fetchedBytes, signer, fingerprint, urls)
+        version, id, manifest, imported, latest, sizeBytes, fetchedBytes, signer, fingerprint,
+        signingKey, signatureExpires, urls)
 };
 
 struct StoredImage {

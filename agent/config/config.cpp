@@ -355,6 +355,15 @@ QList<Setting> workloadSettings()
              QString choice;
              return oneOf(choice, v, {"on", "off"}).map([&] { c.containers = choice == u"on"; });
          }},
+        {QStringLiteral("register-machines"), own("QD_REGISTER_MACHINES"),
+         QStringLiteral(
+             "on or off: whether containers are registered with systemd-machined (default: off)"),
+         [](Config &c, const QString &v) {
+             QString choice;
+             return oneOf(choice, v, {"on", "off"}).map([&] {
+                 c.registersMachines = choice == u"on";
+             });
+         }},
         {QStringLiteral("overlay"), own("QD_OVERLAY"),
          QStringLiteral("on, off or auto: whether the agent runs the overlay network; auto: once\n"
                         "flanneld.service has been started (default: auto)"),

@@ -55,6 +55,7 @@ struct Config {
     QList<uint> trustedUids;      ///< further local users who may
     QString nodeIp;               ///< for containers and the overlay; empty: `address`
     bool containers = true;
+    bool registersMachines = false; ///< containers, with systemd-machined
     QString overlay = QStringLiteral("auto");
     QString updateListen;          ///< IP:PORT of a listener for Omaha alone; empty: none
     bool isControlPortSet = false; ///< by the operator, as opposed to the default

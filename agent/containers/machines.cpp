@@ -13,13 +13,16 @@ namespace {
 constexpr qsizetype kMaxMachineNameLength = 64;
 
 // Not through QtDBus, whose one thread would block while the bus starts. The name may still belong
-// to an earlier run; a machine of another service keeps it.
+// to an earlier run; a machine of another service keeps it. A unit that restarts never becomes
+// inactive, so machined still has its previous pod, under another name.
 constexpr char kRegisterScript[] = R"sh(
 call() {
     busctl --quiet call org.freedesktop.machine1 /org/freedesktop/machine1 \
         org.freedesktop.machine1.Manager "$@"
 }
 register() { call RegisterMachine sayssus "$1" 0 "$2" container "$3" ""; }
+previous=$(readlink "/run/systemd/machines/unit:$4")
+case $2/$previous in rkt/rkt-*) call UnregisterMachine s "$previous" 2>/dev/null;; esac
 register "$@" 2>/dev/null && exit
 [ "$(machinectl show --property=Service --value "$1" 2>/dev/null)" != "$2" ] ||
     call UnregisterMachine s "$1"
@@ -41,8 +44,9 @@ bool hasOwnUnit(const Container &container, const QString &cgroups)
 {
     static const QRegularExpression unit(
         R"(^0::(?:/[^/\n]+\.slice)*+/([^/\n]+))", QRegularExpression::MultilineOption);
-    return unit.match(cgroups).captured(1) ==
-           (container.runtime == u"docker" ? "docker-" + container.id + ".scope" : container.unit);
+    const QString own =
+        container.runtime == u"docker" ? "docker-" + container.id + ".scope" : container.unit;
+    return !own.isEmpty() && unit.match(cgroups).captured(1) == own;
 }
 
 Machines::Machines(std::function<QList<Container>()> containers)
@@ -87,7 +91,8 @@ void Machines::refresh()
         return;
     m_process.setArguments(
         {"-c", kRegisterScript, "sh", machineName(*next),
-         next->runtime == u"docker" ? "docker" : "quarterdeck", QString::number(next->pid)});
+         next->runtime == u"docker" || next->runtime == u"rkt" ? next->runtime : "quarterdeck",
+         QString::number(next->pid), next->unit});
     m_process.start(QIODevice::ReadOnly);
 }
 

@@ -253,7 +253,8 @@ std::vector<Sibling> siblings(const NodeSpec &spec, const QString &programs)
         agent.command << QStringLiteral("--trusted-uids") << QString::number(user);
     if (spec.network)
         agent.command << "--node-ip" << spec.network->self.ip << "--overlay"
-                      << "on";
+                      << "on"
+                      << "--register-machines=on";
     else
         agent.command << "--containers"
                       << "off"

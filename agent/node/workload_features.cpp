@@ -54,8 +54,8 @@ struct Workloads : QObject {
     control::Feature kubernetes;
 };
 
-/// The containers of both runtimes, and those of pods.
-QList<Container> allContainersOf(const Workloads &all)
+/// Docker's and the native runtime's containers, with those of Kubernetes pods.
+QList<Container> containersExceptRkt(const Workloads &all)
 {
     QList<Container> rows = all.docker->runtime().containers() + all.native->containers();
     for (const QString &uid : all.native->podUids()) {
@@ -65,17 +65,21 @@ QList<Container> allContainersOf(const Workloads &all)
     return rows;
 }
 
-void startNodeTools(const control::FeatureContext &context, Workloads &all)
+void startNodeTools(const control::FeatureContext &context, const Config &config, Workloads &all)
 {
-    const auto list = [&all] { return allContainersOf(all); };
-    all.tracing = tracing::start(context, list);
-    all.machines = std::make_unique<containers::Machines>(list);
+    all.tracing = tracing::start(
+        context, [&all] { return containersExceptRkt(all) + all.rkt->containers(); });
+    if (!config.registersMachines)
+        return;
+    all.machines = std::make_unique<containers::Machines>(
+        [&all] { return containersExceptRkt(all) + all.rkt->machines(); });
     const auto follow = [&all](const auto *runtime, auto signal) {
         QObject::connect(
             runtime, signal, all.machines.get(), &containers::Machines::refresh,
             Qt::QueuedConnection);
     };
     follow(&all.docker->runtime(), &containers::Runtime::changed);
+    follow(all.rkt.get(), &containers::Runtime::changed);
     follow(all.native.get(), &containers::Runtime::changed);
     follow(all.native.get(), &nativeruntime::NativeRuntime::podChanged);
 }
@@ -115,7 +119,7 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     all->containers = std::make_unique<containers::Service>(context, runtimes);
 
-    startNodeTools(context, *all);
+    startNodeTools(context, core.config, *all);
 
     all->metrics = std::make_unique<metrics::Service>(context, runtimes);
 

@@ -99,6 +99,12 @@ Task<QString> CalicoServer::run(CalicoCommand command, QString denial, std::func
             break;
         co_await sleepFor(kContainerLookupDelay);
     }
+    if (command.container) {
+        const auto subnets = co_await inWorker(m_enforcer.worker(), readLocalSubnets);
+        if (!subnets)
+            co_return fail(subnets.error());
+        command.localSubnets = *subnets;
+    }
     const auto listing = co_await readCurrent(m_store, kCalicoRoot);
     if (listing)
         collectKeys(listing->node, command.keys);

@@ -138,9 +138,7 @@ void Enforcer::schedule()
 
 bool Enforcer::hasPolicy() const
 {
-    const auto isLocal = [this](const Workload &each) { return each.host == m_nodeName; };
     return m_sources.hasNetworkPolicies() || m_sources.calico().hosts.contains(m_nodeName) ||
-           std::ranges::any_of(m_sources.calico().workloads, isLocal) ||
            std::ranges::any_of(m_localPods, [](const Pod &pod) { return bool(pod.annotation); });
 }
 

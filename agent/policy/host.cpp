@@ -59,6 +59,18 @@ Result<void> removeInterfaces(const QStringList &names)
     return {};
 }
 
+Result<QList<network::Subnet>> readLocalSubnets()
+{
+    const auto netlink = network::Netlink::open();
+    const auto addresses = netlink.and_then([](const auto &open) { return open->addresses(); });
+    if (!addresses)
+        return fail(addresses.error().during("Cannot read this node's addresses"));
+    QList<network::Subnet> subnets;
+    for (const network::Address &each : *addresses)
+        subnets.append(each.address);
+    return subnets;
+}
+
 Result<bool> filterBridge()
 {
     const QString bridge = QLatin1String(nativeruntime::kBridgeName);

@@ -6,6 +6,7 @@
 /// Changes to the node's network other than the nftables table. All of them block.
 namespace qd::policy {
 
+Result<QList<network::Subnet>> readLocalSubnets();
 /// Passes the traffic between the ports of the pods' bridge through the IP hooks. False if
 /// there is no bridge yet.
 Result<bool> filterBridge();

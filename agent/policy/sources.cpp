@@ -122,7 +122,7 @@ bool Sources::hasNetworkPolicies() const
 const Calico &Sources::calico() const
 {
     if (!m_calico)
-        m_calico = readCalico(m_calicoKeys);
+        m_calico = readManagedCalico(m_calicoKeys);
     return *m_calico;
 }
 

@@ -189,6 +189,7 @@ Result<int> startPod(const CommandLine &line, LockedPod &locked)
     pod.record.started = QDateTime::currentDateTimeUtc();
     pod.record.pid = getpid();
     pod.record.unit = ownUnit();
+    pod.record.ownsUnit = qEnvironmentVariableIntValue("SYSTEMD_EXEC_PID") == getpid();
     RETURN_IF_ERROR(pod.save());
     RETURN_IF_ERROR(pod.moveTo("run"));
     if (line.settings.debug)
@@ -229,6 +230,11 @@ Result<int> runPrepared(const CommandLine &line)
     auto lock = pod->lock();
     if (!lock || pod->phase != u"prepared" || pod->record.apps.isEmpty())
         return fail(code::conflict, "pod " + quoted(pod->uuid) + " is not prepared");
+    const Fetcher fetcher(line.settings, StorePolicy::StoreOnly);
+    for (const AppRecord &app : pod->record.verified ? pod->record.apps : QList<AppRecord>()) {
+        for (const QString &id : app.imageIds)
+            RETURN_IF_ERROR(fetcher.findStored(id));
+    }
     LockedPod locked{*pod, std::move(*lock)};
     return startPod(line, locked);
 }

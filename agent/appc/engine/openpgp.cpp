@@ -4,11 +4,25 @@
 #include "shared/base/text_file.h"
 
 #include <QCryptographicHash>
+#include <map>
 
 namespace qd::appc {
 namespace {
 
-enum PacketTag { kSecretKey = 5, kPublicKey = 6, kUserId = 13, kPublicSubkey = 14 };
+enum PacketTag { kSignature = 2, kSecretKey = 5, kPublicKey = 6, kUserId = 13, kPublicSubkey = 14 };
+enum SignatureType {
+    kFirstCertification = 0x10,
+    kLastCertification = 0x13,
+    kSubkeyBinding = 0x18,
+    kDirectKey = 0x1f,
+    kKeyRevocation = 0x20,
+    kSubkeyRevocation = 0x28
+};
+enum SubpacketType { kCreationTime = 2, kKeyLifetime = 9, kIssuer = 16, kIssuerFingerprint = 33 };
+
+constexpr char kRevokedKey[] = "openpgp: signature made by a revoked key";
+constexpr char kExpiredKey[] = "openpgp: signature made by an expired key";
+constexpr char kExpiredSignature[] = "openpgp: signature has expired";
 
 struct Packet {
     int tag = 0;
@@ -39,15 +53,22 @@ Result<QByteArray> removeArmor(const QByteArray &bytes)
     return packets;
 }
 
+/// Bytes beyond the data count as zero.
+qint64 bigEndianAt(const QByteArray &data, qsizetype at, int size)
+{
+    qint64 value = 0;
+    for (; size > 0; --size, ++at)
+        value = value << 8 | (at < data.size() ? quint8(data[at]) : 0);
+    return value;
+}
+
 /// Advances `at`, which may end up beyond the data.
 Result<Packet> readPacket(const QByteArray &data, qsizetype &at)
 {
     const qsizetype start = at;
     const auto number = [&](int size) {
-        qint64 value = 0;
-        for (; size > 0; --size, ++at)
-            value = value << 8 | (at < data.size() ? quint8(data[at]) : 0);
-        return value;
+        at += size;
+        return bigEndianAt(data, at - size, size);
     };
     const qint64 head = number(1);
     const bool isNewFormat = (head & 0x40) != 0;
@@ -80,7 +101,86 @@ Result<QString> keyFingerprint(const QByteArray &body)
     return QString(QCryptographicHash::hash(head + body, QCryptographicHash::Sha1).toHex());
 }
 
+QMap<int, QByteArray> readSubpackets(const QByteArray &area)
+{
+    QMap<int, QByteArray> subpackets;
+    for (qsizetype at = 0; at < area.size();) {
+        const qint64 first = bigEndianAt(area, at, 1);
+        const qint64 length = first < 192   ? first
+                              : first < 255 ? bigEndianAt(area, at, 2) - (192 << 8) + 192
+                                            : bigEndianAt(area, at + 1, 4);
+        at += first < 192 ? 1 : first < 255 ? 2 : 5;
+        if (length > 0)
+            subpackets.insert(int(bigEndianAt(area, at, 1) & 0x7f), area.mid(at + 1, length - 1));
+        at += length;
+    }
+    return subpackets;
+}
+
+struct KeyState {
+    qint64 created = 0;
+    qint64 lifetime = 0;  ///< in seconds; 0: unlimited
+    qint64 certified = 0; ///< the time of the self-signature that set the lifetime
+    bool isRevoked = false;
+};
+
+/// `current` is the key or subkey that the signature follows.
+void applySignature(
+    const QByteArray &body, const QString &primaryId, KeyState &primary, KeyState &current)
+{
+    if (!body.startsWith('\4'))
+        return;
+    const qint64 type = bigEndianAt(body, 1, 1);
+    const qint64 hashedSize = bigEndianAt(body, 4, 2);
+    const auto hashed = readSubpackets(body.mid(6, hashedSize));
+    const auto unhashed =
+        readSubpackets(body.mid(8 + hashedSize, bigEndianAt(body, 6 + hashedSize, 2)));
+    const QByteArray issuer =
+        hashed.value(kIssuerFingerprint, hashed.value(kIssuer, unhashed.value(kIssuer)));
+    KeyState &key = type == kSubkeyBinding || type == kSubkeyRevocation ? current : primary;
+    key.isRevoked = key.isRevoked || type == kKeyRevocation || type == kSubkeyRevocation;
+    const bool setsLifetime = (type >= kFirstCertification && type <= kLastCertification) ||
+                              type == kSubkeyBinding ||
+                              (type == kDirectKey && hashed.contains(kKeyLifetime));
+    const qint64 time = bigEndianAt(hashed.value(kCreationTime), 0, 4);
+    if (setsLifetime && QString(issuer.right(8).toHex()) == primaryId.right(16) &&
+        time >= key.certified) {
+        key.certified = time;
+        key.lifetime = bigEndianAt(hashed.value(kKeyLifetime), 0, 4);
+    }
+}
+
 } // namespace
+
+Result<void> checkValidity(const QByteArray &packets, const Signer &signer, const QDateTime &now)
+{
+    std::map<QString, KeyState> keys;
+    KeyState &primary = keys[signer.fingerprint];
+    KeyState *current = &primary;
+    for (qsizetype at = 0; at < packets.size();) {
+        const auto packet = readPacket(packets, at);
+        RETURN_IF_ERROR(packet);
+        if (packet->tag == kPublicKey || packet->tag == kPublicSubkey) {
+            current = &keys[keyFingerprint(packet->body).value_or(QString())];
+            current->created = bigEndianAt(packet->body, 1, 4);
+        } else if (packet->tag == kSignature) {
+            applySignature(packet->body, signer.fingerprint, primary, *current);
+        }
+    }
+    const auto signing =
+        keys.find(signer.signingKey.isEmpty() ? signer.fingerprint : signer.signingKey);
+    if (signing == keys.end())
+        return fail(code::denied, "openpgp: signature made by unknown entity");
+    for (const KeyState &key : {primary, signing->second}) {
+        if (key.isRevoked)
+            return fail(code::denied, kRevokedKey);
+        if (key.lifetime > 0 && key.created + key.lifetime <= now.toSecsSinceEpoch())
+            return fail(code::denied, kExpiredKey);
+    }
+    if (signer.expires.isValid() && signer.expires <= now)
+        return fail(code::denied, kExpiredSignature);
+    return {};
+}
 
 Result<QList<PublicKey>> parsePublicKeys(const QByteArray &bytes)
 {
@@ -149,9 +249,9 @@ Result<Signer> parseVerification(const QString &status, bool hasSucceeded)
     static constexpr std::pair<const char *, const char *> refusals[] = {
         {"BADSIG", "openpgp: invalid signature: hash tag doesn't match"},
         {"NO_PUBKEY", "openpgp: signature made by unknown entity"},
-        {"REVKEYSIG", "openpgp: signature made by a revoked key"},
-        {"EXPKEYSIG", "openpgp: signature made by an expired key"},
-        {"EXPSIG", "openpgp: signature has expired"}};
+        {"REVKEYSIG", kRevokedKey},
+        {"EXPKEYSIG", kExpiredKey},
+        {"EXPSIG", kExpiredSignature}};
     for (const auto &[keyword, message] : refusals) {
         if (lines.contains(keyword))
             return fail(code::denied, message);
@@ -163,8 +263,11 @@ Result<Signer> parseVerification(const QString &status, bool hasSucceeded)
     if (!hasSucceeded || !lines.contains("GOODSIG") || valid.size() < 10 || valid[8] != u"00")
         return fail(code::denied, "keystore: no valid signatures found in signature file");
     const QByteArray userId = lines.value("GOODSIG").section(u' ', 1).toUtf8();
+    const qint64 expiry = valid[3].toLongLong();
     return Signer{
-        QString(QByteArray::fromPercentEncoding(userId)).simplified(), valid[9].toLower()};
+        QString(QByteArray::fromPercentEncoding(userId)).simplified(), valid[9].toLower(),
+        valid[0].toLower(),
+        expiry > 0 ? QDateTime::fromSecsSinceEpoch(expiry, Qt::UTC) : QDateTime()};
 }
 
 } // namespace qd::appc

@@ -3,6 +3,7 @@
 
 #include "agent/appc/engine/errors.h"
 
+#include <QDateTime>
 #include <QStringList>
 
 /// The part of OpenPGP (RFC 4880) that a key store needs. gpgv does the cryptography.
@@ -26,7 +27,13 @@ QString formatFingerprint(const QString &fingerprint);
 struct Signer {
     QString userId;
     QString fingerprint; ///< of the primary key
+    QString signingKey;  ///< the fingerprint of the primary key or of a subkey
+    QDateTime expires;   ///< of the signature; invalid: never
 };
+
+/// Fails with code::denied if the signer's key or signature is revoked or has expired. `packets`
+/// are those of all trusted copies of the key, the oldest first. They are not verified.
+Result<void> checkValidity(const QByteArray &packets, const Signer &signer, const QDateTime &now);
 
 /// Interprets the output of `gpgv --status-fd`. Errors are code::denied.
 Result<Signer> parseVerification(const QString &status, bool hasSucceeded);

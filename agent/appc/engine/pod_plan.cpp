@@ -3,6 +3,7 @@
 
 #include "agent/containers/syntax.h"
 #include "shared/kube/quantity.h"
+#include "shared/unitfile/process_flags.h"
 
 #include <QJsonArray>
 #include <QVersionNumber>
@@ -62,12 +63,42 @@ Result<bool> applyIsolator(AppRecord &record, const Isolator &isolator, const QS
         process.capabilities.clear();
     for (const auto &item : isolator.value[u"set"].toArray()) {
         const QString name = item.toString();
-        RETURN_IF_ERROR(require(matchesWhole(name, "CAP_[A-Z_]+"), "invalid name " + quoted(name)));
+        RETURN_IF_ERROR(require(
+            name == name.toUpper() && unitfile::capabilityFrom(name).has_value(),
+            "unknown capability " + quoted(name)));
         process.capabilities.removeAll(name);
         if (retains)
             process.capabilities.append(name);
     }
     return true;
+}
+
+/// A second isolator of one kind is refused, because it could undo the first.
+Result<void>
+applyIsolators(AppRecord &record, const App &app, const QString &acVersion, QStringList &warnings)
+{
+    QMap<QString, QString> namesByKind;
+    for (const Isolator &isolator : app.isolators) {
+        const auto applied = applyIsolator(record, isolator, acVersion);
+        if (!applied)
+            return fail(applied.error().during("invalid isolator " + isolator.name));
+        const QString kind = QString(isolator.name).replace("-remove-set", "-retain-set");
+        if (!*applied)
+            warnings.append("ignoring the unsupported isolator " + isolator.name);
+        else if (namesByKind.contains(kind))
+            return invalid(
+                "the isolator " + isolator.name + " conflicts with the earlier " +
+                namesByKind[kind]);
+        namesByKind.insert(kind, isolator.name);
+    }
+    QStringList added = record.launch.process.capabilities;
+    for (const QString &name : nativeruntime::defaultCapabilities())
+        added.removeAll(name);
+    if (!added.isEmpty())
+        warnings.append(
+            "app " + quoted(record.name) +
+            " gets capabilities beyond the defaults: " + added.join(", "));
+    return {};
 }
 
 Error missingVolume(const PodApp &member, const App &app, const QString &name)
@@ -143,13 +174,7 @@ Result<AppRecord> planApp(
     record.launch.readOnlyRoot = member.readOnlyRootFS;
     for (const EventHandler &handler : app.eventHandlers)
         (handler.name == u"pre-start" ? record.preStart : record.postStop) = handler.exec;
-    for (const Isolator &isolator : app.isolators) {
-        const auto applied = applyIsolator(record, isolator, acVersion);
-        if (!applied)
-            return fail(applied.error().during("invalid isolator " + isolator.name));
-        if (!*applied)
-            warnings.append("ignoring the unsupported isolator " + isolator.name);
-    }
+    RETURN_IF_ERROR(applyIsolators(record, app, acVersion, warnings));
     for (const Port &port : app.ports) {
         for (int i = 0; port.socketActivated && i < std::max(port.count, 1); ++i) {
             if (record.sockets.size() == kMaxPodPorts || !matchesWhole(port.protocol, "tcp|udp"))

@@ -43,13 +43,15 @@ struct PodRecord {
     bool released = false;  ///< nothing of the pod remains outside its directory
     int pid = 0;            ///< of stage1
     QString unit;
+    bool ownsUnit = false; ///< the unit's own command is stage1, so stopping it stops only the pod
+    bool verified = true;  ///< the preparation checked signatures
     QD_FIELDS(
         version, created, started, finished, apps, sandbox, address, interactive, registers,
-        released, pid, unit)
+        released, pid, unit, ownsUnit, verified)
 };
 
 /// Leaves the user and what depends on the store to the caller. `acVersion` is that of the
-/// manifest that `app` comes from. Appends what it ignores to `warnings`.
+/// manifest that `app` comes from. Appends what it ignores, and added capabilities, to `warnings`.
 Result<AppRecord> planApp(
     const PodManifest &pod, const PodApp &member, const App &app, const QString &acVersion,
     QStringList &warnings);

@@ -110,12 +110,24 @@ Calico readCalico(const Keys &keys)
             calico.workloads.append(readWorkload(key, host, entry->bytes));
         if (host.mid(1) == QStringList{"config", "kubernetes"})
             calico.hosts[host[0]].isolatesNamespaces = true;
+        if (host.size() == 2 && key.endsWith(kManagedHostKey))
+            calico.hosts[host[0]].isManaged = true;
         if (const QStringList bgp = below(kBgpHostKeys); bgp.value(1) == u"ip_addr_v4")
             calico.hosts[bgp[0]].address =
                 network::parseIpv4(QString::fromLatin1(entry->bytes)).value_or(0);
         if (const auto pool = network::parseSubnet(below(kPoolKeys).value(0), '-'))
             calico.pools.append(*pool);
     }
+    return calico;
+}
+
+Calico readManagedCalico(const Keys &keys)
+{
+    Calico calico = readCalico(keys);
+    calico.hosts.removeIf(
+        [](QMap<QString, CalicoHost>::iterator host) { return !host->isManaged; });
+    calico.workloads.removeIf(
+        [&calico](const Workload &each) { return !calico.hosts.contains(each.host); });
     return calico;
 }
 

@@ -11,6 +11,8 @@ inline const QString kProfileKeys = QStringLiteral("/calico/v1/policy/profile/")
 inline const QString kHostKeys = QStringLiteral("/calico/v1/host/");
 inline const QString kBgpHostKeys = QStringLiteral("/calico/bgp/v1/host/");
 inline const QString kPoolKeys = QStringLiteral("/calico/v1/ipam/v4/pool/");
+/// Below a host's key. Only this calicoctl writes it; Calico itself runs the hosts without it.
+inline const QString kManagedHostKey = QStringLiteral("/quarterdeck");
 inline constexpr qsizetype kMaxCalicoValueBytes = 256 << 10;
 
 struct StoredValue {
@@ -46,6 +48,7 @@ struct Workload {
 struct CalicoHost {
     Ipv4 address = 0;
     bool isolatesNamespaces = false; ///< calicoctl node --kubernetes
+    bool isManaged = false;          ///< it has kManagedHostKey
 };
 
 struct Calico {
@@ -58,6 +61,8 @@ struct Calico {
 };
 
 Calico readCalico(const Keys &keys);
+/// Without the hosts that Calico itself runs, and their workloads.
+Calico readManagedCalico(const Keys &keys);
 /// Fills the rules of `profile`, whose name must be the document's id.
 Result<void> readProfileRules(const QByteArray &json, const QString &name, Profile &profile);
 QJsonObject profileRulesJson(const QString &name, const Profile &profile);

@@ -94,12 +94,15 @@ Result<void> CalicoPlanner::startNode()
         put(kubernetes, QByteArray("true"));
     else
         remove(kubernetes);
+    put(kHostKeys + m_command.host + kManagedHostKey, QByteArray("1"));
     print("Calico node is running with id: " + m_command.machineId);
     return {};
 }
 
 Result<void> CalicoPlanner::stopNode()
 {
+    if (m_calico.hosts.contains(m_command.host) && !m_calico.hosts[m_command.host].isManaged)
+        return refuse("This node was started by another calicoctl. Stop it with that one.");
     for (const Workload &workload : m_calico.workloads) {
         if (workload.host != m_command.host)
             continue;
@@ -116,12 +119,12 @@ Result<void> CalicoPlanner::stopNode()
 
 void CalicoPlanner::showStatus()
 {
-    if (!m_calico.hosts.contains(m_command.host))
+    if (!m_calico.hosts.value(m_command.host).isManaged)
         return print("calico-node container not running");
     print("calico-node container is running. Status: part of the Quarterdeck agent");
     QList<QStringList> rows;
     for (auto host = m_calico.hosts.begin(); host != m_calico.hosts.end(); ++host) {
-        if (host.key() != m_command.host)
+        if (host.key() != m_command.host && host->isManaged)
             rows.append(
                 {network::formatIpv4(host->address), "node-to-node mesh", "static", "-",
                  host.key()});

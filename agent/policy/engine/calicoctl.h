@@ -15,9 +15,10 @@ struct CalicoCommand {
     QString host;
     QString machineId;
     Ipv4 nodeIp = 0;
-    QList<Ipv4> nodeAddresses;          ///< of all nodes
-    std::optional<Container> container; ///< the one that containerNamedIn() names
-    QByteArray random;                  ///< 21 bytes
+    QList<Ipv4> nodeAddresses;           ///< of all nodes
+    QList<network::Subnet> localSubnets; ///< of this node's interfaces
+    std::optional<Container> container;  ///< the one that containerNamedIn() names
+    QByteArray random;                   ///< 21 bytes
 };
 
 /// Carried out in this order. The programs run once the rules for the writes are in place.

@@ -181,7 +181,8 @@ Result<Ipv4> CalicoPlanner::parseAddress(const QString &text) const
         return refuse("This node is not configured for IPv6.");
     if (!address)
         return refuse("Invalid IP address specified.");
-    if (m_calico.hosts.value(m_command.host).address == 0)
+    if (const CalicoHost host = m_calico.hosts.value(m_command.host);
+        !host.isManaged || host.address == 0)
         return refuse("This node is not configured for IPv4.");
     return *address;
 }
@@ -194,6 +195,12 @@ Result<void> CalicoPlanner::assign(Ipv4 address)
     const auto isHost = [address](const CalicoHost &host) { return host.address == address; };
     if (m_command.nodeAddresses.contains(address) || std::ranges::any_of(m_calico.hosts, isHost))
         return refuse(network::formatIpv4(address) + " is the address of a node.");
+    for (const network::Subnet &subnet : m_command.localSubnets) {
+        if (subnet.contains(address))
+            return refuse(
+                network::formatIpv4(address) + " is in this node's subnet " +
+                subnet.masked().text() + ". Choose an address outside it.");
+    }
     const auto hasIt = [address](const Workload &each) { return each.addresses.contains(address); };
     if (m_command.keys.contains(assignmentKey(*pool, address)) ||
         std::ranges::any_of(m_calico.workloads, hasIt))

@@ -29,6 +29,8 @@ Finding parseAppContainerInput(const QByteArray &input)
         const auto again = appc::parsePublicKeys(appc::armoredKey(key));
         if (!again || again->first().fingerprint != key.fingerprint)
             return {"the key does not survive its armor", {}};
+        note(appc::checkValidity(
+            key.packets, {{}, key.fingerprint}, QDateTime::fromSecsSinceEpoch(1 << 30)));
     }
     note(appc::parseImageName(input));
     note(appc::parseVerification(input, true));

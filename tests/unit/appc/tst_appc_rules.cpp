@@ -7,6 +7,7 @@
 #include "shared/base/random.h"
 #include "tests/support/proof.h"
 
+#include <QJsonArray>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -88,6 +89,11 @@ private Q_SLOTS:
             const PublicKey key = parsePublicKeys(packet).value().first();
             const QByteArray text = "\xef\xbb\xbf" + armoredKey(key).replace("\n", "\t\r\n");
             QCOMPARE(parsePublicKeys(text).value().first().packets, packet);
+            QByteArray signature = packet;
+            signature[0] = '\x89'; // the same random bytes as a signature packet
+            const auto valid = checkValidity(
+                packet + signature, {{}, key.fingerprint}, QDateTime::currentDateTimeUtc());
+            QCOMPARE(valid.has_value(), body[1] != '\x20' && body[1] != '\x28');
             QVERIFY(!parsePublicKeys(packet.left(qsizetype(random.below(quint64(packet.size()))))));
         }
     }
@@ -135,6 +141,31 @@ private Q_SLOTS:
         QCOMPARE(millicores("250m", "0.6.1"), 250);
         QCOMPARE(millicores("2", "0.7.1"), 2000);
         QCOMPARE(millicores("fast", "0.7.1"), -1);
+    }
+
+    void capabilityIsolatorsDoNotFailOpen()
+    {
+        const auto set = [](const QString &verb, const char *name) {
+            return Isolator{
+                "os/linux/capabilities-" + verb + "-set", QJsonObject{{"set", QJsonArray{name}}}};
+        };
+        const auto messages = [](const QList<Isolator> &isolators) {
+            App app{{"/a"}, "0", "0"};
+            app.isolators = isolators;
+            QStringList warnings;
+            const auto planned = planApp({}, {}, app, "0.7.1", warnings);
+            return planned ? warnings.join(u' ') : "error: " + planned.error().text();
+        };
+        const Isolator removes = set("remove", "CAP_NET_RAW");
+        const Isolator retains = set("retain", "CAP_NET_RAW");
+        QCOMPARE(messages({removes}) + messages({retains}), "");
+        for (const char *name : {"CAP_NETRAW", "cap_net_raw"})
+            QVERIFY(messages({set("remove", name)}).contains(u"unknown capability"));
+        for (const Isolator &first : {removes, retains})
+            QVERIFY(messages({first, retains}).contains(u"conflicts with the earlier"));
+        QVERIFY(messages({retains, removes}).startsWith(u"error"));
+        QVERIFY(messages({set("retain", "CAP_SYS_ADMIN")})
+                    .endsWith(u"beyond the defaults: CAP_SYS_ADMIN"));
     }
 
     void storedRecordsOfVersion1AreRead()

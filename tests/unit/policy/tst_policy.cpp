@@ -25,6 +25,7 @@ struct CalicoStore {
         command.keys = keys;
         command.host = "one";
         command.nodeIp = 0xc0a8e70b;
+        command.localSubnets = {{command.nodeIp, 24}};
         command.random = SystemRandom::bytes(21);
         Container container;
         container.id = container.name = containerNamedIn(command.arguments);
@@ -49,7 +50,7 @@ struct CalicoStore {
         for (const QString &line : lines)
             QVERIFY2(!run(line).startsWith("error"), qPrintable(line));
     }
-    Inputs inputs() const { return {{}, {}, {}, readCalico(keys)}; }
+    Inputs inputs() const { return {{}, {}, {}, readManagedCalico(keys)}; }
 };
 
 /// The deciding rule, after "+" or "-".
@@ -177,6 +178,9 @@ private Q_SLOTS:
             {"container add b 192.168.0.1",
              "IP address is already assigned in pool 192.168.0.0/16"},
             {"container add b 192.168.231.11", "192.168.231.11 is the address of a node."},
+            {"container add b 192.168.231.1",
+             "192.168.231.1 is in this node's subnet 192.168.231.0/24."},
+            {"container a ip add 192.168.231.1", "192.168.231.1 is in this node's subnet"},
             {"container add b fd80::1", "This node is not configured for IPv6."},
             {"container add b banana", "Invalid IP address specified."},
             {"container remove b", "Container b doesn't contain any endpoints"},
@@ -193,6 +197,19 @@ private Q_SLOTS:
             {"node stop", "Current host has active endpoints"}};
         for (const auto &[line, message] : cases)
             QVERIFY2(store.run(line).startsWith("error: " + message), qPrintable(store.run(line)));
+    }
+
+    void aHostThatCalicoItselfRunsIsLeftAlone()
+    {
+        CalicoStore store;
+        store.runAll({"node --kubernetes", "container add a 192.168.0.1"});
+        QVERIFY(store.keys.remove(kHostKeys + "one" + kManagedHostKey) == 1);
+        QVERIFY(store.inputs().calico.hosts.isEmpty());
+        QCOMPARE(scriptOf(store.inputs()), removalScript());
+        QVERIFY(store.run("container add b 192.168.0.2").contains(u"not configured"));
+        QVERIFY(store.run("node stop --force").contains(u"another calicoctl"));
+        store.runAll({"node"});
+        QVERIFY(scriptOf(store.inputs()).contains("192.168.0.1"));
     }
 
     void theFirstMatchingRuleOfTheProfilesDecides()
