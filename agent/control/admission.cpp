@@ -132,6 +132,22 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
     });
 }
 
+void Admission::revokeToken(const QString &text, std::function<void(Result<void>)> done)
+{
+    const auto token = security::JoinToken::parse(text);
+    if (!token)
+        return done(fail(token.error()));
+    store::WriteRequest request;
+    request.kind = store::WriteRequest::Kind::Delete;
+    request.key = tokenKey(token->secret);
+    m_store.write(request, [done = std::move(done)](const Result<store::Event> &event) {
+        if (event || event.error().code == store::etcdErrorCode(100))
+            done({});
+        else
+            done(fail(event.error()));
+    });
+}
+
 void Admission::take(
     const QByteArray &secret, const QString &kind, std::function<void(Result<Grant>)> done)
 {

@@ -41,6 +41,8 @@ public:
     using TokenAnswer = std::function<void(Result<QString>)>;
     /// For cluster.token and `quarterdeckd token`. `kind`: node or console; `role` of a console.
     void makeToken(const QString &kind, const QString &role, TokenAnswer done);
+    /// Deletes a token of makeToken(). One that was used or has expired is no error.
+    void revokeToken(const QString &text, std::function<void(Result<void>)> done);
 
 private:
     struct Grant {

@@ -283,15 +283,15 @@ QByteArray eventJson(const Event &event, bool bare)
 }
 
 Result<Found>
-foundJson(const store::StoreClient &store, const store::GetRequest &request, bool hidesSecrets)
+foundJson(const store::StoreClient &store, const store::GetRequest &request, Hidden hidden)
 {
     Found out;
     out.body.reserve(1024);
     out.body.append("{\"action\":\"get\",\"node\":");
     NodeJson node(out.body);
-    SecretFilter filtered(node);
-    const auto index =
-        hidesSecrets ? store.walkLocal(request, filtered) : store.walkLocal(request, node);
+    SecretFilter filtered(node, hidden);
+    const auto index = hidden != Hidden::Nothing ? store.walkLocal(request, filtered)
+                                                 : store.walkLocal(request, node);
     if (!index)
         return fail(index.error());
     out.body.append("}\n");

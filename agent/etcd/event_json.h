@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/etcd/cluster_info.h"
+#include "agent/etcd/protection.h"
 #include "agent/store/store_client.h"
 
 #include <QByteArray>
@@ -42,7 +43,8 @@ struct Found {
     quint64 storeIndex = 0;
 };
 Result<Found> foundJson(
-    const store::StoreClient &store, const store::GetRequest &request, bool hidesSecrets = false);
+    const store::StoreClient &store, const store::GetRequest &request,
+    Hidden hidden = Hidden::Nothing);
 
 /// With `bare` the answer to noValueOnSuccess: the action alone.
 QByteArray eventJson(const store::Event &event, bool bare = false);

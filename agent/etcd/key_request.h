@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/etcd/protection.h"
 #include "agent/store/store_client.h"
 #include "shared/http/message.h"
 
@@ -11,8 +12,8 @@ namespace qd::etcd {
 /// A request to /v2/keys, understood.
 struct KeyRequest {
     std::variant<store::GetRequest, store::WriteRequest, store::WatchRequest> what;
-    bool bare = false;         ///< noValueOnSuccess: answer with the action alone
-    bool hidesSecrets = false; ///< the caller is unprivileged, and the result may contain secrets
+    bool bare = false;               ///< noValueOnSuccess: answer with the action alone
+    Hidden hidden = Hidden::Nothing; ///< what to remove from the result
 
     /// It is about a whole subtree.
     bool recursive() const

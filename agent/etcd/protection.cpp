@@ -4,11 +4,13 @@
 #include "agent/etcd/event_json.h"
 #include "agent/etcd/key_request.h"
 #include "agent/store/tree.h"
+#include "shared/http/client.h"
 #include "shared/http/site_guard.h"
 #include "shared/http/url.h"
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 namespace qd::etcd {
 
@@ -24,6 +26,9 @@ constexpr std::array<QLatin1String, 6> kProtectedPrefixes{
     QLatin1String("/registry"),                // pods
 };
 constexpr QLatin1String kSecretsPrefix("/registry/secrets");
+/// A worker receives its part of these through its feed, which applies the read policy.
+constexpr std::array<QLatin1String, 2> kClusterDataPrefixes{
+    QLatin1String("/_coreos.com"), QLatin1String("/registry")};
 constexpr QByteArrayView kKeysPath = "/v2/keys";
 
 /// Both paths are normalized.
@@ -37,13 +42,25 @@ bool isAtOrBelow(const Path &path, const Directory &directory)
     return endsThere && path.startsWith(directory);
 }
 
-Protection readProtection(const QString &key, bool recursive)
+std::span<const QLatin1String> prefixesOf(Hidden hidden)
 {
-    if (isAtOrBelow(key, kSecretsPrefix))
-        return Protection::Denied;
+    if (hidden == Hidden::ClusterData)
+        return kClusterDataPrefixes;
+    return {&kSecretsPrefix, hidden == Hidden::Secrets ? 1U : 0U};
+}
+
+Protection readProtection(const QString &key, bool recursive, Hidden hidden)
+{
     // A plain listing of the root stops at /registry.
-    const bool reachesSecrets = isAtOrBelow(kSecretsPrefix, key) && (recursive || key.size() > 1);
-    return reachesSecrets ? Protection::Filtered : Protection::None;
+    const bool goesDeep = recursive || key.size() > 1 || hidden == Hidden::ClusterData;
+    Protection protection = Protection::None;
+    for (const QLatin1String prefix : prefixesOf(hidden)) {
+        if (isAtOrBelow(key, prefix))
+            return Protection::Denied;
+        if (goesDeep && isAtOrBelow(prefix, key))
+            protection = Protection::Filtered;
+    }
+    return protection;
 }
 
 Protection writeProtection(const QString &key, http::Method method)
@@ -60,9 +77,23 @@ Protection writeProtection(const QString &key, http::Method method)
 
 } // namespace
 
-bool isSecretKey(QByteArrayView key)
+Hidden hiddenFrom(const http::Request &request)
 {
-    return isAtOrBelow(key, QByteArrayView(kSecretsPrefix.data(), kSecretsPrefix.size()));
+    const bool isRelayed =
+        request.client != nullptr && request.client->peer().kind == http::Peer::Kind::Relayed;
+    return isRelayed ? Hidden::ClusterData : Hidden::Secrets;
+}
+
+bool isHiddenKey(QByteArrayView key, Hidden hidden)
+{
+    return std::ranges::any_of(prefixesOf(hidden), [key](QLatin1String prefix) {
+        return isAtOrBelow(key, QByteArrayView(prefix.data(), prefix.size()));
+    });
+}
+
+const char *readAttempt(Hidden hidden)
+{
+    return hidden == Hidden::ClusterData ? "read the cluster's own keys" : "read secrets";
 }
 
 bool isKeysPath(QByteArrayView path)
@@ -70,14 +101,14 @@ bool isKeysPath(QByteArrayView path)
     return isAtOrBelow(path, kKeysPath);
 }
 
-Protection keyProtection(http::Method method, const QString &key, bool recursive)
+Protection keyProtection(http::Method method, const QString &key, bool recursive, Hidden hidden)
 {
     const QString path = store::cleanPath(key);
-    return http::onlyReads(method) ? readProtection(path, recursive)
+    return http::onlyReads(method) ? readProtection(path, recursive, hidden)
                                    : writeProtection(path, method);
 }
 
-bool isProtectedRange(const QByteArray &begin, const QByteArray &end, bool writes)
+bool isProtectedRange(const QByteArray &begin, const QByteArray &end, bool writes, Hidden hidden)
 {
     const auto reaches = [&](QLatin1String prefix) {
         const QByteArrayView directory(prefix.data(), prefix.size());
@@ -91,7 +122,7 @@ bool isProtectedRange(const QByteArray &begin, const QByteArray &end, bool write
                (begin.startsWith(directory) && contains(QByteArray(directory.toByteArray() + '/')));
     };
     return writes ? std::any_of(kProtectedPrefixes.begin(), kProtectedPrefixes.end(), reaches)
-                  : reaches(kSecretsPrefix);
+                  : std::ranges::any_of(prefixesOf(hidden), reaches);
 }
 
 Protection requestProtection(const http::Request &request)
@@ -113,7 +144,7 @@ http::Response denialResponse(const http::Request &request, bool isKeyRequest)
         return {403, json, messageJson(http::denialMessage(request, attempt).toUtf8())};
     }
     const QString attempt = http::onlyReads(request.method)
-                                ? QStringLiteral("read secrets")
+                                ? QString::fromLatin1(readAttempt(hiddenFrom(request)))
                                 : QStringLiteral("change protected keys");
     const Error error = store::etcdError(110, http::denialMessage(request, attempt), 0);
     return {403, json + "X-Etcd-Index: 0\r\n", keyError(error).body};

@@ -6,26 +6,28 @@
 
 namespace qd::etcd {
 
-/// Forwards a walk of the tree to another visitor, without the secrets.
+/// Forwards a walk of the tree to another visitor, without the hidden keys.
 class SecretFilter final : public store::NodeVisitor {
 public:
-    explicit SecretFilter(store::NodeVisitor &next)
+    SecretFilter(store::NodeVisitor &next, Hidden hidden)
         : m_next(next)
+        , m_hidden(hidden)
     {
     }
     void enter(const store::PassedNode &node) override
     {
-        if (!isSecretKey(node.key))
+        if (!isHiddenKey(node.key, m_hidden))
             m_next.enter(node);
     }
     void leave(const store::PassedNode &node) override
     {
-        if (!isSecretKey(node.key))
+        if (!isHiddenKey(node.key, m_hidden))
             m_next.leave(node);
     }
 
 private:
     store::NodeVisitor &m_next;
+    Hidden m_hidden;
 };
 
 } // namespace qd::etcd

@@ -336,8 +336,12 @@ void Service::keys(const Request &request, QByteArrayView key, const Answer &ans
     while (key.endsWith('/'))
         key.chop(1);
     auto parsed = readKeyRequest(request, key.isEmpty() ? QByteArrayView("/") : key);
-    const Protection protection =
-        keyProtection(request.method, asked, parsed && parsed->recursive());
+    const bool recursive = parsed && parsed->recursive();
+    // Identifying the peer is slow, so first check whether the key is protected from any caller.
+    Protection protection = keyProtection(request.method, asked, recursive, Hidden::ClusterData);
+    const Hidden hidden = protection == Protection::None ? Hidden::Nothing : hiddenFrom(request);
+    if (hidden == Hidden::Secrets)
+        protection = keyProtection(request.method, asked, recursive, hidden);
     const bool isChange = protection == Protection::Denied && !http::onlyReads(request.method);
     const Answer tracked =
         isChange ? m_changes.track(answer, describeKeyChange(request, asked, m_auth.isEnabled()))
@@ -351,7 +355,7 @@ void Service::keys(const Request &request, QByteArrayView key, const Answer &ans
         sendEvent(fail(parsed.error()), false, tracked);
         return;
     }
-    parsed->hidesSecrets = isRestricted;
+    parsed->hidden = isRestricted ? hidden : Hidden::Nothing;
     if (isRestricted)
         tracked.also(kFilterHeader.toByteArray() + ": true\r\n");
     authenticate(request, *parsed, asked, tracked);
@@ -388,11 +392,11 @@ store::Statistics Service::statistics() const
 void Service::perform(const KeyRequest &request, Method method, const Answer &answer)
 {
     if (const auto *wanted = std::get_if<store::WatchRequest>(&request.what))
-        return watch(*wanted, request.hidesSecrets, answer);
+        return watch(*wanted, request.hidden, answer);
     const auto *const get = std::get_if<store::GetRequest>(&request.what);
     const auto asked = m_requests.begin(method, get != nullptr && get->quorum);
     if (get != nullptr)
-        return read(*get, request.hidesSecrets, asked, answer);
+        return read(*get, request.hidden, asked, answer);
     m_store.write(
         std::get<store::WriteRequest>(request.what),
         [self = std::weak_ptr(m_self), bare = request.bare, asked,
@@ -403,22 +407,22 @@ void Service::perform(const KeyRequest &request, Method method, const Answer &an
 }
 
 void Service::read(
-    const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
+    const store::GetRequest &request, Hidden hidden, const RequestFigures::Asked &asked,
     const Answer &answer)
 {
     if (!request.quorum)
-        return show(request, hidesSecrets, asked, answer);
+        return show(request, hidden, asked, answer);
     // What this member has when its answer comes is recent enough to be shown.
     store::GetRequest recent = request;
     recent.recursive = false;
     m_store.get(
-        recent, [self = std::weak_ptr(m_self), request, hidesSecrets, asked,
+        recent, [self = std::weak_ptr(m_self), request, hidden, asked,
                  answer](const Result<store::Event> &event) {
             const auto alive = self.lock();
             if (!alive)
                 return;
-            if (event && (request.recursive || hidesSecrets))
-                return (*alive)->show(request, hidesSecrets, asked, answer);
+            if (event && (request.recursive || hidden != Hidden::Nothing))
+                return (*alive)->show(request, hidden, asked, answer);
             (*alive)->m_reads.count(store::Operation::Get, event.has_value());
             (*alive)->m_requests.end(asked, (*alive)->sendEvent(event, false, answer));
         });
@@ -426,10 +430,10 @@ void Service::read(
 
 /// From this member's own store.
 void Service::show(
-    const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
+    const store::GetRequest &request, Hidden hidden, const RequestFigures::Asked &asked,
     const Answer &answer)
 {
-    auto found = foundJson(m_store, request, hidesSecrets);
+    auto found = foundJson(m_store, request, hidden);
     m_reads.count(store::Operation::Get, found.has_value());
     if (!found)
         return m_requests.end(asked, sendEvent(fail(found.error()), false, answer));
@@ -466,11 +470,11 @@ int Service::sendEvent(const Result<store::Event> &event, bool bare, const Answe
     return status;
 }
 
-void Service::watch(const store::WatchRequest &request, bool hidesSecrets, const Answer &answer)
+void Service::watch(const store::WatchRequest &request, Hidden hidden, const Answer &answer)
 {
     const auto held = std::make_shared<WatchAnswer>(
         answer, m_texts, raftFields(m_cluster.storeIndex()), m_errorFields);
-    held->start(m_store, request, hidesSecrets);
+    held->start(m_store, request, hidden);
 }
 
 } // namespace qd::etcd

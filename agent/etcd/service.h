@@ -103,10 +103,10 @@ private:
         const http::Answer &answer);
     void perform(const KeyRequest &request, http::Method method, const http::Answer &answer);
     void read(
-        const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
+        const store::GetRequest &request, Hidden hidden, const RequestFigures::Asked &asked,
         const http::Answer &answer);
     void show(
-        const store::GetRequest &request, bool hidesSecrets, const RequestFigures::Asked &asked,
+        const store::GetRequest &request, Hidden hidden, const RequestFigures::Asked &asked,
         const http::Answer &answer);
     void health(const http::Request &request, const http::Answer &answer) const;
     void version(const http::Request &request, const http::Answer &answer) const;
@@ -117,7 +117,7 @@ private:
     void metrics(const http::Request &request, const http::Answer &answer) const;
     void debugVars(const http::Request &request, const http::Answer &answer) const;
     void logLevel(const http::Request &request, const http::Answer &answer) const;
-    void watch(const store::WatchRequest &request, bool hidesSecrets, const http::Answer &answer);
+    void watch(const store::WatchRequest &request, Hidden hidden, const http::Answer &answer);
     /// The answer's status.
     int sendEvent(const Result<store::Event> &event, bool bare, const http::Answer &answer) const;
     QByteArray raftFields(quint64 storeIndex) const;

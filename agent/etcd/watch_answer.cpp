@@ -15,11 +15,12 @@ const QByteArray &EventTexts::of(const store::Event &event)
     return m_text;
 }
 
-void WatchAnswer::start(store::StoreClient &store, store::WatchRequest request, bool hidesSecrets)
+void WatchAnswer::start(store::StoreClient &store, store::WatchRequest request, Hidden hidden)
 {
     m_stream = request.stream;
-    m_hidesSecrets = hidesSecrets;
-    request.stream = m_stream || hidesSecrets; // a skipped event must not end the watch
+    m_hidden = hidden;
+    request.stream =
+        m_stream || hidden != Hidden::Nothing; // a skipped event must not end the watch
     request.stands = [self = weak_from_this()] {
         if (const auto alive = self.lock())
             alive->sendHead();
@@ -47,7 +48,7 @@ void WatchAnswer::onEvent(const Result<store::Event> &event)
         return;
     }
     sendHead();
-    if (event && m_hidesSecrets && isSecretKey(event->node.key.toUtf8()))
+    if (event && m_hidden != Hidden::Nothing && isHiddenKey(event->node.key.toUtf8(), m_hidden))
         return;
     if (event && !m_answer.part(m_texts->of(*event)))
         waitForRoom();

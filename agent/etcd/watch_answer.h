@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/etcd/protection.h"
 #include "agent/store/store_client.h"
 #include "shared/http/answer.h"
 
@@ -31,7 +32,8 @@ public:
     {
     }
 
-    void start(store::StoreClient &store, store::WatchRequest request, bool hidesSecrets = false);
+    void
+    start(store::StoreClient &store, store::WatchRequest request, Hidden hidden = Hidden::Nothing);
 
 private:
     /// Tells the client that the watch stands; an error can no longer be its answer then.
@@ -45,7 +47,7 @@ private:
     QByteArray m_fields; ///< until they are sent
     QByteArray m_errorFields;
     bool m_stream = false;
-    bool m_hidesSecrets = false;
+    Hidden m_hidden = Hidden::Nothing;
     bool m_begun = false;
     std::unique_ptr<store::Watch> m_watch;
 };

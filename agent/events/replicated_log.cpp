@@ -9,9 +9,13 @@
 namespace qd::events {
 namespace {
 
-/// What a small segment counts for, which bounds the number of keys.
-constexpr qsizetype kMinSegmentCost = 512;
 constexpr qsizetype kMachineIdLength = 32;
+
+/// A worker's run ID, and therefore the name of its segment, starts with its machine ID.
+bool isWorkerSegment(const QString &name)
+{
+    return name.indexOf(u'-') == kMachineIdLength;
+}
 
 } // namespace
 
@@ -71,8 +75,8 @@ void ReplicatedLog::apply(const store::Event &event)
     if (store::isRemoval(event))
         return removeSegments(event.node.key);
     putSegment(event.node);
-    // A worker, whose run ID starts with its machine ID, sees too little to trim the partition.
-    const bool isWorkers = event.node.key.section(u'/', -1).indexOf(u'-') == kMachineIdLength;
+    // A worker sees too little to trim the partition.
+    const bool isWorkers = isWorkerSegment(event.node.key.section(u'/', -1));
     for (const Partition &partition : std::as_const(m_setup.partitions)) {
         if (event.node.key.startsWith(
                 directoryOf(partition) + (isWorkers ? QString() : m_setup.runId)))
@@ -141,10 +145,13 @@ void ReplicatedLog::trim(const Partition &partition)
             bytes += std::max(it->bytes.size(), kMinSegmentCost);
         }
     }
-    if (bytes <= partition.maxBytes)
+    const qsizetype maxBytes = isWorkerSegment(m_setup.runId + u'-')
+                                   ? std::min<qsizetype>(partition.maxBytes, kWorkerPartitionBytes)
+                                   : partition.maxBytes;
+    if (bytes <= maxBytes)
         return;
     std::sort(segments.begin(), segments.end(), [](auto a, auto b) { return a->index < b->index; });
-    for (auto it = segments.cbegin(); bytes > partition.maxBytes; ++it) {
+    for (auto it = segments.cbegin(); bytes > maxBytes; ++it) {
         bytes -= std::max((*it)->bytes.size(), kMinSegmentCost);
         store::WriteRequest request;
         request.kind = store::WriteRequest::Kind::Delete;

@@ -63,7 +63,15 @@ Task<> RoleChanges::promote(QString nodeId)
         co_return fail(token.error());
     const QCborMap invitation = api::toMap(
         api::VoterInvitation{*token, formatHostPort(m_config.address, m_control.port())});
-    if (auto joined = co_await callNode(nodeId, api::kWorkerBecomeVoter.name, invitation); !joined)
+    auto joined = co_await callNode(nodeId, api::kWorkerBecomeVoter.name, invitation);
+    // Also after a success, which the worker can report without having used the token.
+    auto revoking = fromCallback<void>(
+        [&](const auto &done) { m_control.admission().revokeToken(*token, done); });
+    if (const auto revoked = co_await revoking; !revoked) {
+        qCWarning(lcNode).noquote()
+            << "cannot revoke the voter token of worker" << nodeId << "-" << revoked.error().text();
+    }
+    if (!joined)
         co_return joined;
     qCInfo(lcNode).noquote() << "worker" << nodeId << "is becoming a voter";
     co_return co_await m_control.membership().erase(nodeId);

@@ -233,7 +233,14 @@ Result<void> Feed::serve(Session &session, const Message &message)
         qCDebug(lcSecurity).noquote() << allowed.error().text();
         reply(fail(allowed.error()));
     } else {
-        m_store.write(*request, reply);
+        session.worker.pendingKeys.append(request->key);
+        m_store.write(
+            *request, [alive = QPointer(&session), key = request->key,
+                       reply](const Result<store::Event> &outcome) {
+                if (alive)
+                    alive->worker.pendingKeys.removeOne(key);
+                reply(outcome);
+            });
     }
     return {};
 }

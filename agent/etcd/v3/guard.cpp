@@ -45,10 +45,11 @@ http::Request requestFrom(const Call &call)
 Result<void> checkLocalUser(const Call &call, const Needs &needs)
 {
     const char *attempt = needs.administers ? "compact the history" : nullptr;
+    const Hidden hidden = hiddenFrom(requestFrom(call));
     for (const KeyAccess &keys : needs.keys) {
         const bool writes = keys.access == Access::Write;
-        if (isProtectedRange(keys.begin, keys.end, writes))
-            attempt = writes ? "change protected keys" : "read secrets";
+        if (isProtectedRange(keys.begin, keys.end, writes, hidden))
+            attempt = writes ? "change protected keys" : readAttempt(hidden);
     }
     if (attempt == nullptr)
         return {};

@@ -14,6 +14,10 @@ namespace qd::events {
 inline constexpr quint8 kSegmentVersion = 1;
 inline constexpr qsizetype kMaxEntryBytes = 16 * 1024;
 inline constexpr qsizetype kMaxSegmentBytes = 8 * 1024 * 1024;
+/// What a small segment counts for, which bounds the number of keys.
+inline constexpr qsizetype kMinSegmentCost = 512;
+/// What a worker keeps of its own segments in one partition.
+inline constexpr qsizetype kWorkerPartitionBytes = 256LL * 1024;
 
 /// One encoded row of a log.
 struct Entry {

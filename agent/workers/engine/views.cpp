@@ -67,6 +67,15 @@ const store::Node *Views::find(const QString &key) const
     return entry == m_entries.cend() ? nullptr : &entry->seen.node;
 }
 
+QList<const store::Node *> Views::withPrefix(const QString &prefix) const
+{
+    QList<const store::Node *> nodes;
+    for (auto it = m_entries.lowerBound(prefix);
+         it != m_entries.cend() && it.key().startsWith(prefix); ++it)
+        nodes.append(&it->seen.node);
+    return nodes;
+}
+
 bool Views::holds(const QString &worker, const QString &topic) const
 {
     return m_holders.value(topic).contains(worker);

@@ -28,6 +28,7 @@ public:
 
     /// Null if the key does not exist, or if no worker could receive it.
     const store::Node *find(const QString &key) const;
+    QList<const store::Node *> withPrefix(const QString &prefix) const;
     bool holds(const QString &worker, const QString &topic) const;
     /// How many pairs of a worker and a key have been examined: what the work grows with.
     quint64 examined() const { return m_examined; }

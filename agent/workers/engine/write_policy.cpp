@@ -2,7 +2,9 @@
 #include "agent/workers/engine/write_policy.h"
 
 #include "agent/events/engine/segment.h"
+#include "agent/events/log_writer.h"
 #include "agent/fleet/engine/documents.h"
+#include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
@@ -24,6 +26,27 @@ using WriteKind = store::WriteRequest::Kind;
 constexpr qint64 kMaxStateTtlSeconds = 86'400;
 /// Of a single-instance unit's lease, which keeps the unit off all other nodes.
 constexpr qint64 kMaxUnitLeaseSeconds = 60;
+constexpr qint64 kMaxEventTtlSeconds = 3'600;
+
+// Most of these keys may use the reserve of a full store, which failover needs.
+constexpr qsizetype kMaxWorkerKeyLength = 1024;
+constexpr qsizetype kMaxRecordBytes = 1024;
+constexpr qsizetype kMaxUnitStateBytes = 16 << 10;
+constexpr qsizetype kMaxDocumentBytes = 64 << 10;
+constexpr qsizetype kMaxLogSegmentBytes = 160 << 10;
+/// Per partition. It leaves a margin for the writes that precede the worker's own trimming.
+constexpr qsizetype kMaxLogBytes = events::kWorkerPartitionBytes + 3 * kMaxLogSegmentBytes;
+constexpr qsizetype kMaxRebootGroups = 256;
+/// The second may be that of an earlier machine with the worker's address.
+constexpr qsizetype kMaxSubnetLeases = 2;
+
+const QString kSubnetDirectory = QStringLiteral("/coreos.com/network/subnets");
+
+network::LeaseHolder holderOf(const store::Node *lease)
+{
+    const network::LeaseHolder none;
+    return lease ? network::parseLeaseValue(lease->value).value_or(none) : none;
+}
 
 QJsonObject withoutFields(QJsonObject object, std::initializer_list<const char *> paths)
 {
@@ -52,6 +75,14 @@ kube::StringMap restrictedLabelsOf(const kube::ObjectPtr &node)
     return labels;
 }
 
+qsizetype maxFleetValueBytes(const QString &directory)
+{
+    if (directory == u"machines")
+        return kMaxDocumentBytes;
+    const bool isState = directory == u"states" || directory == u"state" || directory == u"result";
+    return isState ? kMaxUnitStateBytes : kMaxRecordBytes;
+}
+
 class WriteCheck {
 public:
     WriteCheck(const Views &views, const Worker &worker, const store::WriteRequest &request)
@@ -71,6 +102,8 @@ public:
 
 private:
     bool hasTtl(qint64 max) const { return m_request.ttl > 0 && m_request.ttl <= max; }
+    bool fits(qsizetype maxBytes) const { return m_request.value.size() <= maxBytes; }
+    QSet<QString> pendingWithPrefix(const QString &prefix) const;
     bool hasUnit(const QString &unit) const { return m_views.holds(m_id, topic::unit(unit)); }
     bool hasNode(const QString &name) const { return m_views.holds(m_id, topic::node(name)); }
     bool isScheduledHere(const QString &unit) const;
@@ -80,8 +113,13 @@ private:
     bool allowsFleetKey(const QStringList &path);
     bool allowsRebootDrain();
     bool allowsSemaphore();
-    bool allowsSubnetLease();
-    bool allowsLogSegment(const QString &name) const;
+    bool isOwnLease(const network::LeaseHolder &holder) const;
+    bool allowsSubnetLease(const network::Subnet &subnet);
+    bool isInRange(const network::Subnet &subnet) const;
+    bool fitsOtherLeases(const network::Subnet &subnet, const network::LeaseHolder &holder) const;
+    bool fitsLogQuota() const;
+    bool allowsLogSegment(const QStringList &path) const;
+    bool isOwnedOnlyByItsNode(const kube::Object &pod) const;
     bool allowsCalicoKey(const QStringList &path);
     bool allowsObject(const kube::Key &key);
     bool allowsNode(const kube::ObjectPtr &before, const kube::Object &after) const;
@@ -94,30 +132,36 @@ private:
     const store::Node *m_current;
     bool m_isDelete;
     bool m_dependsOnValue = false;
+    QByteArray m_vtepMac = network::leaseHolderFor(network::Backend::Vxlan, 0, m_id).vtepMac;
 };
 
 bool WriteCheck::isAllowed()
 {
     const QString &key = m_request.key;
-    if (key != store::cleanPath(key) || key.mid(1).contains(u"/_") != key.startsWith(kLogRoot) ||
-        m_request.kind == WriteKind::Post)
+    if (key.size() > kMaxWorkerKeyLength || key != store::cleanPath(key) ||
+        key.mid(1).contains(u"/_") != key.startsWith(kLogRoot) || m_request.kind == WriteKind::Post)
         return false;
     if (const QStringList path = pathBelow(kFleetRoot, key); !path.isEmpty())
         return !m_request.recursive && allowsFleetKey(path);
     if (m_request.refresh || !m_request.renews.isEmpty())
         return false;
     if (const QStringList path = pathBelow(kCalicoRoot, key); !path.isEmpty())
-        return allowsCalicoKey(path);
+        return fits(kMaxDocumentBytes) && allowsCalicoKey(path);
     if (m_request.dir || m_request.recursive)
         return false;
-    if (key == update::kTicketDirectory + u'/' + m_id || key == kNetworkRecords + u'/' + m_id)
-        return m_request.value.size() <= update::kMaxTicketBytes; // all workers receive these
+    if (key == update::kTicketDirectory + u'/' + m_id)
+        return fits(update::kMaxTicketBytes);
+    if (key == kNetworkRecords + u'/' + m_id)
+        return fits(kMaxRecordBytes);
     if (const auto group = update::groupOf(key))
         return key == update::semaphoreKey(*group) && allowsSemaphore();
-    if (const QStringList path = pathBelow(kNetworkRoot + "/subnets", key); path.size() == 1)
-        return network::parseLeaseName(path.first()) && allowsSubnetLease();
+    if (const QStringList path = pathBelow(kSubnetDirectory, key); path.size() == 1) {
+        const auto subnet = network::parseLeaseName(path.first());
+        return subnet && subnet->text('-') == path.first() && fits(kMaxRecordBytes) &&
+               allowsSubnetLease(*subnet);
+    }
     if (const QStringList path = pathBelow(kLogRoot, key); path.size() == 3)
-        return allowsLogSegment(path.last());
+        return allowsLogSegment(path);
     const auto object = kube::storage::keyAt(key);
     return object && allowsObject(*object);
 }
@@ -131,6 +175,16 @@ Result<void> WriteCheck::checkCondition() const
     if (!creates && m_request.prevIndex == 0)
         return fail(code::denied, m_request.key + " may be written only conditionally");
     return fail(store::etcdError(!m_current ? 100 : creates ? 105 : 101, m_request.key, index));
+}
+
+QSet<QString> WriteCheck::pendingWithPrefix(const QString &prefix) const
+{
+    QSet<QString> keys;
+    for (const QString &key : m_worker.pendingKeys) {
+        if (key.startsWith(prefix) && key != m_request.key)
+            keys.insert(key);
+    }
+    return keys;
 }
 
 bool WriteCheck::isScheduledHere(const QString &unit) const
@@ -189,6 +243,8 @@ bool WriteCheck::allowsFleetKey(const QStringList &path)
     if (m_request.refresh && (!m_request.value.isEmpty() || previous.isEmpty()))
         return false;
     const QByteArray &value = m_request.refresh ? previous : m_request.value;
+    if (key != keys.task(m_id) && !fits(maxFleetValueBytes(path.first())))
+        return false;
     if (!checkJsonNesting(value) || !checkJsonNesting(previous))
         return false;
     if (expiring.contains(path.first()))
@@ -211,7 +267,9 @@ bool WriteCheck::allowsFleetKey(const QStringList &path)
         return !m_isDelete && !m_request.ttl && isScheduledHere(name) && isOwnState(value);
     if (key == keys.task(m_id))
         return !m_isDelete && !m_request.refresh && allowsRebootDrain();
-    return key == keys.capacity(m_id) || key == keys.pause(m_id);
+    if (key == keys.pause(m_id))
+        return m_isDelete || hasTtl(kMaxStateTtlSeconds);
+    return key == keys.capacity(m_id);
 }
 
 /// A worker drains itself for a reboot and ends that drain. An operator's cordon stays.
@@ -220,7 +278,8 @@ bool WriteCheck::allowsRebootDrain()
     m_dependsOnValue = true;
     const auto after = fleet::readTask(m_request.value);
     const auto before = m_current ? fleet::readTask(m_current->value) : std::nullopt;
-    if (!after)
+    // The voters may have added any number of moves, so only the padding is limited.
+    if (!after || !fits(fleet::encode(*after).size() + kMaxRecordBytes))
         return false;
     const bool isOperators =
         before && before->cordonsNode() && before->reason != fleet::kRebootDrainReason;
@@ -246,8 +305,12 @@ bool WriteCheck::allowsSemaphore()
     m_dependsOnValue = true;
     if (m_isDelete || m_request.ttl)
         return false;
-    if (!m_current)
-        return m_request.value == update::toJson({});
+    if (!m_current) {
+        const QString groups = update::kLockFolder + u'/';
+        return m_request.value == update::toJson({}) &&
+               m_views.withPrefix(groups).size() + pendingWithPrefix(groups).size() <
+                   kMaxRebootGroups;
+    }
     const auto before = update::parseSemaphore(m_current->value);
     const auto after = before.and_then([this](const update::Semaphore &semaphore) {
         return semaphore.holds(m_id) ? update::withoutHolder(semaphore, m_id)
@@ -256,35 +319,92 @@ bool WriteCheck::allowsSemaphore()
     return after && m_request.value == update::toJson(*after);
 }
 
-bool WriteCheck::allowsSubnetLease()
+bool WriteCheck::isOwnLease(const network::LeaseHolder &holder) const
 {
-    const QByteArray mac = network::leaseHolderFor(network::Backend::Vxlan, 0, m_id).vtepMac;
-    const auto isOwn = [&](const QByteArray &value) {
-        const auto holder = network::parseLeaseValue(value);
-        return holder && (holder->vtepMac == mac ||
-                          network::formatIpv4(holder->publicIp) == m_worker.address);
-    };
+    return holder.vtepMac == m_vtepMac || network::formatIpv4(holder.publicIp) == m_worker.address;
+}
+
+bool WriteCheck::allowsSubnetLease(const network::Subnet &subnet)
+{
+    const network::LeaseHolder before = holderOf(m_current);
     // A deletion has no condition, because flanneld does not understand compareAndDelete events.
     if (m_isDelete)
-        return m_current != nullptr && isOwn(m_current->value);
+        return m_current != nullptr && isOwnLease(before);
     m_dependsOnValue = true;
-    return isOwn(m_request.value) && (!m_current || isOwn(m_current->value));
+    const auto after = network::parseLeaseValue(m_request.value);
+    const bool isReservation = m_current != nullptr && !m_current->ttl;
+    if (!after || !isOwnLease(*after) || (m_current && !isOwnLease(before)) ||
+        (!isReservation && !hasTtl(network::kLeaseTtlSeconds)))
+        return false;
+    // A release starts with a renewal, also of a lease that a new range no longer contains.
+    if (m_current && *after == before)
+        return true;
+    return (after->vtepMac.isEmpty() || after->vtepMac == m_vtepMac) &&
+           (m_current || isInRange(subnet)) && fitsOtherLeases(subnet, *after);
+}
+
+bool WriteCheck::isInRange(const network::Subnet &subnet) const
+{
+    const store::Node *stored = m_views.find(kNetworkRoot + "/config");
+    if (stored == nullptr)
+        return false;
+    const auto config = network::parseNetworkConfig(stored->value);
+    return config && config->allows(subnet);
+}
+
+bool WriteCheck::fitsOtherLeases(
+    const network::Subnet &subnet, const network::LeaseHolder &holder) const
+{
+    const QString directory = kSubnetDirectory + u'/';
+    QSet<QString> ownKeys = pendingWithPrefix(directory);
+    for (const store::Node *lease : m_views.withPrefix(directory)) {
+        const auto taken = network::parseLeaseName(lease->key.mid(directory.size()));
+        if (!taken || lease == m_current)
+            continue;
+        const network::LeaseHolder other = holderOf(lease);
+        if (!m_current && taken->overlaps(subnet))
+            return false;
+        if (isOwnLease(other))
+            ownKeys.insert(lease->key);
+        else if (other.publicIp == holder.publicIp)
+            return false;
+    }
+    return m_current || ownKeys.size() < kMaxSubnetLeases;
+}
+
+/// Whether the worker's segments in this partition stay within their quota after the write.
+bool WriteCheck::fitsLogQuota() const
+{
+    const QString prefix = m_request.key.section(u'/', 0, -2) + u'/' + m_id + u'-';
+    const QSet<QString> pending = pendingWithPrefix(prefix);
+    qsizetype bytes = pending.size() * kMaxLogSegmentBytes +
+                      std::max(m_request.value.size(), events::kMinSegmentCost);
+    for (const store::Node *segment : m_views.withPrefix(prefix)) {
+        if (segment != m_current && !pending.contains(segment->key))
+            bytes += std::max(segment->value.size(), events::kMinSegmentCost);
+    }
+    return bytes <= kMaxLogBytes;
 }
 
 /// Readers keep the first row with an ID, so a row with another node's ID could hide that node's.
-bool WriteCheck::allowsLogSegment(const QString &name) const
+bool WriteCheck::allowsLogSegment(const QStringList &path) const
 {
-    if (!name.startsWith(m_id + u'-'))
+    // The voters trim only these.
+    static const QStringList partitions{
+        "audit/changes", "audit/keys", "audit/refusals", "events/main", "events/repeats"};
+    if (!path.last().startsWith(m_id + u'-') || !fits(kMaxLogSegmentBytes))
         return false;
     if (m_isDelete)
         return true;
+    if (!partitions.contains(path.first(2).join(u'/')) ||
+        !hasTtl(events::LogWriter::kRetentionSeconds) || !fitsLogQuota())
+        return false;
     const auto segment = events::decodeSegment(m_request.value);
     const auto isOwn = [this](const events::Entry &entry) {
         return entry.id.startsWith(m_id) ||
                (entry.id.startsWith(u"gap-") && entry.id.contains(m_id));
     };
-    return m_request.ttl && segment && !segment->isDamaged &&
-           std::ranges::all_of(segment->entries, isOwn);
+    return segment && !segment->isDamaged && std::ranges::all_of(segment->entries, isOwn);
 }
 
 bool WriteCheck::allowsCalicoKey(const QStringList &path)
@@ -304,6 +424,9 @@ bool WriteCheck::allowsObject(const kube::Key &key)
 {
     using kube::Kind;
     if (key.kind != Kind::Node && key.kind != Kind::Pod && key.kind != Kind::Event)
+        return false;
+    if (key.kind == Kind::Event ? !fits(kMaxDocumentBytes) || !hasTtl(kMaxEventTtlSeconds)
+                                : !fits(kube::kMaxObjectBytes))
         return false;
     m_dependsOnValue = true;
     const kube::ObjectPtr before =
@@ -336,13 +459,26 @@ bool WriteCheck::allowsNode(const kube::ObjectPtr &before, const kube::Object &a
     return isValid && hasNode(name) && protectedPartOf(*before) == protectedPartOf(after);
 }
 
+bool WriteCheck::isOwnedOnlyByItsNode(const kube::Object &pod) const
+{
+    const kube::Key key{kube::Kind::Node, {}, pod.nodeName};
+    const store::Node *stored = m_views.find(kube::storage::pathOf(key));
+    const kube::ObjectPtr node = stored ? kube::storage::decode(key, stored->value, 0) : nullptr;
+    const auto owners = kube::objectsAt(pod.json, "metadata.ownerReferences");
+    return std::all_of(owners.begin(), owners.end(), [&](const QJsonObject &owner) {
+        return node && kube::stringAt(owner, "kind") == u"Node" &&
+               kube::stringAt(owner, "name") == key.name &&
+               kube::stringAt(owner, "uid") == node->uid;
+    });
+}
+
 bool WriteCheck::allowsPod(const kube::ObjectPtr &before, const kube::ObjectPtr &after) const
 {
     const auto isMirror = [this](const kube::ObjectPtr &pod) {
         return !pod || (kube::isStaticPodUid(pod->uid) && hasNode(pod->nodeName) &&
                         kube::kubelet::referencedObjects(pod->json).isEmpty());
     };
-    if (isMirror(before) && isMirror(after))
+    if (isMirror(before) && isMirror(after) && (!after || isOwnedOnlyByItsNode(*after)))
         return true;
     if (!before || !hasNode(before->nodeName))
         return false;

@@ -10,6 +10,8 @@ struct Worker {
     QString machineId;
     QString address;
     QStringList nodeNames; ///< that its Kubernetes Node may have
+    /// Of its writes in flight, which count against its limits before the views show them.
+    QStringList pendingKeys = {};
 };
 
 /// Whether the worker, which must be attached to `views`, may make this write. Pure.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Scenarios for each controller, in simulated time.
+#include "agent/kube/controllers/engine/index.h"
 #include "shared/kube/status.h"
 #include "tests/support/proof.h"
 #include "tests/unit/kube_controllers/model_cluster.h"
@@ -132,6 +133,26 @@ private Q_SLOTS:
             objectAt(c->get(kWebSet), "status"),
             json("{'replicas':2,'fullyLabeledReplicas':2,'readyReplicas':2,"
                  "'availableReplicas':2,'observedGeneration':1}"));
+    }
+
+    void aMirrorPodIsNeverAReplica()
+    {
+        apply(workload(Kind::ReplicaSet, "web", "{'replicas':0}"));
+        const ObjectPtr set = c->state.find(kWebSet);
+        for (const bool isMirror : {false, true}) {
+            controllers::Index index;
+            index.apply(c->state, {.after = set});
+            QJsonObject pod = barePod("stray", "web");
+            setAt(pod, "metadata.namespace", "default");
+            setAt(pod, "metadata.uid", isMirror ? "static-1" : "1");
+            const ObjectPtr orphan = makeObject(Kind::Pod, pod, 1);
+            index.apply(c->state, {.after = orphan});
+            QCOMPARE(index.orphansFor(kWebSet).empty(), isMirror);
+            const QJsonObject owner{{"uid", set->uid}, {"controller", true}};
+            setAt(pod, "metadata.ownerReferences", QJsonArray{owner});
+            index.apply(c->state, {.before = orphan, .after = makeObject(Kind::Pod, pod, 2)});
+            QCOMPARE(index.podsOf(*set).empty(), isMirror);
+        }
     }
 
     void replicaSetDeletesUnreadyThenCheapThenCrowdedPods()

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What a worker may read and write.
+#include "agent/etcd/protection.h"
 #include "agent/events/engine/segment.h"
 #include "agent/fleet/store_mirror.h"
 #include "agent/kube/core/storage.h"
@@ -62,10 +63,30 @@ QByteArray stateOf(const QString &machineId)
     return fleet::encode(fleet::StateDocument{.machineId = machineId});
 }
 
+const QString kNetworkConfig = QStringLiteral("/coreos.com/network/config");
+
+store::WriteRequest
+leaseWrite(const QString &name, const QString &machineId = kOwn, const QString &ip = "10.0.0.1")
+{
+    const auto holder =
+        network::leaseHolderFor(network::Backend::Vxlan, *network::parseIpv4(ip), machineId);
+    return putRequest("/coreos.com/network/subnets/" + name, formatLeaseValue(holder), 60);
+}
+
+store::WriteRequest segmentWrite(int number, qsizetype bytes, const QString &path = "events/main")
+{
+    QByteArray value = events::emptySegment();
+    do
+        events::appendEntry(value, events::makeEntry({{QStringLiteral("id"), kOwn + "-1"}}));
+    while (value.size() < bytes);
+    return putRequest(QString("/_qd/_log/%1/%2-1-%3").arg(path, kOwn).arg(number), value, 60);
+}
+
 /// A voter's views, and what each attached worker has received.
 struct Voter {
     Views views;
     quint64 index = 0;
+    QStringList pending;
     QMap<QString, QMap<QString, QByteArray>> copies;
 
     void deliver(const Views::Deliveries &deliveries)
@@ -94,6 +115,12 @@ struct Voter {
     {
         return put(key, kube::storage::encode(object));
     }
+    void commit(const store::WriteRequest &write)
+    {
+        store::Node node{.key = write.key, .value = write.value, .modifiedIndex = ++index};
+        node.ttl = write.ttl;
+        deliver(views.put(node, 0));
+    }
     void remove(const QString &key) { deliver(views.remove(key, ++index, 0)); }
     void addUnit(const QString &name, char digit, const QString &target, const QString &more = {})
     {
@@ -107,7 +134,7 @@ struct Voter {
 
     bool allows(const store::WriteRequest &request) const
     {
-        return checkWrite(views, {kOwn, "10.0.0.1", {"a", "a-1"}}, request).has_value();
+        return checkWrite(views, {kOwn, "10.0.0.1", {"a", "a-1"}, pending}, request).has_value();
     }
     /// The request, made conditional on the key's current version.
     bool allowsSwap(store::WriteRequest request) const
@@ -365,6 +392,7 @@ private Q_SLOTS:
         QVERIFY(!voter.allowsSwap(putRequest(lock, toJson(update::withMax(held, 9)))));
 
         const QString subnet = "/coreos.com/network/subnets/10.244.1.0-24";
+        voter.put(kNetworkConfig, QByteArray(R"({"Network":"10.244.0.0/16"})"));
         const auto leaseOf = [](const QString &id) {
             return network::formatLeaseValue(
                 network::leaseHolderFor(network::Backend::Vxlan, 0x0a000002, id));
@@ -383,6 +411,149 @@ private Q_SLOTS:
         QVERIFY(voter.allows(segment(kOwn, kOwn + "-1")));
         QVERIFY(!voter.allows(segment(kOwn, "store-999999")));
         QVERIFY(!voter.allows(segment(kOther, kOwn + "-1")));
+    }
+
+    void aMirrorPodIsOwnedOnlyByItsNode()
+    {
+        const Voter voter;
+        const auto allowsOwner = [&voter](const char *kind, const char *name, char uidDigit) {
+            const QJsonObject owner{
+                {"kind", kind}, {"name", name}, {"uid", QString(36, QLatin1Char(uidDigit))}};
+            QJsonObject pod = with(apiObject("default", "new"), "spec.nodeName", "a");
+            kube::setAt(pod, "metadata.uid", QString("static-").leftJustified(36, u'1'));
+            kube::setAt(pod, "metadata.ownerReferences", QJsonArray{owner});
+            return voter.allowsSwap("/registry/pods/default/new", pod);
+        };
+        QVERIFY(allowsOwner("Node", "a", '1'));
+        QVERIFY(!allowsOwner("Node", "a", '2'));
+        QVERIFY(!allowsOwner("Node", "b", '1'));
+        QVERIFY(!allowsOwner("ReplicaSet", "a", '1'));
+    }
+
+    void leasesOnlyAFreeSubnetOfTheRange()
+    {
+        Voter voter;
+        const store::WriteRequest own = leaseWrite("10.244.1.0-24");
+        QVERIFY(!voter.allowsSwap(own));
+        voter.put(kNetworkConfig, QByteArray(R"({"Network":"10.244.0.0/16"})"));
+        voter.commit(leaseWrite("10.244.12.0-23", kOther, "10.0.0.2"));
+        QVERIFY(voter.allowsSwap(own));
+        QVERIFY(voter.allowsSwap(leaseWrite("10.244.1.0-24", kOwn, "192.0.2.1")));
+        for (const char *name :
+             {"10.244.12.130-32", "10.244.2.0-25", "10.244.2.0-23", "10.245.1.0-24",
+              "10.244.13.0-24"})
+            QVERIFY2(!voter.allowsSwap(leaseWrite(name)), name);
+        QVERIFY(!voter.allowsSwap(putRequest(own.key, own.value)));
+
+        for (int exists = 0; exists < 2; ++exists) {
+            QVERIFY(!voter.allowsSwap(leaseWrite("10.244.1.0-24", kOther)));
+            QVERIFY(!voter.allowsSwap(leaseWrite("10.244.1.0-24", kOwn, "10.0.0.2")));
+            voter.commit(own);
+        }
+        const store::WriteRequest second = leaseWrite("10.244.2.0-24");
+        QVERIFY(voter.allowsSwap(second));
+        voter.pending = QStringList{second.key};
+        QVERIFY(!voter.allowsSwap(leaseWrite("10.244.3.0-24")));
+        voter.pending.clear();
+        voter.commit(second);
+        QVERIFY(!voter.allowsSwap(leaseWrite("10.244.3.0-24")));
+        QVERIFY(voter.allowsSwap(own));
+    }
+
+    void followsAChangeOfRangeAddressOrMachine()
+    {
+        Voter voter;
+        voter.put(kNetworkConfig, QByteArray(R"({"Network":"10.9.0.0/16","SubnetLen":26})"));
+        const store::WriteRequest old = leaseWrite("10.244.1.0-24", QString(32, u'c'));
+        voter.commit(old); // before the machine was reinstalled
+        QVERIFY(voter.allowsSwap(old));
+        QVERIFY(voter.allowsSwap(leaseWrite("10.244.1.0-24")));
+        QVERIFY(voter.allows(deleteRequest(old.key)));
+        voter.remove(old.key);
+        QVERIFY(!voter.allowsSwap(leaseWrite("10.244.1.0-24")));
+        QVERIFY(voter.allowsSwap(leaseWrite("10.9.1.64-26")));
+        voter.commit(leaseWrite("10.9.1.64-26", kOwn, "10.0.0.7"));
+        QVERIFY(voter.allowsSwap(leaseWrite("10.9.1.64-26")));
+    }
+
+    void everyValueHasASizeLimit()
+    {
+        Voter voter;
+        voter.put(kNetworkConfig, QByteArray(R"({"Network":"10.244.0.0/16"})"));
+        FleetTask drain{.id = kOwn, .kind = FleetTask::Kind::Drain};
+        drain.reason = fleet::kRebootDrainReason;
+        const QByteArray presence = encode(fleet::MachineDocument{.id = kOwn, .isWorker = true});
+        const QByteArray event =
+            kube::storage::encode(with(apiObject("default", "e"), "source.host", "a"));
+        const QList<store::WriteRequest> writes{
+            putRequest(kFleet.pause(kOwn), {}, 30),
+            putRequest(kFleet.capacity(kOwn), "{}"),
+            putRequest(kFleet.machineObject(kOwn), presence, 30),
+            putRequest(kFleet.exitRecord("own.service", kOwn), "{}", 30),
+            putRequest(kFleet.state("own.service", kOwn), stateOf(kOwn), 30),
+            putRequest(kFleet.legacyState("own.service"), stateOf(kOwn), 30),
+            putRequest(kFleet.result("own.service"), stateOf(kOwn)),
+            putRequest(kFleet.task(kOwn), fleet::encode(drain)),
+            putRequest("/_qd/network/nodes/" + kOwn, "{}"),
+            putRequest("/_qd/update/reboots/" + kOwn, "{}"),
+            putRequest("/calico/v1/host/a/x", "{}"),
+            putRequest("/registry/events/default/e", event, 60),
+            leaseWrite("10.244.1.0-24")};
+        for (store::WriteRequest write : writes) {
+            QVERIFY2(voter.allowsSwap(write), qPrintable(write.key));
+            write.value += QByteArray(70'000, ' ');
+            QVERIFY2(!voter.allowsSwap(write), qPrintable(write.key));
+        }
+        QVERIFY(!voter.allows(putRequest(kFleet.pause(kOwn), {})));
+        QVERIFY(!voter.allows(putRequest("/calico/v1/host/a/" + QString(2'000, u'x'), {})));
+    }
+
+    void logSegmentsAndRebootGroupsAreLimited()
+    {
+        Voter voter;
+        store::WriteRequest lasting = segmentWrite(0, 0);
+        lasting.ttl = 8 * 86'400;
+        QVERIFY(!voter.allows(lasting));
+        QVERIFY(!voter.allows(segmentWrite(0, 200'000)));
+        QVERIFY(!voter.allows(segmentWrite(0, 0, "events/untrimmed")));
+        for (int i = 1; i <= 5; ++i)
+            voter.pending.append(segmentWrite(i, 0).key);
+        QVERIFY(!voter.allows(segmentWrite(0, 0)));
+        voter.pending.clear();
+        int count = 0;
+        for (; count < 2'000 && voter.allows(segmentWrite(count, 0)); ++count)
+            voter.commit(segmentWrite(count, 0));
+        QCOMPARE(count, 1'472);
+        QVERIFY(!voter.allows(segmentWrite(0, 1'000)));
+        QVERIFY(voter.allows(deleteRequest(segmentWrite(0, 0).key)));
+        for (const char *path : {"events/repeats", "audit/changes", "audit/keys", "audit/refusals"})
+            QVERIFY2(voter.allows(segmentWrite(0, 145 << 10, path)), path);
+
+        const auto group = [](int number) {
+            return putRequest(update::semaphoreKey(QString::number(number)), update::toJson({}));
+        };
+        for (count = 0; count < 300 && voter.allowsSwap(group(count)); ++count)
+            voter.commit(group(count));
+        QCOMPARE(count, 256);
+    }
+
+    void itsEtcdClientsCannotReadClusterData()
+    {
+        using etcd::Hidden;
+        using etcd::Protection;
+        const auto read = [](const QString &key, Hidden hidden) {
+            return etcd::keyProtection(http::Method::Get, key, false, hidden);
+        };
+        for (const char *key : {"/registry", "/a/../registry/pods/x", "/_coreos.com/fleet/job"}) {
+            QCOMPARE(read(key, Hidden::ClusterData), Protection::Denied);
+            QVERIFY(read(key, Hidden::Secrets) != Protection::Denied);
+        }
+        QCOMPARE(read("/", Hidden::ClusterData), Protection::Filtered);
+        QCOMPARE(read("/registry2", Hidden::ClusterData), Protection::None);
+        QCOMPARE(read("/coreos.com/network", Hidden::ClusterData), Protection::None);
+        QVERIFY(etcd::isProtectedRange("/_", "/a", false, Hidden::ClusterData));
+        QVERIFY(!etcd::isProtectedRange("/_", "/a", false, Hidden::Secrets));
+        QVERIFY(!etcd::isProtectedRange("/a", "/b", false, Hidden::ClusterData));
     }
 
     void servesOnlyMethodsOfItsOwnNode()

@@ -3,6 +3,7 @@
 
 #include "agent/kube/controllers/engine/endpoints.h"
 #include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/core/static_pod.h"
 
 namespace qd::kube::controllers {
 namespace {
@@ -22,7 +23,14 @@ Kind kindSelectedBy(Kind kind)
 
 bool isAdoptable(const ObjectPtr &object)
 {
-    return object && object->controllerUid.isEmpty() && !object->deleting;
+    return object && object->controllerUid.isEmpty() && !object->deleting &&
+           !isStaticPodUid(object->uid);
+}
+
+/// A mirror pod never counts as a replica, whichever owner it names.
+bool isReplica(const ObjectPtr &pod)
+{
+    return pod && !pod->controllerUid.isEmpty() && !isStaticPodUid(pod->uid);
 }
 
 template <class Map>
@@ -126,14 +134,14 @@ void Index::applyToSelection(const State &state, const Change &change)
 void Index::applyToPods(const Change &change)
 {
     const Key &key = change.object().key;
-    if (change.before && !change.before->controllerUid.isEmpty()) {
+    if (isReplica(change.before)) {
         const auto owned = m_pods.try_emplace({key.ns, change.before->controllerUid}).first;
         if (const auto entry = owned->second.pods.extract(key.name))
             owned->second.count(entry.mapped(), -1);
         if (owned->second.pods.empty())
             m_pods.erase(owned);
     }
-    if (change.after && !change.after->controllerUid.isEmpty()) {
+    if (isReplica(change.after)) {
         OwnedPods &owned = m_pods[{key.ns, change.after->controllerUid}];
         owned.count(owned.pods[key.name] = PodInfo::of(change.after), 1);
     }
