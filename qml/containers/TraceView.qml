@@ -97,7 +97,7 @@ Item {
         Row {
             id: headings
 
-            readonly property real nameWidth: content.width - 64 * 2 - 96 * 2
+            readonly property real nameWidth: content.width - Theme.md - 64 * 2 - 96 * 2
 
             Heading {
                 width: headings.nameWidth
