@@ -74,6 +74,8 @@ class V3(Case):
         cls.addClassCleanup(oracle.stop)
         cls.theirs = oracle.start().endpoint()
         cls.ours = cls.agents[1].endpoint()
+        # The first write fails if a member does not confirm its version within 3 s. This one adds no revision.
+        wait_for(lambda: etcdctl(cls.ours, "del /none")[0] == 0, 20, "the first v3 write")
         cls.secure = f"https://{cls.agents[2].address}:2389"
 
     def same(self, line: str, stdin: str = "") -> str:
@@ -181,7 +183,8 @@ class V3(Case):
     @proves()
     def test_f_lock_and_elect(self) -> None:
         for endpoint in (self.ours, self.theirs):
-            for first, second, lines in (("lock /l", "lock /l", 1), ("elect /e one", "elect /e two", 2)):
+            for first, second, lines in (("lock /l --ttl 600", "lock /l --ttl 600", 1),
+                                         ("elect /e one", "elect /e two", 2)):
                 name = first.split()[1]
                 holder = self.background(endpoint, first)
                 self.assertRegex(holder.stdout.readline(), f"^{name}/[0-9a-f]+$")
@@ -191,7 +194,7 @@ class V3(Case):
                 holder.terminate()
                 elected = "".join(waiter.stdout.readline() for _ in range(lines))
                 self.assertRegex(elected, f"^{name}/[0-9a-f]+\n(two\n)?$")
-            self.assertEqual(etcdctl(endpoint, "lock /run echo held"), (0, "held\n"))
+            self.assertEqual(etcdctl(endpoint, "lock --ttl 600 /run echo held"), (0, "held\n"))
 
     @proves()
     def test_g_maintenance(self) -> None:
@@ -216,6 +219,16 @@ class V3(Case):
             address = self.agents[2].address
             with context.wrap_socket(socket.create_connection((address, 2389)), server_hostname=address) as link:
                 self.assertEqual(link.selected_alpn_protocol(), chosen)
+
+    @proves()
+    def test_i_an_oversized_transaction_response_is_refused_on_every_member(self) -> None:
+        self.assertEqual(etcdctl(self.ours, "put /big", "x" * 1_000_000), (0, "OK\n"))
+        reads = [{"request_range": {"key": b64("/big")}}] * 127
+        for operations in (reads, [{"request_put": {"key": b64("/unwritten")}}, *reads]):
+            status, body = gateway(self.ours, "/v3/kv/txn", {"success": operations})
+            self.assertEqual((status, "would exceed 32 MiB" in body), (400, True), body[:200])
+        for agent in self.agents:
+            self.assertEqual(etcdctl(agent.endpoint(), "get /unwritten"), (0, ""))
 
     @proves()
     def test_i_local_users_and_other_sites(self) -> None:

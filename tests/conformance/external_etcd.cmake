@@ -1,6 +1,6 @@
 # An existing etcd v3 cluster as the store.
-qd_python_test(conformance_external_store AREA store SCRIPT external_store.py TIMEOUT 240 COST 25 LABEL conformance)
-qd_python_test(conformance_external_faults AREA store SCRIPT external_faults.py TIMEOUT 240 COST 60 LABEL conformance FULL)
+qd_python_test(conformance_external_store AREA store SCRIPT external_store.py TIMEOUT 300 COST 40 LABEL conformance)
+qd_python_test(conformance_external_faults AREA store SCRIPT external_faults.py TIMEOUT 300 COST 80 LABEL conformance FULL)
 
 # Runs the default tier of a suite on Debian's etcd. Further arguments select its tests. Its proofs are not recorded.
 function(qd_test_on_etcd area suite)

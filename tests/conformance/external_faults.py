@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Nodes on an external etcd that hangs, fills up, is restored or belongs to another cluster."""
+import contextlib
 import json
+import select
 import shutil
 import signal
+import socket
+import socketserver
 import subprocess
+import threading
+import time
 import urllib.request
 
 from bare_agents import BareAgent
@@ -11,6 +17,38 @@ from external_etcd import ExternalEtcd
 from kube_case import ApiError, KubeCase, pod
 from local_cluster import LocalCluster, call, get, put
 from qdtest import Case, main, proves, wait_for
+
+
+class StallingRelay(socketserver.ThreadingTCPServer):
+    """Relays to etcd. The first large request stops all traffic for `seconds`."""
+
+    daemon_threads = True
+
+    def __init__(self, etcd_port, seconds):
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
+        self.etcd_port = etcd_port
+        self.seconds = seconds
+        self.flowing = threading.Event()
+        self.flowing.set()
+        self.has_stalled = False
+        self.url = f"http://127.0.0.1:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request, client_address):
+        sent = 0
+        with socket.create_connection(("127.0.0.1", self.etcd_port)) as etcd, contextlib.suppress(OSError):
+            while True:
+                source = select.select([request, etcd], [], [])[0][0]
+                data = source.recv(65536)
+                if not data:
+                    return
+                sent += len(data) if source is request else 0
+                if sent > 30_000 and not self.has_stalled:
+                    self.has_stalled = True
+                    self.flowing.clear()
+                    threading.Timer(self.seconds, self.flowing.set).start()
+                self.flowing.wait()
+                (etcd if source is request else request).sendall(data)
 
 
 class ExternalFaults(Case):
@@ -26,6 +64,41 @@ class ExternalFaults(Case):
 
     def write(self, agent, key, value):
         return wait_for(lambda: put(agent.endpoint(), key, value), 20, f"a write of {key}")
+
+    @proves()
+    def test_a_migration_that_fails_after_a_long_freeze_is_undone_and_expires_nothing(self):
+        self.start_etcd("--max-request-bytes", "100000")  # rejects the copy
+        relay = StallingRelay(self.etcd.ports[0], 12)
+        self.addCleanup(relay.server_close)
+        self.addCleanup(relay.shutdown)
+        cluster = LocalCluster(2, "127.0.0.71")
+        self.addCleanup(cluster.stop)
+        cluster.start("--presence-ttl", "10")
+        for name, length, option in (("global", "infinity", "Global=true"), ("single", "9999", "SingleInstance=true")):
+            with open(f"{cluster.dir}/{name}.service", "w", encoding="ascii") as file:
+                file.write(f"[Service]\nExecStart=/bin/sleep {length}\n[X-Fleet]\n{option}\n")
+            cluster.ctl("unit", "submit", file.name)
+            cluster.ctl("unit", "start", f"{name}.service")
+
+        def workloads():
+            return [cluster.pid_of(node, "sleep", each) for node in (1, 2) for each in ("infinity", "9999")]
+        wait_for(lambda: len(list(filter(None, workloads()))) == 3, 20, "the units")
+        before = workloads()
+        wait_for(lambda: put(cluster.endpoint(1), "/large", "x" * 200_000), 20, "a large key")
+        began = time.monotonic()
+        cluster.ctl("store", "set", "--ttl", "600", "/lock", "held")
+
+        # The agent tries each endpoint once, so several outlast the stall.
+        run = cluster.ctl("store", "migrate", "--etcd-endpoints", ",".join([relay.url] * 8), check=False, timeout=120)
+        self.assertEqual((run.returncode, "The migration was undone" in run.stderr), (1, True), run.stderr)
+        self.assertTrue(relay.has_stalled)
+        for node in (1, 2):
+            wait_for(lambda n=node: put(cluster.endpoint(n), "/after", n), 20, "a write after the freeze")
+        left = json.loads(call(cluster.endpoint(2), "GET", "/v2/keys/lock")[1])["node"]["ttl"]
+        self.assertLessEqual(600 - left, time.monotonic() - began - relay.seconds + 1)
+        self.assertEqual(self.etcd.keys("/quarterdeck/"), [])
+        cluster.ctl("cluster", "health", "--wait", "60", timeout=90)
+        self.assertEqual(workloads(), before)
 
     @proves()
     def test_a_prefix_and_a_state_directory_belong_to_one_cluster(self):

@@ -12,7 +12,7 @@ import urllib.request
 
 from bare_agents import BareAgent
 from external_etcd import ExternalEtcd
-from local_cluster import LocalCluster, call, get, put
+from local_cluster import LocalCluster, call, catch_up, get, put
 from qdtest import Case, main, program, proves, wait_for
 from store_writer import StoreWriter
 
@@ -27,7 +27,8 @@ class ExternalStore(Case):
         cls.etcd.start()
         cls.cluster = LocalCluster(2, "127.0.0.41")
         cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start("--presence-ttl", "10")
+        cls.cluster.start("--presence-ttl", "30")  # a voter that cannot renew its presence in time stops its units
+        cls.cluster.ctl("cluster", "health", "--wait", "60", timeout=90)  # a learner would block the migration
         path = os.path.join(cls.cluster.dir, "everywhere.service")
         with open(path, "w", encoding="ascii") as file:
             file.write(UNIT)
@@ -51,7 +52,8 @@ class ExternalStore(Case):
             return None
 
     def etcd_states(self):
-        return {member["name"]: member["state"] for member in self.cluster.items("raft", "status")[0]["etcdMembers"]}
+        members = self.cluster.items("raft", "status")[0].get("etcdMembers", [])  # absent until the node has reported
+        return {member["name"]: member["state"] for member in members}
 
     def migrate(self, *flags):
         return self.cluster.ctl("store", "migrate", *flags, check=False, timeout=180)
@@ -69,8 +71,13 @@ class ExternalStore(Case):
         self.cluster.ctl("store", "rm", "--recursive", "/writes")
 
     def v3(self, *words):
-        subprocess.run(["etcdctl", "--endpoints", self.cluster.endpoint(1), "--command-timeout", "30s", *words],
-                       check=True, capture_output=True, timeout=60, env={**os.environ, "ETCDCTL_API": "3"})
+        """The first v3 write fails if a member does not confirm its version within 3 s."""
+        command = ["etcdctl", "--endpoints", self.cluster.endpoint(1), "--dial-timeout", "30s",
+                   "--command-timeout", "30s", *words]
+        wait_for(lambda: subprocess.run(command, check=False, capture_output=True, timeout=90,
+                                        env={**os.environ, "ETCDCTL_API": "3"}).returncode == 0, 20, "a v3 write")
+        for node in (1, 2):  # either may run the migration
+            catch_up(self.cluster.endpoint(node))
 
     @proves()
     def test_1_a_migration_that_would_lose_or_mix_data_is_refused(self):
@@ -120,7 +127,10 @@ class ExternalStore(Case):
         self.assert_refused(agent.command("init", *agent.setup(), *self.etcd.flags()), "/site/a/ in etcd is not empty")
         agent.must("join", self.token, "--peer", self.cluster.addresses[0], *agent.setup())
         agent.start().await_health()
-        self.assertEqual(get(agent.endpoint(), "/kept/new"), "1")
+        self.assertEqual(get(agent.endpoint(), "/kept/new", timeout=60), "1")
+        for node in (1, 2):
+            catch_up(self.cluster.endpoint(node))
+        wait_for(lambda: "late" in self.cluster.nodes(), 20, "the new node in the list")
         self.assert_refused(self.cluster.ctl("raft", "promote", "late", check=False), "external etcd")
         status, body = call(agent.endpoint(), "POST", "/v2/members", document={"peerURLs": ["http://127.0.0.46:2380"]})
         self.assertEqual((status, "external etcd" in body), (400, True))
@@ -148,14 +158,15 @@ class ExternalStore(Case):
     def test_5_workloads_and_watches_survive_an_outage_and_a_compaction(self):
         first = self.write("/watched/first", "1", 2)["modifiedIndex"]
         url = f"{self.cluster.endpoint(2)}/v2/keys/watched?wait=true&stream=true&recursive=true&waitIndex={first}"
-        with urllib.request.urlopen(url, timeout=120) as watch:
+        with urllib.request.urlopen(url, timeout=240) as watch:
             self.assertEqual(json.loads(watch.readline())["node"]["key"], "/watched/first")
+            logged = len(self.cluster.agent_log(2))
             self.etcd.kill()
             self.cluster.restart_agent(1)
             wait_for(lambda: (self.health(1), self.health(2)) == (503, 503), 20, "unhealthy nodes")
             self.assertGreaterEqual(call(self.cluster.endpoint(1), "GET", "/v2/keys/watched/first")[0], 500)
-            self.assertEqual(get(self.cluster.endpoint(2), "/watched/first"), "1")
-            wait_for(lambda: "could not renew this node's presence" in self.cluster.agent_log(2), 20,
+            self.assertEqual(get(self.cluster.endpoint(2), "/watched/first", timeout=60), "1")
+            wait_for(lambda: "could not renew this node's presence" in self.cluster.agent_log(2)[logged:], 40,
                      "the end of the presence")
 
             paused = self.cluster.agent_pid(2)
