@@ -244,7 +244,7 @@ class Policy(PolicyCase):
         self.expect(["near db 8080", "far db 8080"], ["guest db 8080"])
         self.calico("node stop")
 
-    @proves("T63", "T64", "T66", "T68", "T69", "T70", "T71", "T72", "T73", "T74", "T75", "T78", "T79", "T81", "T82")
+    @proves("T63", "T66", "T68", "T69", "T70", "T71", "T72", "T73", "T74", "T75", "T78", "T79", "T81", "T82")
     def test_7_calico_profiles(self):
         nodes = {"a1": 1, "b1": 1, "a2": 2, "b2": 2}
         self.run_containers(nodes)
@@ -364,12 +364,15 @@ touch /tmp/refuse; chmod +x /tmp/nft; mount --bind /tmp/nft /usr/sbin/nft""")
         self.expect(*self.CASES)
         self.wait_ready("held", seconds=60)
 
-    @proves("T65")
+    @proves()
     def test_4_calico_on_a_worker_uses_plain_routes(self):
         self.run_containers({"one": 1, "two": 2})
         self.calico("node")
         self.calico("profile add P")
+        self.cluster.ctl("store", "set", "/calico/bgp/v1/host/node-2/ip_addr_v4", "192.168.231.12")
+        self.assertEqual(self.calico("status", 2), "calico-node container not running")
         self.calico("node", 2)
+        self.assertIn("is in this node's subnet 192.168.231.0/24", self.calico("container add two 192.168.231.1", 2, 1))
         self.assertIn("A worker cannot", self.calico("profile add Q", 2, 1))
         for node, name in enumerate(("one", "two"), 1):
             self.ips[name] = f"192.168.0.{node}"

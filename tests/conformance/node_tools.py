@@ -240,7 +240,7 @@ coreos:
         self.sh("sed -i 's/AllowUsers core/AllowUsers other/' /etc/ssh/sshd_config")
         self.assertIn("Permission denied", self.attempt(f"{ssh} -p 2222 core@127.0.0.1 true").stderr)
 
-    @proves("A64")
+    @proves()
     def test_8_static_pods_follow_their_files(self):
         name = "web-node-1"
         self.write_pod("web", container("main", f"echo one; {IDLE}"), container("side"))

@@ -341,7 +341,7 @@ class Rkt(RktCase):
 
 
 class RktMore(RktCase):
-    @proves("C143", "C144", "C145", "C146", "C181", "C182", "C183", "C184", "C207", "M9", "M16", "M20")
+    @proves("C143", "C144", "C145", "C146", "C181", "C182", "C183", "C184", "M9", "M16", "M20")
     def test_docker_images(self):
         layers = [sample_images.base_layer(), tar([Entry("bin/.wh.vi"), Entry("etc/motd", b"layer\n")])]
         image = sample_images.from_layers("team/app:latest", layers, {
@@ -511,6 +511,85 @@ class RktMore(RktCase):
                          [("/moved.aci", "Basic " + base64.b64encode(b"a:b").decode()), ("/plain.aci", None)])
         (self.work / "bomb.aci").write_bytes(gzip.compress(data) + gzip.compress(bytes(1 << 20)) * 300)
         self.refuses("more than 100 times its size", INSECURE, "fetch", "bomb.aci")
+
+    def trust(self, key):
+        (self.work / "current.gpg").write_bytes(self.gpg("--export", key))
+        self.rkt("trust", "--skip-fingerprint-review", "--prefix=example.test", "current.gpg")
+
+    @proves()
+    def test_stored_images_need_a_valid_key(self):
+        def on_day(day):
+            return ["--faked-system-time", f"202001{day:02}T000000!"]
+        key = self.make_key("aging", "Aging <aging@example.test>", options=on_day(1))
+        self.gpg(*on_day(1), "--quick-add-key", key, "ed25519", "sign", "never")
+        subkey = re.findall(r"fpr:+(\w+)", self.gpg("--with-colons", "--list-keys", key).decode())[1]
+        self.trust(key)
+        by_primary, by_subkey = (
+            self.rkt("fetch", self.signed("aging.aci", aci(manifest("example.test/" + signer.lower())), signer + "!",
+                                          on_day(1))).stdout.strip() for signer in (key, subkey))
+        self.gpg(*on_day(2), "--quick-set-expire", key, "1d")
+        self.trust(key)
+        for image in (by_primary, by_subkey):
+            self.refuses("expired key", "run", image)
+        self.gpg(*on_day(3), "--quick-set-expire", key, "50y")
+        self.trust(key)
+        self.rkt("fetch", by_primary, by_subkey)
+        self.gpg(*on_day(4), "--quick-set-expire", key, "1d", subkey)
+        self.trust(key)
+        self.refuses("expired key", "run", by_subkey)
+        self.gpg("--command-fd=0", "--edit-key", key, data=b"key 1\nrevkey\ny\n0\n\ny\nsave\n")
+        self.trust(key)
+        self.refuses("revoked key", "run", by_subkey)
+        self.rkt("fetch", by_primary)
+        self.gpg("--import",
+                 data=(self.work / f"gnupg/openpgp-revocs.d/{key.upper()}.rev").read_bytes().replace(b":--", b"--"))
+        self.trust(key)
+        self.refuses("revoked key", "run", by_primary)
+
+    @proves()
+    def test_a_prepared_pod_is_checked_again(self):
+        key = self.make_key("library", "Library <library@example.test>")
+        self.trust(key)
+        self.rkt("fetch", self.signed("library.aci", aci(manifest("example.test/library")), key))
+        self.signed("later.aci", aci(manifest("example.test/later", "echo ran", dependencies=[
+            {"imageName": "example.test/base"}, {"imageName": "example.test/library"}])))
+        verified, unverified = (self.rkt(*flags, "prepare", "later.aci").stdout.strip() for flags in ([], [INSECURE]))
+        (self.root / f"etc/rkt/trustedkeys/prefix.d/example.test/{key}").unlink()
+        self.refuses('is not trusted for "example.test/library"', "run-prepared", "--net=none", verified)
+        self.assertEqual(self.rkt("run-prepared", "--net=none", unverified).stdout, "ran\n")
+        self.trust(key)
+        self.assertEqual(self.rkt("run-prepared", "--net=none", verified).stdout, "ran\n")
+
+    @proves("S161")
+    def test_a_pod_with_its_own_unit_is_a_machine(self):
+        def machines():
+            return [line.split()[:3] for line in self.node("machinectl", "list", "--no-legend").stdout.splitlines()]
+
+        def start(name, command):
+            (self.root / f"etc/systemd/system/{name}.service").write_text(
+                f"[Service]\nKillMode=mixed\nRestart=always\nExecStart={command}\n")
+            self.node("sh", "-c", f"systemctl daemon-reload; systemctl start {name}")
+            self.addCleanup(self.node, "systemctl", "stop", name)
+
+        def running(name, previous=None):
+            path = self.root / f"run/{name}.uuid"
+            uuid = wait_for(lambda: path.exists() and path.read_text() != previous and path.read_text(), 30, "a pod")
+            return uuid, self.await_row("container", f"idle-{uuid[:8]}", lambda row: row["state"] == "Running")
+
+        self.rkt("fetch", self.app("idle", IDLE))
+        run = "/usr/bin/rkt run --net=none --uuid-file-save=/run/%p.uuid example.test/idle"
+        start("cronlike", f"/bin/sh -c '{run} & wait'")
+        _, shared = running("cronlike")
+        start("own", run)
+        uuid = None
+        for restarts in (True, False):
+            uuid, _ = running("own", uuid)
+            wait_for(lambda: machines() == [[f"rkt-{uuid}", "container", "rkt"]], 30, "only this pod is registered")
+            self.node("machinectl", *(["kill", "--kill-whom=leader"] if restarts else ["terminate"]), f"rkt-{uuid}")
+        wait_for(lambda: not machines() and "state=exited" in self.rkt("status", uuid).stdout, 30, "the pod has ended")
+        traced = self.cluster.ctl("trace", "live", "-n", "1", "-pc", "-c", "topprocs_cpu", "container.name!=host")
+        self.assertIn(shared["name"], traced.stdout)
+        self.assertNotIn("unknown", traced.stdout)
 
     @proves("C107", "C161", "C163", "C165", "M17")
     def test_help_and_install(self):

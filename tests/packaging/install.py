@@ -118,7 +118,8 @@ class Install(Case):
         self.first.run("coreos-cloudinit", "--version")
         for command in (["update_engine_client"], ["locksmithctl"], ["quarterdeck-update", "cgpt"]):
             self.first.run(*command, "--help")
-        self.assertNotIn("cgpt", self.first.run("dpkg-query", "--listfiles", "quarterdeck-agent"))
+        self.first.run("quarterdeckd", "actool", "version")
+        self.assertNotRegex(self.first.run("dpkg-query", "--listfiles", "quarterdeck-agent"), "cgpt|actool")
 
     def test_2_one_node_runs_a_unit(self):
         node = self.first

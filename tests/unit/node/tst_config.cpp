@@ -42,6 +42,12 @@ private Q_SLOTS:
         QCOMPARE(config->address, QStringLiteral("127.0.0.3"));
         QCOMPARE(config->presenceTtl, 7);
     }
+    void machinesAreRegisteredOnlyOnRequest()
+    {
+        QVERIFY(!load({})->registersMachines);
+        QVERIFY(load({"--config", write("register-machines = \"on\"\n")})->registersMachines);
+        QVERIFY(!load({"--register-machines=maybe"}));
+    }
     void etcdsAndFleetsVariablesMap()
     {
         QProcessEnvironment environment;
