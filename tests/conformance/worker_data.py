@@ -40,7 +40,8 @@ class WorkerData(KubeCase):
         self.start_unit("everywhere.service", "Global=true")
         wait_for(lambda: all(self.is_active(number, "everywhere.service") for number in (1, 2, 3)), 30, "all copies")
         self.assertEqual([self.is_active(number, "second.service") for number in (1, 2, 3)], [False, True, False])
-        wait_for(lambda: "on node-2" in self.cluster.ctl("unit", "status", "second.service").stdout, 30, "its log")
+        wait_for(lambda: "on node-2" in self.cluster.ctl("unit", "status", "second.service", check=False).stdout, 30,
+                 "its log")
         self.cluster.ctl("unit", "destroy", "second.service")
         wait_for(lambda: not self.is_active(2, "second.service"), 30, "the unit has stopped")
 
@@ -54,7 +55,8 @@ class WorkerData(KubeCase):
         self.api.create(service("web"))
         for name in ("client", "web"):
             self.wait_ready(name, seconds=90)
-        wait_for(lambda: self.api.logs("client") == "for-client\n", 30, "the log, with the Secret")
+        wait_for(lambda: self.kubectl("logs", "client", check=False).stdout == "for-client\n", 30,
+                 "the log, with the Secret")
 
         def fetched():  # by the Service's name, across the overlay
             return self.kubectl("exec", "client", "--", "timeout", "3", "wget", "-qO-",
@@ -108,8 +110,10 @@ class WorkerData(KubeCase):
         def marker(script):  # /tmp of a restarted container would be empty
             return self.kubectl("exec", "client", "--", "sh", "-c", script, check=False).stdout
         wait_for(lambda: marker("echo kept | tee /tmp/marker") == "kept\n", 60, "the marker")
+        starts = self.cluster.agent_log(2).count(" as a worker")
         self.cluster.crash(1)
         self.cluster.restart_agent(2)
+        wait_for(lambda: self.cluster.agent_log(2).count(" as a worker") > starts, 30, "the agent's restart")
         wait_for(lambda: "No connection to voter" in self.cluster.agent_log(2).split(" as a worker")[-1], 30,
                  "the new agent")
         self.cluster.start_node(1)

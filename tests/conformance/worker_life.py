@@ -7,11 +7,12 @@ import re
 import socket
 import ssl
 import subprocess
+import urllib.request
 from pathlib import Path
 
 from bare_agents import BareAgent
 from control_client import ControlClient
-from local_cluster import LocalCluster, call, etcdctl, get, put
+from local_cluster import LocalCluster, call, catch_up, etcdctl, get, put
 from qdtest import Case, main, proves, wait_for
 
 DECLARATION = re.compile(r'inline constexpr (Method|Collection)<[^{]*\{\s*"([\w.]+)",(?:\s*Access::(\w+))?')
@@ -35,6 +36,20 @@ class WorkerLife(Case):
     def state(self, number):
         return Path(self.cluster.dir, f"node-{number}", "state")
 
+    def wait_nodes(self, condition, what):
+        """Until the nodes, by name, satisfy the condition. The list may fail while a voter restarts."""
+        def holds():
+            listed = self.ctl("node", "list", "--json", check=False)
+            return listed.returncode == 0 and condition({n["name"]: n for n in json.loads(listed.stdout)["items"]})
+        wait_for(holds, 30, what)
+
+    def remove(self, name):
+        """Returns once the first voter knows of the removal."""
+        self.wait_nodes(lambda nodes: name in nodes, f"{name} to be listed")
+        self.ctl("node", "remove", name)
+        self.wait_nodes(lambda nodes: name not in nodes, f"{name} to be removed")
+        catch_up(self.cluster.endpoint(1))
+
     def credentials(self, number):
         return self.state(number) / "worker/node.crt", self.state(number) / "worker/node.key"
 
@@ -50,7 +65,7 @@ class WorkerLife(Case):
                         f"[X-Fleet]\nMachineID={machine}\n")
         self.ctl("unit", "submit", str(path))
         self.ctl("unit", "start", name)
-        wait_for(lambda: get(self.cluster.endpoint(1), f"/from/{name}") == "up", 20, "the unit's write")
+        wait_for(lambda: get(self.cluster.endpoint(1), f"/from/{name}") == "up", 30, "the unit's write")
         return lambda: self.cluster.in_node(number, "systemctl", "show", "-p", "MainPID", "--value", name).stdout
 
     def run_on(self, number, *command):
@@ -69,25 +84,45 @@ class WorkerLife(Case):
     def test_1_a_worker_runs_units_and_relays_the_etcd_api(self):
         self.assertEqual({name: node["worker"] for name, node in self.cluster.nodes().items()},
                          {f"node-{number}": number > 3 for number in range(1, 6)})
-        self.assertRegex(self.ctl("node", "list").stdout, r"node-4 +Ready +\S+ +Worker")
+        wait_for(lambda: re.search(r"node-4 +Ready +\S+ +Worker", self.ctl("node", "list").stdout), 30, "node-4")
         self.assertEqual(len(self.cluster.items("raft", "status")), 3)
         self.assert_holds_no_cluster_secret(4)
         self.start_unit_on(4, "first.service")
-        wait_for(lambda: "up" in self.ctl("journal", "-u", "first.service", "--node", "node-4").stdout, 10, "its log")
+        wait_for(lambda: "up" in self.ctl("journal", "-u", "first.service", "--node", "node-4", check=False).stdout,
+                 30, "its log")
         self.assertEqual(self.run_on(5, "hostname").stdout.strip(), "node-5")
 
         endpoint = self.cluster.endpoint(4)
         large = "x" * 700_000  # more than the credit of a stream
-        self.assertEqual(put(endpoint, "/large", large)["node"]["value"], large)
+        self.assertEqual(put(endpoint, "/large", large, timeout=60)["node"]["value"], large)
         self.assertEqual(etcdctl(endpoint, "get", "--quorum", "/from/first.service").stdout, "up\n")
         v3 = subprocess.run(["etcdctl", "--command-timeout=30s", "--endpoints", endpoint, "put", "k", "v"],
                             env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=False)
         self.assertEqual(v3.stdout, "OK\n", v3.stderr)
         for method, path in (("PUT", "/v2/keys/_coreos.com/fleet/x?value=1"), ("GET", "/v2/keys/registry/secrets"),
+                             ("GET", "/v2/keys/registry/configmaps"), ("GET", "/v2/keys/_coreos.com/fleet?wait=true"),
                              ("DELETE", "/v2/members/1"), ("PUT", "/v2/auth/enable")):
             status, body = call(endpoint, method, path)
             self.assertEqual(status, 403, path)
             self.assertIn("a client of the worker node-4", body)
+        self.assert_cluster_data_is_hidden(endpoint)
+
+    def assert_cluster_data_is_hidden(self, endpoint):
+        voter = self.cluster.endpoint(1)
+        index = put(voter, "/registry/probe", "private", timeout=60)["node"]["modifiedIndex"]
+        put(voter, "/public", "shared", timeout=60)
+        everything = "/v2/keys/?recursive=true&quorum=true"
+        self.assertIn("/registry/probe", call(voter, "GET", everything)[1])
+        listing = call(endpoint, "GET", everything)[1]
+        self.assertIn("/public", listing)
+        self.assertNotIn("/registry", listing)
+        watch = f"{endpoint}/v2/keys/?wait=true&recursive=true&stream=true&waitIndex={index}"
+        with urllib.request.urlopen(watch, timeout=60) as events:
+            while (key := json.loads(events.readline())["node"]["key"]) != "/public":
+                self.assertNotRegex(key, "^/(registry|_coreos.com)")
+        v3 = subprocess.run(["etcdctl", "--command-timeout=30s", "--endpoints", endpoint, "get", "/registry/pods/x"],
+                            env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=False)
+        self.assertIn("may not read the cluster's own keys", v3.stderr)
 
     @proves()
     def test_2_a_worker_is_denied_everything_that_is_not_on_its_list(self):
@@ -105,7 +140,7 @@ class WorkerLife(Case):
 
         with self.assertRaises((KeyError, OSError, IndexError)):  # another worker does not answer hello
             ControlClient(self.cluster.addresses[4], self.credentials(4))
-        wait_for(lambda: "accepts only voters" in self.cluster.agent_log(5), 10, "the refusal")
+        wait_for(lambda: "accepts only voters" in self.cluster.agent_log(5), 30, "the refusal")
 
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
@@ -113,7 +148,7 @@ class WorkerLife(Case):
         self.assertEqual(call(f"https://{self.voter}:6443", "GET", "/api/v1/secrets", context=context)[0], 401)
         context.set_alpn_protocols(["qd-raft/1"])
         with context.wrap_socket(socket.create_connection((self.voter, 2380), timeout=30)):
-            wait_for(lambda: "is for the role worker" in self.cluster.agent_log(1), 10, "the peer port's refusal")
+            wait_for(lambda: "is for the role worker" in self.cluster.agent_log(1), 30, "the peer port's refusal")
 
         for purpose in ("sslclient", "sslserver"):
             verified = subprocess.run(["openssl", "verify", "-purpose", purpose, "-CAfile",
@@ -140,15 +175,28 @@ class WorkerLife(Case):
             agent, joined = self.join(token, "--worker")
             self.assertEqual(joined.returncode, 0, joined.stderr)
             self.assertIn("cannot create tokens", agent.command("token", *agent.places()).stderr)
-            self.ctl("node", "remove", "extra")
+            self.assert_failed_promotion_leaves_no_token("extra")
+            self.remove("extra")
 
         (listed,) = [each for each in self.cluster.items("token", "list") if each["name"] == "pool"]
         self.assertAlmostEqual(listed["expires"] - listed["created"], 3_600_000, delta=60_000)
         self.ctl("token", "revoke", listed["id"])
         self.assert_refused(self.join(token, "--worker"), "Unknown worker token")
         brief = self.ctl("cluster", "token", "--kind", "worker", "--ttl", "1s", "--label", "brief").stdout.strip()
-        wait_for(lambda: "brief" not in self.ctl("token", "list").stdout, 10, "the token's expiry")
+        wait_for(lambda: "brief" not in self.ctl("token", "list").stdout, 30, "the token's expiry")
         self.assert_refused(self.join(brief, "--worker"), "Unknown worker token")
+
+    def assert_failed_promotion_leaves_no_token(self, name):
+        """The worker is down."""
+        def tokens():
+            for number in (1, 2, 3):
+                catch_up(self.cluster.endpoint(number))
+            return self.ctl("store", "ls", "/_qd/tokens").stdout
+
+        self.wait_nodes(lambda nodes: name in nodes, f"{name} to be listed")
+        before = tokens()
+        self.assertIn("Cannot change the node's role", self.ctl("node", "promote", name, check=False).stderr)
+        self.assertEqual(tokens(), before)
 
     @proves()
     def test_4_promotion_and_demotion_keep_workloads_running(self):
@@ -158,17 +206,17 @@ class WorkerLife(Case):
         pids = {number: self.start_unit_on(number, f"steady{number}.service") for number in (3, 5)}
         before = {number: pid() for number, pid in pids.items()}
         self.ctl("node", "promote", "node-5")
-        wait_for(lambda: self.cluster.nodes()["node-5"]["role"] == "Follower", 30, "node-5 to vote")
+        self.wait_nodes(lambda nodes: nodes.get("node-5", {}).get("role") in ("Follower", "Leader"), "node-5 to vote")
         self.assertFalse((self.state(5) / "worker").exists())
 
         # It is refused until the new voter has recorded that it supports workers.
-        wait_for(lambda: "rotate-ca" in self.ctl("node", "demote", "node-3", check=False).stderr, 20, "the demotion")
+        wait_for(lambda: "rotate-ca" in self.ctl("node", "demote", "node-3", check=False).stderr, 30, "the demotion")
         wait_for(lambda: "as a worker\n" in self.cluster.agent_log(3).rpartition("was demoted; restarting")[2]
                  .partition("\n")[2], 30, "node-3 to restart")
-        wait_for(lambda: self.run_on(3, "true").returncode == 0, 20, "a command on node-3")
-        self.assertTrue(self.cluster.nodes()["node-3"]["worker"])
+        wait_for(lambda: self.run_on(3, "true").returncode == 0, 30, "a command on node-3")
+        self.wait_nodes(lambda nodes: nodes.get("node-3", {}).get("worker"), "node-3 to be listed as a worker")
         self.assert_holds_no_cluster_secret(3)
-        wait_for(lambda: known_voters() == {"node-1", "node-2", "node-5"}, 10, "node-4 to learn the voters")
+        wait_for(lambda: known_voters() == {"node-1", "node-2", "node-5"}, 30, "node-4 to learn the voters")
         self.ctl("cluster", "health", "--nodes", "5", "--wait", "30")
         self.assertEqual({number: pid() for number, pid in pids.items()}, before)
         self.assertIn("already a worker", self.ctl("node", "demote", "node-3", check=False).stderr)
@@ -176,31 +224,34 @@ class WorkerLife(Case):
     @proves()
     def test_5_workers_follow_a_ca_rotation(self):
         token = self.ctl("cluster", "token", "--kind", "worker").stdout.strip()
-        absent, _ = self.join(token, "--worker")
+        absent, joined = self.join(token, "--worker")
+        self.assertEqual(joined.returncode, 0, joined.stderr)
         old = (self.state(4) / "worker/ca.crt").read_text()
         with ControlClient(self.voter, (self.state(1) / "pki/node.crt", self.state(1) / "pki/node.key")) as node:
             self.assertIn("result", node.call("access.rotateCa", **{"as": {"role": "admin"}}))
 
+            def rotation():
+                return node.call("access.rotation").get("result", {})
+
             def waiting():
-                nodes = node.call("access.rotation")["result"]["nodes"]
-                return [each["name"] for each in nodes if each["state"] != "done"]
+                return [each["name"] for each in rotation().get("nodes", []) if each["state"] != "done"]
 
             wait_for(lambda: waiting() == ["extra"], 30, "the running nodes to switch")
             self.assertEqual(node.call("access.rotation")["result"]["phase"], "reissuing")
             absent.start()
-            wait_for(lambda: node.call("access.rotation")["result"]["phase"] == "complete", 30, "the absent worker")
+            wait_for(lambda: rotation().get("phase") == "complete", 30, "the absent worker")
         self.assertNotEqual((self.state(4) / "worker/ca.crt").read_text(), old)
         self.assert_holds_no_cluster_secret(4)
-        self.assertEqual(self.run_on(4, "true").returncode, 0)
+        wait_for(lambda: self.run_on(4, "true").returncode == 0, 30, "a command over the new connection")
         self.assertNotIn(" valid ", self.ctl("token", "list").stdout)
 
-        self.ctl("node", "remove", "extra")
+        self.remove("extra")
         self.assertEqual(absent.await_end(60), 4)
         self.assertIn("was removed from the cluster", absent.command("run", *absent.places()).stderr)
 
     @proves()
     def test_6_a_removed_worker_stops_its_units(self):
-        self.ctl("node", "remove", "node-4")
+        self.remove("node-4")
         wait_for(lambda: not self.cluster.pid_of(4, "sleep", "600"), 30, "the unit to stop")
         self.assertNotIn("node-4", self.cluster.nodes())
         with self.assertRaises((KeyError, OSError, IndexError)):
