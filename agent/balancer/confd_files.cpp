@@ -7,6 +7,8 @@
 #include <pwd.h>
 
 #define TOML_EXCEPTIONS 0
+// Some malformed table headers fail an assertion just before they are reported as errors.
+#define TOML_ASSERT(expr) static_assert(true)
 #include <toml++/toml.h>
 
 namespace qd::balancer {

@@ -5,6 +5,8 @@
 
 // The one file that knows the TOML library: it is header-only and slow to compile.
 #define TOML_EXCEPTIONS 0
+// Some malformed table headers fail an assertion just before they are reported as errors.
+#define TOML_ASSERT(expr) static_assert(true)
 #include <toml++/toml.h>
 
 namespace qd::node {

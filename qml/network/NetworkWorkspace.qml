@@ -329,7 +329,7 @@ Workspace {
                 model: network.policy
                 columns: workspace.policyColumns
                 emptyText: qsTr("No policy selects a pod or container.")
-                table.rowActions: [
+                rowActions: [
                     RowAction {
                         text: qsTr("Check a connection from here")
                         glyph: "link"

@@ -12,6 +12,7 @@ FocusScope {
     required property var columns
     required property string emptyText
     readonly property alias table: table
+    property alias rowActions: table.rowActions
     property alias extraWidth: table.extraWidth
     readonly property bool failed: scope.model.phase === LiveTable.Failed
     readonly property bool filled: scope.model.count > 0 && !scope.failed

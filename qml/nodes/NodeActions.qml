@@ -18,12 +18,13 @@ Item {
         ? Array.from(actions.table?.targetKeys ?? []).map(key => actions.nodes.record(key).cordon)
         : []
     readonly property bool mayAdminister: actions.live && actions.session.mayAdminister
-    readonly property bool isWorker: actions.nodes.current.worker === true
+    readonly property var current: actions.nodes.current
+    readonly property bool isWorker: actions.current.worker === true
     // On an external etcd, nodes do not change their role.
     readonly property bool mayChangeRole: actions.mayAdminister
                                           && !actions.session.raft.usesExternalEtcd
     readonly property bool isVoter: ["Leader", "Follower", "Candidate"]
-        .includes(actions.nodes.current.role)
+        .includes(actions.current.role)
 
     readonly property list<RowAction> all: [
         RowAction {

@@ -38,7 +38,7 @@ Panel {
                 member.url].concat(figures).map(Format.oneLine);
     }
     function colorOf(memberState: string): color {
-        if (["leaderless", "unreachable"].includes(memberState))
+        if (memberState === "leaderless" || memberState === "unreachable")
             return Theme.bad;
         return panel.live && memberState !== "unknown" ? Theme.text : Theme.textMuted;
     }

@@ -7,5 +7,5 @@ Segmented {
     objectName: "keyspaceSwitch"
     anchors.verticalCenter: parent.verticalCenter
     label: qsTr("Keyspace")
-    choices: ["v2", "v3"].map(name => ({ "value": name, "text": name }))
+    choices: [{ "value": "v2", "text": "v2" }, { "value": "v3", "text": "v3" }]
 }

@@ -60,6 +60,8 @@ FocusScope {
         table.forceActiveFocus();
     }
 
+    readonly property var figures: browser.status
+
     Keys.onEscapePressed: view.closeDetails()
 
     KvBrowser {
@@ -74,9 +76,9 @@ FocusScope {
 
         width: parent.width
         title: qsTr("Store")
-        summary: browser.status.revision === undefined || view.rows.phase !== LiveTable.Ready ? ""
-                 : qsTr("Keys: %1, leases: %2, as of revision %3").arg(browser.status.keys)
-                   .arg(browser.status.leases).arg(String(browser.status.revision))
+        summary: view.figures.revision === undefined || view.rows.phase !== LiveTable.Ready ? ""
+                 : qsTr("Keys: %1, leases: %2, as of revision %3").arg(view.figures.keys)
+                   .arg(view.figures.leases).arg(String(view.figures.revision))
 
         SearchField {
             id: prefix
@@ -98,7 +100,7 @@ FocusScope {
 
         anchors.top: bar.bottom
         width: parent.width
-        lines: [browser.status.noSpace
+        lines: [view.figures.noSpace
                 ? qsTr("The quota is exceeded. Delete keys and compact the history.") : ""]
     }
     UiSplit {

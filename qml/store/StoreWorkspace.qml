@@ -99,7 +99,7 @@ Workspace {
             "what": qsTr("Copy the value")
         }
     ]
-    commands: workspace.showsV3 ? v3.commands : workspace.v2Commands
+    commands: Array.from(workspace.showsV3 ? v3.commands : workspace.v2Commands)
     readonly property list<Command> v2Commands: [
         Command {
             id: newCommand

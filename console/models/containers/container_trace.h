@@ -20,7 +20,7 @@ class ContainerTrace : public qd::models::ContainerDetail {
     Q_PROPERTY(QVariantList commands READ commands NOTIFY commandsChanged)
     /// Why a source (cpu, io, network, commands) has no data, by source.
     Q_PROPERTY(QVariantMap unavailable READ unavailable NOTIFY changed)
-    Q_PROPERTY(qint64 lost READ lost NOTIFY changed)
+    Q_PROPERTY(double lost READ lost NOTIFY changed)
     /// The time that save() would cover.
     Q_PROPERTY(int seconds READ seconds NOTIFY changed)
 public:

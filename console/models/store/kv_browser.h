@@ -22,7 +22,7 @@ class KvBrowser : public qd::models::FeatureModel {
     /// {createRevision, modRevision, version, size, lease, ttl, text, isText, isCut}, or {error}.
     Q_PROPERTY(QVariantMap detail MEMBER m_detail NOTIFY detailChanged)
     /// The revision of `detail`; 0: the current one.
-    Q_PROPERTY(qint64 revision MEMBER m_revision NOTIFY revisionChanged)
+    Q_PROPERTY(double revision MEMBER m_revision NOTIFY revisionChanged)
 public:
     enum Column { Key, Value, Size, Modified, Version, Lease };
     Q_ENUM(Column)

@@ -119,6 +119,7 @@ private Q_SLOTS:
             {"[template]\ndest = 'b'\nkeys = ['/k']", "empty src template"},
             {"[template]\nsrc = 'a'\nkeys = ['/k']", "\"dest\" is required"},
             {"[template]\nsrc = 'a'\ndest = 'b'\nkeys = []", "\"keys\" is required"},
+            {"[)", "line 1"},
             {valid + "[other]\n", "exactly one table"},
             {valid + "reload = 'x'\n", "line 5: unknown key \"reload\""},
             {valid + "mode = '0999'\n", "invalid mode"},

@@ -42,6 +42,11 @@ private Q_SLOTS:
         QCOMPARE(config->address, QStringLiteral("127.0.0.3"));
         QCOMPARE(config->presenceTtl, 7);
     }
+    void aMalformedTableHeaderIsAnError()
+    {
+        const auto config = load({"--config", write("[)")});
+        QVERIFY(!config && config.error().text().contains("agent.toml"));
+    }
     void machinesAreRegisteredOnlyOnRequest()
     {
         QVERIFY(!load({})->registersMachines);
