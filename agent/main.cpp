@@ -3,6 +3,7 @@
 #include "agent/appc/programs.h"
 #include "agent/config/config.h"
 #include "agent/localcluster/commands.h"
+#include "agent/node/allocator.h"
 #include "agent/node/commands.h"
 #include "shared/base/terminal_filter.h"
 
@@ -63,6 +64,11 @@ bool isCalledEtcd(const char *program)
 
 int main(int argc, char **argv)
 {
+    const QByteArrayView first(argc > 1 ? argv[1] : "");
+    const bool isDaemon = QByteArrayView(argv[0]).endsWith("quarterdeckd") &&
+                          (first == "run" || first.startsWith('-'));
+    if (isDaemon || isCalledEtcd(argv[0]))
+        qd::node::enlargeAllocatorCache(argv);
     qd::filterTerminalOutput();
     // Qt's own loop of events: glib's writes to itself with each event that is posted and looks at
     // all descriptors more often, which a lone client of the store feels.
