@@ -423,7 +423,7 @@ Task<> ExternalStore::send(quint64 sequence, QByteArray entry)
         const auto appended = co_await m_layout.append(m_writer, sequence, entry);
         if (appended || !m_batch)
             co_return {};
-        const Error error = appended.error();
+        const Error &error = appended.error();
         if (error.code != code::limit)
             noteProblem(error);
         mayHaveApplied = mayHaveApplied || error.code == code::unknownOutcome;

@@ -169,7 +169,7 @@ joinAsWorker(Config config, QString token, QStringList peers, QDeadlineTimer pat
         co_return fail(claimed.error());
     QString lastFailure;
     for (qsizetype attempt = 1;; ++attempt) {
-        const QString peer = peers.at((attempt - 1) % peers.size());
+        const QString &peer = peers.at((attempt - 1) % peers.size());
         auto joined = co_await joinThrough(config, *parsed, peer);
         if (joined)
             co_return joined;

@@ -190,7 +190,7 @@ void V3Clients::observe(raft::NodeId id, const kv::WatchResponse &response)
 
 void V3Clients::checkAll()
 {
-    // A write that timed out can still be under way; the leader's watch sees whatever happens.
+    // A write that timed out can still be in flight; the leader's watch sees whatever happens.
     const auto hasSeenAll = [this] {
         SimNode *const leader = m_cluster.leader();
         if (!leader)

@@ -193,6 +193,6 @@ class RktCase(Case):
     def fetch_url(self, url):
         return self.node("curl", "-sS", "--max-time", "30", url, status=None).stdout
 
-    def await_row(self, noun, name, condition=lambda row: True):
-        return wait_for(lambda: [row for row in self.cluster.items(noun, "list")
-                                 if row["name"] == name and condition(row)], 30, f"the {noun} {name} is listed")[0]
+    def await_row(self, kind, name, condition=lambda row: True):
+        return wait_for(lambda: [row for row in self.cluster.items(kind, "list")
+                                 if row["name"] == name and condition(row)], 30, f"the {kind} {name} is listed")[0]
