@@ -184,7 +184,7 @@ Views::Deliveries Views::takeDeliveries(const QString &cause, quint64 index, qin
             (isCause ? caused : change.isRemoval ? hidden : shown).append(change);
         }
         if (QList<Change> all = shown + caused + hidden; !all.isEmpty())
-            deliveries.insert(worker.key(), std::move(all));
+            deliveries.insert(worker.key(), all);
     }
     return deliveries;
 }
