@@ -86,6 +86,13 @@ class Runner(Case):
             self.assertIn(message, result.stdout)
 
     @proves()
+    def test_two_tests_of_one_script_keep_their_own_proofs(self):
+        for name in ("first", "second"):
+            subprocess.run([sys.executable, "-c", "import qdtest; qdtest.main()"], capture_output=True, check=False,
+                           env={**os.environ, "QD_PROOFS": self.build, "QD_TEST_NAME": name}, timeout=60)
+        self.assertEqual(sorted(os.listdir(self.build)), ["py_first.json", "py_second.json"])
+
+    @proves()
     def test_a_skipped_test_is_a_failure(self):
         self.add("skips", "unit;store", "sh", "-c", "exit 77", properties="SKIP_RETURN_CODE 77")
         self.add("disabled", "unit;store", properties="DISABLED TRUE")

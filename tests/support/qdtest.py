@@ -138,7 +138,8 @@ def main():
     folder = os.environ.get("QD_PROOFS")
     if folder:
         os.makedirs(folder, exist_ok=True)
-        name = os.path.splitext(os.path.basename(sys.argv[0]))[0]
+        # One script can be registered as several tests.
+        name = os.environ.get("QD_TEST_NAME") or os.path.splitext(os.path.basename(sys.argv[0]))[0]
         with open(os.path.join(folder, f"py_{name}.json"), "w", encoding="utf-8") as out:
             json.dump(_proved, out, indent=1)
     sys.exit(0 if result.wasSuccessful() and not result.skipped else 1)
