@@ -36,15 +36,16 @@ Finding readBalancerInput(const QByteArray &input)
 QByteArrayList balancerSeeds()
 {
     return {
-        R"(a {{- range $i, $p := gets "/a/*"}}{{$d := json .Value}})"
-        R"({{index $d.c 1 | printf "%05.1f"}}{{else}}-{{end -}} b)",
-        R"({{define "t"}}{{if and . (lt (len .) 3)}}{{slice . 1}})"
-        R"({{else if eq 1 2}}{{end}}{{end}}{{template "t" split (getv "/a/d/e") ":"}})",
-        R"({{/* c */}}{{with map "k" (seq 1 3)}}{{range .k}}{{div 6 .}}{{break}}{{end}})"
-        R"({{end}}{{replace `a` "\u00e9" "b" -1}})",
+        QByteArray(R"(a {{- range $i, $p := gets "/a/*"}}{{$d := json .Value}})"
+                   R"({{index $d.c 1 | printf "%05.1f"}}{{else}}-{{end -}} b)"),
+        QByteArray(R"({{define "t"}}{{if and . (lt (len .) 3)}}{{slice . 1}})"
+                   R"({{else if eq 1 2}}{{end}}{{end}}{{template "t" split (getv "/a/d/e") ":"}})"),
+        QByteArray(R"({{/* c */}}{{with map "k" (seq 1 3)}}{{range .k}}{{div 6 .}}{{break}}{{end}})"
+                   R"({{end}}{{replace `a` "\u00e9" "b" -1}})"),
         "[template]\nsrc = \"a\"\ndest = \"b\"\nkeys = [\"/a\"]\nmode = \"0644\"\nuid = 1\n",
-        R"j({"Type":"http","BackendId":"b","URL":"http://a:1",)j"
-        R"j("Route":"Host(`<x>.b`) && Path(\"/a/<int:n>\") && HeaderRegexp(`A`, `x+`)"})j",
+        QByteArray(
+            R"j({"Type":"http","BackendId":"b","URL":"http://a:1",)j"
+            R"j("Route":"Host(`<x>.b`) && Path(\"/a/<int:n>\") && HeaderRegexp(`A`, `x+`)"})j"),
         R"({"Type":"http","Settings":{"Timeouts":{"Read":"1m2.5s"}}})"};
 }
 
