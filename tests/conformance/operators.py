@@ -106,6 +106,14 @@ class Operators(MachineCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn(f"Unit name {name} is not valid.", done.stderr)
 
+    @proves()
+    def test_b_no_signal_precedes_the_reply_to_hello(self):
+        """Each call loads a unit, which causes signals while the other clients connect."""
+        call = ("busctl --address=unix:path=/run/systemd/private call org.freedesktop.systemd1 "
+                "/org/freedesktop/systemd1 org.freedesktop.systemd1.Manager LoadUnit s")
+        done = self.machine.run("sh", "-c", f"seq -f other-%g.service 60 | xargs -n1 -P4 {call}", timeout=120)
+        self.assertEqual((done.stdout.count("other_2d"), done.stderr), (60, ""))
+
     def call(self, method, *words):
         return self.machine.run(
             "busctl", "--address=unix:path=/run/systemd/private", "call", "org.freedesktop.systemd1",

@@ -107,7 +107,9 @@ bool Dispatcher::handleMessage(const QDBusMessage &message, const QDBusConnectio
     if (message.type() != QDBusMessage::MethodCallMessage)
         return false;
     const Call call(message, connection);
-    if (answerAsBus(call))
+    const bool isAnswered = answerAsBus(call);
+    Q_EMIT called(connection.name());
+    if (isAnswered)
         return true;
     if (message.interface() == kIntrospectable && message.member() == QLatin1String("Introspect")) {
         call.reply({introspect(message.path())});

@@ -47,6 +47,10 @@ public:
     bool handleMessage(const QDBusMessage &message, const QDBusConnection &connection) override;
     QString introspect(const QString &path) const override;
 
+Q_SIGNALS:
+    /// A peer has sent a call. If that was Hello, the reply has been sent.
+    void called(const QString &connection);
+
 private:
     bool answerAsBus(const Call &call) const;
     bool answerStandard(const Call &call, const Node &node) const;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/private_bus.h"
 
+#include "agent/units/bus/dispatcher.h"
+
 #include <QDBusError>
 #include <QDBusMessage>
 #include <QDBusVirtualObject>
@@ -15,6 +17,8 @@ namespace qd::units::bus {
 namespace {
 
 constexpr int kLookMs = 250;
+/// A peer that only listens gets its signals after this time.
+constexpr int kFirstCallMs = 2'000;
 
 /// ~QDBusServer lets QtDBus' own thread free what the destructor still holds the lock of; once in
 /// some hundred times that thread then waits for ever, and with it the end of the process. So what
@@ -41,6 +45,8 @@ PrivateBus::PrivateBus(QDBusVirtualObject *object, QObject *parent)
 {
     m_look.setInterval(kLookMs);
     connect(&m_look, &QTimer::timeout, this, &PrivateBus::dropGone);
+    if (const auto *dispatcher = qobject_cast<Dispatcher *>(object))
+        connect(dispatcher, &Dispatcher::called, this, &PrivateBus::releaseSignals);
 }
 
 void PrivateBus::lookForGone(bool look)
@@ -96,8 +102,23 @@ void PrivateBus::welcome(const QDBusConnection &connection)
 {
     dropGone();
     QDBusConnection peer = connection;
+    if (qobject_cast<Dispatcher *>(m_object) != nullptr) {
+        m_held.insert(peer.name(), {});
+        QTimer::singleShot(
+            kFirstCallMs, this, [this, name = peer.name()] { releaseSignals(name); });
+    }
     peer.registerVirtualObject(QStringLiteral("/"), m_object, QDBusConnection::SubPath);
     m_peers.push_back(peer);
+}
+
+void PrivateBus::releaseSignals(const QString &connection)
+{
+    for (const QDBusMessage &message : m_held.take(connection)) {
+        for (const QDBusConnection &peer : m_peers) {
+            if (peer.name() == connection)
+                peer.send(message);
+        }
+    }
 }
 
 void PrivateBus::dropGone()
@@ -117,8 +138,12 @@ void PrivateBus::dropGone()
 void PrivateBus::broadcast(const QDBusMessage &message)
 {
     dropGone();
-    for (const QDBusConnection &peer : m_peers)
-        peer.send(message);
+    for (const QDBusConnection &peer : m_peers) {
+        if (const auto held = m_held.find(peer.name()); held != m_held.end())
+            held->append(message);
+        else
+            peer.send(message);
+    }
 }
 
 } // namespace qd::units::bus

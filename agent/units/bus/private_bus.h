@@ -4,6 +4,7 @@
 #include "shared/base/result.h"
 
 #include <QDBusConnection>
+#include <QDBusMessage>
 #include <QDBusServer>
 #include <QObject>
 #include <QTimer>
@@ -44,10 +45,13 @@ private:
         std::unique_ptr<QDBusServer> server;
     };
     void dropGone();
+    void releaseSignals(const QString &connection);
 
     QDBusVirtualObject *m_object;
     std::vector<Listener> m_listeners;
     std::vector<QDBusConnection> m_peers;
+    /// Signals for new peers. sd-bus fails with EIO if one arrives before the reply to its Hello.
+    QHash<QString, QList<QDBusMessage>> m_held;
     QTimer m_look;
 };
 
