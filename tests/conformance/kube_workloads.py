@@ -36,7 +36,8 @@ class Workloads(KubeCase):
         self.api.delete("Pod", first)
         self.wait_pods("app=rc", 1, lambda each: is_ready(each) and each["metadata"]["name"] != first)
         for replicas in (2, 1):
-            self.kubectl("scale", "rc", "rc", f"--replicas={replicas}")
+            scaled = self.kubectl("scale", "rc", "rc", f"--replicas={replicas}")
+            self.assertEqual(scaled.stdout, "replicationcontroller/rc scaled\n")
             self.wait_pods("app=rc", replicas)
         self.kubectl("delete", "rc", "rc")
         self.wait_pods("app=rc", 0)
