@@ -12,7 +12,9 @@
 #include <cstdio>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <sys/file.h>
+#include <sys/mount.h>
 #include <sys/wait.h>
 
 namespace qd::host {
@@ -194,6 +196,10 @@ Result<void> runSwitch(const QString &clusterDirectory)
         ::open(QFile::encodeName(clusterDirectory).constData(), O_RDONLY | O_CLOEXEC));
     if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
         return fail(code::conflict, QStringLiteral("the cluster's switch is already running"));
+    // slirp4netns unmounts the old root of its sandbox. Where mounts are shared, as they are under
+    // systemd, that would propagate to the host and unmount its /dev/pts and /sys/fs/cgroup.
+    if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
+        return errnoFailure(QStringLiteral("cannot isolate the switch's mounts"));
     const auto space = NetworkNamespace::create();
     if (!space)
         return fail(space.error());

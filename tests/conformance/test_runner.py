@@ -140,6 +140,14 @@ class Runner(Case):
                                     capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(result.returncode, 7, result.stderr)
 
+    @proves()
+    def test_an_isolated_test_fails_if_an_unmount_propagates_to_its_machine(self):
+        script = "unshare --mount --propagation unchanged umount --lazy /dev/pts; ip link add stray type bridge"
+        result = subprocess.run([sys.executable, os.path.join(SUPPORT, "isolate.py"), "sh", "-c", script],
+                                capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(result.returncode, 1, result.stderr)
+        self.assertRegex(result.stdout, r"\n\+ link stray\n- mount \d+ /dev/pts\n$")
+
 
 if __name__ == "__main__":
     main()
