@@ -4,6 +4,7 @@
 #include "agent/appc/docker_import.h"
 #include "agent/appc/download.h"
 #include "agent/appc/keystore.h"
+#include "shared/base/replace_file.h"
 
 #include <QFileInfo>
 #include <QUrl>
@@ -24,13 +25,13 @@ copyPrivately(const QString &what, const QString &path, const QString &copy, qin
     if (file.size() > maxBytes)
         return fail(sizeLimitError(maxBytes).during(path));
     const bool isSpecial = file.exists() && !QFileInfo(path).isFile();
-    if (isSpecial || !file.open(QIODevice::ReadOnly) || !file.copy(copy))
+    if (isSpecial || !file.open(QIODevice::ReadOnly))
         return fail(
             code::io, QStringLiteral("error opening %1 file: open %2: %3")
                           .arg(
                               what, file.fileName(),
                               isSpecial ? "not a regular file" : file.errorString().toLower()));
-    return {};
+    return copyFile(file.fileName(), copy, 0600);
 }
 
 } // namespace

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/config/external_etcd.h"
 
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QSaveFile>
 #include <array>
 #include <utility>
 
@@ -90,12 +90,7 @@ Result<void> saveExternalEtcd(const QString &path, const ExternalEtcdOptions &op
     QJsonObject json{{QStringLiteral("version"), kExternalEtcdFileVersion}};
     for (auto it = options.begin(); it != options.end(); ++it)
         json.insert(it.key(), it.value());
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) ||
-        !file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner) ||
-        file.write(QJsonDocument(json).toJson()) < 0 || !file.commit())
-        return fail(code::io, QStringLiteral("cannot write %1: %2").arg(path, file.errorString()));
-    return {};
+    return replaceFile(path, QJsonDocument(json).toJson(), 0600).map_error(uncapitalized);
 }
 
 } // namespace qd::node

@@ -12,6 +12,8 @@
 #include "agent/localcluster/unified_cgroup.h"
 #include "shared/base/clock.h"
 #include "shared/base/random.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 
 #include <QCoreApplication>
 #include <QDir>
@@ -19,7 +21,6 @@
 #include <QHostAddress>
 #include <QJsonArray>
 #include <QJsonDocument>
-#include <QSaveFile>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -300,14 +301,9 @@ Result<void> LocalCluster::save() const
             return saved;
         names.append(spec.name);
     }
-    QSaveFile file(dir + QStringLiteral("/cluster.json"));
     const QJsonObject json{{QStringLiteral("base"), base}, {QStringLiteral("nodes"), names}};
-    if (!file.open(QIODevice::WriteOnly) || file.write(QJsonDocument(json).toJson()) < 0 ||
-        !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
-    return {};
+    return replaceFile(dir + QStringLiteral("/cluster.json"), QJsonDocument(json).toJson())
+        .map_error(uncapitalized);
 }
 
 Result<NodeSpec> LocalCluster::node(int number) const

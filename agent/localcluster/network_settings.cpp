@@ -2,12 +2,12 @@
 #include "agent/localcluster/network_settings.h"
 
 #include "agent/localcluster/ports.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QFile>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QSaveFile>
 #include <algorithm>
 
 namespace qd::host {
@@ -60,13 +60,8 @@ Result<void> NetworkSettings::save(const QString &clusterDirectory) const
         {QStringLiteral("network"), isOwn ? "own" : "shared"},
         {QStringLiteral("tools"), tools},
         {QStringLiteral("hostPorts"), hostPortsText(hostPorts)}};
-    QSaveFile file(settingsPath(clusterDirectory));
-    if (!file.open(QIODevice::WriteOnly) || file.write(QJsonDocument(json).toJson()) < 0 ||
-        !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
-    return {};
+    return replaceFile(settingsPath(clusterDirectory), QJsonDocument(json).toJson())
+        .map_error(uncapitalized);
 }
 
 Result<QList<quint16>> parseHostPorts(const QString &text)

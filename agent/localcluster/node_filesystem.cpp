@@ -4,11 +4,12 @@
 #include "agent/localcluster/core_user.h"
 #include "agent/localcluster/network_namespace.h"
 #include "agent/localcluster/user_data.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
-#include <QSaveFile>
 #include <QScopeGuard>
 #include <algorithm>
 #include <array>
@@ -203,8 +204,8 @@ Result<void> createFile(const QString &path, const QByteArray &text)
 {
     QFile file(path);
     file.remove(); // it may be a symbolic link that leads out of the overlay
-    if (!file.open(QIODevice::WriteOnly | QIODevice::NewOnly) || file.write(text) < 0 ||
-        fchmod(file.handle(), 0644) != 0)
+    if (!file.open(QIODevice::WriteOnly | QIODevice::NewOnly | QIODevice::Unbuffered) ||
+        file.write(text) != text.size() || fchmod(file.handle(), 0644) != 0)
         return errnoFailure(QStringLiteral("cannot write %1").arg(path));
     return {};
 }
@@ -419,11 +420,7 @@ Result<void> enterOwnRoot(const NodeSpec &spec)
 Result<void> saveFile(const QString &path, const QByteArray &content, mode_t mode)
 {
     QDir().mkpath(QFileInfo(path).path());
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) || fchmod(file.handle(), mode) != 0 ||
-        file.write(content) < 0 || !file.commit())
-        return fail(code::io, QStringLiteral("cannot write %1: %2").arg(path, file.errorString()));
-    return {};
+    return replaceFile(path, content, mode).map_error(uncapitalized);
 }
 
 Result<void> mountSharedFilesystem(const NodeSpec &spec)

@@ -7,11 +7,12 @@
 #include "agent/localcluster/process.h"
 #include "agent/localcluster/unified_cgroup.h"
 #include "shared/base/open_files.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 
 #include <QDir>
 #include <QFile>
 #include <QJsonDocument>
-#include <QSaveFile>
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
@@ -56,7 +57,6 @@ Result<void> NodeSpec::save() const
         if (!QDir().mkpath(folder))
             return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     }
-    QSaveFile file(dir + QStringLiteral("/node.json"));
     QJsonObject json{
         {QStringLiteral("name"), name},
         {QStringLiteral("address"), address},
@@ -67,11 +67,10 @@ Result<void> NodeSpec::save() const
         json.insert(QStringLiteral("host"), host);
     if (joinsAsWorker)
         json.insert(QStringLiteral("worker"), true);
-    if (!file.open(QIODevice::WriteOnly) || file.write(QJsonDocument(json).toJson()) < 0 ||
-        !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
+    if (const auto saved =
+            replaceFile(dir + QStringLiteral("/node.json"), QJsonDocument(json).toJson());
+        !saved)
+        return fail(uncapitalized(saved.error()));
     return {};
 }
 
@@ -95,13 +94,9 @@ pid_t recordedProcess(const QString &pidFile)
 
 Result<void> recordProcess(const QString &pidFile, pid_t pid)
 {
-    QSaveFile file(pidFile);
-    if (!file.open(QIODevice::WriteOnly) ||
-        file.write(QByteArray::number(pid) + ' ' + QByteArray::number(startTime(pid)) + '\n') < 0 ||
-        !file.commit())
-        return fail(
-            code::io, QStringLiteral("cannot write %1: %2").arg(pidFile, file.errorString()));
-    return {};
+    const QByteArray line =
+        QByteArray::number(pid) + ' ' + QByteArray::number(startTime(pid)) + '\n';
+    return replaceFile(pidFile, line).map_error(uncapitalized);
 }
 
 namespace {

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/membership/identity.h"
 
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
+
 #include <QCborArray>
 #include <QDir>
 #include <QFile>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QSaveFile>
 #include <sys/stat.h>
 
 namespace qd::node {
@@ -89,14 +91,8 @@ Result<void> saveIdentity(const NodePaths &paths, const NodeIdentity &identity)
         {QStringLiteral("self"), toJson(identity.self)},
         {QStringLiteral("peers"), toJson(identity.peers)},
         {QStringLiteral("founders"), toJson(identity.founders)}};
-    QSaveFile file(paths.identity());
-    if (!file.open(QIODevice::WriteOnly) ||
-        !file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner) ||
-        file.write(QJsonDocument(json).toJson()) < 0 || !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
-    return {};
+    return replaceFile(paths.identity(), QJsonDocument(json).toJson(), 0600)
+        .map_error(uncapitalized);
 }
 
 Result<void> claimStateFolder(const NodePaths &paths, bool replacesWorker)

@@ -6,10 +6,11 @@
 #include "agent/wal/snapshotter.h"
 #include "agent/wal/wal.h"
 #include "shared/base/random.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 
 #include <QDir>
 #include <QFile>
-#include <QSaveFile>
 #include <sys/stat.h>
 
 namespace qd::node {
@@ -73,24 +74,14 @@ Result<void> append(wal::Wal &log, const wal::Wal::Batch &batch)
     return outcome;
 }
 
-Result<void> copyFile(const QString &from, const QString &to)
-{
-    QFile file(from);
-    if (!file.copy(to))
-        return fail(
-            code::io, QStringLiteral("cannot copy %1 to %2: %3").arg(from, to, file.errorString()));
-    if (::chmod(QFile::encodeName(to).constData(), 0600) != 0)
-        return fail(code::io, QStringLiteral("cannot protect %1").arg(to));
-    return {};
-}
-
 Result<void> copyFolder(const QString &from, const QString &to, const QString &filter)
 {
     if (!QDir().mkpath(to) || ::chmod(QFile::encodeName(to).constData(), 0700) != 0)
         return fail(code::io, QStringLiteral("cannot create the directory %1").arg(to));
     const QStringList names = QDir(from).entryList({filter}, QDir::Files, QDir::Name);
     for (const QString &name : names) {
-        const auto copied = copyFile(from + QLatin1Char('/') + name, to + QLatin1Char('/') + name);
+        const auto copied =
+            copyFile(from + QLatin1Char('/') + name, to + QLatin1Char('/') + name, 0600);
         if (!copied)
             return copied;
     }
@@ -151,11 +142,8 @@ Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity
         return fail(before.error());
     // A backup has a new member ID, which its log does not know.
     if (!raft::isMember(*before, identity.self.id)) {
-        QSaveFile mark(paths.restored());
-        if (!mark.open(QIODevice::WriteOnly) || !mark.commit())
-            return fail(
-                code::io,
-                QStringLiteral("cannot write %1: %2").arg(mark.fileName(), mark.errorString()));
+        if (const auto marked = replaceFile(paths.restored(), {}); !marked)
+            return fail(uncapitalized(marked.error()));
     }
     const raft::Membership after = onlyOf(*before, identity.self);
     if (after == *before)
@@ -200,11 +188,8 @@ Result<bool> makeOnlyMemberOnce(const NodePaths &paths, const NodeIdentity &iden
         if (const auto made = makeOnlyMember(paths, identity); !made)
             return fail(made.error());
     }
-    QSaveFile mark(paths.madeAlone());
-    if (!mark.open(QIODevice::WriteOnly) || !mark.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(mark.fileName(), mark.errorString()));
+    if (const auto marked = replaceFile(paths.madeAlone(), {}); !marked)
+        return fail(uncapitalized(marked.error()));
     return identity.started;
 }
 

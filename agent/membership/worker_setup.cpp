@@ -4,15 +4,16 @@
 #include "agent/membership/setup.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 #include "shared/security/pki_folder.h"
 
 #include <QDir>
+#include <QFile>
 #include <QJsonDocument>
 #include <QJsonObject>
 #include <QNetworkProxy>
 #include <QRandomGenerator>
-#include <QSaveFile>
 #include <QUdpSocket>
 
 namespace qd::node {
@@ -79,14 +80,9 @@ Result<WorkerIdentity> loadWorkerIdentity(const NodePaths &paths)
 
 Result<void> saveWorkerIdentity(const NodePaths &paths, const WorkerIdentity &identity)
 {
-    QSaveFile file(paths.workerIdentity());
-    if (!file.open(QIODevice::WriteOnly) ||
-        file.write(QJsonDocument(api::toMap(identity).toJsonObject()).toJson()) < 0 ||
-        !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
-    return {};
+    return replaceFile(
+               paths.workerIdentity(), QJsonDocument(api::toMap(identity).toJsonObject()).toJson())
+        .map_error(uncapitalized);
 }
 
 Result<void> discardVoterState(const NodePaths &paths)
@@ -175,7 +171,8 @@ joinAsWorker(Config config, QString token, QStringList peers, QDeadlineTimer pat
             co_return joined;
         const Error &error = joined.error();
         const bool isFinal = error.code == code::denied || error.code == code::badInput ||
-                             error.code == code::io || error.code == code::limit;
+                             error.code == code::io || error.code == code::noSpace ||
+                             error.code == code::limit;
         if (isFinal || (attempt >= peers.size() && patience.hasExpired()))
             co_return joined;
         if (attempt % peers.size() != 0)

@@ -12,7 +12,7 @@
 namespace qd::network {
 namespace {
 
-/// Atomic, and without the fsync of QSaveFile, because it runs on the event loop.
+/// Atomic, and without the fsync of replaceFile(), because it runs on the event loop.
 void replaceRunFile(const QString &path, const QByteArray &content)
 {
     QFile file(path + QStringLiteral(".new"));

@@ -18,10 +18,9 @@
 #include "agent/node/http_access.h"
 #include "agent/policy/service.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 #include "shared/kube/labels.h"
-
-#include <QSaveFile>
 
 namespace qd::node {
 namespace {
@@ -73,10 +72,8 @@ void saveNodeNameWhenActive(kube::Cache &cache, const QString &path, const QStri
         if (!cache.isActive())
             return;
         cache.disconnect(pending);
-        QSaveFile file(path);
-        if (!file.open(QIODevice::WriteOnly) || file.write(name.toLatin1() + '\n') < 0 ||
-            !file.commit())
-            qCWarning(lcNode).noquote() << "Cannot write" << path + u':' << file.errorString();
+        if (const auto saved = replaceFile(path, name.toLatin1() + '\n'); !saved)
+            qCWarning(lcNode).noquote() << saved.error().text();
     });
 }
 

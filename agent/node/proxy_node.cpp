@@ -5,6 +5,8 @@
 #include "agent/node/client_tls.h"
 #include "agent/node/http_access.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 #include "shared/http/client_tls.h"
 
 #include <QDir>
@@ -13,7 +15,6 @@
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QSaveFile>
 
 namespace qd::node {
 
@@ -181,13 +182,8 @@ Result<void> ProxyNode::save() const
     const QJsonObject json{
         {kPeerUrls, QJsonArray::fromStringList(urlsOf(m_peers))},
         {kClientUrls, QJsonArray::fromStringList(urlsOf(m_clients))}};
-    QSaveFile file(fileOf(m_config.paths));
-    if (!file.open(QIODevice::WriteOnly) ||
-        file.write(QJsonDocument(json).toJson(QJsonDocument::Compact)) < 0 || !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
-    return {};
+    return replaceFile(fileOf(m_config.paths), QJsonDocument(json).toJson(QJsonDocument::Compact))
+        .map_error(uncapitalized);
 }
 
 } // namespace qd::node

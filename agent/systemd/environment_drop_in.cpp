@@ -2,6 +2,7 @@
 #include "agent/systemd/environment_drop_in.h"
 
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 #include "shared/unitfile/unit_file.h"
 
 #include <QDir>
@@ -43,10 +44,8 @@ void writeEnvironmentDropIn(
             text += "Environment=" + assignment.replace(u'%', QStringLiteral("%%")).toUtf8() + '\n';
     }
     QDir().mkdir(dropInDirectory(unit).path());
-    QFile file(dropInPath(unit));
-    if (!file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || file.write(text) != text.size())
-        qCWarning(lcFleet).noquote()
-            << "Cannot write" << file.fileName() + u':' << file.errorString();
+    if (const auto saved = replaceFile(dropInPath(unit), text); !saved)
+        qCWarning(lcFleet).noquote() << saved.error().text();
 }
 
 void removeEnvironmentDropIn(const QString &unit)

@@ -5,10 +5,11 @@
 #include "agent/systemd/manager_environment.h"
 #include "agent/systemd/systemd1_wire.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 #include "shared/unitfile/unit_file.h"
 
 #include <QDir>
-#include <QSaveFile>
+#include <QFile>
 #include <algorithm>
 #include <csignal>
 
@@ -193,11 +194,9 @@ QMap<QString, QByteArray> Systemd1Backend::files() const
 void Systemd1Backend::load(const QString &unit, const QByteArray &text, Done done)
 {
     const QString path = fileOf(unit);
-    QSaveFile file(path);
-    if (!QDir().mkpath(m_setup.unitsFolder) || !file.open(QIODevice::WriteOnly) ||
-        file.write(text) != text.size() || !file.commit()) {
-        const QString why = QStringLiteral("Cannot write %1: %2").arg(path, file.errorString());
-        QTimer::singleShot(0, this, [done, why] { done(fail(code::io, why)); });
+    QDir().mkpath(m_setup.unitsFolder);
+    if (const auto saved = replaceFile(path, text); !saved) {
+        QTimer::singleShot(0, this, [done, saved] { done(saved); });
         return;
     }
     if (!m_setup.environment.isEmpty() && systemd::isHostSystemd(m_setup.socket))

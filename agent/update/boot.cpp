@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/boot.h"
 
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
+
 #include <QFile>
-#include <QSaveFile>
 
 namespace qd::node {
 
@@ -29,12 +31,7 @@ bool isNewBoot(const NodePaths &paths)
 
 Result<void> noteBoot(const NodePaths &paths)
 {
-    QSaveFile file(paths.bootId());
-    if (!file.open(QIODevice::WriteOnly) || file.write(thisBoot() + '\n') < 0 || !file.commit())
-        return fail(
-            code::io,
-            QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
-    return {};
+    return replaceFile(paths.bootId(), thisBoot() + '\n').map_error(uncapitalized);
 }
 
 } // namespace qd::node

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/capture/capture.h"
 
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
-#include <QSaveFile>
 #include <QSet>
 #include <QtEndian>
 #include <zlib.h>
@@ -275,13 +275,7 @@ Result<Capture> Capture::decode(QByteArrayView bytes)
 
 Result<void> Capture::save(const QString &path) const
 {
-    QSaveFile file(path);
-    const QByteArray bytes = encode();
-    if (file.open(QIODevice::WriteOnly) &&
-        file.setPermissions(QFile::ReadOwner | QFile::WriteOwner) &&
-        file.write(bytes) == bytes.size() && file.commit())
-        return {};
-    return fail(code::io, QStringLiteral("Cannot write %1: %2").arg(path, file.errorString()));
+    return replaceFile(path, encode(), 0600);
 }
 
 Result<Capture> Capture::load(const QString &path)

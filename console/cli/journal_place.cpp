@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/journal_place.h"
 
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QFile>
-#include <QSaveFile>
 
 namespace qd::cli {
 namespace {
 
 const QString kFile = QStringLiteral("cursor-file");
-
-tl::unexpected<Error> cannot(const QString &what, const QFileDevice &file)
-{
-    return fail(
-        code::io,
-        QStringLiteral("Cannot %1 %2: %3.").arg(what, file.fileName(), file.errorString()));
-}
 
 Result<logs::LogPosition> placeNoted(const QString &path)
 {
@@ -57,11 +50,7 @@ Result<void> notePlace(const Values &values, const logs::LogPosition &position)
 {
     if (!values.has(kFile) || position.isEmpty())
         return {};
-    QSaveFile file(values.text(kFile));
-    const QByteArray line = position.text().toUtf8() + '\n';
-    if (!file.open(QIODevice::WriteOnly) || file.write(line) != line.size() || !file.commit())
-        return cannot(QStringLiteral("write"), file);
-    return {};
+    return replaceFile(values.text(kFile), position.text().toUtf8() + '\n');
 }
 
 } // namespace qd::cli

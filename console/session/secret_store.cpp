@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/session/secret_store.h"
 
+#include "shared/base/replace_file.h"
+
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
-#include <QSaveFile>
 #include <QUrl>
 #include <sys/stat.h>
 
@@ -15,12 +16,7 @@ Result<void> writePrivately(const QString &path, const QByteArray &bytes)
     const QString folder = QFileInfo(path).path();
     if (!QDir().mkpath(folder) || ::chmod(QFile::encodeName(folder).constData(), 0700) != 0)
         return fail(code::io, QStringLiteral("Cannot create the directory %1.").arg(folder));
-    QSaveFile out(path);
-    if (!out.open(QIODevice::WriteOnly) ||
-        !out.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner) ||
-        out.write(bytes) != bytes.size() || !out.commit())
-        return fail(code::io, QStringLiteral("Cannot write %1: %2").arg(path, out.errorString()));
-    return {};
+    return replaceFile(path, bytes, 0600);
 }
 
 QString fileNameOf(const QString &name)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/session/user_profiles.h"
 
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QFile>
-#include <QSaveFile>
 
 namespace qd::session {
 namespace {
@@ -50,11 +50,7 @@ Result<void> UserProfiles::setDefault(const QString &name)
 {
     if (name.isEmpty() && !QFile::exists(m_defaultFile))
         return {};
-    QSaveFile file(m_defaultFile);
-    if (!file.open(QIODevice::WriteOnly) || file.write(name.toUtf8() + '\n') < 0 || !file.commit())
-        return fail(
-            code::io, QStringLiteral("Cannot write %1: %2").arg(m_defaultFile, file.errorString()));
-    return {};
+    return replaceFile(m_defaultFile, name.toUtf8() + '\n');
 }
 
 Result<Profile> UserProfiles::choose(const QString &name) const

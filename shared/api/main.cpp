@@ -3,8 +3,9 @@
 // script typings. With --check it only reports those that are out of date.
 #include "shared/api/reference.h"
 
+#include "shared/base/replace_file.h"
+
 #include <QFile>
-#include <QSaveFile>
 #include <cstdio>
 
 namespace {
@@ -22,10 +23,7 @@ qd::Result<void> update(const QString &path, const QString &generated, bool chec
         return {};
     if (checkOnly)
         return qd::fail(qd::code::conflict, "Out of date. Run ./qd generate.");
-    QSaveFile out(path);
-    if (!out.open(QIODevice::WriteOnly) || out.write(wanted->toUtf8()) < 0 || !out.commit())
-        return qd::fail(qd::code::io, out.errorString());
-    return {};
+    return qd::replaceFile(path, wanted->toUtf8());
 }
 
 } // namespace

@@ -14,6 +14,7 @@ namespace qd {
 namespace {
 
 constexpr int kMaxSymbolicLinks = 40;
+constexpr qsizetype kCopyChunkBytes = 256 << 10;
 
 /// The file that `path` leads to, which need not exist.
 QByteArray finalTargetOf(const QString &path)
@@ -119,6 +120,29 @@ Result<void> replaceFile(const QString &path, const QByteArray &bytes, std::opti
     if (!file)
         return fail(file.error());
     return file->write(bytes).and_then([&] { return file->commit(); });
+}
+
+Result<void> copyFile(const QString &from, const QString &to, std::optional<mode_t> mode)
+{
+    QFile source(from);
+    const auto unreadable = [&source] {
+        return fail(
+            code::io,
+            QStringLiteral("Cannot read %1: %2").arg(source.fileName(), source.errorString()));
+    };
+    if (!source.open(QIODevice::ReadOnly))
+        return unreadable();
+    auto target = FileReplacement::begin(to, mode);
+    if (!target)
+        return fail(target.error());
+    QByteArray chunk(kCopyChunkBytes, Qt::Uninitialized);
+    while (const qint64 count = source.read(chunk.data(), chunk.size())) {
+        if (count < 0)
+            return unreadable();
+        if (const auto written = target->write({chunk.constData(), count}); !written)
+            return written;
+    }
+    return target->commit();
 }
 
 } // namespace qd

@@ -41,4 +41,7 @@ private:
 Result<void>
 replaceFile(const QString &path, const QByteArray &bytes, std::optional<mode_t> mode = {});
 
+/// Replaces `to` with a copy of `from`. QFile::copy() ignores a failed flush, too.
+Result<void> copyFile(const QString &from, const QString &to, std::optional<mode_t> mode = {});
+
 } // namespace qd

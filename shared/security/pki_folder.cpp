@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/security/pki_folder.h"
 
+#include "shared/base/replace_file.h"
 #include "shared/security/trust.h"
 
 #include <QDir>
 #include <QFile>
-#include <QSaveFile>
 #include <sys/stat.h>
 
 namespace qd::security {
@@ -54,13 +54,7 @@ Result<void> PkiFolder::write(const char *name, const QByteArray &bytes) const
     const QString path = file(name);
     if (!QDir().mkpath(m_path) || ::chmod(QFile::encodeName(m_path).constData(), 0700) != 0)
         return fail(code::io, QStringLiteral("Cannot create the directory %1.").arg(m_path));
-    QSaveFile out(path);
-    // The mode is set while the file is still empty: the key is never readable by others.
-    if (!out.open(QIODevice::WriteOnly) ||
-        !out.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner) ||
-        out.write(bytes) != bytes.size() || !out.commit())
-        return fail(code::io, QStringLiteral("Cannot write %1: %2").arg(path, out.errorString()));
-    return {};
+    return replaceFile(path, bytes, 0600);
 }
 
 Result<QByteArray> PkiFolder::read(const char *name) const

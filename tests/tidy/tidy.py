@@ -38,6 +38,7 @@ BANS = {
         "no blocking waits: connect to the signal",
     r"\bSIGNAL\(|\bSLOT\(": "connect to member functions",
     r"\b(if|while) \(!?co_await\b": "name the result first: GCC 12 can miscompile co_await in a condition",
+    r"\bQSaveFile\b": "use replaceFile(): QSaveFile::commit() ignores a failed flush",
     r"\bqFatal\(": "errors are values; a broken invariant goes through its named check",
     r"\bFIXME\b|\bTODO\b|\bXXX\b": "do it now or write an issue",
 }

@@ -4,6 +4,7 @@
 #include "agent/appc/keystore.h"
 #include "agent/appc/pods.h"
 #include "agent/images/files.h"
+#include "shared/base/replace_file.h"
 
 #include <QDir>
 #include <grp.h>
@@ -160,8 +161,7 @@ Result<int> exportImage(const CommandLine &line)
     const auto image = imageOperand(line);
     RETURN_IF_ERROR(image);
     return createOutput(line, line.value({}), [&](const QString &path) -> Result<void> {
-        QFile blob(Store(line.settings.dataDirectory).blobPath(*image));
-        return blob.copy(path) ? Result<void>() : fail(code::io, blob.errorString());
+        return copyFile(Store(line.settings.dataDirectory).blobPath(*image), path);
     });
 }
 

@@ -3,11 +3,11 @@
 
 #include "agent/fleet/leases/lease_file.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 
 #include <QDir>
 #include <QFile>
 #include <QProcess>
-#include <QSaveFile>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -44,10 +44,9 @@ LeaseEnds GuardProcess::ends() const
 bool GuardProcess::arm(const LeaseEnds &ends)
 {
     QDir().mkpath(m_setup.folder);
-    QSaveFile file(fileIn(m_setup.folder)); // another file each time, as LeaseFile expects
-    const QByteArray text = encode(ends);
-    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit()) {
-        qCWarning(lcFleet).noquote() << "cannot write" << file.fileName() << file.errorString();
+    // Another file each time, as LeaseFile expects.
+    if (const auto saved = replaceFile(fileIn(m_setup.folder), encode(ends)); !saved) {
+        qCWarning(lcFleet).noquote() << saved.error().text();
         return false;
     }
     if (isWatched())

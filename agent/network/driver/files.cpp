@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/driver/files.h"
 
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
+#include <QFile>
 #include <QFileInfo>
-#include <QSaveFile>
 
 namespace qd::network {
 
@@ -21,10 +22,7 @@ Result<bool> updateFile(const QString &path, const QByteArray &content)
     if (readOrEmpty(path) == content)
         return false;
     QDir().mkpath(QFileInfo(path).path());
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(content) != content.size() || !file.commit())
-        return fail(code::io, "Cannot write " + path + ": " + file.errorString());
-    return true;
+    return replaceFile(path, content).map([] { return true; });
 }
 
 } // namespace qd::network

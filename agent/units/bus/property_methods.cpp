@@ -5,10 +5,11 @@
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/resource_settings.h"
 #include "agent/units/engine/options/resource_options.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 #include "shared/unitfile/unit_name.h"
 
 #include <QDir>
-#include <QSaveFile>
 
 namespace qd::units::bus {
 
@@ -74,12 +75,9 @@ QString folderOf(const Context &context, const Unit &unit, bool runtime)
 Result<QString> writeDropIn(const QString &folder, const Change &change)
 {
     const QString path = folder + QStringLiteral("/50-") + change.option + QStringLiteral(".conf");
-    const QByteArray text = textOf(change);
-    QSaveFile file(path);
-    if (!QDir().mkpath(folder) || !file.open(QIODevice::WriteOnly) ||
-        file.write(text) != text.size() || !file.commit())
-        return fail(
-            error::failed, QStringLiteral("cannot write %1: %2").arg(path, file.errorString()));
+    QDir().mkpath(folder);
+    if (const auto saved = replaceFile(path, textOf(change)); !saved)
+        return fail(error::failed, uncapitalized(saved.error()).text());
     return path;
 }
 

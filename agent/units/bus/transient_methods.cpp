@@ -4,10 +4,11 @@
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/peer_pid.h"
 #include "agent/units/bus/transient.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
 
 #include <QDir>
 #include <QFile>
-#include <QSaveFile>
 #include <unistd.h>
 
 namespace qd::units::bus {
@@ -21,10 +22,8 @@ QString fileOf(const Context &context, const QString &unit)
 
 Result<void> writeFile(const QString &path, const QByteArray &text)
 {
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit())
-        return fail(
-            error::failed, QStringLiteral("cannot write %1: %2").arg(path, file.errorString()));
+    if (const auto saved = replaceFile(path, text); !saved)
+        return fail(error::failed, uncapitalized(saved.error()).text());
     return {};
 }
 

@@ -7,12 +7,12 @@
 #include "agent/units/unitd/host_power.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
-#include <QSaveFile>
 #include <cerrno>
 #include <climits>
 #include <csignal>
@@ -386,9 +386,9 @@ void Daemon::connectManager()
     connect(m_manager.get(), &Manager::stopJobDone, this, [this](const QString &unit) {
         if (unit != QLatin1String(kUpdateUnits[0]) && unit != QLatin1String(kUpdateUnits[1]))
             return;
-        QSaveFile file(m_options.run + u'/' + unit + QStringLiteral(".env"));
-        if (!file.open(QIODevice::WriteOnly) || file.write("stopped\n") < 0 || !file.commit())
-            qCWarning(lcUnits).noquote() << "cannot stop" << unit + u':' << file.errorString();
+        const QString path = m_options.run + u'/' + unit + QStringLiteral(".env");
+        if (const auto saved = replaceFile(path, "stopped\n"); !saved)
+            qCWarning(lcUnits).noquote() << "cannot stop" << unit + u':' << saved.error().text();
     });
     connect(m_manager.get(), &Manager::unitChanged, this, [this] {
         if (m_stopping)

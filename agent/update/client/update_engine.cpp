@@ -2,10 +2,11 @@
 #include "agent/update/client/update_engine.h"
 
 #include "shared/base/async.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
-#include <QSaveFile>
+#include <QFile>
 
 namespace qd::update::client {
 
@@ -20,12 +21,7 @@ constexpr int kExclusiveRetryMs = 100;
 Result<void> writeRecordFile(const QString &path, const QByteArray &bytes)
 {
     QDir().mkpath(QFileInfo(path).path());
-    QSaveFile file(path);
-    // commit() does not notice a failure to flush the buffer.
-    if (file.open(QIODevice::WriteOnly) && file.write(bytes) == bytes.size() && file.flush() &&
-        file.commit())
-        return {};
-    return fail(code::io, QStringLiteral("Cannot write %1: %2").arg(path, file.errorString()));
+    return replaceFile(path, bytes);
 }
 
 } // namespace

@@ -2,11 +2,12 @@
 #include "agent/update/reboot/run_files.h"
 
 #include "shared/base/file_descriptor.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
+#include <QFile>
 #include <QRegularExpression>
-#include <QSaveFile>
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
@@ -23,9 +24,7 @@ constexpr int kRebootFlagPollMs = 60'000;
 
 bool saveRunFile(const QString &path, const QByteArray &content)
 {
-    QSaveFile file(path);
-    return QDir().mkpath(QFileInfo(path).path()) && file.open(QIODevice::WriteOnly) &&
-           file.write(content) == content.size() && file.commit();
+    return QDir().mkpath(QFileInfo(path).path()) && replaceFile(path, content);
 }
 
 /// The group utmp can write that file, so a line must not name any other device or file.

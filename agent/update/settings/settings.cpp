@@ -3,11 +3,12 @@
 
 #include "agent/update/settings/resolve.h"
 #include "shared/base/log.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
+#include <QFile>
 #include <QFileSystemWatcher>
-#include <QSaveFile>
 
 namespace qd::update {
 namespace {
@@ -126,10 +127,8 @@ public:
         if (!merged)
             return fail(merged.error());
         QDir().mkpath(m_boot.configDirectory);
-        QSaveFile file(path);
-        if (!file.open(QIODevice::WriteOnly) || file.write(*merged) < 0 || !file.commit())
-            return fail(
-                code::io, QStringLiteral("Cannot write %1: %2").arg(path, file.errorString()));
+        if (const auto saved = replaceFile(path, *merged); !saved)
+            return saved;
         if (change.strategy && change.strategy != strategyName(Strategy::Off))
             liftRuntimeMask();
         reload();

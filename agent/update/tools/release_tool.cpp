@@ -3,13 +3,14 @@
 #include "agent/update/disk/system_disk.h"
 #include "agent/update/tools/commands.h"
 #include "agent/update/tools/verb_table.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
+#include <QFile>
 #include <QFileInfo>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QSaveFile>
 #include <fcntl.h>
 
 namespace qd::update::tools {
@@ -72,18 +73,13 @@ Result<void> packRelease(const VerbArguments &arguments)
     });
     if (!header)
         return fail(header.error());
-    QSaveFile out(arguments.operands[1]);
-    if (out.open(QIODevice::WriteOnly)) {
-        out.write(*header);
-        auto copied = copyRange(image, 0, size, [&](qint64, const QByteArray &chunk) {
-            out.write(chunk); // commit() reports a failure
-            return Result<void>();
-        });
-        if (!copied || out.commit())
-            return copied;
-    }
-    return fail(
-        code::io, QStringLiteral("Cannot write %1: %2").arg(out.fileName(), out.errorString()));
+    auto out = FileReplacement::begin(arguments.operands[1]);
+    if (!out)
+        return fail(out.error());
+    const auto append = [&out](qint64, const QByteArray &chunk) { return out->write(chunk); };
+    return out->write(*header)
+        .and_then([&] { return copyRange(image, 0, size, append); })
+        .and_then([&] { return out->commit(); });
 }
 
 Result<QByteArray> readReleaseHeader(const QString &path)

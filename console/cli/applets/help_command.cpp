@@ -2,9 +2,9 @@
 #include "console/cli/applets.h"
 #include "console/cli/help.h"
 #include "console/cli/invocation.h"
+#include "shared/base/replace_file.h"
 
 #include <QDir>
-#include <QSaveFile>
 
 namespace qd::cli {
 namespace {
@@ -24,13 +24,8 @@ void writeManPages(Invocation &run)
     const QDir directory(run.values().text("DIR"));
     const QMap<QString, QString> pages = manPages(applets());
     for (auto it = pages.begin(); it != pages.end(); ++it) {
-        QSaveFile file(directory.filePath(it.key()));
-        if (!file.open(QIODevice::WriteOnly) || file.write(it->toUtf8()) < 0 || !file.commit())
-            return run.fail(
-                {code::io,
-                 "Cannot write " + file.fileName() + ": " + file.errorString(),
-                 {},
-                 nullptr});
+        if (const auto saved = replaceFile(directory.filePath(it.key()), it->toUtf8()); !saved)
+            return run.fail(saved.error());
     }
     run.finish();
 }

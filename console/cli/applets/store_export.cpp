@@ -2,8 +2,7 @@
 #include "console/api/store_file.h"
 #include "console/cli/applets.h"
 #include "console/cli/invocation.h"
-
-#include <QSaveFile>
+#include "shared/base/replace_file.h"
 
 namespace qd::cli {
 namespace {
@@ -19,10 +18,8 @@ void write(Invocation &run, const session::StoreFile &exported)
         run.finish();
         return;
     }
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit()) {
-        const QString why = QStringLiteral("Cannot write %1: %2.").arg(path, file.errorString());
-        run.fail({code::io, why, {}, nullptr});
+    if (const auto saved = replaceFile(path, text); !saved) {
+        run.fail(saved.error());
         return;
     }
     run.out().line(QStringLiteral("Exported %1 entries from %2 to %3")

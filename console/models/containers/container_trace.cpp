@@ -2,10 +2,9 @@
 #include "console/models/containers/container_trace.h"
 
 #include "console/session/calls.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 #include "shared/tracing/report.h"
-
-#include <QSaveFile>
 
 namespace qd::models {
 
@@ -127,16 +126,13 @@ int ContainerTrace::seconds() const
 
 void ContainerTrace::save(const QUrl &file)
 {
-    QSaveFile output(file.toLocalFile());
+    QByteArray text;
+    for (const auto &frame : std::as_const(m_recorded))
+        text += frame.second;
     // Command lines can contain secrets.
-    if (output.open(QIODevice::WriteOnly) &&
-        output.setPermissions(QFile::ReadOwner | QFile::WriteOwner)) {
-        for (const auto &frame : std::as_const(m_recorded))
-            output.write(frame.second);
-        if (output.commit())
-            return Q_EMIT done(tr("Saved the trace to %1").arg(output.fileName()));
-    }
-    Q_EMIT failed(tr("Cannot save the trace"), output.errorString());
+    if (const auto saved = replaceFile(file.toLocalFile(), text, 0600); !saved)
+        return Q_EMIT failed(tr("Cannot save the trace"), saved.error().cause->text());
+    Q_EMIT done(tr("Saved the trace to %1").arg(file.toLocalFile()));
 }
 
 bool ContainerTrace::open(const QUrl &file)

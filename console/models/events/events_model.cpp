@@ -5,9 +5,9 @@
 #include "console/logs/log_times.h"
 #include "console/models/events/event_rules.h"
 #include "shared/api/methods/events.h"
+#include "shared/base/replace_file.h"
 
 #include <QJsonDocument>
-#include <QSaveFile>
 
 namespace qd::models {
 namespace {
@@ -233,9 +233,8 @@ void EventsModel::exportTo(const QUrl &file)
                                          "node", "message",  "count"};
     const QByteArray text =
         isAudit() ? exportedRows(*m_audit, fields) : exportedRows(*m_events, fields);
-    QSaveFile out(path);
-    if (!out.open(QIODevice::WriteOnly) || out.write(text) != text.size() || !out.commit()) {
-        Q_EMIT failed(tr("Cannot write %1").arg(path), out.errorString());
+    if (const auto saved = replaceFile(path, text); !saved) {
+        Q_EMIT failed(tr("Cannot write %1").arg(path), saved.error().cause->text());
         return;
     }
     const int count = isAudit() ? m_audit->count() : m_events->count();

@@ -4,6 +4,7 @@
 #include "console/models/shell/preferences.h"
 #include "console/session/keychain.h"
 #include "shared/api/methods/events.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDBusConnection>
@@ -11,7 +12,6 @@
 #include <QDir>
 #include <QJsonArray>
 #include <QJsonDocument>
-#include <QSaveFile>
 #include <QUrl>
 
 namespace qd::models {
@@ -298,11 +298,9 @@ void NotificationCenter::save()
     const QJsonObject stored{
         {"version", kHistoryVersion}, {"entries", QJsonArray::fromVariantList(m_history)}};
     QDir().mkpath(QFileInfo(m_file).path());
-    QSaveFile file(m_file);
-    if (!file.open(QIODevice::WriteOnly) ||
-        !file.setPermissions(QFile::ReadOwner | QFile::WriteOwner) ||
-        file.write(QJsonDocument(stored).toJson(QJsonDocument::Compact)) < 0 || !file.commit())
-        qCWarning(lcSession).noquote() << "Cannot write" << m_file + u':' << file.errorString();
+    const QByteArray text = QJsonDocument(stored).toJson(QJsonDocument::Compact);
+    if (const auto saved = replaceFile(m_file, text, 0600); !saved)
+        qCWarning(lcSession).noquote() << saved.error().text();
 }
 
 } // namespace qd::models

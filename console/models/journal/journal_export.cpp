@@ -42,12 +42,11 @@ void JournalExport::begin(const QString &path, const QString &form)
     m_written = 0;
     m_trouble.clear();
     m_result.clear();
-    m_file.setFileName(
-        trimmed.startsWith(QLatin1String("~/")) ? QDir::homePath() + trimmed.mid(1) : trimmed);
-    if (!m_file.open(QIODevice::WriteOnly | QIODevice::Truncate)) {
-        stop(tr("Cannot write %1: %2").arg(m_file.fileName(), m_file.errorString()));
-        return;
-    }
+    m_path = trimmed.startsWith(QLatin1String("~/")) ? QDir::homePath() + trimmed.mid(1) : trimmed;
+    auto file = FileReplacement::begin(m_path);
+    if (!file)
+        return stopAfter(file.error());
+    m_file.emplace(std::move(*file));
     JournalQuery query = m_query;
     query.lines = -1;
     query.follow = false;
@@ -64,16 +63,18 @@ void JournalExport::take(const QList<logs::LogLine> &lines)
     QByteArray text;
     for (const logs::LogLine &line : lines)
         text += logs::logText(line.record, m_form);
-    if (m_file.write(text) != text.size() || !m_file.flush()) {
-        stop(tr("Cannot write %1: %2").arg(m_file.fileName(), m_file.errorString()));
+    if (!m_file) // it has stopped, and the log is about to be deleted
         return;
-    }
+    if (const auto written = m_file->write(text); !written)
+        return stopAfter(written.error());
     m_written += int(lines.size());
     Q_EMIT changed();
 }
 
 void JournalExport::finish(const Error &error)
 {
+    if (!m_file)
+        return;
     QStringList missing;
     for (const logs::LogSource &source : m_log->sources()) {
         if (source.state == logs::LogSource::State::Away)
@@ -83,9 +84,11 @@ void JournalExport::finish(const Error &error)
     if (!missing.isEmpty())
         trouble = tr("The export is incomplete: no response from %1.")
                       .arg(missing.join(QStringLiteral(", ")));
-    if (error.code.isEmpty())
-        m_result = tr("Exported to %2 (entries: %1)")
-                       .arg(QLocale::c().toString(m_written), m_file.fileName());
+    if (error.code.isEmpty()) {
+        if (const auto saved = m_file->commit(); !saved)
+            return stopAfter(saved.error());
+        m_result = tr("Exported to %2 (entries: %1)").arg(QLocale::c().toString(m_written), m_path);
+    }
     stop(trouble);
 }
 
@@ -94,14 +97,18 @@ void JournalExport::cancel()
     if (!m_log)
         return;
     stop({});
-    m_file.remove(); // half of it would look like all of it
+}
+
+void JournalExport::stopAfter(const Error &writeError)
+{
+    stop(tr("Cannot write %1: %2").arg(m_path, writeError.cause->text()));
 }
 
 void JournalExport::stop(const QString &trouble)
 {
     if (m_log)
         m_log.release()->deleteLater(); // it may be the sender
-    m_file.close();
+    m_file.reset();
     m_trouble = trouble;
     Q_EMIT changed();
 }

@@ -3,8 +3,8 @@
 
 #include "console/logs/cluster_log.h"
 #include "console/logs/log_text.h"
+#include "shared/base/replace_file.h"
 
-#include <QFile>
 #include <QPointer>
 #include <qqmlregistration.h>
 
@@ -43,12 +43,14 @@ Q_SIGNALS:
 private:
     void take(const QList<logs::LogLine> &lines);
     void finish(const Error &error);
+    void stopAfter(const Error &writeError);
     void stop(const QString &trouble);
 
     QPointer<session::Client> m_client;
     JournalQuery m_query;
     std::unique_ptr<logs::ClusterLog> m_log;
-    QFile m_file;
+    QString m_path;
+    std::optional<FileReplacement> m_file;
     logs::LogTextOptions m_form;
     int m_written = 0;
     QString m_trouble;

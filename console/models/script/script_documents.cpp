@@ -3,12 +3,13 @@
 
 #include "console/models/shell/preferences.h"
 #include "console/session/secret_store.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
+#include <QFile>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QSaveFile>
 #include <QUuid>
 
 namespace qd::models {
@@ -37,10 +38,7 @@ std::shared_ptr<QLockFile> lockScriptDraft(const QString &path)
 
 Result<void> replaceScriptFile(const QString &path, const QByteArray &bytes)
 {
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(bytes) != bytes.size() || !file.commit())
-        return fail(code::io, file.errorString());
-    return {};
+    return replaceFile(path, bytes).map_error([](const Error &error) { return *error.cause; });
 }
 
 } // namespace

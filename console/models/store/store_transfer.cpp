@@ -3,11 +3,11 @@
 
 #include "console/models/common/while_alive.h"
 #include "console/models/common/words.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
 #include <QFile>
-#include <QSaveFile>
 
 namespace qd::models {
 namespace {
@@ -38,10 +38,8 @@ Tone::Value toneOf(State state)
 /// What went wrong; empty = nothing did.
 QString writeFile(const QString &path, const QByteArray &text)
 {
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit())
-        return file.errorString();
-    return {};
+    const auto saved = replaceFile(path, text);
+    return saved ? QString() : saved.error().cause->text();
 }
 
 } // namespace

@@ -3,11 +3,10 @@
 
 #include "console/api/unit_names.h"
 #include "console/models/common/line_diff.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 #include "shared/codec/codec.h"
 #include "unit_completion.h"
-
-#include <QSaveFile>
 
 namespace qd::models {
 namespace {
@@ -196,11 +195,10 @@ void UnitDraft::openFile(const QUrl &url, const QString &nodeId)
 
 bool UnitDraft::saveFile(const QUrl &url)
 {
-    QSaveFile file(url.toLocalFile());
-    if (file.open(QIODevice::WriteOnly) && file.write(m_text.toUtf8()) >= 0 && file.commit())
-        return true;
-    Q_EMIT failed(tr("Cannot save %1").arg(url.fileName()), file.errorString());
-    return false;
+    const auto saved = replaceFile(url.toLocalFile(), m_text.toUtf8());
+    if (!saved)
+        Q_EMIT failed(tr("Cannot save %1").arg(url.fileName()), saved.error().cause->text());
+    return saved.has_value();
 }
 
 QString UnitDraft::fullName() const

@@ -4,11 +4,12 @@
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
 #include "console/session/calls.h"
+#include "shared/base/replace_file.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
+#include <QFile>
 #include <QRegularExpression>
-#include <QSaveFile>
 
 namespace qd::models {
 namespace {
@@ -191,15 +192,14 @@ QString CloudConfigDraft::openFile(const QString &path)
 
 QString CloudConfigDraft::saveFile(const QString &path, bool overwrite)
 {
-    QSaveFile file(expandUserDataPath(path));
-    const bool exists = QFile::exists(file.fileName());
+    const QString file = expandUserDataPath(path);
+    const bool exists = QFile::exists(file);
     if (exists && !overwrite && path != m_file)
         return tr("%1 exists. Choose another name, or allow overwriting.").arg(path);
     // User data often contains secrets, so a new file is private.
-    if (!file.open(QIODevice::WriteOnly) ||
-        (!exists && !file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)) ||
-        file.write(m_text.toUtf8()) < 0 || !file.commit())
-        return tr("Cannot write %1: %2").arg(path, file.errorString());
+    const auto mode = exists ? std::nullopt : std::optional<mode_t>(0600);
+    if (const auto saved = replaceFile(file, m_text.toUtf8(), mode); !saved)
+        return tr("Cannot write %1: %2").arg(path, saved.error().cause->text());
     m_file = path;
     markSaved(m_text, path);
     Q_EMIT done(tr("Saved %1").arg(path));

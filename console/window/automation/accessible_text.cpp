@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/window/automation/accessible_text.h"
 
+#include "shared/base/replace_file.h"
+
 #include <QAccessible>
 #include <QMetaEnum>
 #include <QQuickItem>
 #include <QQuickWindow>
 #include <QRegularExpression>
-#include <QSaveFile>
 
 namespace qd::window {
 namespace {
@@ -151,9 +152,8 @@ bool takePicture(QWindow *window, const QString &folder, const QString &name)
     auto *view = qobject_cast<QQuickWindow *>(window);
     const QString base = folder + QLatin1Char('/') + name;
     const QByteArray text = accessibleText(window).toUtf8();
-    QSaveFile file(base + QStringLiteral(".txt"));
-    return view && file.open(QIODevice::WriteOnly) && file.write(text) == text.size() &&
-           file.commit() && view->grabWindow().save(base + QStringLiteral(".png"));
+    return view && replaceFile(base + QStringLiteral(".txt"), text) &&
+           view->grabWindow().save(base + QStringLiteral(".png"));
 }
 
 } // namespace qd::window
