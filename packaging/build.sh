@@ -68,3 +68,4 @@ for package in "$work"/packages/*.deb; do
     mv "$package" "$out"
     echo "$out/$file"
 done
+"$packaging/apt_repository.sh" "$out"
