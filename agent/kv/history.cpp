@@ -25,6 +25,12 @@ quint64 recordHash(const Record &record)
     return store::mixed(hash, QByteArrayView(record.value()));
 }
 
+/// 1 if the record creates its key, -1 if it deletes it.
+int liveKeyChange(const Record &record)
+{
+    return int(record.isLive()) - int(record.previous && record.previous->isLive());
+}
+
 void saveRecord(ByteWriter &out, const Record &record)
 {
     out.bytes(QByteArrayView(record.key()));
@@ -50,12 +56,13 @@ quint64 History::sum() const
 History::Position History::lowerBound(std::string_view key) const
 {
     const auto isBefore = [key](const Record *record) { return record->key() < key; };
-    const auto block = std::partition_point(
-        m_index.begin(), m_index.end(), [&](const auto &each) { return isBefore(each.back()); });
+    const auto block = std::partition_point(m_index.begin(), m_index.end(), [&](const auto &each) {
+        return isBefore(each.newest.back());
+    });
     if (block == m_index.end())
         return {m_index.size(), 0};
-    const auto at = std::partition_point(block->begin(), block->end(), isBefore);
-    return {size_t(block - m_index.begin()), size_t(at - block->begin())};
+    const auto at = std::partition_point(block->newest.begin(), block->newest.end(), isBefore);
+    return {size_t(block - m_index.begin()), size_t(at - block->newest.begin())};
 }
 
 Record *History::newestOf(std::string_view key, Position at) const
@@ -76,20 +83,55 @@ History::Log::const_iterator History::logFrom(qint64 revision) const
     });
 }
 
+qint64 History::liveKeysBefore(Position at) const
+{
+    if (at.offset == 0)
+        return 0;
+    const auto first = m_index[at.block].newest.begin();
+    return std::count_if(first, first + ptrdiff_t(at.offset), std::mem_fn(&Record::isLive));
+}
+
+/// Adds up the blocks' counts and undoes the writes since `revision`, unless those are more than
+/// the keys.
+qint64 History::count(const KeyRange &range, qint64 revision) const
+{
+    qint64 keys = 0;
+    if (range.isOpen() || range.key < range.end) {
+        const Position first = lowerBound(range.key);
+        const Position last = range.isOpen() ? Position{m_index.size(), 0} : lowerBound(range.end);
+        keys = liveKeysBefore(last) - liveKeysBefore(first);
+        for (size_t block = first.block; block < last.block; ++block)
+            keys += m_index[block].liveKeys;
+    }
+    const auto later = logFrom(revision + 1);
+    if (m_log.end() - later < keys) {
+        for (auto at = later; at != m_log.end(); ++at)
+            keys -= range.contains((*at)->key()) ? liveKeyChange(**at) : 0;
+        return keys;
+    }
+    keys = 0;
+    forEach(range, revision, [&keys](const Record &) { ++keys; });
+    return keys;
+}
+
 void History::insert(Position at, Record *record)
 {
     constexpr ptrdiff_t kBlockKeys = 256;
     if (m_index.empty())
         m_index.emplace_back();
     if (at.block == m_index.size())
-        at = {at.block - 1, m_index.back().size()};
-    std::vector<Record *> &block = m_index[at.block];
-    block.insert(block.begin() + ptrdiff_t(at.offset), record);
-    if (std::ssize(block) < kBlockKeys)
+        at = {at.block - 1, m_index.back().newest.size()};
+    auto &[newest, liveKeys] = m_index[at.block];
+    newest.insert(newest.begin() + ptrdiff_t(at.offset), record);
+    liveKeys += liveKeyChange(*record);
+    if (std::ssize(newest) < kBlockKeys)
         return;
-    std::vector<Record *> upper(block.begin() + kBlockKeys / 2, block.end());
-    block.resize(kBlockKeys / 2);
-    block.shrink_to_fit();
+    Block upper{
+        {newest.begin() + kBlockKeys / 2, newest.end()},
+        liveKeys - liveKeysBefore({at.block, kBlockKeys / 2})};
+    liveKeys -= upper.liveKeys;
+    newest.resize(kBlockKeys / 2);
+    newest.shrink_to_fit();
     m_index.insert(m_index.begin() + ptrdiff_t(at.block) + 1, std::move(upper));
 }
 
@@ -109,11 +151,13 @@ const Record &History::append(
     if (form == Record::Full)
         new (memory + sizeof(Record)) Record::Fields(fields);
     std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), memory + head));
-    if (record->previous)
-        m_index[at.block][at.offset] = record;
-    else
+    if (record->previous) {
+        m_index[at.block].newest[at.offset] = record;
+        m_index[at.block].liveKeys += liveKeyChange(*record);
+    } else {
         insert(at, record);
-    m_liveKeys += int(record->isLive()) - int(record->previous && record->previous->isLive());
+    }
+    m_liveKeys += liveKeyChange(*record);
     ++m_records;
     m_bytes += recordCost(*record);
     m_sum += recordHash(*record);
@@ -162,7 +206,7 @@ void History::compact(qint64 revision)
         const Position place = lowerBound(record->key());
         if (newestAt(place) != record)
             continue;
-        std::vector<Record *> &block = m_index[place.block];
+        std::vector<Record *> &block = m_index[place.block].newest;
         block.erase(block.begin() + ptrdiff_t(place.offset));
         if (block.empty())
             m_index.erase(m_index.begin() + ptrdiff_t(place.block));
@@ -218,7 +262,7 @@ bool History::restore(ByteReader &in)
 void History::clear()
 {
     for (const auto &block : m_index) {
-        for (Record *record : block) {
+        for (Record *record : block.newest) {
             while (record)
                 ::operator delete(std::exchange(record, record->previous));
         }

@@ -107,24 +107,35 @@ public:
 
     /// The key's current version, or null.
     const Record *find(std::string_view key) const;
+    /// Visits the newest record of each key, including tombstones, until `visit` returns false.
+    template <class Visit>
+    void forEachNewest(const KeyRange &range, Visit visit) const
+    {
+        for (Position at = lowerBound(range.key); at.block < m_index.size(); at = next(at)) {
+            const Record *const record = newestAt(at);
+            if (!range.contains(record->key()) || !visit(record))
+                return;
+        }
+    }
     /// Visits the keys that existed at `revision`, in order, until `visit` returns false.
     template <class Visit>
     void forEach(const KeyRange &range, qint64 revision, Visit visit) const
     {
-        for (Position at = lowerBound(range.key); at.block < m_index.size(); at = next(at)) {
-            const Record *record = newestAt(at);
-            if (!range.contains(record->key()))
-                return;
+        forEachNewest(range, [&](const Record *record) {
             while (record && record->modRevision > revision)
                 record = record->previous;
             if (!record || !record->isLive())
-                continue;
-            if constexpr (std::is_void_v<decltype(visit(*record))>)
+                return true;
+            if constexpr (std::is_void_v<decltype(visit(*record))>) {
                 visit(*record);
-            else if (!visit(*record))
-                return;
-        }
+                return true;
+            } else {
+                return visit(*record);
+            }
+        });
     }
+    /// How many keys forEach() would visit, mostly without visiting them.
+    qint64 count(const KeyRange &range, qint64 revision) const;
     const Log &log() const { return m_log; }
     Log::const_iterator logFrom(qint64 revision) const;
 
@@ -145,15 +156,22 @@ private:
         size_t offset = 0;
     };
 
+    struct Block {
+        std::vector<Record *> newest;
+        qint64 liveKeys = 0;
+    };
+
     Position lowerBound(std::string_view key) const;
     Position next(Position at) const
     {
-        return at.offset + 1 < m_index[at.block].size() ? Position{at.block, at.offset + 1}
-                                                        : Position{at.block + 1, 0};
+        return at.offset + 1 < m_index[at.block].newest.size() ? Position{at.block, at.offset + 1}
+                                                               : Position{at.block + 1, 0};
     }
-    Record *newestAt(Position at) const { return m_index[at.block][at.offset]; }
+    Record *newestAt(Position at) const { return m_index[at.block].newest[at.offset]; }
     /// Null if another key is there.
     Record *newestOf(std::string_view key, Position at) const;
+    /// The live keys of its block that precede `at`.
+    qint64 liveKeysBefore(Position at) const;
     void insert(Position at, Record *record);
     const Record &append(
         Position at, qint64 revision, const Record::Fields &fields, std::string_view key,
@@ -161,7 +179,7 @@ private:
     void release(Record *record);
 
     /// Each key's newest record, sorted by key, in blocks that are never empty.
-    std::vector<std::vector<Record *>> m_index;
+    std::vector<Block> m_index;
     Log m_log;
     qint64 m_revision = 1;
     qint64 m_compacted = -1;

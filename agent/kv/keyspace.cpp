@@ -90,6 +90,13 @@ Result<Response> Keyspace::run(const LeaseLeasesRequest &, const Context &)
     return response;
 }
 
+Result<TxnCost> Keyspace::checkCost(const Request &request) const
+{
+    if (const auto *txn = std::get_if<TxnRequest>(&request))
+        return checkTxnCost(m_history, *txn);
+    return TxnCost{.puts = std::holds_alternative<PutRequest>(request) ? 1 : 0};
+}
+
 Result<void> Keyspace::walk(const RangeRequest &range, const Visitor &visit) const
 {
     const qint64 revision = range.revision > 0 ? range.revision : m_history.revision();

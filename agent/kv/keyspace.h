@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kv/leases.h"
+#include "agent/kv/txn_cost.h"
 #include "agent/kv/watchers.h"
 
 namespace qd::kv {
@@ -22,6 +23,8 @@ public:
 
     /// Runs a valid request. One that only reads (effectOf()) changes nothing, and needs no log.
     Result<Response> execute(const Request &request, const Context &context);
+    /// Decides whether to accept a request. execute() runs one of any cost.
+    Result<TxnCost> checkCost(const Request &request) const;
     Result<void> walk(const RangeRequest &range, const Visitor &visit) const;
     /// Revokes the leases whose deadline has passed, each in its own revision.
     void expire(qint64 clockUs);

@@ -5,7 +5,6 @@
 #include "agent/kv/wire.h"
 
 #include <algorithm>
-#include <map>
 
 namespace qd::kv {
 namespace {
@@ -32,13 +31,14 @@ Result<void> checkMessage(const Message &message)
 
 /// The writes below one list of operations, each with the position of its operation in that list.
 struct WriteSet {
-    std::multimap<std::string_view, size_t> puts;
+    using Put = std::pair<std::string_view, size_t>;
+    std::vector<Put> puts;
     std::vector<std::pair<KeyRange, size_t>> deletes;
 
     void add(const RequestOp &op, size_t position)
     {
         if (op.put)
-            puts.emplace(viewOf(op.put->key), position);
+            puts.emplace_back(viewOf(op.put->key), position);
         // etcd does not check a range without an end.
         if (op.deleteRange && !rangeOf(*op.deleteRange).isOpen())
             deletes.emplace_back(rangeOf(*op.deleteRange), position);
@@ -48,15 +48,6 @@ struct WriteSet {
             for (const RequestOp &inner : *branch)
                 add(inner, position);
         }
-    }
-    bool hasForeignPut(const KeyRange &range, size_t position) const
-    {
-        for (auto at = puts.lower_bound(range.key); at != puts.end() && range.contains(at->first);
-             ++at) {
-            if (at->second != position)
-                return true;
-        }
-        return false;
     }
 };
 
@@ -68,15 +59,24 @@ bool hasDuplicateKey(const std::vector<RequestOp> &ops)
     WriteSet writes;
     for (size_t i = 0; i < ops.size(); ++i)
         writes.add(ops[i], i);
-    const auto putTwice = [](const auto &a, const auto &b) {
-        return a.first == b.first && a.second != b.second;
-    };
-    const auto putAndDeleted = [&writes](const auto &each) {
-        return writes.hasForeignPut(each.first, each.second);
-    };
-    return std::adjacent_find(writes.puts.begin(), writes.puts.end(), putTwice) !=
-               writes.puts.end() ||
-           std::any_of(writes.deletes.begin(), writes.deletes.end(), putAndDeleted);
+    std::vector<WriteSet::Put> &puts = writes.puts;
+    std::sort(puts.begin(), puts.end());
+    // For each put, the next one of another operation.
+    std::vector<size_t> nextForeign(puts.size(), puts.size());
+    for (size_t next = puts.size(); next-- > 1;) {
+        const bool isForeign = puts[next - 1].second != puts[next].second;
+        if (isForeign && puts[next - 1].first == puts[next].first)
+            return true;
+        nextForeign[next - 1] = isForeign ? next : nextForeign[next];
+    }
+    return std::any_of(writes.deletes.begin(), writes.deletes.end(), [&](const auto &deleted) {
+        const auto &[range, position] = deleted;
+        auto at = size_t(
+            std::lower_bound(puts.begin(), puts.end(), WriteSet::Put(range.key, 0)) - puts.begin());
+        if (at < puts.size() && puts[at].second == position)
+            at = nextForeign[at];
+        return at < puts.size() && range.contains(puts[at].first);
+    });
 }
 
 Result<void> checkMessage(const TxnRequest &txn, size_t maxOperations = kMaxTxnOperations)

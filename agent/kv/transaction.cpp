@@ -173,7 +173,8 @@ bool Transaction::holds(const Compare &compare) const
     bool all = true;
     m_history.forEach(rangeOf(compare), m_history.revision(), [&](const Record &record) {
         found = true;
-        all = all && satisfies(record, compare);
+        all = satisfies(record, compare);
+        return all;
     });
     return found ? all : compare.target != Compare::Target::Value && satisfies(Record(), compare);
 }
@@ -188,11 +189,16 @@ RangeResponse Transaction::execute(const RangeRequest &request) const
     const size_t wanted = limitsBeforeSorting(request) ? limit : SIZE_MAX;
     std::vector<const Record *> found;
     const qint64 revision = request.revision > 0 ? request.revision : m_history.revision();
+    bool isComplete = true;
     m_history.forEach(rangeOf(request), revision, [&](const Record &record) {
         ++response.count;
-        if (!request.countOnly && found.size() <= wanted && passesFilters(record, request))
+        isComplete = !request.countOnly && found.size() <= wanted;
+        if (isComplete && passesFilters(record, request))
             found.push_back(&record);
+        return isComplete;
     });
+    if (!isComplete)
+        response.count = m_history.count(rangeOf(request), revision);
     const bool descends = request.sortOrder == RangeRequest::SortOrder::Descend;
     if (descends || request.sortTarget != RangeRequest::SortTarget::Key)
         std::stable_sort(found.begin(), found.end(), [&](const Record *a, const Record *b) {

@@ -15,24 +15,21 @@ public:
     {
         if (m_request.key.isEmpty())
             m_request.key = QByteArray(1, '\0');
+        if (m_request.rangeEnd.isEmpty())
+            m_request.rangeEnd = m_request.key + '\0';
         range = rangeOf(m_request);
         owner->m_all[id] = this;
-        if (range.end.empty())
-            m_entry = owner->m_ofKey.emplace(range.key, this);
-        else
-            owner->m_ofRange.push_back(this);
         if (m_request.startRevision > 0 && m_request.startRevision <= history().revision())
             fallBehind(m_request.startRevision);
+        else
+            setIndexed(true);
     }
     ~Watcher() override
     {
         if (!owner)
             return;
         owner->m_all.erase(id);
-        if (range.end.empty())
-            owner->m_ofKey.erase(m_entry);
-        else
-            std::erase(owner->m_ofRange, this);
+        setIndexed(false);
     }
     Watcher(const Watcher &) = delete;
     Watcher &operator=(const Watcher &) = delete;
@@ -69,33 +66,60 @@ public:
             owner->schedule(*this);
     }
 
-    /// Adds whole revisions to the batch.
-    void collect()
+    /// The last record of the log is one that it wants.
+    void mark()
     {
-        if (m_paused || !isBehind() || m_next < history().compacted())
+        m_markedEnd = std::ssize(history().log());
+        m_markedBegin = isBehind() ? m_markedBegin : m_markedEnd - 1;
+        fallBehind(history().revision());
+    }
+    void setIndexed(bool indexed)
+    {
+        if (std::exchange(m_isIndexed, indexed) == indexed)
             return;
-        int examined = 0;
-        qint64 last = 0;
-        for (auto at = history().logFrom(m_next); at != history().log().end(); ++at) {
-            const Record &record = **at;
-            const bool isFull = ++examined > kBatchRecords || m_batchBytes >= kBatchBytes;
-            if (isFull && record.modRevision != last) {
-                m_next = record.modRevision;
-                return;
-            }
-            last = record.modRevision;
-            if (wants(record))
-                addEvent(record);
-        }
-        m_next = 0;
+        if (indexed)
+            owner->m_index.insert(*this);
+        else
+            owner->m_index.erase(*this);
     }
 
-    /// The handler may destroy this object.
-    void deliver()
+    /// Adds whole revisions to the batch. Returns the steps that it took.
+    qint64 collect()
     {
+        constexpr qint64 kStepsPerEvent = 10;
+        constexpr size_t kBytesPerStep = 256;
+        if (m_paused || !isBehind() || m_next < history().compacted())
+            return 0;
+        const History::Log &log = history().log();
+        const auto begin = m_isIndexed ? log.begin() + m_markedBegin : history().logFrom(m_next);
+        const auto end = m_isIndexed ? log.begin() + m_markedEnd : log.end();
+        qint64 steps = 0;
+        auto at = begin;
+        for (qint64 last = 0; at != end; last = (*at++)->modRevision) {
+            const Record &record = **at;
+            const bool isFull = at - begin >= kBatchRecords || m_batchBytes >= kBatchBytes;
+            if (isFull && record.modRevision != last)
+                break;
+            ++steps;
+            if (wants(record)) {
+                addEvent(record);
+                steps += kStepsPerEvent + qint64(record.size / kBytesPerStep);
+            }
+        }
+        m_markedBegin = at - log.begin();
+        m_next = at == end ? 0 : (*at)->modRevision;
+        if (!isBehind())
+            setIndexed(true);
+        return steps;
+    }
+
+    /// Returns the steps that it took. The handler may destroy this object.
+    qint64 deliver()
+    {
+        constexpr qint64 kStepsPerResponse = 50;
         if (m_paused || m_canceled)
-            return;
-        collect();
+            return 1;
+        const qint64 steps = kStepsPerResponse + collect();
         WatchResponse response;
         response.header.revision = history().revision();
         response.events = std::exchange(m_batch, {});
@@ -110,6 +134,7 @@ public:
         const auto handler = m_handler;
         if (response.canceled || !response.events.empty())
             (*handler)(std::move(response));
+        return steps;
     }
 
     Watchers *owner; ///< null once it is destroyed
@@ -133,8 +158,11 @@ private:
 
     WatchCreateRequest m_request;
     std::shared_ptr<WatchHandler> m_handler;
-    std::multimap<std::string_view, Watcher *>::iterator m_entry;
     qint64 m_next = 0; ///< the first revision not yet collected; 0: there is none
+    bool m_isIndexed = false;
+    /// While it is indexed and behind, the records that it wants are at these positions of the log.
+    ptrdiff_t m_markedBegin = 0;
+    ptrdiff_t m_markedEnd = 0;
     std::vector<Event> m_batch;
     size_t m_batchBytes = 0;
     bool m_paused = false;
@@ -158,52 +186,76 @@ std::unique_ptr<Watch> Watchers::add(const WatchCreateRequest &request, WatchHan
     return std::make_unique<Watcher>(*this, request, std::move(handler));
 }
 
+/// Marking every watch for every key of a large delete would take their product. After kTurnSteps
+/// marks, a watch therefore leaves the index at its next one.
 void Watchers::changed(const Record &record)
 {
-    const auto mark = [&record](Watcher *watcher) {
-        if (!watcher->isBehind() && watcher->wants(record))
-            watcher->fallBehind(record.modRevision);
-    };
-    const auto ofKey = m_ofKey.equal_range(record.key());
-    for (auto at = ofKey.first; at != ofKey.second; ++at)
-        mark(at->second);
-    std::for_each(m_ofRange.begin(), m_ofRange.end(), mark);
+    std::vector<Watcher *> leaving;
+    m_index.forEachContaining(record.key(), [&](Watcher &watcher) {
+        if (++m_marks > kTurnSteps)
+            leaving.push_back(&watcher);
+        else if (watcher.wants(record))
+            watcher.mark();
+    });
+    for (Watcher *watcher : leaving) {
+        watcher->setIndexed(false);
+        watcher->fallBehind(record.modRevision);
+    }
+    if (m_marks > kTurnSteps / 2)
+        deliverSoon(); // resets the count, also if no watch wanted these records
 }
 
 void Watchers::beforeCompaction()
 {
-    // Each watch copies its events. Those beyond the limit are canceled if they lose any.
+    // Each watch copies its events. Those beyond the limits are canceled if they lose any.
     constexpr size_t kMaxCollectedBytes = 64UL * 1024 * 1024;
+    constexpr qint64 kMaxSteps = 15 * kTurnSteps;
     size_t bytes = 0;
+    qint64 steps = 0;
     for (const auto &each : m_all)
         bytes += each.second->batchBytes();
-    for (auto at = m_all.begin(); at != m_all.end() && bytes < kMaxCollectedBytes; ++at) {
-        const size_t before = at->second->batchBytes();
-        at->second->collect();
-        bytes += at->second->batchBytes() - before;
+    for (const auto &[id, watcher] : m_all) {
+        const size_t before = watcher->batchBytes();
+        steps += bytes < kMaxCollectedBytes && steps < kMaxSteps ? watcher->collect() : 0;
+        bytes += watcher->batchBytes() - before;
+        if (watcher->isBehind())
+            watcher->setIndexed(false); // the log's positions are about to change
     }
 }
 
 void Watchers::beforeRestore()
 {
     beforeCompaction();
-    for (const auto &each : m_all)
+    for (const auto &each : m_all) {
+        each.second->setIndexed(false);
         each.second->fallBehind(m_history.revision() + 1);
+    }
 }
 
 void Watchers::schedule(const Watcher &watcher)
 {
-    if (m_scheduled.empty())
-        m_defer([this] { deliver(); });
     m_scheduled.insert(watcher.id);
+    deliverSoon();
+}
+
+void Watchers::deliverSoon()
+{
+    if (!std::exchange(m_isDeferred, true))
+        m_defer([this] { deliver(); });
 }
 
 void Watchers::deliver()
 {
-    for (const quint64 id : std::exchange(m_scheduled, {})) {
-        if (const auto at = m_all.find(id); at != m_all.end())
-            at->second->deliver();
+    m_isDeferred = false;
+    m_marks = 0;
+    if (m_due.empty())
+        m_due.swap(m_scheduled);
+    for (qint64 steps = 0; steps < kTurnSteps && !m_due.empty();) {
+        if (const auto at = m_all.find(m_due.extract(m_due.begin()).value()); at != m_all.end())
+            steps += at->second->deliver();
     }
+    if (!m_due.empty() || !m_scheduled.empty())
+        deliverSoon();
 }
 
 } // namespace qd::kv

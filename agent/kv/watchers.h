@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kv/client.h"
-#include "agent/kv/history.h"
+#include "agent/kv/range_index.h"
 
 #include <map>
 #include <set>
@@ -20,6 +20,9 @@ public:
     static constexpr size_t kBatchBytes = 512UL * 1024;
     /// The records that one watch examines before other work runs.
     static constexpr int kBatchRecords = 10'000;
+    /// The steps of all watches before other work runs. A step is about the examination of a
+    /// record.
+    static constexpr qint64 kTurnSteps = 200'000;
 
     Watchers(const History &history, Defer defer);
     ~Watchers();
@@ -29,6 +32,7 @@ public:
     std::unique_ptr<Watch> add(const WatchCreateRequest &request, WatchHandler handler);
     qint64 count() const { return qint64(m_all.size()); }
 
+    /// `record` is the last one of the history's log.
     void changed(const Record &record);
     /// Reads pending events first, so that a compaction cancels no watch that keeps up.
     void beforeCompaction();
@@ -39,15 +43,19 @@ private:
     class Watcher;
 
     void schedule(const Watcher &watcher);
+    void deliverSoon();
     void deliver();
 
     const History &m_history;
     Defer m_defer;
     quint64 m_lastId = 0;
     std::map<quint64, Watcher *> m_all;
-    std::multimap<std::string_view, Watcher *> m_ofKey;
-    std::vector<Watcher *> m_ofRange;
-    std::set<quint64> m_scheduled;
+    /// The watches that writes mark. The others are behind, and read the log to its end.
+    RangeIndex<Watcher> m_index;
+    qint64 m_marks = 0;            ///< since the last delivery
+    std::set<quint64> m_due;       ///< the rest of the current round of deliveries
+    std::set<quint64> m_scheduled; ///< the next round
+    bool m_isDeferred = false;
 };
 
 } // namespace qd::kv

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The v3 keyspace in snapshots, backups, the quota and qdctl."""
+import base64
+import http.client
 import json
 import subprocess
 
@@ -119,6 +121,27 @@ class KvState(Case):
             seen += frames_until("live/z")
             v3(self.agent, "kv/deleterange", key=b"live/a")
             self.assertNotIn("secrets", seen + frames_until("live/a"))
+
+    @proves()
+    def test_a_txn_above_the_work_budget_is_refused(self):
+        for number in range(100):
+            put_v3(self.agent, b"work/%d" % number, b"")
+        compare = {"key": base64.b64encode(b"work/").decode(), "range_end": base64.b64encode(b"work0").decode()}
+        reads = [{"request_txn": {"compare": [compare] * 64}}] * 63
+        for operations in (reads, [*reads, {"request_put": {"key": compare["key"]}}]):
+            response = v3(self.agent, "kv/txn", success=operations)
+            self.assertIn("txn would examine more than 250000 keys", response["error"])
+            self.assertEqual(response["code"], 3)
+        self.assertEqual(v3(self.agent, "kv/deleterange", key=b"work/", range_end=b"work0")["deleted"], "100")
+
+    @proves()
+    def test_the_gateway_handles_every_message_of_a_long_body(self):
+        link = http.client.HTTPConnection(self.agent.address, 2379, timeout=60)
+        self.addCleanup(link.close)
+        link.request("POST", "/v3/watch", '{"create_request": {"key": "YQ=="}}' * 250 + '{"progress_request": {}}')
+        response = link.getresponse()
+        ids = [int(json.loads(response.readline())["result"].get("watch_id", 0)) for _ in range(251)]
+        self.assertEqual(ids, [*range(250), -1])
 
     @proves()
     def test_the_quota_stops_growth_until_the_history_is_compacted(self):

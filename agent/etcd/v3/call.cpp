@@ -26,7 +26,9 @@ Error toStatus(const Error &error)
          {"too many requests", Code::ResourceExhausted}}};
     if (error.code == grpc::kStatusError)
         return error;
-    if (error.code == kv::kEtcdError) {
+    // The leader's refusal of a proposal has the code `limit` and etcd's form of message.
+    if (error.code == kv::kEtcdError ||
+        (error.code == code::limit && error.message.startsWith(u"etcdserver: "))) {
         for (const auto &[ending, status] : kByText) {
             if (error.message.endsWith(QLatin1String(ending)))
                 return grpc::statusError(status, error.message);

@@ -4,6 +4,8 @@
 #include "agent/etcd/event_json.h"
 #include "agent/etcd/v3/call.h"
 
+#include <QTimer>
+
 namespace qd::etcd::v3 {
 
 namespace {
@@ -88,6 +90,25 @@ qsizetype firstObjectSize(QByteArrayView text)
     return text.size();
 }
 
+/// Passes on the messages of a body, a limited number in each iteration of the event loop.
+void feedMessages(
+    const std::weak_ptr<grpc::ServerCall::Listener> &weak, const http::Answer &answer,
+    const QByteArray &body, qsizetype at)
+{
+    constexpr int kMessagesPerTurn = 100;
+    const auto listener = weak.lock();
+    if (!listener)
+        return;
+    for (int count = 0; at < body.size() && answer.isOpen(); ++count) {
+        if (count == kMessagesPerTurn)
+            return QTimer::singleShot(0, [=] { feedMessages(weak, answer, body, at); });
+        const qsizetype size = firstObjectSize(QByteArrayView(body).sliced(at));
+        listener->received(body.sliced(at, size));
+        at += size;
+    }
+    listener->inputEnded();
+}
+
 } // namespace
 
 void callThroughGateway(
@@ -98,16 +119,11 @@ void callThroughGateway(
     start(std::make_shared<GatewayCall>(answer, isStreaming, listener));
     if (!listener)
         return;
-    QByteArrayView body = request.body.trimmed();
+    const QByteArrayView body = request.body.trimmed();
     if (!isStreaming)
         return listener->received(body.isEmpty() ? QByteArray("{}") : body.toByteArray());
     answer.hold(listener);
-    while (!body.isEmpty() && answer.isOpen()) {
-        const qsizetype size = firstObjectSize(body);
-        listener->received(body.first(size).toByteArray());
-        body = body.sliced(size);
-    }
-    listener->inputEnded();
+    feedMessages(listener, answer, body.toByteArray(), 0);
 }
 
 } // namespace qd::etcd::v3

@@ -12,6 +12,8 @@ namespace {
 constexpr int kLeaderCheckMs = 3'000;
 constexpr int kProgressNotifyMs = 600'000;
 constexpr int kProgressRetryMs = 20;
+/// A progress report examines every watch, so a larger stream gets one for several requests.
+constexpr size_t kMaxWatchesForPromptProgress = 100;
 constexpr qsizetype kFragmentBytes = 1 << 20;
 constexpr qint64 kNoWatchId = -1;
 
@@ -149,8 +151,10 @@ private:
             create(std::move(*request->create));
         else if (request->cancel && m_watches.erase(request->cancel->watchId) > 0)
             send({{}, request->cancel->watchId, false, true});
-        else if (request->progress)
+        else if (request->progress && m_watches.size() <= kMaxWatchesForPromptProgress)
             reportProgress();
+        else if (request->progress && !m_progressRetry.isActive())
+            m_progressRetry.start(kProgressRetryMs);
     }
 
     /// Empty if the caller may watch. Clients match this form of a status to renew their token.

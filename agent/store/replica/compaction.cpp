@@ -12,12 +12,52 @@ namespace {
 constexpr qint64 kQuotaMiB = 1024LL * 1024;
 /// Heartbeats and lock renewals are smaller. They never wait for compaction.
 constexpr qsizetype kSmallValueBytes = 4096;
+/// How far the keys of pods and their network may exceed the quota, at most.
+constexpr qint64 kWorkloadReserveBytes = 16 * kQuotaMiB;
+/// How far the keys of failover and administration may exceed the store's maximum size.
+constexpr qint64 kClusterReserveBytes = 2 * kWorkloadReserveBytes;
+/// How far the writes in flight may take the store above a quota, apart from the last one.
+constexpr qint64 kMaxOvershootBytes = 256L * 1024;
+
+bool isBelowAny(const QString &key, std::initializer_list<QStringView> directories)
+{
+    return std::ranges::any_of(
+               directories, [&](QStringView each) { return key.startsWith(each); }) &&
+           !key.contains(u"/..");
+}
 
 } // namespace
 
 qint64 Replica::keyQuota() const
 {
     return std::min(m_options.mostStateBytes, m_quota.keyBytes);
+}
+
+qint64 Replica::keyBytes() const
+{
+    return m_world.machine.byteCount() + m_v3.byteCount();
+}
+
+/// Applications that fill the quota must not block the cluster's own keys, which only privileged
+/// callers can write. Pods in turn must not block failover and administration.
+qint64 Replica::quotaFor(const QString &key) const
+{
+    if (isBelowAny(key, {u"/_qd/", u"/_coreos.com/", u"/coreos.com/updateengine/"}))
+        return m_options.mostStateBytes + kClusterReserveBytes;
+    if (isBelowAny(key, {u"/registry/", u"/coreos.com/network/", u"/calico/"}))
+        return keyQuota() + std::min(keyQuota() / 3, kWorkloadReserveBytes);
+    return keyQuota();
+}
+
+/// For a write that grows the store. code::noLeader: it is proposed again after the next tick, so
+/// that concurrent writes cannot use up the reserve.
+Result<void> Replica::findQuota(qint64 quota) const
+{
+    if (keyBytes() > quota)
+        return fail(code::noSpace, QStringLiteral("store full: ") + quotaMessage());
+    if (keyBytes() + m_raft->uncommittedBytes() > quota + kMaxOvershootBytes)
+        return fail(code::noLeader, QStringLiteral("earlier writes are being committed"));
+    return {};
 }
 
 QString Replica::quotaMessage() const

@@ -270,6 +270,9 @@ private:
 
     // compaction.cpp
     qint64 keyQuota() const;
+    qint64 keyBytes() const;
+    qint64 quotaFor(const QString &key) const;
+    Result<void> findQuota(qint64 quota) const;
     QString quotaMessage() const;
     qint64 estimatedSnapshotBytes() const;
     qint64 logBytes() const;
@@ -284,6 +287,7 @@ private:
     int formatOf(raft::NodeId member);
     Result<void> findV3Support(qint64 waitedMs);
     Result<void> proposeV3(quint64 id, const QByteArray &bytes);
+    Result<qint64> admitV3(const kv::Request &request);
     void applyV3(raft::Index index, const Command &command);
     void compactV3();
     void startSharedRead();
@@ -362,6 +366,7 @@ private:
     bool m_v3Enabled = false; // part of the state
     kv::AutoCompactor m_v3Compactor{m_options.v3Retention};
     std::map<raft::NodeId, PeerFormat> m_formats;
+    std::map<raft::Index, qint64> m_v3Puts; // of the entries that this member has proposed
     Reading m_sharedRead; // starts with the next pump
 
     qint64 m_lastClockMs = 0;

@@ -22,18 +22,6 @@ Result<void> tooLate()
                                              "were applied since it was first sent"));
 }
 
-/// How far the cluster's own keys may exceed the store's maximum size.
-constexpr qint64 kClusterReserveBytes = 16LL * 1024 * 1024;
-
-/// Failover and administration need these keys, so applications that fill the quota must not block
-/// them. Only privileged callers can write them.
-bool isClusterKey(const QString &key)
-{
-    return (key.startsWith(u"/_qd/") || key.startsWith(u"/_coreos.com/") ||
-            key.startsWith(u"/coreos.com/updateengine/")) &&
-           !key.contains(u"/..");
-}
-
 /// Whether a migration has frozen the store. No key can be renewed then, so the clock stops.
 bool isFrozenForMigration(const StateMachine &machine)
 {
@@ -285,7 +273,7 @@ Result<void> Replica::findRoomToDelete() const
 
 bool Replica::isFull() const
 {
-    return m_world.machine.byteCount() + m_v3.byteCount() > keyQuota();
+    return keyBytes() > keyQuota();
 }
 
 /// Whether the store would hold more afterwards: what does not may go on while it is full, so that
@@ -307,12 +295,8 @@ Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
     const bool isDeletion = request.kind == WriteRequest::Kind::Delete;
     if (!room && !isDeletion)
         return room;
-    const auto usesReserve = [&] {
-        return isClusterKey(request.key) && m_world.machine.byteCount() + m_v3.byteCount() <
-                                                m_options.mostStateBytes + kClusterReserveBytes;
-    };
-    if (isFull() && !usesReserve() && grows(request))
-        return fail(code::noSpace, QStringLiteral("store full: ") + quotaMessage());
+    if (auto quota = findQuota(quotaFor(request.key)); !quota && grows(request))
+        return quota;
     if (const auto space = findLogSpace(request.value.size()); !space)
         return space;
     trimHistory();

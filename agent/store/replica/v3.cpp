@@ -55,6 +55,8 @@ void Replica::finishSharedRead(Reading &reading, Result<void> result)
 Result<kv::Response> Replica::readV3(const kv::Request &request)
 {
     Q_ASSERT(kv::effectOf(request) <= kv::Effect::Read);
+    if (auto cost = m_v3.checkCost(request); !cost)
+        return fail(std::move(cost.error()));
     return m_v3.execute(request, {.clockUs = m_time.at(m_world.clock.monotonicMs())});
 }
 
@@ -153,6 +155,22 @@ Result<void> Replica::findV3Support(qint64 waitedMs)
             .arg(silent, 0, 16));
 }
 
+/// The number of the request's puts, if it is within the work budget. code::noLeader: it might not
+/// be once the entries before it are applied, and is tried again.
+Result<qint64> Replica::admitV3(const kv::Request &request)
+{
+    const auto cost = m_v3.checkCost(request);
+    if (!cost) // a follower of any version passes this code on to its client
+        return fail(code::limit, cost.error().text());
+    m_v3Puts.erase(m_v3Puts.begin(), m_v3Puts.upper_bound(m_applied));
+    qint64 steps = cost->steps;
+    for (auto at = m_v3Puts.begin(); cost->intervals > 1 && at != m_v3Puts.end(); ++at)
+        steps += (cost->intervals - 1) * at->second;
+    if (steps > kv::kMaxTxnSteps)
+        return fail(code::noLeader, QStringLiteral("earlier writes are being committed"));
+    return cost->puts;
+}
+
 Result<void> Replica::proposeV3(quint64 id, const QByteArray &bytes)
 {
     // An entry that cannot be decoded would stop every member.
@@ -169,12 +187,15 @@ Result<void> Replica::proposeV3(quint64 id, const QByteArray &bytes)
             return little;
         m_time.stand(m_world.clock.monotonicMs());
     }
-    if (grows && (isFull() || isV3Full()))
-        return fail(
-            code::noSpace,
-            QStringLiteral("store full: ") + (isFull() ? quotaMessage() : v3QuotaMessage()));
+    if (auto quota = grows ? findQuota(keyQuota()) : Result<void>(); !quota)
+        return quota;
+    if (grows && isV3Full())
+        return fail(code::noSpace, QStringLiteral("store full: ") + v3QuotaMessage());
     if (auto space = findLogSpace(bytes.size()); !space)
         return space;
+    const auto puts = admitV3(*request);
+    if (!puts)
+        return fail(puts.error());
     Command command;
     command.type = CommandType::V3;
     command.requestId = id;
@@ -183,6 +204,7 @@ Result<void> Replica::proposeV3(quint64 id, const QByteArray &bytes)
     const auto index = m_raft->propose(encodeCommand(command));
     if (!index)
         return fail(index.error());
+    m_v3Puts[*index] = *puts;
     m_commits.proposed(*index, m_world.clock.wallUs());
     ++m_proposals;
     return {};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kv/requests.h"
 #include "tests/unit/replica/member_cluster.h"
 
 using namespace qd;
@@ -434,6 +435,58 @@ private Q_SLOTS:
         QCOMPARE(write(kKey, 1'000), QString());
         QCOMPARE(write(QStringLiteral("/c"), 1), QString());
         QVERIFY(cluster.turnUntil([&isTold] { return !isTold(); }, 20));
+    }
+
+    void concurrentWritesLeaveTheReserveToTheClustersOwnKeys()
+    {
+        Cluster cluster(3);
+        for (auto &[id, member] : cluster.members) {
+            member->options.mostStateBytes = 3'000'000;
+            member->start();
+        }
+        QVERIFY(cluster.elected());
+        cluster.turn();
+        const auto accepted = [&cluster](const QString &directory, qsizetype size) {
+            std::array<Answer, 16> answers;
+            for (int i = 0; Answer & answer : answers)
+                cluster.leader()->replica->write(
+                    put(directory + QString::number(i++), QByteArray(size, 'x')), 5'000,
+                    answer.handler());
+            cluster.turnUntil([&] { return std::ranges::all_of(answers, &Answer::came); });
+            return std::ranges::count_if(answers, &Answer::ok);
+        };
+        QCOMPARE(accepted("/app/", 400'000), 9);
+        QCOMPARE(accepted("/registry/../app/", 1), 0);
+        QCOMPARE(accepted("/registry/small/", 1'000), 16);
+        QCOMPARE(accepted("/coreos.com/network/subnets/", 1'000), 16);
+        QCOMPARE(accepted("/registry/large/", 400'000), 2);
+        QCOMPARE(accepted("/_coreos.com/fleet/", 1'000), 16);
+    }
+
+    void aCostlyTxnIsRefusedOnceTheWritesBeforeItAreApplied()
+    {
+        Cluster cluster(3);
+        QVERIFY(cluster.elected());
+        std::vector<Result<kv::Response>> results;
+        const auto write = [&results](Member *member, const kv::Request &request) {
+            member->replica->writeV3(kv::encodeRequest(request), 5'000, [&results](auto result) {
+                results.push_back(std::move(result));
+            });
+        };
+        write(cluster.leader(), kv::PutRequest{"first"});
+        QVERIFY(cluster.turnUntil([&] { return results.size() == 1; }));
+        for (int i = 0; i < 2'100; ++i)
+            write(cluster.leader(), kv::PutRequest{"k" + QByteArray::number(i)});
+        const kv::TxnRequest txn{
+            std::vector(128, kv::Compare{.key = "k", .rangeEnd = "l"}),
+            {{.put = kv::PutRequest{"done"}}}};
+        write(cluster.leader(), txn);
+        QVERIFY(cluster.turnUntil([&] { return results.size() == 2'102; }));
+        write(cluster.follower(), txn);
+        QVERIFY(cluster.turnUntil([&] { return results.size() == 2'103; }));
+        for (const size_t refused : {2'101, 2'102})
+            QVERIFY(
+                !results[refused] && results[refused].error().message.contains("would examine"));
     }
 
     /// Only of the last writes it is known that they were applied.

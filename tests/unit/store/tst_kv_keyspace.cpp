@@ -6,6 +6,8 @@
 #include "shared/base/random.h"
 #include "tests/support/proof.h"
 
+#include <list>
+
 using namespace qd;
 using namespace qd::kv;
 
@@ -203,6 +205,89 @@ private Q_SLOTS:
             QCOMPARE(f.errorOf(TxnRequest{{}, {op}, {reads(32, {"k10"})}}), "");
         QCOMPARE(f.run(RangeRequest{kToEnd, kToEnd}).kvs.size(), 40U);
         QCOMPARE(f.run(DeleteRangeRequest{kToEnd, kToEnd, true}).prevKvs.size(), 40U);
+    }
+
+    void theWorkBudgetAppliesToAdmissionOnly()
+    {
+        KvFixture f;
+        for (int i = 0; i < 5'000; ++i)
+            f.run(PutRequest{"k" + QByteArray::number(i)});
+        const auto compares = [](size_t count) {
+            const Compare all{.result = Compare::Result::Greater, .key = "k", .rangeEnd = "l"};
+            return TxnRequest{std::vector(count, all), {putOp("done")}};
+        };
+        QCOMPARE(f.keyspace.checkCost(compares(51)).value().steps, kMaxTxnSteps);
+        QVERIFY(!f.keyspace.checkCost(compares(52)));
+        QVERIFY(f.run(compares(52)).succeeded); // as an entry of an older leader
+
+        f.run(DeleteRangeRequest{"k", "l"});
+        QVERIFY(!f.keyspace.checkCost(compares(52))); // tombstones are examined too
+        for (int i = 0; i < 5'000; ++i)
+            f.run(PutRequest{"one"});
+        const RequestOp old{.range = RangeRequest{.key = "one", .revision = 2}};
+        QVERIFY(!f.keyspace.checkCost(TxnRequest{{}, std::vector(52, old)}));
+    }
+
+    void aPageCountsTheRestOfItsRange()
+    {
+        SeededRandom random(1);
+        KvFixture f;
+        const auto anyKey = [&random] { return QByteArray::number(1000 + random.below(2000)); };
+        for (int step = 1; step <= 8'000; ++step) {
+            const QByteArray key = anyKey();
+            if (random.below(40) == 0)
+                f.run(DeleteRangeRequest{key, QByteArray::number(key.toInt() + 30)});
+            else
+                f.run(PutRequest{key});
+            const Status now = f.keyspace.status();
+            if (step % 1'500 == 0)
+                f.run(CompactionRequest{now.revision - 700});
+            if (step % 2'100 == 0)
+                QVERIFY(f.keyspace.restore(saved(f.keyspace)));
+            if (step % 10 != 0)
+                continue;
+            const qint64 revision = std::max<qint64>(1, now.revision - qint64(random.below(600)));
+            RangeRequest range{anyKey(), random.below(4) == 0 ? kToEnd : anyKey(), 0, revision};
+            const qint64 all = std::ssize(f.run(range).kvs);
+            range.limit = 3;
+            QCOMPARE(f.run(range).count, all);
+            QCOMPARE(f.run(range).more, all > 3);
+            range.countOnly = true;
+            QCOMPARE(f.run(range).count, all);
+        }
+    }
+
+    void overlappingWatchesGetExactlyTheirEvents()
+    {
+        SeededRandom random(1);
+        KvFixture f;
+        const auto anyKey = [&random] { return QByteArray::number(100 + random.below(300)); };
+        const KvObserver all(f.keyspace, {.rangeEnd = kToEnd});
+        std::list<std::pair<WatchCreateRequest, KvObserver>> watches;
+        // The later rounds make more marks than Watchers::kTurnSteps.
+        for (int round = 1; round <= 6; ++round) {
+            for (int step = 0; step < 250 * round; ++step) {
+                const std::array ends{QByteArray(), kToEnd, anyKey(), anyKey()};
+                const WatchCreateRequest request{
+                    anyKey(), ends.at(random.below(4)), f.keyspace.status().revision + 1};
+                watches.emplace_back(
+                    std::piecewise_construct, std::tie(request), std::tie(f.keyspace, request));
+                f.run(PutRequest{anyKey()});
+            }
+            f.run(DeleteRangeRequest{anyKey(), kToEnd});
+            f.deliver();
+            f.run(CompactionRequest{f.keyspace.status().revision});
+            for (const auto &[request, observer] : watches) {
+                auto got = observer.events.begin();
+                for (const Event &event : all.events) {
+                    if (event.kv.modRevision >= request.startRevision &&
+                        rangeOf(request).contains(viewOf(event.kv.key)))
+                        QVERIFY(got != observer.events.end() && *got++ == event);
+                }
+                QVERIFY(got == observer.events.end());
+            }
+            watches.remove_if([&random](const auto &) { return random.below(8) != 0; });
+        }
     }
 
     void aCompactionCopiesALimitedAmountForWatches()
