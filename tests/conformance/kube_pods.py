@@ -234,6 +234,21 @@ class Pods(PodCase):
         self.assertEqual((self.shared / "hooks").read_text().split(), ["post", "pre", "term"] * 2)
 
     @proves()
+    def test_a_timed_out_probe_leaves_no_zombie_and_does_not_continue(self):
+        script = "echo >>/shared/runs; sh -c 'sleep 1000 | cat; touch /shared/inner'; touch /shared/outer"
+        self.create(pod("stuck", container(
+            script="exec sleep 100000", volumeMounts=[SHARED],  # PID 1 reaps nothing
+            readinessProbe={**shell(script), "periodSeconds": 1, "timeoutSeconds": 1}),
+            volumes=[self.shared_volume], terminationGracePeriodSeconds=0))
+        runs = self.shared / "runs"
+        wait_for(lambda: runs.exists() and len(runs.read_text()) >= 4, 60, "four probes")
+
+        def states():
+            return self.kubectl("exec", "stuck", "--", "sh", "-c", "cat /proc/[0-9]*/stat; true").stdout
+        wait_for(lambda: ") Z " not in states(), 10, "no zombie")
+        self.assertEqual(os.listdir(self.shared), ["runs"])
+
+    @proves()
     def test_kubectl_run_with_input(self):
         run = self.kubectl("run", "piped", "--image=busybox", "-i", "--quiet", "--restart=Never", "--", "sh", "-c",
                            "cat; exit 5", stdin="through\n", check=False)

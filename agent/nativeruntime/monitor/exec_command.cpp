@@ -1,37 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/nativeruntime/monitor/commands.h"
 #include "agent/nativeruntime/monitor/descriptor_passing.h"
+#include "agent/nativeruntime/monitor/kill_session.h"
 #include "agent/nativeruntime/monitor/process.h"
 #include "agent/nativeruntime/monitor/protocol.h"
 
 #include <cstdio>
 #include <cstdlib>
-#include <dirent.h>
 #include <poll.h>
-#include <set>
 #include <sys/prctl.h>
 
 namespace qd::monitor {
 namespace {
-
-/// Repeats until a pass finds no new process, because a process may fork meanwhile.
-void killSession(pid_t leader)
-{
-    kill(leader, SIGKILL);
-    std::set<pid_t> killed{leader};
-    for (size_t known = 0; known != killed.size();) {
-        known = killed.size();
-        DIR *processes = opendir("/proc");
-        if (!processes)
-            return;
-        while (const dirent *entry = readdir(processes)) {
-            const pid_t pid = atoi(entry->d_name);
-            if (pid > 0 && getsid(pid) == leader && killed.insert(pid).second)
-                kill(pid, SIGKILL);
-        }
-        closedir(processes);
-    }
-}
 
 /// Returns the child's exit code. Kills its session if the agent disconnects first.
 int waitOrKill(pid_t pid)
