@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/core/cache.h"
 
+#include "agent/kube/core/packed_object.h"
 #include "agent/kube/core/storage.h"
 
 namespace qd::kube {
@@ -132,6 +133,14 @@ void Cache::publish(const Change &change, qsizetype bytes)
     m_history.push_back(change);
     m_history.back().storedBytes = bytes;
     m_historyBytes += bytes;
+    if (change.before) {
+        const ObjectPtr packed = m_history.back().before = packObject(*change.before);
+        for (Change &earlier :
+             std::ranges::equal_range(m_history, packed->resourceVersion, {}, &Change::revision)) {
+            if (earlier.after == change.before)
+                earlier.after = packed;
+        }
+    }
     while (m_history.size() > kMaxHistory || m_historyBytes > kMaxHistoryBytes) {
         m_historyStart = m_history.front().revision;
         m_historyBytes -= m_history.front().storedBytes;

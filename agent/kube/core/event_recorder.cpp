@@ -18,6 +18,31 @@ bool isNormalEvent(const QJsonObject &event)
     return stringAt(event, "type") == QLatin1String("Normal");
 }
 
+/// Events last an hour, and every voter holds all of them in memory. Deletes the oldest when there
+/// are too many for the size of the cluster.
+Task<> removeSurplusEvents(const State &state, Api &api)
+{
+    constexpr size_t kMinKeptEvents = 4096;
+    constexpr size_t kKeptEventsPerPod = 8;
+    constexpr ptrdiff_t kRemovedAtOnce = 64;
+    const State::Objects &events = state.all(Kind::Event);
+    if (events.size() <= std::max(kMinKeptEvents, kKeptEventsPerPod * state.all(Kind::Pod).size()))
+        co_return {};
+    std::vector<ObjectPtr> oldest;
+    oldest.reserve(events.size());
+    for (const auto &entry : events)
+        oldest.push_back(entry.second);
+    std::ranges::nth_element(oldest, oldest.begin() + kRemovedAtOnce, {}, &Object::resourceVersion);
+    oldest.resize(kRemovedAtOnce);
+    const DeleteOptions options;
+    for (const ObjectPtr &event : oldest) {
+        // If it fails, another node is doing the same, or the store is unavailable.
+        if (const auto removed = co_await api.remove(event->key, options); !removed)
+            co_return fail(removed.error());
+    }
+    co_return {};
+}
+
 } // namespace
 
 EventRecorder::EventRecorder(
@@ -106,6 +131,8 @@ Task<> EventRecorder::drain()
         m_queue.pop_front();
         if (const auto written = co_await write(std::move(event)); !written)
             qCDebug(lcKubeEvents) << "Dropped an event:" << written.error().text();
+        if (const auto removed = co_await removeSurplusEvents(m_cache.state(), m_api); !removed)
+            qCDebug(lcKubeEvents) << "Cannot remove old events:" << removed.error().text();
     }
     co_return {};
 }

@@ -37,6 +37,11 @@ public:
         , m_cache(cache)
         , m_clock(clock)
     {
+        for (const auto &service : cache.state().all(Kind::Service))
+            m_taken.add(service.second->json);
+        QObject::connect(&cache, &Cache::changed, &m_receiver, [this](const Change &change) {
+            m_taken.note(change);
+        });
     }
 
     Task<Written> create(Kind kind, QJsonObject object, WriteOptions options) override
@@ -207,8 +212,8 @@ private:
         AllocationLock lock{m_store};
         bool isSynced = false;
         for (int attempt = 0; attempt < kMaxWriteAttempts; ++attempt) {
-            const Inputs in{
-                m_cache.state(), key, m_cache.state().find(key), m_clock.wallUs() / 1000, m_random};
+            const Inputs in{m_cache.state(),         key,      m_cache.state().find(key),
+                            m_clock.wallUs() / 1000, m_random, m_taken};
             const auto decision = decide(in);
             const auto request =
                 decision.and_then([&](const Decision &d) -> Result<store::WriteRequest> {
@@ -243,6 +248,8 @@ private:
     Cache &m_cache;
     const Clock &m_clock;
     SeededRandom m_random{SystemRandom().next()};
+    Taken m_taken;
+    QObject m_receiver;
 };
 
 } // namespace

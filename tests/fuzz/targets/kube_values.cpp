@@ -18,7 +18,8 @@ Finding admitObject(const QJsonObject &json)
     State state;
     state.put(makeObject(Kind::Namespace, {{"metadata", QJsonObject{{"name", "n"}}}}, 1));
     SeededRandom random(1);
-    registry::Inputs in{state, keyOf(resource->kind, json), nullptr, 0, random};
+    const registry::Taken taken;
+    registry::Inputs in{state, keyOf(resource->kind, json), nullptr, 0, random, taken};
     const auto created = registry::decideCreate(in, json, {});
     if (!created)
         return {{}, created.error().message.right(16).toUtf8()};

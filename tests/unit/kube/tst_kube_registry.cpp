@@ -2,6 +2,7 @@
 #include "agent/kube/core/event_recorder.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/registry/start.h"
+#include "agent/kube/server/engine/listing.h"
 #include "shared/kube/status.h"
 #include "shared/kube/yaml.h"
 #include "tests/support/proof.h"
@@ -279,6 +280,60 @@ private Q_SLOTS:
         const ObjectPtr internal =
             servers.merge(created->key, "spec: {type: ClusterIP}").value().object;
         QVERIFY(!objectsAt(internal->json, "spec.ports").first().contains("nodePort"));
+    }
+
+    void aDeletedServiceFreesItsAddresses()
+    {
+        TwoServers servers;
+        const QByteArray spec =
+            "spec: {type: NodePort, clusterIP: 10.100.0.77, ports: [{port: 80, nodePort: 30001}]}";
+        const Key key = servers.create(Kind::Service, named("a", spec)).value().object->key;
+        QVERIFY(servers.merge(key, "spec: {selector: {a: b}}"));
+        servers.api = registry::start(servers.single.store(), servers.cache, servers.clock);
+        QCOMPARE(
+            firstInvalidField(servers.create(Kind::Service, named("b", spec))), "spec.clusterIP");
+        QVERIFY(servers.run(servers.otherApi->remove(key, {})));
+        QVERIFY(servers.create(Kind::Service, named("b", spec)));
+    }
+
+    void theHistoryKeepsOldVersionsAsTextAndServesThemWhole()
+    {
+        TwoServers servers;
+        const ObjectPtr first = servers.create(Kind::Pod, named("a", kPlainPod)).value().object;
+        QVERIFY(servers.merge(first->key, "status: {phase: Running}", true));
+        const std::deque<Change> &history = servers.cache.history();
+        const Change &creation = history[history.size() - 2];
+        QVERIFY(creation.after->json.isEmpty() && creation.after == history.back().before);
+
+        const server::Filter pending{.kind = Kind::Pod, .fields = {{"status.phase", "Pending"}}};
+        const server::Page page = server::selectPage(
+            servers.cache.state(), history, pending, {first->resourceVersion}, 0);
+        QCOMPARE(page.objects.at(0)->json, first->json);
+        QCOMPARE(server::watchEventOf(pending, creation).value().object->json, first->json);
+        const server::WatchEvent left = server::watchEventOf(pending, history.back()).value();
+        QCOMPARE(left.type, "DELETED");
+        QCOMPARE(left.object->json["spec"], first->json["spec"]);
+    }
+
+    void theOldestEventsMakeWayForNewOnes()
+    {
+        TwoServers servers;
+        QJsonObject event = manifestOf("metadata: {uid: 7f0c3a52-5d1e-4c0b-9d57-0a4b6f1e2c33}");
+        const auto keyAt = [](int i) { return Key{Kind::Event, "default", QString::number(i)}; };
+        for (int i = 0; i < 4096; ++i) {
+            setAt(event, "metadata.namespace", "default");
+            setAt(event, "metadata.name", keyAt(i).name);
+            servers.single.store().write(
+                {.key = storage::pathOf(keyAt(i)), .value = storage::encode(event)},
+                [](const auto &) {});
+        }
+        const auto &events = servers.cache.state().all(Kind::Event);
+        QTRY_COMPARE_WITH_TIMEOUT(events.size(), 4096U, 60'000);
+        EventRecorder recorder(servers.cache, *servers.api, servers.clock, "n");
+        const ObjectPtr pod = servers.create(Kind::Pod, named("a", kPlainPod)).value().object;
+        recorder.record(*pod, "kubelet", EventType::Normal, "Started", "message");
+        QTRY_COMPARE_WITH_TIMEOUT(events.size(), 4097U - 64, 60'000);
+        QVERIFY(!events.contains(keyAt(63)) && events.contains(keyAt(64)));
     }
 
     void storageVersionOneOpensAndForeignKeysStay()

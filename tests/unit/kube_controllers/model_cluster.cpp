@@ -172,7 +172,10 @@ Result<ObjectPtr> Cluster::write(const Key &key, const Decide &decide)
 {
     using Store = registry::Decision::Action;
     const ObjectPtr before = state.find(key);
-    const auto decision = decide({state, key, before, wallUs() / 1000, random});
+    registry::Taken taken;
+    for (const auto &service : state.all(Kind::Service))
+        taken.add(service.second->json);
+    const auto decision = decide({state, key, before, wallUs() / 1000, random, taken});
     if (!decision)
         return fail(decision.error());
     if (decision->action == Store::None)

@@ -14,19 +14,8 @@ constexpr qint64 kServiceAddresses = qint64(1) << (32 - kServicePrefixLength);
 constexpr qint64 kStaticAddresses = 256;
 constexpr qint64 kStaticNodePorts = 86;
 
-struct Taken {
-    QSet<qint64> addresses;
-    QSet<qint64> nodePorts;
-
-    void add(const QJsonObject &service)
-    {
-        addresses.insert(QHostAddress(stringAt(service, "spec.clusterIP")).toIPv4Address());
-        for (const QJsonObject &port : objectsAt(service, "spec.ports"))
-            nodePorts.insert(integerAt(port, "nodePort"));
-    }
-};
-
-std::optional<qint64> pickFree(const QSet<qint64> &taken, qint64 first, qint64 last, Random &random)
+std::optional<qint64>
+pickFree(const Taken::Counts &taken, qint64 first, qint64 last, Random &random)
 {
     const qint64 count = last - first + 1;
     const auto start = qint64(random.below(count));
@@ -139,9 +128,8 @@ allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
 {
     Taken own;
     own.add({{"spec", old}});
-    Taken unavailable = taken;
+    Taken unavailable{.nodePorts = taken.nodePorts};
     unavailable.add({{"spec", spec}});
-    unavailable.nodePorts += own.nodePorts;
     bool isNew = false;
     QJsonArray ports;
     for (QJsonObject port : withOldNodePorts(spec, old)) {
@@ -159,7 +147,7 @@ allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
                     in.random);
                 if (!free)
                     return fail(code::internal, "failed to allocate a nodePort: range is full");
-                unavailable.nodePorts.insert(*free);
+                unavailable.nodePorts.insert(*free, 1);
                 setAt(port, "nodePort", *free);
             } else if (number < kMinNodePort || number > kMaxNodePort) {
                 return refuse(QStringLiteral("provided port is not in the valid range. The range "
@@ -181,17 +169,32 @@ allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
 
 } // namespace
 
+void Taken::add(const QJsonObject &service, int count)
+{
+    const auto change = [count](Counts &counts, qint64 value) {
+        if ((counts[value] += count) == 0)
+            counts.remove(value);
+    };
+    change(addresses, QHostAddress(stringAt(service, "spec.clusterIP")).toIPv4Address());
+    for (const QJsonObject &port : objectsAt(service, "spec.ports"))
+        change(nodePorts, integerAt(port, "nodePort"));
+}
+
+void Taken::note(const Change &change)
+{
+    if (change.kind() == Kind::Service && change.before)
+        add(change.before->json, -1);
+    if (change.kind() == Kind::Service && change.after)
+        add(change.after->json);
+}
+
 Result<bool> allocateAddresses(const Inputs &in, QJsonObject &service)
 {
     QJsonObject spec = objectAt(service, "spec");
     const QJsonObject old = in.current ? objectAt(in.current->json, "spec") : QJsonObject();
     if (spec == old)
         return false;
-    Taken taken;
-    for (const auto &[key, other] : in.state.all(Kind::Service)) {
-        if (key != in.key)
-            taken.add(other->json);
-    }
+    const Taken &taken = in.taken;
     const auto newAddress = allocateClusterIp(in, spec, old, taken);
     const auto newPorts = newAddress ? allocateNodePorts(in, spec, old, taken) : newAddress;
     if (!newPorts)

@@ -8,12 +8,23 @@
 /// Turns a request and the current version of its object into a store write. Pure.
 namespace qd::kube::registry {
 
+/// The cluster IPs and node ports of a set of Services.
+struct Taken {
+    using Counts = QHash<qint64, int>; ///< how often each value is used
+    Counts addresses = {};
+    Counts nodePorts = {};
+
+    void add(const QJsonObject &service, int count = 1);
+    void note(const Change &change);
+};
+
 struct Inputs {
     const State &state;
     Key key;
     ObjectPtr current; ///< null if the object does not exist
     qint64 nowMs;
     Random &random;
+    const Taken &taken; ///< by the Services of `state`
 };
 
 struct Decision {

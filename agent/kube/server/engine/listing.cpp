@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/listing.h"
 
+#include "agent/kube/core/packed_object.h"
 #include "shared/kube/status.h"
 
 #include <algorithm>
@@ -84,13 +85,16 @@ std::optional<QString> unescapeValue(QStringView text)
     return value;
 }
 
-QString fieldValue(const Object &object, const QByteArray &path)
+/// `json` is the object's, and is filled on first use.
+QString fieldValue(const Object &object, QJsonObject &json, const QByteArray &path)
 {
     if (path == "metadata.name")
         return object.key.name;
     if (path == "spec.nodeName")
         return object.nodeName;
-    const QJsonValue value = valueAt(object.json, path.constData());
+    if (json.isEmpty())
+        json = unpackedJson(object);
+    const QJsonValue value = valueAt(json, path.constData());
     if (path == "spec.unschedulable" || path == "spec.hostNetwork")
         return value.toBool() ? "true" : "false";
     if (path == "status.replicas" || path == "status.succeeded")
@@ -124,10 +128,11 @@ Result<QList<FieldRequirement>> parseFieldSelector(const ApiResource &resource, 
 
 bool Filter::matches(const Object &object) const
 {
+    QJsonObject json;
     return object.key.kind == kind && (ns.isEmpty() || object.key.ns == ns) &&
            labels.matches(object.labels) &&
-           std::ranges::all_of(fields, [&object](const FieldRequirement &field) {
-               return (fieldValue(object, field.path) == field.value) != field.negated;
+           std::ranges::all_of(fields, [&](const FieldRequirement &field) {
+               return (fieldValue(object, json, field.path) == field.value) != field.negated;
            });
 }
 
@@ -182,7 +187,7 @@ Page selectPage(
             page.next = Continuation{from.revision, last.ns, last.name};
             break;
         }
-        page.objects.push_back(object);
+        page.objects.push_back(unpackObject(object));
     }
     return page;
 }
@@ -191,11 +196,12 @@ std::optional<WatchEvent> watchEventOf(const Filter &filter, const Change &chang
 {
     const bool matched = change.before && filter.matches(*change.before);
     if (change.after && filter.matches(*change.after))
-        return WatchEvent{matched ? "MODIFIED" : "ADDED", change.after};
+        return WatchEvent{matched ? "MODIFIED" : "ADDED", unpackObject(change.after)};
     if (!matched)
         return std::nullopt;
     // A client resumes from the version of the last object that it received.
-    return WatchEvent{"DELETED", makeObject(filter.kind, change.before->json, change.revision)};
+    return WatchEvent{
+        "DELETED", makeObject(filter.kind, unpackedJson(*change.before), change.revision)};
 }
 
 } // namespace qd::kube::server

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Replaces the pods of a Deployment continuously, and fails if the voter's memory keeps growing. It needs root.
+
+The histories and the log are full after about 2,000 pods. From then on, memory rises and falls with each snapshot,
+so the peak of the last third of the run is compared with the peak of the middle third.
+"""
+import argparse
+import os
+import sys
+import time
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "..", "support")]
+os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "build", "release"))
+
+from control_plane import ControlPlane  # noqa: E402
+from kube_case import KubeCase, container, is_ready, service, workload  # noqa: E402
+from qdtest import wait_for  # noqa: E402
+
+REPLICAS = 10
+WARM_UP_PODS = 2000
+MAX_GROWTH = 1.1
+MAX_GAIN_MIB = 100
+
+
+class Cluster(KubeCase):
+    NETWORK = "own"
+
+
+def churn(plane: ControlPlane, seconds: int) -> list[float]:
+    """The resident memory in MiB after each replacement of all pods."""
+    api = plane.api
+    seen: set[str] = set()
+
+    def replaced() -> set[str]:
+        pods = api.list("Pod")
+        fresh = {each["metadata"]["uid"] for each in pods if is_ready(each)} - seen
+        return fresh if len(fresh) == len(pods) == REPLICAS else set()
+
+    api.create(service("churn"))
+    probe = {"exec": {"command": ["true"]}, "periodSeconds": 5, "timeoutSeconds": 60}
+    api.create(workload("Deployment", "churn", container(livenessProbe=probe), replicas=REPLICAS))
+    samples = []
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline or len(samples) < 3:
+        seen = wait_for(replaced, 120, "new pods")
+        samples.append(plane.resident_mib())
+        if len(samples) % 10 == 1:
+            print(f"{len(samples) * REPLICAS:6} pods {samples[-1]:6.1f} MiB", flush=True)
+        api.delete("Pod")
+    return samples
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--seconds", type=int, default=3600, help="the duration (default: 3600)")
+    options = parser.parse_args()
+    try:
+        Cluster.setUpClass()
+        samples = churn(ControlPlane(Cluster.client, [Cluster.cluster.agent_pid(1)]), options.seconds)
+    finally:
+        Cluster.doClassCleanups()
+    third = len(samples) // 3
+    middle, last = max(samples[third:-third]), max(samples[-third:])
+    print(f"{len(samples) * REPLICAS} pods: {samples[0]:.1f} MiB at first, then peaks of {middle:.1f} and {last:.1f}")
+    if max(samples) - samples[0] > MAX_GAIN_MIB:
+        sys.exit(f"Memory grew by more than {MAX_GAIN_MIB} MiB")
+    if 2 * third * REPLICAS < WARM_UP_PODS:
+        print("The run is too short to show that memory levels off")
+    elif last > MAX_GROWTH * middle:
+        sys.exit("Memory has not levelled off")
+
+
+if __name__ == "__main__":
+    main()
