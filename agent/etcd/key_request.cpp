@@ -15,6 +15,8 @@ using http::Form;
 using http::Method;
 
 constexpr QByteArrayView kForm = "application/x-www-form-urlencoded";
+/// Listing or deleting a directory repeats its path for each key below it.
+constexpr qsizetype kMaxWrittenKeyBytes = 4096;
 
 /// Collects the parameters; the first bad one is what the client hears of, in etcd's order.
 class Reader {
@@ -157,6 +159,12 @@ Result<KeyRequest> readKeyRequest(const http::Request &request, QByteArrayView k
         reader.refuse(211, QStringLiteral("A value was provided on a refresh"));
     if (write.refresh && !write.ttl)
         reader.refuse(212, QStringLiteral("No TTL value set"));
+    // A write that requires the key to exist stays possible, as do reads and deletes.
+    const bool mayCreate = !reads && request.method != Method::Delete && !write.refresh &&
+                           (request.method == Method::Post || write.prevExist != true);
+    if (mayCreate && key.size() > kMaxWrittenKeyBytes)
+        reader.refuse(
+            209, QStringLiteral("the key is longer than %1 bytes").arg(kMaxWrittenKeyBytes));
     if (reader.error())
         return fail(*reader.error());
 

@@ -322,6 +322,14 @@ Result<void> validate(const Requirements &need)
         return refuse(QStringLiteral("MachineID cannot be used with Replaces"));
     if (clash(!need.conflicts.isEmpty(), !need.replaces.isEmpty()))
         return refuse(QStringLiteral("Conflicts cannot be used with Replaces"));
+    // Each peer is matched against each pattern, which can take the product of their lengths.
+    constexpr qsizetype kMaxMatchSteps = 10'000'000;
+    if (need.peers.join(u' ').size() * (need.conflicts + need.replaces).join(u' ').size() >
+        kMaxMatchSteps)
+        return refuse(
+            QStringLiteral("MachineOf and Conflicts or Replaces are too long: the product "
+                           "of their lengths may be at most %1")
+                .arg(kMaxMatchSteps));
     const QString text = QStringLiteral("unresolvable requirements: peer \"%1\" matches %2 \"%3\"");
     for (const QString &peer : need.peers) {
         for (const QString &glob : need.conflicts) {

@@ -83,8 +83,10 @@ public:
                 error.text());
         }
         m_graph = std::move(*graph);
+        m_mergedEntries = 0;
         const QJsonValue root = m_graph.nodes.empty() ? QJsonValue() : convert(0);
-        if (m_nodes > kMaxManifestNodes || m_bytes > kMaxYamlTextBytes)
+        if (m_nodes > kMaxManifestNodes || m_bytes > kMaxYamlTextBytes ||
+            m_mergedEntries > kMaxYamlNodes)
             return yamlFailure(code::limit, firstLine, "the documents are too large");
         if (!root.isNull() && !root.isObject())
             reject(m_graph.nodes.front(), "a document must be a mapping");
@@ -150,6 +152,10 @@ private:
                 if (!source.isObject())
                     reject(keyNode, "map merge requires map or sequence of maps as the value");
                 const QJsonObject merged = source.toObject();
+                // Nested merges copy an entry once for each level.
+                m_mergedEntries += merged.size();
+                if (m_mergedEntries > kMaxYamlNodes)
+                    return {};
                 for (auto it = merged.begin(); it != merged.end(); ++it)
                     entries.emplace(it.key(), *it);
             }
@@ -164,6 +170,7 @@ private:
     std::optional<YamlError> m_error;
     qsizetype m_nodes = 0;
     qsizetype m_bytes = 0;
+    qsizetype m_mergedEntries = 0; ///< in the current document
 };
 
 /// A sequence of JSON objects, or nothing if the text is anything else. YAML cannot read all JSON.

@@ -4,6 +4,7 @@
 #include "shared/unitfile/text_limits.h"
 
 #include <QCryptographicHash>
+#include <QHash>
 #include <QStringDecoder>
 
 namespace qd::unitfile {
@@ -228,13 +229,12 @@ UnitFile parse(const QByteArray &text)
 
 QByteArray serialize(const UnitFile &file)
 {
+    QHash<QString, QByteArray> bodies;
+    for (const Option &option : file.options)
+        bodies[option.section] += option.name.toUtf8() + '=' + option.value.toUtf8() + '\n';
     QByteArray out;
     for (const QString &section : file.sections) {
-        QByteArray body;
-        for (const Option &option : file.options) {
-            if (option.section == section)
-                body += option.name.toUtf8() + '=' + option.value.toUtf8() + '\n';
-        }
+        const QByteArray body = bodies.value(section);
         if (body.isEmpty())
             continue;
         if (!out.isEmpty())

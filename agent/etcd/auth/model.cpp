@@ -6,6 +6,7 @@
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
+#include <QSet>
 
 namespace qd::etcd::auth {
 
@@ -92,9 +93,11 @@ Result<QStringList> granted(const Names &before, const Names &more, Complain com
 {
     QStringList out = before.value_or(QStringList());
     const QStringList wanted = more.value_or(QStringList());
+    QSet<QString> present(out.begin(), out.end());
     for (const QString &each : wanted) {
-        if (out.contains(each))
+        if (present.contains(each))
             return fail(authError(409, complain(each)));
+        present.insert(each);
         out.append(each);
     }
     out.sort();
@@ -104,8 +107,8 @@ Result<QStringList> granted(const Names &before, const Names &more, Complain com
 QStringList without(QStringList from, const Names &what)
 {
     const QStringList gone = what.value_or(QStringList());
-    for (const QString &each : gone)
-        from.removeAll(each);
+    const QSet<QString> removed(gone.begin(), gone.end());
+    from.removeIf([&removed](const QString &each) { return removed.contains(each); });
     return from;
 }
 

@@ -12,6 +12,9 @@ namespace qd::fleet::v1 {
 
 namespace {
 
+/// Each change is one write to the store.
+constexpr qsizetype kMaxMetadataChanges = 3'000;
+
 Result<MetadataChange> readChange(const QJsonObject &object)
 {
     // As names of keys: the store hides those with "_" before them, and dots lead elsewhere.
@@ -42,6 +45,10 @@ Result<QList<MetadataChange>> readMachinePatch(const QByteArray &json)
         return fail(code::badInput, QStringLiteral("unable to decode body: not a JSON array"));
     QList<MetadataChange> out;
     const QJsonArray all = document.array();
+    if (all.size() > kMaxMetadataChanges)
+        return fail(
+            code::badInput,
+            QStringLiteral("a patch may have at most %1 operations").arg(kMaxMetadataChanges));
     for (const QJsonValue &each : all) {
         const auto change = readChange(each.toObject());
         if (!change)

@@ -75,20 +75,18 @@ Result<std::optional<QByteArray>> readOptions(const QJsonValue &value)
     if (options.isEmpty())
         return std::optional<QByteArray>();
     unitfile::UnitFile file;
+    QHash<QString, QList<unitfile::Option>> bySection;
     for (const QJsonValue &each : options) {
         const auto option = readOption(each);
         if (!option)
             return fail(option.error());
-        file.options.append(*option);
-        if (!file.sections.contains(option->section))
+        if (!bySection.contains(option->section))
             file.sections.append(option->section);
+        bySection[option->section].append(*option);
     }
     // In the text the options of a section stand together.
-    std::stable_sort(
-        file.options.begin(), file.options.end(),
-        [&file](const unitfile::Option &one, const unitfile::Option &other) {
-            return file.sections.indexOf(one.section) < file.sections.indexOf(other.section);
-        });
+    for (const QString &section : std::as_const(file.sections))
+        file.options += bySection.value(section);
     const QByteArray text = unitfile::serialize(file);
     if (!says(text, file.options))
         return fail(

@@ -11,6 +11,14 @@ namespace {
 
 enum class Edit { Add, Replace, Remove };
 
+/// An edit shifts the later elements of each list and object on its path.
+constexpr qsizetype kMaxShiftedElements = 20'000'000;
+
+struct PatchCost {
+    qsizetype copiedBytes = 0;
+    qsizetype shiftedElements = 0;
+};
+
 /// RFC 6901.
 std::optional<QStringList> parsePointer(const QJsonValue &pointer)
 {
@@ -43,6 +51,18 @@ QJsonValue resolvePointer(QJsonValue value, const QStringList &steps)
             value.isArray() ? items.at(indexIn(step, items.size())) : value.toObject().value(step);
     }
     return value;
+}
+
+qsizetype elementsShiftedAt(QJsonValue value, const QStringList &steps)
+{
+    qsizetype count = 0;
+    for (const QString &step : steps) {
+        const qsizetype size = value.toArray().size();
+        const qsizetype index = indexIn(step, size);
+        count += value.toObject().size() + (index < 0 ? 0 : size - index);
+        value = resolvePointer(value, {step});
+    }
+    return count;
 }
 
 qsizetype depthOf(const QJsonValue &value)
@@ -94,7 +114,7 @@ bool editAt(
 }
 
 /// Returns the problem, or an empty string.
-QString runOperation(QJsonValue &document, const QJsonObject &operation, qsizetype &copiedBytes)
+QString runOperation(QJsonValue &document, const QJsonObject &operation, PatchCost &cost)
 {
     const QString op = operation.value(u"op").toString();
     const auto path = parsePointer(operation.value(u"path"));
@@ -105,13 +125,17 @@ QString runOperation(QJsonValue &document, const QJsonObject &operation, qsizety
         const QJsonValue found = resolvePointer(document, *path);
         return found == value || (found.isUndefined() && value.isNull()) ? "" : "test failed";
     }
+    const auto from = parsePointer(operation.value(u"from"));
+    cost.shiftedElements += elementsShiftedAt(document, *path) +
+                            (op == u"move" && from ? elementsShiftedAt(document, *from) : 0);
+    if (cost.shiftedElements > kMaxShiftedElements)
+        return "too many operations on large lists or maps; split the patch";
     if (op == u"move" || op == u"copy") {
-        const auto from = parsePointer(operation.value(u"from"));
         value = from ? resolvePointer(document, *from) : QJsonValue::Undefined;
         if (value.isUndefined())
             return "\"from\" does not exist";
-        copiedBytes += jsonText(value).size();
-        if (copiedBytes > kMaxJsonPatchCopyBytes)
+        cost.copiedBytes += jsonText(value).size();
+        if (cost.copiedBytes > kMaxJsonPatchCopyBytes)
             return QStringLiteral("more than %1 bytes copied or moved").arg(kMaxJsonPatchCopyBytes);
         if (op == u"move")
             editAt(document, *from, 0, Edit::Remove, {});
@@ -143,10 +167,10 @@ Result<QJsonObject> applyJsonPatch(const QJsonObject &current, const QJsonArray 
                 .arg(operations.size())));
     }
     QJsonValue document = current;
-    qsizetype copiedBytes = 0;
+    PatchCost cost;
     for (const auto &entry : operations) {
         const QJsonObject operation = entry.toObject();
-        QString problem = runOperation(document, operation, copiedBytes);
+        QString problem = runOperation(document, operation, cost);
         if (problem.isEmpty() && !document.isObject())
             problem = "the result is not an object";
         if (!problem.isEmpty()) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/methods.h"
+#include "agent/units/bus/name_patterns.h"
 #include "agent/units/bus/wire_types.h"
 
-#include <QRegularExpression>
 #include <algorithm>
 
 namespace qd::units::bus {
@@ -38,17 +38,10 @@ void listFiles(
     const Context &context, const Call &call, const QStringList &states,
     const QStringList &patterns)
 {
-    QList<QRegularExpression> forms;
-    for (const QString &pattern : patterns)
-        forms.append(QRegularExpression(QRegularExpression::wildcardToRegularExpression(pattern)));
     QList<Pair> out;
     for (const Pair &file : context.files.list()) {
         const QString name = file.first.section(u'/', -1);
-        const bool matches =
-            forms.isEmpty() || std::any_of(forms.begin(), forms.end(), [&](const auto &form) {
-                return form.match(name).hasMatch();
-            });
-        if (matches && (states.isEmpty() || states.contains(file.second)))
+        if (matchesPatterns(name, patterns) && (states.isEmpty() || states.contains(file.second)))
             out.append(file);
     }
     call.reply({QVariant::fromValue(out)});

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/methods.h"
+#include "agent/units/bus/name_patterns.h"
 #include "agent/units/bus/peer_pid.h"
 #include "shared/unitfile/environment.h"
 
 #include <QDBusUnixFileDescriptor>
-#include <QRegularExpression>
 #include <algorithm>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -14,20 +14,11 @@ namespace qd::units::bus {
 
 namespace {
 
-bool matches(const QString &unit, const QStringList &patterns)
-{
-    return patterns.isEmpty() ||
-           std::any_of(patterns.begin(), patterns.end(), [&unit](const QString &pattern) {
-               const QString form = QRegularExpression::wildcardToRegularExpression(pattern);
-               return QRegularExpression(form).match(unit).hasMatch();
-           });
-}
-
 QString dump(const Context &context, const QStringList &patterns = {})
 {
     QString out;
     for (const Unit *unit : context.manager.units()) {
-        if (!matches(unit->id, patterns))
+        if (!matchesPatterns(unit->id, patterns))
             continue;
         out += QStringLiteral("-> Unit %1:\n").arg(unit->id);
         const auto line = [&](const char *name, const QString &value) {

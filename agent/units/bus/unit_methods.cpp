@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/methods.h"
+#include "agent/units/bus/name_patterns.h"
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/wire_types.h"
 #include "agent/units/driver/proc.h"
 #include "shared/unitfile/unit_name.h"
 
-#include <QRegularExpression>
 #include <csignal>
 #include <unistd.h>
 
@@ -24,15 +24,6 @@ void replyPath(const Call &call, const QString &unit)
     call.reply({QVariant::fromValue(QDBusObjectPath(unitPath(unit)))});
 }
 
-bool matchesAny(const QString &text, const QStringList &patterns)
-{
-    return patterns.isEmpty() ||
-           std::any_of(patterns.begin(), patterns.end(), [&](const QString &pattern) {
-               const QString form = QRegularExpression::wildcardToRegularExpression(pattern);
-               return QRegularExpression(form).match(text).hasMatch();
-           });
-}
-
 bool isInState(const Unit &unit, const QStringList &states)
 {
     return states.isEmpty() || states.contains(toText(unit.load)) || states.contains(unit.sub) ||
@@ -45,7 +36,7 @@ void listUnits(
 {
     QList<UnitRow> rows;
     for (const Unit *unit : context.manager.units()) {
-        if (isInState(*unit, states) && matchesAny(unit->id, patterns))
+        if (isInState(*unit, states) && matchesPatterns(unit->id, patterns))
             rows.append(rowOf(context, *unit));
     }
     call.reply({QVariant::fromValue(rows)});

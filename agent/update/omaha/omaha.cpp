@@ -10,6 +10,8 @@ namespace {
 using Attributes = QList<std::pair<const char *, QString>>;
 using ElementVisitor = std::function<void(const QString &path, const QXmlStreamAttributes &)>;
 
+/// In a whole message. Qt compares each attribute with all earlier ones of its element.
+constexpr qsizetype kMaxAttributes = 4096;
 constexpr qint64 kErrorCodeMask = 0x0fff'ffff; // the four bits above it are flags
 const QString kUpdaterVersion = QStringLiteral("quarterdeck-" QD_VERSION);
 
@@ -78,14 +80,21 @@ visitElements(const QByteArray &bytes, const QString &root, const ElementVisitor
     };
     if (bytes.size() > kMaxMessageBytes)
         return invalid("it is larger than 1 MiB", code::limit);
+    // Qt reads a whole tag or declaration before it reports it, so these are checked in advance, in
+    // a way that also works for UTF-16 and UTF-32.
+    if (bytes.count('=') > kMaxAttributes)
+        return invalid(
+            QStringLiteral("it has more than %1 attributes").arg(kMaxAttributes), code::limit);
+    QByteArray narrow = bytes;
+    narrow.removeIf([](char byte) { return byte == '\0'; });
+    if (narrow.contains("<!DOCTYPE"))
+        return invalid("a document type declaration is not allowed");
     QXmlStreamReader xml(bytes);
     xml.setNamespaceProcessing(false);
     QStringList path;
     int apps = 0;
     for (int elements = 0; !xml.atEnd();) {
         const auto token = xml.readNext();
-        if (token == QXmlStreamReader::DTD)
-            return invalid("a document type declaration is not allowed");
         if (token == QXmlStreamReader::EndElement)
             path.removeLast();
         if (token != QXmlStreamReader::StartElement)

@@ -190,7 +190,10 @@ Resolution Zone::resolve(const Name &name, Type type, qint64 nowUs) const
         }
         std::set<Name> targets;
         for (const Record &record : *records) {
-            if (type != Type::Srv || !targets.insert(record.target).second)
+            // Looking up a SkyDNS wildcard can scan every key.
+            const bool isPattern = (record.target.contains("*") || record.target.contains("any")) &&
+                                   !m_records.contains(record.target);
+            if (type != Type::Srv || isPattern || !targets.insert(record.target).second)
                 continue;
             for (const Record &host : find(record.target, Type::A, nowUs).value_or(Records())) {
                 if (host.type == Type::A && result.additional.size() < kMaxRecords)

@@ -27,6 +27,17 @@ Result<Filter> parseFilter(const Route &route, const http::Form &query)
     auto fields = parseFieldSelector(*route.resource, queryText(query, "fieldSelector"));
     if (!fields)
         return fail(fields.error());
+    // Each object of a list is compared with every term.
+    constexpr qsizetype kMaxRequirements = 64;
+    constexpr qsizetype kMaxValues = 1'000;
+    qsizetype values = 0;
+    for (const Selector::Requirement &requirement : labels->requirements)
+        values += requirement.values.size();
+    if (labels->requirements.size() + fields->size() > kMaxRequirements || values > kMaxValues)
+        return fail(badRequestError(
+            QStringLiteral("the selectors may have at most %1 requirements and %2 label values")
+                .arg(kMaxRequirements)
+                .arg(kMaxValues)));
     if (!route.name.isEmpty())
         fields->append({"metadata.name", route.name});
     return Filter{route.resource->kind, route.ns, *labels, *fields};
