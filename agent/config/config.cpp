@@ -365,11 +365,20 @@ QList<Setting> workloadSettings()
              });
          }},
         {QStringLiteral("overlay"), own("QD_OVERLAY"),
-         QStringLiteral("on, off or auto: whether the agent runs the overlay network; auto: once\n"
-                        "flanneld.service has been started (default: auto)"),
+         QStringLiteral(
+             "on, off or auto: whether the agent runs the overlay network; auto: if the\n"
+             "cluster has a pod network, or once flanneld.service starts (default: auto)"),
          [](Config &c, const QString &v) {
              return oneOf(c.overlay, v, {"auto", "on", "off"});
          }},
+        {QStringLiteral("pod-network"), own("QD_POD_NETWORK"),
+         QStringLiteral("range of pod addresses, or none; used by init (default: 10.244.0.0/16 if\n"
+                        "it is free; none without root or with a loopback address)"),
+         [](Config &c, const QString &v) { return text(c.podNetwork, v); }},
+        {QStringLiteral("service-network"), own("QD_SERVICE_NETWORK"),
+         QStringLiteral("range of Service addresses, from /12 to /24; used by init\n"
+                        "(default: 10.100.0.0/16 if it is free)"),
+         [](Config &c, const QString &v) { return text(c.serviceNetwork, v); }},
         {QStringLiteral("update-listen"), own("QD_UPDATE_LISTEN"),
          QStringLiteral("IP:PORT at which machines outside the cluster reach the update server\n"
                         "(default: none; it is also served on the etcd API's listeners)"),

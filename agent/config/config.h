@@ -57,6 +57,8 @@ struct Config {
     bool containers = true;
     bool registersMachines = false; ///< containers, with systemd-machined
     QString overlay = QStringLiteral("auto");
+    QString podNetwork;            ///< for init: a range or "none"; empty: the default
+    QString serviceNetwork;        ///< for init: a range; empty: the default
     QString updateListen;          ///< IP:PORT of a listener for Omaha alone; empty: none
     bool isControlPortSet = false; ///< by the operator, as opposed to the default
     bool isMachineIdSet = false;   ///< likewise

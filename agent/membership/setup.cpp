@@ -3,6 +3,8 @@
 
 #include "agent/config/control_port.h"
 #include "agent/config/external_etcd.h"
+#include "agent/membership/network_setup.h"
+#include "agent/network/cluster_settings.h"
 #include "agent/store/command.h"
 #include "shared/api/methods/cluster.h"
 #include "shared/api/methods/membership.h"
@@ -67,8 +69,13 @@ Result<NodeIdentity> initCluster(const Config &config)
     const auto machine = thisMachine(config);
     if (!machine)
         return fail(machine.error());
+    const auto ranges = chooseRanges(config);
+    if (!ranges)
+        return fail(ranges.error());
     if (const auto claimed = claimStateFolder(config.paths); !claimed)
         return fail(claimed.error());
+    if (const auto saved = network::saveInitialRanges(config.paths.state, *ranges); !saved)
+        return fail(saved.error());
     NodeIdentity identity;
     identity.self = *machine;
     identity.self.id = newId();

@@ -2,13 +2,18 @@
 #include "agent/nativeruntime/network_sandbox.h"
 
 #include "agent/nativeruntime/blocking.h"
+#include "agent/nativeruntime/bridge_firewall.h"
 #include "agent/nativeruntime/monitor/protocol.h"
+#include "agent/network/driver/firewall.h"
+#include "agent/network/driver/netlink.h"
+#include "agent/network/driver/used_ranges.h"
 #include "shared/base/async.h"
 #include "shared/base/log.h"
 #include "shared/base/text_file.h"
 
 #include <QDir>
 #include <QHostAddress>
+#include <QJsonArray>
 #include <QJsonDocument>
 #include <QStandardPaths>
 #include <net/if.h>
@@ -27,6 +32,8 @@ using SandboxSetup = NetworkSandbox::Setup;
 constexpr std::chrono::seconds kOverlayTimeout{60};
 constexpr std::chrono::milliseconds kOverlayCheckInterval{100};
 constexpr const char *kSandboxFiles[] = {"hostname", "hosts", "resolv.conf"};
+/// The input of the portmap plugin, kept to publish the ports again.
+constexpr const char *kPortMapFile = "portmap.json";
 
 QString sandboxRunFile(const SandboxSetup &setup, const char *name)
 {
@@ -130,11 +137,36 @@ runPlugin(const SandboxSetup &setup, const char *command, const QJsonObject &con
         output.error().code, QStringLiteral("The CNI plugin %1 failed: %2").arg(type, reason));
 }
 
+/// For a node without an overlay: the range that the bridge has, or else the first that the machine
+/// does not use. Podman has the same default.
+Result<AddressRange> fallbackRange()
+{
+    const auto used = network::readUsedRanges();
+    const auto addresses =
+        network::Netlink::open().and_then([](const auto &netlink) { return netlink->addresses(); });
+    if (!used || !addresses)
+        return fail(used ? addresses.error() : used.error());
+    std::optional<network::Subnet> chosen;
+    for (const QStringView text : {u"10.88.0.0/16", u"10.87.0.0/16", u"172.27.0.0/16"}) {
+        const network::Subnet range = network::parseSubnet(text).value_or(network::Subnet());
+        const bool isInUse = std::ranges::any_of(*addresses, [&](const network::Address &each) {
+            return each.label == kBridgeName && each.address == range.gateway();
+        });
+        if (isInUse || (!chosen && network::findConflict(range, *used).isEmpty()))
+            chosen = range;
+    }
+    if (!chosen)
+        return fail(
+            code::conflict, QStringLiteral("No address range is free for this node's containers. "
+                                           "Run qdctl network enable --pod-network CIDR."));
+    return AddressRange{chosen->text(), network::formatIpv4(chosen->gateway().address)};
+}
+
 Result<AddressRange> currentRange(const Layout &layout)
 {
     const auto text = readTextFile(layout.overlayRange(), kMaxConfigFileBytes);
     if (!text && text.error().code == code::notFound)
-        return AddressRange();
+        return fallbackRange();
     return text.and_then(parseAddressRange).map_error([&](const Error &error) {
         return error.during(QStringLiteral("Cannot use %1").arg(layout.overlayRange()));
     });
@@ -161,6 +193,37 @@ Result<void> installFirewall(NodeNetwork &node, const AddressRange &range)
     return {};
 }
 
+Result<void> savePortMap(const SandboxSetup &setup, const QJsonObject &config)
+{
+    return writeFile(sandboxRunFile(setup, kPortMapFile), QJsonDocument(config).toJson());
+}
+
+/// For the sandboxes of agents that did not save the plugin's input.
+Result<void> reconstructPortMap(const SandboxSetup &setup, const QString &address)
+{
+    return currentRange(setup.layout).and_then([&](const AddressRange &range) {
+        const QString withLength = address + u'/' + range.subnet.section(u'/', 1);
+        const QJsonObject ip{{"version", "4"}, {"address", withLength}};
+        const QJsonObject result{{"cniVersion", "0.4.0"}, {"ips", QJsonArray{ip}}};
+        return savePortMap(setup, portMapConfig(setup.ports, result));
+    });
+}
+
+Result<void> republishPorts(const SandboxSetup &setup)
+{
+    const QString path = sandboxRunFile(setup, kPortMapFile);
+    const auto saved = readFileBytes(path, kMaxConfigFileBytes);
+    const QJsonObject config = QJsonDocument::fromJson(saved.value_or(QByteArray())).object();
+    if (config.isEmpty())
+        return {};
+    auto done = runPlugin(setup, "ADD", config);
+    if (!QFile::exists(path)) // released meanwhile, perhaps by rkt's process
+        done = runPlugin(setup, "DEL", config);
+    if (!done)
+        return fail(done.error().during("Cannot publish the ports of " + setup.id + " again"));
+    return {};
+}
+
 /// Returns the address.
 Result<QString> connectSandbox(const SandboxSetup &setup, NodeNetwork *node)
 {
@@ -173,8 +236,11 @@ Result<QString> connectSandbox(const SandboxSetup &setup, NodeNetwork *node)
     if (!bridged)
         return fail(bridged.error());
     if (!setup.ports.isEmpty()) {
-        if (const auto mapped = runPlugin(setup, "ADD", portMapConfig(setup.ports, *bridged));
-            !mapped)
+        const QJsonObject config = portMapConfig(setup.ports, *bridged);
+        const auto mapped = runPlugin(setup, "ADD", config).and_then([&](const QJsonObject &) {
+            return savePortMap(setup, config);
+        });
+        if (!mapped)
             return fail(mapped.error());
     }
     const QString address = assignedAddress(*bridged);
@@ -228,6 +294,32 @@ Result<FileDescriptor> reservePort(const containers::PortMapping &port)
 }
 
 } // namespace
+
+Result<void> repairFirewall(const Layout &layout)
+{
+    if (if_nametoindex(kBridgeName) == 0)
+        return {};
+    const auto saved = network::readFirewall();
+    if (!saved)
+        return fail(saved.error());
+    Result<void> outcome;
+    if (!saved->contains("-A FORWARD -j QD-NATIVE") || !saved->contains("-A QD-NATIVE -i") ||
+        !saved->contains("-A POSTROUTING -j QD-NATIVE")) {
+        NodeNetwork unconfigured;
+        outcome = currentRange(layout).and_then(
+            [&](const AddressRange &range) { return installFirewall(unconfigured, range); });
+    }
+    const bool hasJumps = saved->count("--dst-type LOCAL -j CNI-HOSTPORT-DNAT") >= 2;
+    for (const QString &id :
+         QDir(layout.sandboxRun({})).entryList(QDir::Dirs | QDir::NoDotAndDotDot)) {
+        // The plugin's comments contain the ID.
+        if (hasJumps && saved->contains(id.toUtf8()))
+            continue;
+        if (auto published = republishPorts({layout, id, {}, {}}); !published)
+            outcome = std::move(published);
+    }
+    return outcome;
+}
 
 QByteArray nodeResolvConf(bool usesHostNetwork)
 {
@@ -301,6 +393,11 @@ void NetworkSandbox::adopt()
         monitor::readSmallFile(sandboxRunFile(m_setup, monitor::kAddressFile).toStdString()));
     if (const auto reserved = reservePorts(); !reserved)
         qCWarning(lcNode).noquote() << "Container" << m_setup.id << reserved.error().text();
+    if (m_setup.ports.isEmpty() || m_address.isEmpty() ||
+        QFile::exists(sandboxRunFile(m_setup, kPortMapFile)))
+        return;
+    if (const auto saved = reconstructPortMap(m_setup, m_address); !saved)
+        qCWarning(lcNode).noquote() << "Container" << m_setup.id << saved.error().text();
 }
 
 Task<> NetworkSandbox::release()

@@ -4,6 +4,8 @@
 #include "agent/control/event_sink.h"
 #include "agent/network/driver/docker_restart.h"
 #include "agent/network/driver/files.h"
+#include "agent/network/driver/firewall.h"
+#include "agent/network/engine/firewall_rules.h"
 #include "shared/base/log.h"
 #include "shared/base/text_file.h"
 
@@ -26,6 +28,7 @@ constexpr std::chrono::milliseconds kStoreRetry{250};
 /// Deleting the configuration and writing it again at once does not disturb containers.
 constexpr int kRemovalGraceMs = 3000;
 constexpr qsizetype kMaxPeerWarnings = 3;
+constexpr char kOverlaySection[] = "overlay";
 
 Result<void> checkUplink(const NetworkConfig &config, const Uplink &uplink)
 {
@@ -68,7 +71,12 @@ Overlay::Overlay(Setup setup, const UnitLink &units, Publish publish)
     }
     const bool hasDockerOptions =
         readOrEmpty(m_paths.dockerEnvironment).contains("DOCKER_OPT_BIP=");
-    m_units.setPending(m_setup.settings.overlay == u"on" && !hasDockerOptions);
+    setPending((m_setup.settings.overlay == u"on" || m_setup.isRequired()) && !hasDockerOptions);
+    m_isResuming = m_assignment && hasDockerOptions;
+    connect(&m_setup.firewall, &FirewallKeeper::failed, this, [this](const QString &section) {
+        if (section == kOverlaySection && !std::exchange(m_firewallRules, {}).isEmpty())
+            schedule();
+    });
     m_timer.setSingleShot(true);
     m_timer.setTimerType(Qt::PreciseTimer);
     connect(&m_timer, &QTimer::timeout, this, &Overlay::runPass);
@@ -93,7 +101,7 @@ void Overlay::applyOptions()
 {
     const auto read = readOptions();
     m_optionsError = read ? QString() : read.error().text();
-    m_needsFirewallCheck = true;
+    m_firewallRules.clear();
     if (m_hasOptions && (!m_registry || m_registry->prefix() != m_options.prefix)) {
         m_connecting.cancel();
         m_keeper.reset();
@@ -129,10 +137,11 @@ void Overlay::removeNow()
     m_pass.cancel();
     if (!m_monitor) // the overlay never ran
         return;
+    m_setup.firewall.stop();
     if (const auto removed = m_host.removeNow(m_options.subnetFile); !removed)
         qCWarning(lcNode).noquote()
             << "Cannot remove the overlay network:" << removed.error().text();
-    m_units.setPending(false);
+    setPending(false);
     m_units.setStatus(
         UnitLink::Status::Off, QStringLiteral("This node was removed from its cluster."));
 }
@@ -175,6 +184,7 @@ void Overlay::runPass()
         }
         if (m_needsAnotherPass)
             schedule();
+        m_isResuming = false;
         publishState();
     });
 }
@@ -190,12 +200,7 @@ Task<> Overlay::pass()
         const auto alone = co_await m_host.checkNoFlanneld();
         if (!alone)
             co_return fail(alone.error());
-        auto monitor = KernelMonitor::open(
-            {[this] { noteKernelChange(); },
-             [this] {
-                 m_needsFirewallCheck = true;
-                 noteKernelChange();
-             }});
+        auto monitor = KernelMonitor::open([this] { noteKernelChange(); });
         if (!monitor)
             co_return fail(monitor.error());
         m_monitor = std::move(*monitor);
@@ -290,12 +295,17 @@ void Overlay::selectPeers(Assignment &assignment, Ipv4 publicIp)
 
 Task<> Overlay::applyAssignment(Plan plan)
 {
-    const bool checkFirewall = std::exchange(m_needsFirewallCheck, false);
-    const auto report = co_await m_host.apply(plan, m_options.subnetFile, checkFirewall);
-    if (!report) {
-        m_needsFirewallCheck = true;
-        co_return fail(report.error());
+    const LocalNetwork local = plan.local();
+    if (const QByteArray rules = firewallChanges({}, local); rules != m_firewallRules) {
+        m_firewallRules.clear();
+        const FirewallKeeper::Section section = [local] { return syncFirewall(local); };
+        if (const auto kept = co_await m_setup.firewall.keep(kOverlaySection, section); !kept)
+            co_return kept;
+        m_firewallRules = rules;
     }
+    const auto report = co_await m_host.apply(plan, m_options.subnetFile);
+    if (!report)
+        co_return fail(report.error());
     // Events of a new device were ignored until now, so look at it once more.
     if (m_monitor->setInterfaces(plan.uplink.index, report->dataPath.device))
         schedule(kKernelDelayMs);
@@ -307,14 +317,18 @@ Task<> Overlay::applyAssignment(Plan plan)
 Task<> Overlay::removeNetwork()
 {
     m_keeper->release();
+    if (m_setup.settings.overlay != u"on" && !m_setup.isRequired())
+        setPending(false);
     if (m_assignment) {
+        m_firewallRules.clear();
+        co_await m_setup.firewall.forget(kOverlaySection);
         const auto report = co_await m_host.remove(m_options.subnetFile);
         if (!report)
             co_return fail(report.error());
         m_assignment.reset();
         m_applied.reset();
         noteReport(*report);
-        m_units.setPending(false);
+        setPending(false);
         record(
             Severity::Warning, "network.removed",
             "Removed the overlay network, because " + m_registry->configKey() + " was deleted");
@@ -346,7 +360,8 @@ Task<> Overlay::updateDocker()
 {
     if (!m_needsDockerRestart)
         co_return {};
-    const auto restarted = co_await restartRunningDocker(m_setup.engineSocket);
+    const auto restarted =
+        co_await restartRunningDocker(m_setup.engineSocket, m_setup.settings.runDirectory);
     if (!restarted) {
         m_findings.warnings.append(
             "Cannot restart Docker with its new options: " + restarted.error().text());
@@ -361,6 +376,19 @@ Task<> Overlay::updateDocker()
             "Restarting Docker, because its network options changed");
     }
     co_return {};
+}
+
+void Overlay::setPending(bool isPending)
+{
+    m_isPending = isPending;
+    m_units.setPending(isPending);
+}
+
+/// False only in a cluster that has no pod network, whose pods use node-local addresses.
+bool Overlay::isNeeded() const
+{
+    return m_setup.isRequired() || m_isPending || m_assignment ||
+           (m_registry && m_registry->config());
 }
 
 void Overlay::publishState()
@@ -402,7 +430,11 @@ void Overlay::publishState()
 
     const bool isUsable = m_applied.has_value();
     if (isUsable)
-        m_units.setPending(false);
+        setPending(false);
+    const bool isMissing = !isUsable && !m_isResuming && isNeeded();
+    m_setup.status.setProblem(
+        NodeStatus::Part::PodNetwork,
+        isMissing ? "The pod network is not ready: " + row.message : QString());
     // A start of flanneld.service is complete only when a pass has used its options.
     if (isUsable && !m_needsReload && m_optionsError.isEmpty())
         m_units.setStatus(UnitLink::Status::Ready, "Subnet " + row.subnet + ". " + row.message);

@@ -4,6 +4,7 @@
 #include "agent/control/feature.h"
 #include "agent/network/driver/host.h"
 #include "agent/network/driver/kernel_monitor.h"
+#include "agent/network/firewall_keeper.h"
 #include "agent/network/lease_keeper.h"
 #include "agent/network/unit_link.h"
 #include "shared/model/cluster_event.h"
@@ -23,6 +24,10 @@ public:
         QString machineId;
         QString engineSocket;
         control::WorkloadSettings settings;
+        NodeStatus &status;
+        FirewallKeeper &firewall;
+        /// Whether the cluster's settings require a pod network.
+        std::function<bool()> isRequired;
     };
     using Publish = std::function<void(const OverlayNode &)>;
     struct ProbeTarget {
@@ -71,6 +76,8 @@ private:
     void adopt(const QByteArray &configText, const NetworkConfig &config, const Subnet &subnet);
     void selectPeers(Assignment &assignment, Ipv4 publicIp);
     void noteReport(const HostReport &report);
+    void setPending(bool isPending);
+    bool isNeeded() const;
     void publishState();
     void record(ClusterEvent::Severity severity, const char *kind, const QString &message);
 
@@ -88,8 +95,10 @@ private:
     QMap<Subnet, QString> m_peerErrors;
     std::optional<qint64> m_configMissingSinceMs;
     qint64 m_dockerSettledMs = 0;
+    QByteArray m_firewallRules; ///< those that the keeper has installed; empty: unknown
+    bool m_isPending = false;
+    bool m_isResuming = false; ///< before the first pass, on an earlier agent's network
     bool m_needsReload = false;
-    bool m_needsFirewallCheck = true;
     bool m_needsDockerRestart = false;
     bool m_needsAnotherPass = false;
     Findings m_findings;

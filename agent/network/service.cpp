@@ -2,6 +2,7 @@
 #include "agent/network/service.h"
 
 #include "agent/control/cluster_collection.h"
+#include "agent/network/cluster_settings.h"
 #include "agent/network/engine/json_object.h"
 #include "agent/network/overlay.h"
 #include "agent/network/reachability.h"
@@ -11,6 +12,11 @@ namespace {
 
 /// Keeps the reply of network.status within a frame.
 constexpr qsizetype kMaxListedLeases = 4096;
+constexpr std::chrono::seconds kEnableTimeout{20};
+constexpr std::chrono::milliseconds kEnableCheckInterval{250};
+constexpr char kOverlayIsOff[] = "The overlay network is off on this node (--overlay off).";
+constexpr char kOverlayNotStarted[] =
+    "The overlay network is not running: run qdctl network enable, or start flanneld.service.";
 
 QList<SubnetLease> leaseRows(const Registry &registry, const control::NodeLookup &nodes)
 {
@@ -59,15 +65,19 @@ private:
 
 class Service : public QObject {
 public:
-    Service(const control::FeatureContext &context, std::function<bool()> wasRemoved);
+    Service(
+        const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
+        std::function<bool()> wasRemoved);
     ~Service() override;
 
 private:
     void serve(rpc::Methods &methods);
+    void followSettings();
     void startOverlay();
     void reportOff(const QString &message);
     QString prefix() const { return m_overlay ? m_overlay->prefix() : kDefaultPrefix; }
     Task<api::NetworkStatus> status();
+    Task<api::NetworkStatus> enable(QString range);
 
     Overlay::Setup m_setup;
     std::function<bool()> m_wasRemoved;
@@ -75,36 +85,42 @@ private:
     control::NodeLookup m_nodes;
     control::ClusterCollection<OverlayNode> m_rows;
     UnitLink m_units;
+    ClusterSettings m_cluster;
     std::unique_ptr<Overlay> m_overlay; ///< null until the overlay is started
     Reachability m_reachability;
 };
 
-Service::Service(const control::FeatureContext &context, std::function<bool()> wasRemoved)
-    : m_setup{context.store,     context.membership,   context.clock,    context.events,
-              context.machineId, context.engineSocket, context.workloads}
+Service::Service(
+    const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
+    std::function<bool()> wasRemoved)
+    : m_setup{context.store,     context.membership,
+              context.clock,     context.events,
+              context.machineId, context.engineSocket,
+              context.workloads, status,
+              firewall,          [this] { return m_cluster.isPodNetworkRequired(); }}
     , m_wasRemoved(std::move(wasRemoved))
     , m_isWorker(context.isWorker)
     , m_nodes(context)
     , m_rows(context.methods, m_nodes, api::kOverlayNodes, api::kNodeOverlay, &OverlayNode::node)
     , m_units(context.workloads.runDirectory)
+    , m_cluster(context.store, context.workloads, [this] { followSettings(); })
     , m_reachability(m_nodes, context.events)
 {
     serve(context.methods);
     const control::WorkloadSettings &settings = m_setup.settings;
     if (!settings.unavailable.isEmpty() || settings.overlay == u"off") {
-        const QString reason = settings.unavailable.isEmpty()
-                                   ? "The overlay network is off on this node (--overlay off)."
-                                   : settings.unavailable;
+        const QString reason =
+            settings.unavailable.isEmpty() ? kOverlayIsOff : settings.unavailable;
         reportOff(reason);
         m_units.setStatus(UnitLink::Status::Off, reason);
+        followSettings();
         return;
     }
-    if (settings.overlay == u"on" || m_units.wasStarted()) {
+    if (settings.overlay == u"on" || m_units.wasStarted() || m_cluster.isPodNetworkRequired()) {
         startOverlay();
     } else {
-        const QString reason = "The overlay network is not running: start flanneld.service.";
-        reportOff(reason);
-        m_units.setStatus(UnitLink::Status::Waiting, reason);
+        reportOff(kOverlayNotStarted);
+        m_units.setStatus(UnitLink::Status::Waiting, kOverlayNotStarted);
     }
     m_units.watch([this] { startOverlay(); });
 }
@@ -119,6 +135,9 @@ void Service::serve(rpc::Methods &methods)
 {
     rpc::serve(
         methods, api::kNetworkStatus, [this](const auto &call) { status().spawn(this, call); });
+    rpc::serve(methods, api::kNetworkEnable, [this](const auto &call) {
+        enable(call->podNetwork).spawn(this, call);
+    });
     rpc::serve(methods, api::kNetworkTest, [this](const auto &call) {
         if (call->node.isEmpty() && !m_setup.settings.unavailable.isEmpty())
             call.reply(fail(code::unsupported, m_setup.settings.unavailable));
@@ -136,6 +155,17 @@ void Service::serve(rpc::Methods &methods)
                 done(loaded ? Result<rpc::CollectionPtr>(rows) : fail(loaded.error()));
             });
         });
+}
+
+void Service::followSettings()
+{
+    const bool isRequired = m_cluster.isPodNetworkRequired();
+    if (!m_setup.settings.unavailable.isEmpty())
+        return;
+    if (m_setup.settings.overlay == u"off")
+        m_setup.status.setProblem(NodeStatus::Part::PodNetwork, isRequired ? kOverlayIsOff : "");
+    else if (isRequired || m_overlay)
+        startOverlay();
 }
 
 void Service::startOverlay()
@@ -179,11 +209,33 @@ Task<api::NetworkStatus> Service::status()
     co_return status;
 }
 
+/// Ends when no node is still starting the overlay, or else with their state at the timeout.
+Task<api::NetworkStatus> Service::enable(QString range)
+{
+    if (!m_setup.settings.unavailable.isEmpty())
+        co_return fail(code::unsupported, m_setup.settings.unavailable);
+    if (const auto enabled = co_await m_cluster.enablePodNetwork(std::move(range)); !enabled)
+        co_return fail(enabled.error());
+    const QDeadlineTimer deadline(kEnableTimeout);
+    const auto isStarting = [](const OverlayNode &node) {
+        return node.state == OverlayNode::State::Waiting ||
+               (node.state == OverlayNode::State::Off && node.message == kOverlayNotStarted);
+    };
+    while (true) {
+        co_await sleepFor(kEnableCheckInterval);
+        auto current = co_await status();
+        if (!current || std::ranges::none_of(current->nodes, isStarting) || deadline.hasExpired())
+            co_return current;
+    }
+}
+
 } // namespace
 
-control::Feature start(const control::FeatureContext &context, std::function<bool()> wasRemoved)
+control::Feature start(
+    const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
+    std::function<bool()> wasRemoved)
 {
-    return std::make_unique<Service>(context, std::move(wasRemoved));
+    return std::make_unique<Service>(context, status, firewall, std::move(wasRemoved));
 }
 
 } // namespace qd::network

@@ -15,6 +15,7 @@
 #include "agent/kube/server/server.h"
 #include "agent/kube/streams/start.h"
 #include "agent/metrics/service.h"
+#include "agent/network/cluster_settings.h"
 #include "agent/node/http_access.h"
 #include "agent/policy/service.h"
 #include "shared/base/log.h"
@@ -29,7 +30,11 @@ namespace {
 struct Kubernetes : QObject {
     Kubernetes(const control::FeatureContext &agent, const QString &nodeName)
         : cache(agent.store)
-        , api(kube::registry::start(agent.store, cache, agent.clock))
+        , api(kube::registry::start(
+              agent.store, cache, agent.clock,
+              [&store = agent.store, directory = agent.workloads.stateDirectory] {
+                  return network::storeInitialServiceRange(store, directory);
+              }))
         , events(
               cache, *api, agent.clock, nodeName,
               std::bind_front(&control::EventSink::record, &agent.events))
@@ -82,7 +87,8 @@ void saveNodeNameWhenActive(kube::Cache &cache, const QString &path, const QStri
 control::Feature startKubernetes(
     const control::FeatureContext &agent, const CoreServices &core,
     nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics,
-    containers::Runtime &docker)
+    containers::Runtime &docker, network::NodeStatus &networkStatus,
+    network::FirewallKeeper &firewall)
 {
     const Config &config = core.config;
     const QString namePath = config.paths.state + "/kube_node_name";
@@ -90,6 +96,8 @@ control::Feature startKubernetes(
         QString::fromLatin1(readFileBytes(namePath, kMaxConfigFileBytes).value_or("")).trimmed();
     const bool isSaved = kube::isDnsSubdomain(saved);
     auto all = std::make_unique<Kubernetes>(agent, isSaved ? saved : deriveNodeName(agent));
+    all->context.networkStatus = &networkStatus;
+    all->context.hostFirewall = &firewall;
     const kube::Context &context = all->context;
     if (!isSaved)
         saveNodeNameWhenActive(all->cache, namePath, context.nodeName);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/network/firewall_keeper.h"
 #include "agent/node/features.h"
 
 namespace qd::containers {
@@ -22,6 +23,7 @@ namespace qd::node {
 control::Feature startKubernetes(
     const control::FeatureContext &agent, const CoreServices &core,
     nativeruntime::NativeRuntime &runtime, images::ImageService &images, metrics::Service &metrics,
-    containers::Runtime &docker);
+    containers::Runtime &docker, network::NodeStatus &networkStatus,
+    network::FirewallKeeper &firewall);
 
 } // namespace qd::node

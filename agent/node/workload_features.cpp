@@ -8,6 +8,7 @@
 #include "agent/images/image_service.h"
 #include "agent/membership/identity.h"
 #include "agent/metrics/service.h"
+#include "agent/nativeruntime/bridge_firewall.h"
 #include "agent/nativeruntime/instance.h"
 #include "agent/nativeruntime/native_runtime.h"
 #include "agent/network/service.h"
@@ -33,6 +34,8 @@ QString whyNoContainers(const Config &config)
 
 /// Each member may use those above it.
 struct Workloads : QObject {
+    network::NodeStatus networkStatus;
+    std::unique_ptr<network::FirewallKeeper> firewall;
     control::Feature network;
 
     std::unique_ptr<docker::Engine> docker;
@@ -100,7 +103,8 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     NodePaths paths;
     paths.state = context.workloads.stateDirectory;
-    all->network = network::start(context, [paths] {
+    all->firewall = std::make_unique<network::FirewallKeeper>(all->networkStatus, context.events);
+    all->network = network::start(context, all->networkStatus, *all->firewall, [paths] {
         const auto identity = loadIdentity(paths);
         return identity && identity->removed;
     });
@@ -112,6 +116,10 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     all->native = std::make_unique<nativeruntime::NativeRuntime>(context, *all->images);
     runtimes.push_back(all->native.get());
+    if (const nativeruntime::Services *native = all->native->services())
+        all->firewall->add("containers", [layout = native->layout] {
+            return nativeruntime::repairFirewall(layout);
+        });
 
     all->rkt = std::make_unique<appc::RktRuntime>(context);
     all->images->addRktImages(*all->rkt);
@@ -124,7 +132,8 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
     all->metrics = std::make_unique<metrics::Service>(context, runtimes);
 
     all->kubernetes = startKubernetes(
-        context, core, *all->native, *all->images, *all->metrics, all->docker->runtime());
+        context, core, *all->native, *all->images, *all->metrics, all->docker->runtime(),
+        all->networkStatus, *all->firewall);
 
     return all;
 }

@@ -25,8 +25,10 @@ constexpr std::chrono::seconds kSettleTimeout{30};
 } // namespace
 
 Enforcer::Enforcer(
-    const control::FeatureContext &agent, Sources &sources, QString nodeName, Publish publish)
+    const control::FeatureContext &agent, Sources &sources, network::FirewallKeeper &firewall,
+    QString nodeName, Publish publish)
     : m_sources(sources)
+    , m_firewall(firewall)
     , m_events(agent.events)
     , m_membership(agent.membership)
     , m_nodeName(std::move(nodeName))
@@ -219,7 +221,7 @@ Task<> Enforcer::route(bool isCalicoHost)
     if (!isCalicoHost) {
         m_monitor.reset();
     } else if (!m_monitor) {
-        auto monitor = network::KernelMonitor::open({[this] { schedule(); }, [] {}});
+        auto monitor = network::KernelMonitor::open([this] { schedule(); });
         if (!monitor)
             co_return fail(monitor.error());
         m_monitor = std::move(*monitor);
@@ -228,7 +230,13 @@ Task<> Enforcer::route(bool isCalicoHost)
     const QList<Ipv4> nodes = nodeAddresses();
     const auto routed = co_await inWorker(m_worker, syncCalicoRoutes, calico, m_nodeName, nodes);
     if (m_forwards != isCalicoHost) {
-        const auto changed = co_await inWorker(m_worker, setCalicoForwarding, isCalicoHost);
+        const QString name = QStringLiteral("calico");
+        const network::FirewallKeeper::Section section = [isCalicoHost] {
+            return setCalicoForwarding(isCalicoHost);
+        };
+        const auto changed = co_await m_firewall.keep(name, section);
+        if (!isCalicoHost)
+            co_await m_firewall.forget(name);
         if (!changed)
             co_return changed;
         m_forwards = isCalicoHost;

@@ -4,7 +4,7 @@
 #include "agent/control/feature.h"
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/proxy/nftables.h"
-#include "agent/network/driver/kernel_monitor.h"
+#include "agent/network/firewall_keeper.h"
 #include "agent/policy/sources.h"
 #include "shared/model/cluster_event.h"
 #include "shared/model/policy_endpoint.h"
@@ -20,7 +20,8 @@ public:
     using Publish = std::function<void(const QList<PolicyEndpoint> &)>;
 
     Enforcer(
-        const control::FeatureContext &agent, Sources &sources, QString nodeName, Publish publish);
+        const control::FeatureContext &agent, Sources &sources, network::FirewallKeeper &firewall,
+        QString nodeName, Publish publish);
 
     void attach(const QJsonObject &pod, const QString &address) override;
     Task<> admit(QString uid) override;
@@ -45,6 +46,7 @@ private:
     void report(ClusterEvent::Severity severity, const char *kind, const QString &message);
 
     Sources &m_sources;
+    network::FirewallKeeper &m_firewall;
     control::EventSink &m_events;
     const control::Membership &m_membership;
     const QString m_nodeName;

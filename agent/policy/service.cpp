@@ -21,7 +21,7 @@ public:
               &PolicyEndpoint::id)
         , m_sources(agent.store, context.cache)
         , m_enforcer(
-              agent, m_sources, context.nodeName,
+              agent, m_sources, *context.hostFirewall, context.nodeName,
               [this](const QList<PolicyEndpoint> &rows) { m_rows.assignLocal(rows); })
         , m_calico(agent, m_enforcer, context.nodeName, std::move(calico))
     {
@@ -67,7 +67,9 @@ private:
         const auto loaded = co_await overlay->load(true);
         if (!loaded || !m_sources.isCurrent())
             co_return fail(code::noLeader, "Cannot read the current network policy from the store");
-        auto verdict = check(m_enforcer.inputs(), nodeAddresses(*overlay), request);
+        auto verdict = check(
+            m_enforcer.inputs(), nodeAddresses(*overlay), request,
+            m_context.state().serviceRange());
         if (!verdict)
             co_return verdict;
         const auto listing = co_await m_rows.list();

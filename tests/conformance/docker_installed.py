@@ -76,7 +76,7 @@ class DockerOfTheMachine(Case):
 
     @proves()
     def test_2_a_fleet_unit_starts_the_machines_docker(self):
-        self.sh("quarterdeckd init --address 192.168.7.1; systemctl enable --now quarterdeckd; "
+        self.sh("quarterdeckd init --address 192.168.7.1 --pod-network none; systemctl enable --now quarterdeckd; "
                 "qdctl pair $(quarterdeckd token --kind console --role admin) --address 192.168.7.1; "
                 "qdctl cluster health --wait 120 --nodes 1; qdctl image import /srv/busybox.tar; qdctl container list")
         self.assertEqual(self.sh("systemctl show --value --property SubState docker"), "dead")
@@ -87,10 +87,20 @@ class DockerOfTheMachine(Case):
         self.assertNotIn("--bip", self.arguments())
 
     @proves()
-    def test_3_docker_moves_to_the_overlay_once_that_runs(self):
-        config = json.dumps({"Network": "10.244.0.0/16", "Backend": {"Type": "vxlan"}})
-        self.sh(f"etcdctl set /coreos.com/network/config '{config}'; systemctl start flanneld")
-        self.assertTrue(wait_for(lambda: " 10.244." in self.bridge(), 60, "docker0 on the overlay"))
+    def test_3_a_running_docker_moves_to_the_overlay_only_when_the_user_restarts_it(self):
+        before = self.sh("cat /run/docker.pid")
+        self.sh("qdctl network enable; systemctl start flanneld")
+        wait_for(lambda: "systemctl restart docker" in self.sh("qdctl network status"), 60, "the warning")
+        self.assertEqual(self.sh("cat /run/docker.pid"), before)
+        self.sh("systemctl daemon-reload && systemctl restart docker")
+        self.assertIn(" 10.244.", self.bridge())
+        wait_for(lambda: "restart docker" not in self.sh("qdctl network status"), 60, "the end of the warning")
+
+    @proves()
+    def test_3_b_docker_on_the_overlay_follows_its_subnet(self):
+        config = json.dumps({"Network": "10.245.0.0/16", "Backend": {"Type": "vxlan"}})
+        self.sh(f"systemctl reset-failed docker; etcdctl set /coreos.com/network/config '{config}'")
+        self.assertTrue(wait_for(lambda: " 10.245." in self.bridge(), 60, "docker0 in the new subnet"))
         wait_for(lambda: self.sh("cat /run/needs.log").split() == ["started"] * 2, 60, "the restart of the unit")
 
     @proves()

@@ -4,8 +4,20 @@
 #include "agent/kube/core/packed_object.h"
 #include "agent/kube/core/storage.h"
 
+#include <QHostAddress>
+
 namespace qd::kube {
 namespace {
+
+void readServiceRange(const store::Node &node, State &state)
+{
+    if (node.key != QLatin1String(network::kServiceRangeKey))
+        return;
+    const auto [address, length] = QHostAddress::parseSubnet(QString::fromLatin1(node.value));
+    if (address.protocol() == QAbstractSocket::IPv4Protocol &&
+        length >= network::kMinServicePrefix && length <= network::kMaxServicePrefix)
+        state.setServiceRange({address.toIPv4Address(), length});
+}
 
 void collectObjects(const store::Node &node, const State &known, State &listed)
 {
@@ -13,7 +25,7 @@ void collectObjects(const store::Node &node, const State &known, State &listed)
         collectObjects(child, known, listed);
     const auto key = node.dir ? std::nullopt : storage::keyAt(node.key);
     if (!key)
-        return;
+        return readServiceRange(node, listed);
     ObjectPtr object = known.find(*key);
     if (!object || object->resourceVersion != node.modifiedIndex)
         object = storage::decode(*key, node.value, node.modifiedIndex);
@@ -111,6 +123,8 @@ void Cache::apply(const store::Event &event)
             publish({m_revision, m_state.put(after), after}, bytes);
     } else if (node.dir && store::isRemoval(event)) {
         removeBelow(node.key + '/');
+    } else {
+        readServiceRange(node, m_state);
     }
     wakeWaiters();
 }

@@ -5,6 +5,11 @@
 #include "agent/kube/core/cache.h"
 #include "agent/kube/core/event_recorder.h"
 
+namespace qd::network {
+class FirewallKeeper;
+class NodeStatus;
+} // namespace qd::network
+
 namespace qd::kube {
 
 class PodFirewall;
@@ -18,7 +23,9 @@ struct Context {
     QString nodeName;  ///< of this node's Node object
     QString machineId; ///< equals that object's status.nodeInfo.machineID
     QString nodeIp;
-    PodFirewall *firewall = nullptr; ///< set before the kubelet starts
+    PodFirewall *firewall = nullptr;                 ///< set before the kubelet starts
+    network::NodeStatus *networkStatus = nullptr;    ///< set before any component starts
+    network::FirewallKeeper *hostFirewall = nullptr; ///< likewise
 
     const State &state() const { return cache.state(); }
     qint64 nowMs() const { return clock.wallUs() / 1000; }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/object.h"
+#include "agent/network/engine/cluster_ranges.h"
 
 #include <QHash>
 #include <array>
@@ -29,7 +30,12 @@ public:
     ObjectPtr put(const ObjectPtr &object);
     ObjectPtr remove(const Key &key);
 
+    /// The range of cluster IPs. It is stored before the first object, and does not change.
+    const network::Subnet &serviceRange() const { return m_serviceRange; }
+    void setServiceRange(const network::Subnet &range) { m_serviceRange = range; }
+
 private:
+    network::Subnet m_serviceRange = network::kDefaultServiceRange;
     std::array<Objects, kKindCount> m_objects;
     QHash<QString, Objects> m_podsByNode;
     QHash<QString, Objects> m_byOwner;

@@ -110,8 +110,10 @@ Task<QByteArray> queryResolver(QString resolver, QByteArray query, bool isTcp)
 
 } // namespace
 
-Server::Server(Responder responder)
+Server::Server(Responder responder, const Clock &clock, const network::Subnet &services)
     : m_responder(std::move(responder))
+    , m_clock(clock)
+    , m_services(services)
 {
     m_udp.setProxy(QNetworkProxy::NoProxy);
     m_tcp.setProxy(QNetworkProxy::NoProxy);
@@ -214,20 +216,34 @@ void Server::handle(const QByteArray &message, bool isTcp, const Send &send)
 
 Task<QByteArray> Server::forward(QByteArray query, bool isTcp)
 {
-    if (m_forwardsInFlight > kMaxForwardsInFlight)
-        co_return QByteArray();
     if (m_resolversExpiry.hasExpired()) {
         const auto text = readTextFile(QStringLiteral("/etc/resolv.conf"), kMaxResolvConfBytes);
-        m_resolvers = parseResolvers(text.value_or(QByteArray()));
+        m_upstreams.setResolvers(parseResolvers(text.value_or(QByteArray()), m_services));
         m_resolversExpiry.setRemainingTime(kResolvConfLifetimeMs);
     }
-    const QStringList resolvers = m_resolvers;
+    const QByteArray cached = m_upstreams.findCached(query, m_clock.monotonicMs());
+    if (!cached.isEmpty() || m_forwardsInFlight > kMaxForwardsInFlight)
+        co_return cached;
+    // No client waits for these. They only show whether a silent resolver is back.
+    for (const QString &resolver : m_upstreams.takeDueProbes(m_clock.monotonicMs()))
+        ask(resolver, query, isTcp).spawn(this, [](const Result<QByteArray> &) {});
+    const QStringList resolvers = m_upstreams.order();
     for (const QString &resolver : resolvers) {
-        const auto response = co_await queryResolver(resolver, query, isTcp);
-        if (response && isUsableResponse(query, *response))
+        const auto response = co_await ask(resolver, query, isTcp);
+        if (response && !response->isEmpty()) {
+            m_upstreams.cache(query, *response, m_clock.monotonicMs());
             co_return response;
+        }
     }
     co_return QByteArray();
+}
+
+Task<QByteArray> Server::ask(QString resolver, QByteArray query, bool isTcp)
+{
+    const auto received = co_await queryResolver(resolver, query, isTcp);
+    const QByteArray response = received.value_or(QByteArray());
+    m_upstreams.noteOutcome(resolver, !response.isEmpty(), m_clock.monotonicMs());
+    co_return isUsableResponse(query, response) ? response : QByteArray();
 }
 
 } // namespace qd::kube::dns

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "agent/kube/dns/engine/responder.h"
+#include "agent/kube/dns/engine/upstreams.h"
+#include "shared/base/clock.h"
 #include "shared/base/task.h"
 
 #include <QDeadlineTimer>
@@ -19,7 +21,8 @@ public:
 
     using Responder = std::function<Action(const Request &, const std::optional<QByteArray> &)>;
 
-    explicit Server(Responder responder);
+    /// `clock` must outlive it.
+    Server(Responder responder, const Clock &clock, const network::Subnet &services);
 
     Result<void> listen(quint16 port);
 
@@ -32,14 +35,18 @@ private:
     void readQueries(QTcpSocket *connection, QTimer *idle);
     void handle(const QByteArray &message, bool isTcp, const Send &send);
     Task<QByteArray> forward(QByteArray query, bool isTcp);
+    /// Empty unless the response is usable.
+    Task<QByteArray> ask(QString resolver, QByteArray query, bool isTcp);
 
     Responder m_responder;
+    const Clock &m_clock;
+    network::Subnet m_services;
     QUdpSocket m_udp;
     QTcpServer m_tcp;
     int m_forwardsInFlight = 0;
     std::vector<network::Subnet> m_clientRanges;
     QDeadlineTimer m_clientRangesExpiry;
-    QStringList m_resolvers;
+    Upstreams m_upstreams;
     QDeadlineTimer m_resolversExpiry;
 };
 

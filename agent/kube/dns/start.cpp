@@ -4,6 +4,7 @@
 #include "agent/control/event_sink.h"
 #include "agent/kube/dns/server.h"
 #include "agent/kube/proxy/engine/rules.h"
+#include "agent/network/node_status.h"
 #include "shared/base/log.h"
 
 namespace qd::kube::dns {
@@ -35,28 +36,34 @@ private:
     {
         if (m_server || !m_context.cache.isActive())
             return;
+        const network::Subnet services = m_context.state().serviceRange();
+        m_zone.setServiceRange(services);
         m_server = std::make_unique<Server>(
             [this](const Request &request, const std::optional<QByteArray> &upstream) {
                 updateZone();
                 return respond(m_zone, m_context.clock.wallUs(), request, upstream);
-            });
+            },
+            m_context.clock, services);
         QTimer::singleShot(0, this, [this] {
             m_skyMirror.start();
-            listen(true);
+            listen();
         });
     }
 
-    void listen(bool isFirstAttempt)
+    void listen()
     {
         const auto listening = m_server->listen(proxy::kDnsListenPort);
-        if (listening)
+        constexpr auto part = network::NodeStatus::Part::Dns;
+        if (listening) {
+            m_context.networkStatus->setProblem(part, {});
             return;
-        QTimer::singleShot(kListenRetryMs, this, [this] { listen(false); });
-        if (!isFirstAttempt)
-            return;
+        }
+        QTimer::singleShot(kListenRetryMs, this, &ClusterDns::listen);
         const QString message = QStringLiteral("Cluster DNS cannot listen on port %1: %2")
                                     .arg(proxy::kDnsListenPort)
                                     .arg(listening.error().text());
+        if (!m_context.networkStatus->setProblem(part, message))
+            return;
         qCWarning(lcNode).noquote() << message;
         m_events.record(
             {.severity = ClusterEvent::Severity::Error,

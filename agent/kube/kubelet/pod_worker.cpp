@@ -523,9 +523,11 @@ Result<void> PodWorker::project(Projections &projections) const
 
 std::unique_ptr<nativeruntime::NetworkSandbox> PodWorker::makeSandbox() const
 {
+    NodeFacts facts = readNodeFacts(m_usesHostNetwork);
+    facts.serviceRange = m_node.context.state().serviceRange();
     return std::make_unique<nativeruntime::NetworkSandbox>(
         m_services.layout, m_services.workers, m_services.network, "pod-" + m_uid,
-        planPodSandbox(m_machine.pod(), readNodeFacts(m_usesHostNetwork)));
+        planPodSandbox(m_machine.pod(), facts));
 }
 
 /// Older exits were reported when they happened, possibly by the agent before a restart.

@@ -2,6 +2,7 @@
 #include "agent/kube/nodes/registration.h"
 
 #include "agent/kube/scheduling/engine/fit.h"
+#include "agent/network/node_status.h"
 #include "shared/base/log.h"
 #include "shared/kube/status.h"
 
@@ -52,6 +53,8 @@ Registration::Registration(
             checkSoon();
     });
     connect(&fleet, &fleet::Service::stateChanged, this, &Registration::followPresence);
+    connect(
+        context.networkStatus, &network::NodeStatus::changed, this, &Registration::followPresence);
     checkSoon();
 }
 
@@ -71,7 +74,9 @@ void Registration::followPresence()
     if (std::exchange(m_report.metadata, metadata) != metadata)
         checkSoon();
     const QString hold = m_fleet.podHold();
-    const QString unavailable = hold.isEmpty() ? m_unavailable : hold;
+    QString unavailable = hold.isEmpty() ? m_unavailable : hold;
+    if (unavailable.isEmpty())
+        unavailable = m_context.networkStatus->problem(network::NodeStatus::Part::PodNetwork);
     if (std::exchange(m_report.unavailable, unavailable) == unavailable)
         return;
     checkSoon();

@@ -9,6 +9,7 @@ namespace {
 struct FlowScan {
     const UdpRoutes &routes;
     Ipv4 nodeIp;
+    network::Subnet services;
     std::vector<std::unique_ptr<nf_conntrack, decltype(&nfct_destroy)>> stale;
 };
 
@@ -23,7 +24,7 @@ int collectStaleFlow(nf_conntrack_msg_type, nf_conntrack *entry, void *data)
         target(ATTR_ORIG_IPV4_DST, ATTR_ORIG_PORT_DST),
         target(ATTR_REPL_IPV4_SRC, ATTR_REPL_PORT_SRC)};
     if (nfct_get_attr_u8(entry, ATTR_ORIG_L4PROTO) != IPPROTO_UDP ||
-        !isStale(flow, scan.routes, scan.nodeIp))
+        !isStale(flow, scan.routes, scan.nodeIp, scan.services))
         return NFCT_CB_CONTINUE;
     scan.stale.emplace_back(entry, nfct_destroy);
     return NFCT_CB_STOLEN;
@@ -31,7 +32,7 @@ int collectStaleFlow(nf_conntrack_msg_type, nf_conntrack *entry, void *data)
 
 } // namespace
 
-Result<void> deleteStaleFlows(const UdpRoutes &routes, Ipv4 nodeIp)
+Result<void> deleteStaleFlows(const UdpRoutes &routes, Ipv4 nodeIp, const network::Subnet &services)
 {
     const auto failure = [] {
         return fail(code::io, "Cannot delete stale UDP flows: " + qt_error_string(errno));
@@ -40,7 +41,7 @@ Result<void> deleteStaleFlows(const UdpRoutes &routes, Ipv4 nodeIp)
         nfct_open(CONNTRACK, 0), nfct_close);
     if (!handle)
         return failure();
-    FlowScan scan{routes, nodeIp, {}};
+    FlowScan scan{routes, nodeIp, services, {}};
     const quint32 family = AF_INET;
     if (nfct_callback_register(handle.get(), NFCT_T_ALL, collectStaleFlow, &scan) != 0 ||
         nfct_query(handle.get(), NFCT_Q_DUMP, &family) != 0)

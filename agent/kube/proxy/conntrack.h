@@ -7,6 +7,7 @@ namespace qd::kube::proxy {
 
 /// Deletes the connection tracking entries for which isStale() holds. A UDP client that keeps
 /// sending would otherwise stay with a backend that is gone. Blocks.
-Result<void> deleteStaleFlows(const UdpRoutes &routes, Ipv4 nodeIp);
+Result<void>
+deleteStaleFlows(const UdpRoutes &routes, Ipv4 nodeIp, const network::Subnet &services);
 
 } // namespace qd::kube::proxy

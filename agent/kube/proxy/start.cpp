@@ -5,7 +5,11 @@
 #include "agent/kube/proxy/conntrack.h"
 #include "agent/kube/proxy/engine/table.h"
 #include "agent/kube/proxy/nftables.h"
+#include "agent/kube/proxy/range_guard.h"
+#include "agent/network/driver/firewall.h"
 #include "agent/network/driver/socket_address.h"
+#include "agent/network/engine/firewall_rules.h"
+#include "agent/network/firewall_keeper.h"
 #include "shared/base/async.h"
 #include "shared/base/log.h"
 
@@ -40,13 +44,28 @@ Result<FileDescriptor> reserveNodePort(NodePort port, Ipv4 nodeIp)
     return holder;
 }
 
+/// Lets containers past a host firewall's INPUT policy to the Services that this node itself
+/// serves, such as DNS and the Kubernetes API.
+Result<void> admitLocalServices()
+{
+    network::Chain chain{"filter", "INPUT", "QD-SERVICES", {}};
+    for (const QByteArray bridge : {"qd0", "docker0"})
+        chain.rules.append("-i " + bridge + " -m conntrack --ctstate DNAT -j ACCEPT");
+    return network::updateFirewall(
+        [&chain](const QByteArray &saved) { return network::chainChanges(saved, chain); });
+}
+
 class Proxy : public QObject {
 public:
-    Proxy(const Context &context, control::EventSink &events)
+    Proxy(const Context &context, const control::FeatureContext &agent)
         : m_context(context)
-        , m_events(events)
+        , m_events(agent.events)
         , m_nodeIp(network::parseIpv4(context.nodeIp).value_or(0))
         , m_nftables([this] { repair(); }, kTableName)
+        , m_guard(context, agent, [this] {
+            m_tracker.noteAll(m_context.state());
+            m_timer.start(0);
+        })
     {
         m_conntrackWorker.setMaxThreadCount(1);
         m_timer.setSingleShot(true);
@@ -65,8 +84,11 @@ private:
     {
         if (!m_context.cache.isActive())
             return;
-        if (!std::exchange(m_hasStarted, true))
+        if (!std::exchange(m_hasStarted, true)) {
+            m_guard.start();
+            m_context.hostFirewall->add(QStringLiteral("services"), admitLocalServices);
             catchUp().spawn(this, [](const auto &) {});
+        }
         if (!m_updating.isRunning())
             m_updating = update().spawn(this, [](const auto &) {});
     }
@@ -110,14 +132,19 @@ private:
         while (m_needsAll || m_tracker.hasChanges()) {
             if (std::exchange(m_mustBackOff, false))
                 co_await sleepFor(nextRepairDelay());
-            for (const Service &service : m_tracker.takeChanges(m_context.state()))
-                m_table.set(service.key, rulesFor(service, m_context.nodeName));
+            for (const Service &service : m_tracker.takeChanges(m_context.state())) {
+                const bool isServed = !m_guard.isNodeAddress(service.clusterIp);
+                m_table.set(
+                    service.key, isServed ? rulesFor(service, m_context.nodeName) : ServiceRules());
+            }
             // An earlier agent's table may be newer than a cache that has not caught up.
             const bool mayChange = m_isCurrent || m_ownsTable;
             const bool isAll = std::exchange(m_needsAll, false);
             if (!isAll && !m_ownsTable)
                 continue;
-            const QByteArray script = isAll ? m_table.takeAll(mayChange) : m_table.takeChanges();
+            const QByteArray script =
+                isAll ? m_table.takeAll(mayChange, m_context.state().serviceRange())
+                      : m_table.takeChanges();
             if (script.isEmpty())
                 continue;
             const auto applied = co_await m_nftables.apply(script);
@@ -137,13 +164,14 @@ private:
     void finishUpdate()
     {
         m_ownsTable = true;
-        if (!std::exchange(m_failure, {}).isEmpty())
+        if (m_context.networkStatus->setProblem(Part::Services, {}))
             report(Severity::Info, "services.recovered", "The rules of Services are current again");
         reserveNodePorts();
         const UdpRoutes routes = m_table.takeUdpChanges();
         if (routes.empty())
             return;
-        inWorker(m_conntrackWorker, deleteStaleFlows, routes, m_nodeIp)
+        inWorker(
+            m_conntrackWorker, deleteStaleFlows, routes, m_nodeIp, m_context.state().serviceRange())
             .spawn(this, [this](const Result<void> &deleted) {
                 if (!deleted)
                     report(Severity::Warning, "services.failed", deleted.error().text());
@@ -179,12 +207,13 @@ private:
         }
     }
 
+    using Part = network::NodeStatus::Part;
     using Severity = ClusterEvent::Severity;
 
     void reportFailure(const Error &error)
     {
         const QString message = error.during("Cannot update the rules of Services").text();
-        if (std::exchange(m_failure, message) != message)
+        if (m_context.networkStatus->setProblem(Part::Services, message))
             report(Severity::Error, "services.failed", message);
     }
 
@@ -201,6 +230,7 @@ private:
     ServiceTracker m_tracker;
     Table m_table;
     Nftables m_nftables;
+    RangeGuard m_guard;
     std::map<NodePort, FileDescriptor> m_reserved; ///< invalid while the port is taken
     QThreadPool m_conntrackWorker;
     QTimer m_timer;
@@ -212,7 +242,6 @@ private:
     bool m_mustBackOff = false;
     std::chrono::milliseconds m_repairDelay{0};
     qint64 m_lastRepairMs = 0;
-    QString m_failure; ///< the last one reported
 };
 
 } // namespace
@@ -221,7 +250,7 @@ control::Feature start(const Context &context, const control::FeatureContext &ag
 {
     if (!agent.workloads.unavailable.isEmpty())
         return nullptr;
-    return std::make_unique<Proxy>(context, agent.events);
+    return std::make_unique<Proxy>(context, agent);
 }
 
 } // namespace qd::kube::proxy

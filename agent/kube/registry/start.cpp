@@ -32,10 +32,13 @@ struct Committed {
 
 class Registry final : public Api {
 public:
-    Registry(store::StoreClient &store, Cache &cache, const Clock &clock)
+    Registry(
+        store::StoreClient &store, Cache &cache, const Clock &clock,
+        std::function<Task<>()> prepare)
         : m_store(store)
         , m_cache(cache)
         , m_clock(clock)
+        , m_prepare(std::move(prepare))
     {
         for (const auto &service : cache.state().all(Kind::Service))
             m_taken.add(service.second->json);
@@ -99,13 +102,20 @@ public:
 
     Task<> activate() override
     {
+        if (m_prepare) {
+            if (const auto prepared = co_await m_prepare(); !prepared)
+                co_return prepared;
+        }
         std::vector<std::pair<Kind, QJsonObject>> objects;
         for (const char *name : {"default", "kube-node-lease", "kube-public", "kube-system"})
             objects.emplace_back(
                 Kind::Namespace, QJsonObject{{"metadata", QJsonObject{{"name", name}}}});
         objects.emplace_back(Kind::Service, apiService());
         const WriteOptions options;
-        for (const auto &entry : objects) {
+        for (auto &entry : objects) {
+            // By now the cache has the namespaces, and so the range, which was stored before them.
+            if (entry.first == Kind::Service)
+                setAt(entry.second, "spec.clusterIP", apiAddress(m_cache.state().serviceRange()));
             if (m_cache.state().find(keyOf(entry.first, entry.second)))
                 continue;
             const auto created = co_await create(entry.first, entry.second, options);
@@ -139,7 +149,7 @@ private:
         return {
             {"metadata",
              QJsonObject{{"namespace", "default"}, {"name", "kubernetes"}, {"labels", labels}}},
-            {"spec", QJsonObject{{"clusterIP", kApiServiceIp}, {"ports", QJsonArray{port}}}}};
+            {"spec", QJsonObject{{"ports", QJsonArray{port}}}}};
     }
 
     /// The store index of the write, once the cache has reached it.
@@ -247,6 +257,7 @@ private:
     store::StoreClient &m_store;
     Cache &m_cache;
     const Clock &m_clock;
+    std::function<Task<>()> m_prepare;
     SeededRandom m_random{SystemRandom().next()};
     Taken m_taken;
     QObject m_receiver;
@@ -254,9 +265,10 @@ private:
 
 } // namespace
 
-std::unique_ptr<Api> start(store::StoreClient &store, Cache &cache, const Clock &clock)
+std::unique_ptr<Api>
+start(store::StoreClient &store, Cache &cache, const Clock &clock, std::function<Task<>()> prepare)
 {
-    return std::make_unique<Registry>(store, cache, clock);
+    return std::make_unique<Registry>(store, cache, clock, std::move(prepare));
 }
 
 } // namespace qd::kube::registry

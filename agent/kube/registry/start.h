@@ -7,7 +7,10 @@
 
 namespace qd::kube::registry {
 
-/// The API's writes, on the store. The arguments must outlive the result.
-std::unique_ptr<Api> start(store::StoreClient &store, Cache &cache, const Clock &clock);
+/// The API's writes, on the store. The arguments must outlive the result. Api::activate() runs
+/// `prepare` before it creates any object.
+std::unique_ptr<Api> start(
+    store::StoreClient &store, Cache &cache, const Clock &clock,
+    std::function<Task<>()> prepare = {});
 
 } // namespace qd::kube::registry

@@ -29,7 +29,7 @@ Authenticator::Authenticator(const Context &context, AccessControl access, const
 {
     const QString service = kServerName + ".default.svc";
     m_subject.hosts << kServerName << kServerName + ".default" << service
-                    << service + u'.' + kClusterDomain << kApiServiceIp << "localhost"
+                    << service + u'.' + kClusterDomain << "localhost"
                     << "127.0.0.1";
     m_subject.hosts.removeDuplicates();
 }
@@ -48,15 +48,19 @@ Result<http::TlsContext> Authenticator::currentTls()
     if (!issuer)
         return fail(issuer.error());
     const QDateTime now = QDateTime::currentDateTimeUtc();
-    if (issuer->certificatePem() == m_issuerPem && now >= m_certificate.effectiveDate() &&
-        !security::isRenewalDue(m_certificate, now))
+    // The Service range may arrive after the first certificate.
+    const QString clusterIp = apiAddress(m_context.state().serviceRange());
+    if (issuer->certificatePem() == m_issuerPem && clusterIp == m_clusterIp &&
+        now >= m_certificate.effectiveDate() && !security::isRenewalDue(m_certificate, now))
         return m_tls;
+    security::Subject subject = m_subject;
+    subject.hosts.append(clusterIp);
     http::TlsIdentity identity;
     identity.requestsCertificate = true;
     auto tls = security::makeKey()
                    .and_then([&](const QByteArray &key) {
                        identity.key = key;
-                       return issuer->issueForKey(key, m_subject);
+                       return issuer->issueForKey(key, subject);
                    })
                    .and_then([&identity](const QByteArray &certificate) {
                        identity.certificate = certificate;
@@ -66,6 +70,7 @@ Result<http::TlsContext> Authenticator::currentTls()
         m_tls = *tls;
         m_certificate = QSslCertificate(identity.certificate);
         m_issuerPem = issuer->certificatePem();
+        m_clusterIp = clusterIp;
     }
     return tls;
 }

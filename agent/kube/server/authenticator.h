@@ -53,6 +53,7 @@ private:
     http::TlsContext m_tls;
     QSslCertificate m_certificate;
     QByteArray m_issuerPem;
+    QString m_clusterIp;                    ///< in the certificate
     QHash<QByteArray, Admitted> m_admitted; ///< by certificate; saves verifying it for each request
 };
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/driver/docker_restart.h"
 
+#include "agent/network/driver/files.h"
 #include "agent/systemd/client.h"
+
+#include <QDateTime>
+#include <QFileInfo>
 
 namespace qd::network {
 namespace {
@@ -34,14 +38,28 @@ Task<bool> restartDockerOf(QString socket, QStringList states)
     co_return queued.map([](const QVariantList &) { return true; });
 }
 
+/// Whether the machine's Docker is on the overlay already, or has started after flanneld.service
+/// and so expects to be. quarterdeck-docker-hook writes the options at each start.
+bool isMachineDockerManaged(const QString &runDirectory)
+{
+    const QFileInfo options(runDirectory + "/machine-docker.env");
+    const QFileInfo request(runDirectory + "/overlay.started");
+    return readOrEmpty(options.filePath()).contains("DOCKER_OPT_BIP=") ||
+           (options.exists() && request.exists() &&
+            options.lastModified() > request.lastModified());
+}
+
 } // namespace
 
-Task<bool> restartRunningDocker(QString engineSocket)
+Task<bool> restartRunningDocker(QString engineSocket, QString runDirectory)
 {
     // In start-pre, dockerd has yet to read its options.
     const QStringList running{"start", "start-post", "running", "reload"};
+    const bool isManaged = isMachineDockerManaged(runDirectory);
+    if (!isManaged && !engineSocket.endsWith(u"/unitd.sock")) // systemd is the unit engine
+        co_return false;
     auto restarted = co_await restartDockerOf(engineSocket, running);
-    if (engineSocket.isEmpty() || !restarted || *restarted)
+    if (!isManaged || engineSocket.isEmpty() || !restarted || *restarted)
         co_return restarted;
     restarted = co_await restartDockerOf(QStringLiteral("/run/systemd/private"), running);
     if (!restarted || !*restarted)

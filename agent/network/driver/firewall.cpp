@@ -34,22 +34,49 @@ runIptables(const QString &name, const QStringList &arguments, const QByteArray 
     return process.readAllStandardOutput();
 }
 
+/// iptables-save omits a table that has rules which only nft can express. Every check would then
+/// add the same rules again.
+Result<void> checkTablesAreListed(const QByteArray &saved, const QByteArray &script)
+{
+    for (const QByteArray table : {"filter", "nat", "raw"}) {
+        if (script.contains('*' + table + '\n') &&
+            saved.contains("Table `" + table + "' is incompatible")) {
+            return fail(
+                code::unsupported, "the nftables table ip " + QString::fromLatin1(table) +
+                                       " has rules that iptables cannot read; move them to a "
+                                       "table of another name");
+        }
+    }
+    return {};
+}
+
 } // namespace
 
-Result<void> syncFirewall(const std::optional<LocalNetwork> &local)
+Result<QByteArray> readFirewall()
 {
-    const auto done =
-        runIptables(QStringLiteral("iptables-save"), {})
-            .and_then([&local](const QByteArray &saved) {
-                const QByteArray changes = firewallChanges(saved, local);
-                if (changes.isEmpty())
-                    return Result<QByteArray>();
-                return runIptables(
-                    QStringLiteral("iptables-restore"), {"--noflush", "--wait=10"}, changes);
-            });
+    return runIptables(QStringLiteral("iptables-save"), {});
+}
+
+Result<void> updateFirewall(const std::function<QByteArray(const QByteArray &saved)> &changes)
+{
+    const auto done = readFirewall().and_then([&changes](const QByteArray &saved) {
+        const QByteArray script = changes(saved);
+        if (script.isEmpty())
+            return Result<QByteArray>();
+        return checkTablesAreListed(saved, script).and_then([&script] {
+            return runIptables(
+                QStringLiteral("iptables-restore"), {"--noflush", "--wait=10"}, script);
+        });
+    });
     if (!done)
         return fail(done.error().during(QStringLiteral("Cannot update the firewall")));
     return {};
+}
+
+Result<void> syncFirewall(const std::optional<LocalNetwork> &local)
+{
+    return updateFirewall(
+        [&local](const QByteArray &saved) { return firewallChanges(saved, local); });
 }
 
 Result<void> enableForwarding()

@@ -3,7 +3,7 @@
 
 #include "agent/network/driver/files.h"
 #include "agent/network/driver/firewall.h"
-#include "agent/network/engine/firewall_rules.h"
+#include "agent/network/driver/used_ranges.h"
 
 #include <QDir>
 #include <QFile>
@@ -35,11 +35,26 @@ Result<void> syncBridges(
             report.bridgeWarnings.append(
                 address.label + " has the address " + address.address.text() +
                 ", outside this node's subnet, so other nodes cannot reach its containers. " +
-                (isDocker ? "Restart Docker with the options in /run/flannel_docker_opts.env"
-                          : "Restart them with qdctl container restart"));
+                (isDocker ? "To move Docker to the overlay, which stops its containers, run: "
+                            "systemctl daemon-reload && systemctl restart docker. Its settings "
+                            "must not include bip"
+                          : "Replace its pods, and run qdctl container restart for the others"));
         }
     }
     return {};
+}
+
+QStringList routeConflicts(const LocalNetwork &local)
+{
+    auto used = readUsedRanges();
+    if (!used)
+        return {used.error().text()};
+    // Other container runtimes may use parts of the node's subnet.
+    used->removeIf([&local](const UsedRange &each) { return local.subnet.contains(each.range); });
+    const QString conflict = findConflict(local.network, *used);
+    if (conflict.isEmpty())
+        return {};
+    return {"The pod network " + local.network.text() + " overlaps " + conflict};
 }
 
 std::optional<Subnet> savedSubnet(const QString &path)
@@ -95,12 +110,10 @@ Task<Uplink> Host::findUplink(FlannelOptions options, QString nodeIp)
         });
 }
 
-Task<HostReport> Host::apply(Plan plan, QString subnetFile, bool checkFirewall)
+Task<HostReport> Host::apply(Plan plan, QString subnetFile)
 {
-    return onWorker<HostReport>([this, plan = std::move(plan), file = std::move(subnetFile),
-                                 checkFirewall](Netlink &netlink) {
-        return applyWith(netlink, plan, file, checkFirewall);
-    });
+    return onWorker<HostReport>([this, plan = std::move(plan), file = std::move(subnetFile)](
+                                    Netlink &netlink) { return applyWith(netlink, plan, file); });
 }
 
 Task<HostReport> Host::remove(QString subnetFile)
@@ -125,8 +138,7 @@ Result<void> Host::removeNow(const QString &subnetFile)
     return removeWith(**netlink, subnetFile).map([](const HostReport &) {});
 }
 
-Result<HostReport>
-Host::applyWith(Netlink &netlink, const Plan &plan, const QString &subnetFile, bool checkFirewall)
+Result<HostReport> Host::applyWith(Netlink &netlink, const Plan &plan, const QString &subnetFile)
 {
     const LocalNetwork local = plan.local();
     HostReport report;
@@ -144,13 +156,8 @@ Host::applyWith(Netlink &netlink, const Plan &plan, const QString &subnetFile, b
         return fail(dataPath.error());
     report.dataPath = *dataPath;
 
-    const QByteArray rules = firewallChanges({}, local);
-    if (checkFirewall || m_firewall != rules) {
-        m_firewall.reset();
-        if (const auto synced = syncFirewall(local); !synced)
-            return fail(synced.error());
-        m_firewall = rules;
-    }
+    if (plan.assignment.config.backend != Backend::Alloc) // whose routes are the user's
+        report.warnings += routeConflicts(local);
     return writeEnvironment(local, subnetFile).map([&report](bool dockerOptionsChanged) {
         report.dockerOptionsChanged = dockerOptionsChanged;
         return report;
@@ -159,7 +166,6 @@ Host::applyWith(Netlink &netlink, const Plan &plan, const QString &subnetFile, b
 
 Result<HostReport> Host::removeWith(Netlink &netlink, const QString &subnetFile)
 {
-    m_firewall.reset();
     return m_dataPath.remove(netlink)
         .and_then([] { return syncFirewall(std::nullopt); })
         .and_then([&] { return writeEnvironment(std::nullopt, subnetFile); })

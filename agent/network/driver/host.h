@@ -33,8 +33,8 @@ public:
     /// Fails if a real flanneld manages this network namespace.
     Task<> checkNoFlanneld();
     Task<Uplink> findUplink(FlannelOptions options, QString nodeIp);
-    /// Runs iptables only if the rules change, or with `checkFirewall`.
-    Task<HostReport> apply(Plan plan, QString subnetFile, bool checkFirewall);
+    /// Everything but the firewall rules.
+    Task<HostReport> apply(Plan plan, QString subnetFile);
     Task<HostReport> remove(QString subnetFile);
     /// For the agent's exit. Blocks, and leaves the bridges alone.
     Result<void> removeNow(const QString &subnetFile);
@@ -42,8 +42,7 @@ public:
 private:
     template <class T, class Work>
     Task<T> onWorker(Work work);
-    Result<HostReport>
-    applyWith(Netlink &netlink, const Plan &plan, const QString &subnetFile, bool checkFirewall);
+    Result<HostReport> applyWith(Netlink &netlink, const Plan &plan, const QString &subnetFile);
     Result<HostReport> removeWith(Netlink &netlink, const QString &subnetFile);
     Result<bool>
     writeEnvironment(const std::optional<LocalNetwork> &local, const QString &subnetFile);
@@ -51,8 +50,7 @@ private:
     // Used only on the worker thread.
     HostPaths m_paths;
     DataPath m_dataPath;
-    std::optional<QByteArray> m_firewall; ///< the rules that were last applied
-    QString m_subnetFile;                 ///< the one that was last written
+    QString m_subnetFile; ///< the one that was last written
 
     QThreadPool m_worker; ///< last, so that its destructor waits for the work first
 };

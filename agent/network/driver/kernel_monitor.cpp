@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/driver/kernel_monitor.h"
 
-#include "agent/network/engine/firewall_rules.h"
-
+#include <netlink/attr.h>
 #include <netlink/msg.h>
 #include <sys/socket.h>
 
@@ -17,27 +16,45 @@ constexpr qsizetype kMaxEventBytes = 32 << 10;
 /// A flood of events must not hold up the event loop.
 constexpr int kEventBatch = 256;
 
+bool affectsIptables(QByteArrayView datagram)
+{
+    constexpr int tableAttribute = 1; // the same for tables, chains and rules
+    int remaining = int(datagram.size());
+    auto *message = reinterpret_cast<nlmsghdr *>(const_cast<char *>(datagram.data()));
+    for (; nlmsg_ok(message, remaining); message = nlmsg_next(message, &remaining)) {
+        const nlattr *table = nlmsg_find_attr(message, sizeof(nfgenmsg), tableAttribute);
+        for (const char *name : {"filter", "nat", "raw"}) {
+            if (table && nla_strcmp(table, name) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 } // namespace
 
-Result<std::unique_ptr<KernelMonitor>> KernelMonitor::open(Callbacks callbacks)
+Result<std::unique_ptr<KernelMonitor>> KernelMonitor::open(std::function<void()> changed)
 {
     std::unique_ptr<KernelMonitor> monitor(new KernelMonitor);
     const quint32 groups = RTMGRP_LINK | RTMGRP_NEIGH | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE |
                            1U << (RTNLGRP_IPV4_NETCONF - 1);
     auto network = subscribe(
         NETLINK_ROUTE, groups, std::bind_front(&KernelMonitor::affectsNetwork, monitor.get()),
-        std::move(callbacks.networkChanged));
+        std::move(changed));
     if (!network)
         return fail(network.error().during(QStringLiteral("Cannot subscribe to netlink events")));
-    monitor->m_network = std::move(*network);
+    monitor->m_events = std::move(*network);
+    return monitor;
+}
 
-    // Every event about the overlay's chains, or about a jump to them, contains their name.
-    const auto namesChain = [](QByteArrayView datagram) { return datagram.contains(kChainPrefix); };
-    auto firewall = subscribe(
-        NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1), namesChain,
-        std::move(callbacks.firewallChanged));
-    if (firewall) // the kernel may lack nftables
-        monitor->m_firewall = std::move(*firewall);
+std::unique_ptr<KernelMonitor> KernelMonitor::openFirewall(std::function<void()> changed)
+{
+    auto events = subscribe(
+        NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1), affectsIptables, std::move(changed));
+    if (!events)
+        return nullptr;
+    std::unique_ptr<KernelMonitor> monitor(new KernelMonitor);
+    monitor->m_events = std::move(*events);
     return monitor;
 }
 

@@ -14,13 +14,10 @@ namespace qd::network {
 /// necessary, including the overlay's own changes.
 class KernelMonitor {
 public:
-    struct Callbacks {
-        std::function<void()> networkChanged;
-        /// Only with the nftables back end of iptables; the legacy one has no events.
-        std::function<void()> firewallChanged;
-    };
-
-    static Result<std::unique_ptr<KernelMonitor>> open(Callbacks callbacks);
+    /// For links, addresses, routes and neighbours.
+    static Result<std::unique_ptr<KernelMonitor>> open(std::function<void()> changed);
+    /// For iptables' tables. Only its nftables back end has events. Null if the kernel lacks that.
+    static std::unique_ptr<KernelMonitor> openFirewall(std::function<void()> changed);
 
     /// Link and neighbour events of other interfaces are ignored: containers cause many.
     /// Returns whether the interfaces are new.
@@ -40,8 +37,7 @@ private:
 
     int m_uplink = 0;
     int m_device = 0;
-    Subscription m_network;
-    Subscription m_firewall;
+    Subscription m_events;
 };
 
 } // namespace qd::network

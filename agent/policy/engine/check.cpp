@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/policy/engine/check.h"
 
-#include "agent/kube/core/settings.h"
-
 #include <QRegularExpression>
 
 namespace qd::policy {
@@ -45,7 +43,8 @@ bool isNamedBy(const Endpoint &endpoint, const QString &word)
 }
 
 /// The result's first address is the one to use.
-Result<Endpoint> findEndpoint(const Model &model, const QString &word)
+Result<Endpoint>
+findEndpoint(const Model &model, const QString &word, const network::Subnet &services)
 {
     QList<Endpoint> found = model.endpoints;
     found.removeIf([&word](const Endpoint &each) { return !isNamedBy(each, word); });
@@ -59,8 +58,7 @@ Result<Endpoint> findEndpoint(const Model &model, const QString &word)
         endpoint.addresses = {*address};
         if (found.isEmpty())
             endpoint.name = word;
-        if (found.isEmpty() &&
-            network::Subnet{kube::kServiceNetwork, kube::kServicePrefixLength}.contains(*address))
+        if (found.isEmpty() && services.contains(*address))
             return fail(
                 code::badInput, word + " is a Service's address. Policy applies to its pods: "
                                        "name one of them, and the target port.");
@@ -105,8 +103,9 @@ Ipv4 sourceSeenBy(const Endpoint &to, const Endpoint &from, const QList<NodeAddr
 
 } // namespace
 
-Result<api::NetworkVerdict>
-check(const Inputs &inputs, const QList<NodeAddresses> &nodes, const api::NetworkCheck &request)
+Result<api::NetworkVerdict> check(
+    const Inputs &inputs, const QList<NodeAddresses> &nodes, const api::NetworkCheck &request,
+    const network::Subnet &services)
 {
     Model model = compile(inputs, [&request](const Endpoint &each) {
         return isNamedBy(each, request.from) || isNamedBy(each, request.to);
@@ -118,8 +117,8 @@ check(const Inputs &inputs, const QList<NodeAddresses> &nodes, const api::Networ
         endpoint.node = node.name;
         endpoint.addresses = QList<Ipv4>{node.address} + node.others;
     }
-    const auto from = findEndpoint(model, request.from);
-    const auto to = findEndpoint(model, request.to);
+    const auto from = findEndpoint(model, request.from, services);
+    const auto to = findEndpoint(model, request.to, services);
     auto packet = parseTraffic(request.port);
     if (!from || !to || !packet)
         return fail(!from ? from.error() : !to ? to.error() : packet.error());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/network/engine/cluster_ranges.h"
 #include "agent/policy/engine/model.h"
 #include "shared/api/methods/network_policy.h"
 
@@ -14,7 +15,8 @@ struct NodeAddresses {
 };
 
 /// Whether the policy allows a new connection, and which rules decide.
-Result<api::NetworkVerdict>
-check(const Inputs &inputs, const QList<NodeAddresses> &nodes, const api::NetworkCheck &request);
+Result<api::NetworkVerdict> check(
+    const Inputs &inputs, const QList<NodeAddresses> &nodes, const api::NetworkCheck &request,
+    const network::Subnet &services = network::kDefaultServiceRange);
 
 } // namespace qd::policy

@@ -189,6 +189,8 @@ Audience audienceOf(const QString &key, const QByteArray &value)
 {
     if (const QStringList path = pathBelow(kFleetRoot, key); !path.isEmpty())
         return fleetAudience(path, value);
+    if (key == QLatin1String(network::kServiceRangeKey))
+        return {topic::kAll};
     if (isWithin(kube::storage::kRoot, key))
         return objectAudience(key, value);
     if (isWithin(kLogRoot, key)) // the name of a worker's segment starts with its machine ID

@@ -64,6 +64,30 @@ void showOverlayStatus(Invocation &run)
         });
 }
 
+void enableOverlay(Invocation &run)
+{
+    const api::NetworkEnable request{run.values().text("pod-network")};
+    run.then(
+        session::call(run.client(), api::kNetworkEnable, request, kNetworkCall),
+        [&run](const api::NetworkStatus &status) {
+            if (run.json())
+                run.out().json(api::jsonOf(api::toMap(status)));
+            else
+                printOverlayStatus(run.out(), status);
+            printWarnings(run.out(), status.warnings);
+            run.out().note(
+                "Pods that started without the overlay keep their node-local addresses, which stop "
+                "working. Replace them, for example with kubectl rollout restart.");
+            const bool isReady = status.warnings.isEmpty() &&
+                                 std::ranges::all_of(status.nodes, [](const OverlayNode &node) {
+                                     return node.state == OverlayNode::State::Ready;
+                                 });
+            if (!isReady)
+                run.out().error("The pod network is enabled, but it is not ready on every node");
+            run.finish(isReady ? exit_status::done : exit_status::failed);
+        });
+}
+
 void printProbes(Output &out, const QList<api::NetworkProbe> &probes)
 {
     Table table({"FROM", "TO", "ROUND TRIP", "RESULT"});
@@ -167,6 +191,16 @@ QList<Applet> networkApplets()
     status.examples = QStringList{"qdctl network status"};
     status.run = showOverlayStatus;
 
+    Applet enable;
+    enable.words = QStringList{"network", "enable"};
+    enable.summary = "Start the pod network on all nodes, now and at every boot.";
+    enable.options = {singleOption(
+        "pod-network", "CIDR", "its range (default: the configured one, else 10.244.0.0/16)")};
+    enable.examples =
+        QStringList{"qdctl network enable", "qdctl network enable --pod-network 10.32.0.0/16"};
+    enable.exits = QStringList{"1 a node is not ready, or the request failed"};
+    enable.run = enableOverlay;
+
     Applet test;
     test.words = QStringList{"network", "test"};
     test.summary = "Send probes between the nodes across the overlay network.";
@@ -191,7 +225,7 @@ QList<Applet> networkApplets()
     check.examples = QStringList{"qdctl network check shop/web shop/db 5432"};
     check.exits = QStringList{"1 the connection is denied, or the request failed"};
     check.run = checkConnection;
-    return {status, test, policy, check};
+    return {status, enable, test, policy, check};
 }
 
 } // namespace qd::cli

@@ -29,6 +29,13 @@ struct NetworkTest {
     QD_FIELDS(node)
 };
 
+struct NetworkEnable {
+    QString podNetwork; ///< such as "10.244.0.0/16"; empty: the configured range, or a default
+    QD_FIELDS(podNetwork)
+};
+
+inline constexpr Method<NetworkEnable, NetworkStatus> kNetworkEnable{
+    "network.enable", Access::Admin, "Start the pod network on all nodes, now and at every boot."};
 inline constexpr Method<NoParameters, NetworkStatus> kNetworkStatus{
     "network.status", Access::Viewer, "Get the overlay's configuration, nodes and leases."};
 inline constexpr Method<NetworkTest, Items<NetworkProbe>> kNetworkTest{

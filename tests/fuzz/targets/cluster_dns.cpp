@@ -36,6 +36,8 @@ Finding readDnsInput(const QByteArray &input)
             return {"a query has no matching response", {}};
         way += response.mid(3, 7).toHex();
     }
+    if (cacheLifetime(dnsQuery("example.test", Type::A), input) > 0)
+        way += withAge(input, 1).isEmpty() ? 'e' : 'c';
     return {{}, way};
 }
 

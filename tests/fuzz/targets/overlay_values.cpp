@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/engine/allocation.h"
+#include "agent/network/engine/cluster_ranges.h"
 #include "agent/network/engine/flannel_options.h"
 #include "agent/network/engine/packets.h"
 #include "tests/fuzz/target.h"
@@ -25,6 +26,9 @@ Finding readOverlayValue(const QByteArray &input)
     const auto saved = parseAssignment(input);
     if (saved && parseAssignment(formatAssignment(*saved)).value_or(Assignment()) != *saved)
         return {"an assignment does not survive encoding", {}};
+    const auto ranges = parseClusterRanges(input);
+    if (ranges && parseClusterRanges(formatClusterRanges(*ranges)) != *ranges)
+        return {"the ranges do not survive encoding", {}};
 
     std::vector<quint8> bytes(input.begin(), input.end());
     QByteArray way =
@@ -50,6 +54,7 @@ QByteArrayList overlayValueSeeds()
         QByteArray(R"({"Network":"10.0.0.0/8","SubnetLen":20,"SubnetMin":"10.10.0.0",)"
                    R"("SubnetMax":"10.99.0.0","Backend":{"Type":"udp","Port":7890}})"),
         formatLeaseValue(holder),
+        formatClusterRanges({Subnet{0x0af40000, 16}}),
         formatAssignment({vxlan, {}, {0x0af40100, 24}, {{{0x0af40200, 24}, holder}}}),
         formatNodeRecord({0xc0a80001, {0x0af40100, 24}}),
         "FLANNELD_IFACE=eth0\nFLANNELD_IP_MASQ=false\nFLANNELD_PUBLIC_IP=10.0.0.1\n",

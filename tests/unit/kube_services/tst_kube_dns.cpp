@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/dns/engine/responder.h"
+#include "agent/kube/dns/engine/upstreams.h"
 #include "shared/base/random.h"
 #include "tests/support/proof.h"
 
@@ -183,6 +184,54 @@ private Q_SLOTS:
         QCOMPARE(
             parseResolvers("# c\nnameserver 10.100.0.10\nnameserver\t::1\nnameserver x\nsearch y"),
             QStringList{"::1"});
+    }
+
+    void silentResolversComeLast()
+    {
+        Upstreams upstreams;
+        upstreams.setResolvers({"a", "b", "c"});
+        upstreams.noteOutcome("a", false, 0);
+        QCOMPARE(upstreams.order(), QStringList({"b", "c", "a"}));
+        QCOMPARE(upstreams.takeDueProbes(Upstreams::kProbeIntervalMs - 1), QStringList());
+        QCOMPARE(upstreams.takeDueProbes(Upstreams::kProbeIntervalMs), QStringList{"a"});
+        QCOMPARE(upstreams.takeDueProbes(Upstreams::kProbeIntervalMs), QStringList());
+        upstreams.noteOutcome("a", true, 0);
+        QCOMPARE(upstreams.order(), QStringList({"a", "b", "c"}));
+    }
+
+    void responsesAreCachedForTheirTtl()
+    {
+        const QByteArray query = queryFor("example.test", "A");
+        const auto answer = [&query](quint16 flags, quint16 ttl) {
+            return packNumbers({7, flags, 1, 1, 0, 0}) + query.mid(12) +
+                   packNumbers({0xc00c, 1, 1, 0, ttl, 4, 0xc000, 0x0207});
+        };
+        Upstreams upstreams;
+        upstreams.cache(query, answer(0x8180, 10), 0);
+        QCOMPARE(describe(upstreams.findCached(query, 4000)), "NOERROR; 6 A 192.0.2.7");
+        QCOMPARE(upstreams.findCached(query, 10'000), "");
+        QCOMPARE(upstreams.findCached(queryFor("example.test", "AAAA"), 0), "");
+        upstreams.cache(query, answer(0x8180, 300), 0);
+        QCOMPARE(upstreams.findCached(query, 30'000), "");
+        upstreams.setResolvers({"new"});
+        QCOMPARE(upstreams.findCached(query, 0), "");
+
+        const QByteArray soa =
+            packNumbers({0xc00c, 6, 1, 0, 60, 22, 0, 0, 1, 0, 1, 0, 1, 0, 1, 0, 7});
+        QCOMPARE(
+            cacheLifetime(query, packNumbers({7, 0x8183, 1, 0, 1, 0}) + query.mid(12) + soa), 7U);
+        QCOMPARE(cacheLifetime(query, packNumbers({7, 0x8183, 1, 0, 0, 0}) + query.mid(12)), 0U);
+        QCOMPARE(cacheLifetime(query, answer(0x8380, 10)), 0U); // truncated
+        QCOMPARE(cacheLifetime(query, answer(0x8180, 10).replace("example", "another")), 0U);
+    }
+
+    void reverseZonesFollowTheServiceRange()
+    {
+        Zone zone;
+        zone.setServiceRange({0xac141000, 20}); // 172.20.16.0/20
+        QCOMPARE(lookUp(zone, queryFor("9.31.20.172.in-addr.arpa", "PTR")), "NXDOMAIN; SOA");
+        QCOMPARE(lookUp(zone, queryFor("9.32.20.172.in-addr.arpa", "PTR")), "forward");
+        QCOMPARE(lookUp(zone, queryFor("1.1.100.10.in-addr.arpa", "PTR")), "forward");
     }
 
     void damagedQueriesGetAValidResponseOrNone()

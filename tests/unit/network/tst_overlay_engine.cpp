@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/engine/allocation.h"
+#include "agent/network/engine/cluster_ranges.h"
 #include "agent/network/engine/firewall_rules.h"
 #include "agent/network/engine/flannel_options.h"
 #include "agent/network/engine/packets.h"
@@ -94,6 +95,9 @@ private Q_SLOTS:
     void options();
     void runtimesShareTheSubnet();
     void firewallChangesOnlyWhatDiffers();
+    void exemptionPrecedesTheRulesOfDocker28();
+    void clusterRanges();
+    void chosenRangesAreDisjoint();
     void forwardedPacketsKeepValidChecksums();
 };
 
@@ -328,6 +332,68 @@ void TestOverlayEngine::firewallChangesOnlyWhatDiffers()
         "*filter\n-D FORWARD -j FLANNEL-FWD\nCOMMIT\n");
     QVERIFY(firewallChanges(saved, std::nullopt)
                 .endsWith(":FLANNEL - [0:0]\n-D POSTROUTING -j FLANNEL\n-X FLANNEL\nCOMMIT\n"));
+}
+
+void TestOverlayEngine::exemptionPrecedesTheRulesOfDocker28()
+{
+    const Chain chain{"filter", "FORWARD", "X", {"-j ACCEPT"}, " -j DOCKER-FORWARD"};
+    const QByteArray head = "*filter\n:X - [0:0]\n-A X -j ACCEPT\n-A FORWARD -j DOCKER-USER\n";
+    const QByteArray own = "-A FORWARD -j X\n";
+    const QByteArray docker = "-A FORWARD -j DOCKER-FORWARD\n";
+    const QByteArray insert = "-I FORWARD 2 -j X\nCOMMIT\n";
+    QCOMPARE(chainChanges(head + own + docker, chain), "");
+    QCOMPARE(chainChanges(head + docker, chain), "*filter\n" + insert);
+    QCOMPARE(chainChanges(head + docker + own, chain), "*filter\n-D FORWARD -j X\n" + insert);
+}
+
+void TestOverlayEngine::clusterRanges()
+{
+    const auto choose = [](const char *pods, const char *services, const QList<UsedRange> &used) {
+        const auto ranges = chooseClusterRanges(pods, services, used);
+        if (!ranges)
+            return ranges.error().text();
+        return (ranges->pods ? ranges->pods->text() : "none") + ' ' + ranges->services.text();
+    };
+    const Subnet all = subnet("10.0.0.0/8");
+    QCOMPARE(choose("", "", {}), "10.244.0.0/16 10.100.0.0/16");
+    QCOMPARE(choose("none", "10.9.0.0/24", {}), "none 10.9.0.0/24");
+    QCOMPARE(choose("", "", {{all, "lan"}}), "172.28.0.0/16 172.29.0.0/16");
+    QCOMPARE(choose("", "", {{all, "vpn", true}}), "10.244.0.0/16 10.100.0.0/16");
+    QCOMPARE(choose("10.100.0.0/16", "", {}), "10.100.0.0/16 10.101.0.0/16");
+    QCOMPARE(choose("", "10.244.8.0/24", {}), "10.245.0.0/16 10.244.8.0/24");
+    QVERIFY(choose("10.0.0.0/8", "10.9.0.0/24", {}).contains("overlaps the pod network"));
+    QVERIFY(choose("", "", {{subnet("0.0.0.0/0"), "all"}}).startsWith("No free Service network"));
+    QVERIFY(choose("10.1.2.3/16", "", {}).contains("starts at 10.1.0.0/16"));
+    QVERIFY(choose("127.1.0.0/16", "", {}).contains("reserved"));
+    QVERIFY(choose("", "10.9.0.0/25", {}).contains("from 12 to 24"));
+
+    const auto stored = parseClusterRanges(
+        R"({"arePodsRequested":true,"pods":"10.32.0.0/16","services":"10.9.0.0/24","version":1})");
+    QVERIFY(stored == ClusterRanges({subnet("10.32.0.0/16"), subnet("10.9.0.0/24"), true}));
+    QVERIFY(!parseClusterRanges(R"({"services":"10.9.0.0/24","version":2})"));
+}
+
+void TestOverlayEngine::chosenRangesAreDisjoint()
+{
+    SeededRandom random(1);
+    const auto anyRange = [&random] {
+        return Subnet{Ipv4(0x0a000000 + random.below(1 << 24)), int(8 + random.below(17))}.masked();
+    };
+    int accepted = 0;
+    for (int i = 0; i < 2000; ++i) {
+        const Subnet lan = anyRange();
+        const QString pods = i % 2 ? anyRange().text() : QString();
+        const QString services = i % 3 ? anyRange().text() : QString();
+        const auto ranges = chooseClusterRanges(pods, services, {{lan, "lan"}});
+        if (!ranges)
+            continue;
+        ++accepted;
+        const Subnet podRange = ranges->pods.value_or(lan);
+        QVERIFY(!podRange.overlaps(lan) && !podRange.overlaps(ranges->services));
+        QVERIFY(!ranges->services.overlaps(lan));
+        QVERIFY(parseClusterRanges(formatClusterRanges(*ranges)) == *ranges);
+    }
+    QVERIFY(accepted > 500);
 }
 
 void TestOverlayEngine::forwardedPacketsKeepValidChecksums()

@@ -132,6 +132,18 @@ void addUpstream(ldns_pkt *response, const QByteArray &message, const Name &name
     }
 }
 
+/// The records that addUpstream() passes on.
+std::vector<ldns_rr *> cachedRecords(const Packet &packet)
+{
+    std::vector<ldns_rr *> records;
+    for (const ldns_rr_list *list :
+         {ldns_pkt_answer(packet.get()), ldns_pkt_authority(packet.get())}) {
+        for (size_t i = 0; i < ldns_rr_list_rr_count(list); ++i)
+            records.push_back(ldns_rr_list_rr(list, i));
+    }
+    return records;
+}
+
 /// The query's ID, opcode and flag RD with an error code.
 QByteArray errorHeader(const QByteArray &query, ldns_pkt_rcode code)
 {
@@ -222,14 +234,49 @@ bool isUsableResponse(const QByteArray &query, const QByteArray &response)
     return code == LDNS_RCODE_NOERROR || code == LDNS_RCODE_NXDOMAIN;
 }
 
-QStringList parseResolvers(const QByteArray &resolvConf)
+quint32 cacheLifetime(const QByteArray &query, const QByteArray &response)
+{
+    const Packet asked = decodePacket(query);
+    const Packet packet = decodePacket(response);
+    if (!asked || !packet || ldns_pkt_tc(packet.get()) ||
+        nameOf(questionOf(packet)) != nameOf(questionOf(asked)) ||
+        ldns_rr_get_type(questionOf(packet)) != ldns_rr_get_type(questionOf(asked)))
+        return 0;
+    constexpr size_t soaMinimumField = 6;
+    quint32 lifetime = std::numeric_limits<qint32>::max();
+    bool hasSoa = false;
+    for (const ldns_rr *record : cachedRecords(packet)) {
+        lifetime = std::min(lifetime, ldns_rr_ttl(record));
+        if (ldns_rr_get_type(record) == LDNS_RR_TYPE_SOA &&
+            ldns_rr_rd_count(record) > soaMinimumField) {
+            lifetime =
+                std::min(lifetime, ldns_rdf2native_int32(ldns_rr_rdf(record, soaMinimumField)));
+            hasSoa = true;
+        }
+    }
+    const bool isNegative = ldns_pkt_ancount(packet.get()) == 0 ||
+                            ldns_pkt_get_rcode(packet.get()) != LDNS_RCODE_NOERROR;
+    return isNegative && !hasSoa ? 0 : lifetime;
+}
+
+QByteArray withAge(const QByteArray &response, quint32 seconds)
+{
+    const Packet packet = decodePacket(response);
+    if (!packet)
+        return {};
+    for (ldns_rr *record : cachedRecords(packet))
+        ldns_rr_set_ttl(record, ldns_rr_ttl(record) - std::min(seconds, ldns_rr_ttl(record)));
+    return encodePacket(packet.get());
+}
+
+QStringList parseResolvers(const QByteArray &resolvConf, const network::Subnet &services)
 {
     constexpr qsizetype kMaxResolvers = 3;
     QStringList resolvers;
     for (const QByteArray &line : resolvConf.split('\n')) {
         const QStringList words = QString::fromLatin1(line).simplified().split(u' ');
         const QString address = words.value(1);
-        if (words.first() == u"nameserver" && address != kDnsServiceIp &&
+        if (words.first() == u"nameserver" && address != dnsAddress(services) &&
             !QHostAddress(address).isNull())
             resolvers.append(address);
     }

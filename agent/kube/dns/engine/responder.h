@@ -32,7 +32,14 @@ Action respond(
 /// Whether a resolver's response has the query's ID and is not a refusal or failure.
 bool isUsableResponse(const QByteArray &query, const QByteArray &response);
 
+/// For how long a usable response may be cached; 0 if it is truncated, answers another question, or
+/// is negative without an SOA record.
+quint32 cacheLifetime(const QByteArray &query, const QByteArray &response);
+/// The response with its TTLs reduced by `seconds`.
+QByteArray withAge(const QByteArray &response, quint32 seconds);
+
 /// The first three name servers of resolv.conf, without the cluster's own.
-QStringList parseResolvers(const QByteArray &resolvConf);
+QStringList parseResolvers(
+    const QByteArray &resolvConf, const network::Subnet &services = network::kDefaultServiceRange);
 
 } // namespace qd::kube::dns

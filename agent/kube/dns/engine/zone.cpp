@@ -16,26 +16,12 @@ struct Domains {
     Name pods = cluster + Name{"pod"};
     Name sky{"local", "skydns"};
     Name reverse{"arpa", "in-addr"};
-    Name serviceReverse = reverse + Name{
-                                        QByteArray::number(kServiceNetwork >> 24),
-                                        QByteArray::number(kServiceNetwork >> 16 & 0xff)};
-    static_assert(kServicePrefixLength == 16);
 };
 
 const Domains &domains()
 {
     static const Domains all;
     return all;
-}
-
-/// Empty for a name that the node's resolvers are responsible for.
-Name apexOf(const Name &name)
-{
-    for (const Name *apex : {&domains().cluster, &domains().sky, &domains().serviceReverse}) {
-        if (isAtOrBelow(name, *apex))
-            return *apex;
-    }
-    return {};
 }
 
 Name reverseName(Ipv4 address)
@@ -133,6 +119,22 @@ Record Zone::startOfAuthority(const Name &apex)
     const QByteArray data =
         QByteArray(2, '\0') + packNumbers({0, 1, 0, 7200, 0, 1800, 1, 0, 0, kNegativeTtl});
     return {apex, Type::Soa, kNegativeTtl, data, {}};
+}
+
+Name Zone::apexOf(const Name &name) const
+{
+    for (const Name *apex : {&domains().cluster, &domains().sky}) {
+        if (isAtOrBelow(name, *apex))
+            return *apex;
+    }
+    // A reverse zone ends at a whole byte, so the Service range may consist of several.
+    const qsizetype bytes = (m_serviceRange.length + 7) / 8;
+    const qsizetype depth = domains().reverse.size() + bytes;
+    if (name.size() < depth || !isAtOrBelow(name, domains().reverse))
+        return {};
+    const Name labels = name.first(depth).last(bytes) + Name(4 - bytes, "0");
+    const auto first = network::parseIpv4(QString::fromLatin1(labels.join('.')));
+    return first && m_serviceRange.contains(*first) ? name.first(depth) : Name();
 }
 
 bool Zone::hasRecordsAtOrBelow(const Name &name) const

@@ -23,6 +23,7 @@ public:
 
     /// Replaces the records of a Service.
     void set(const proxy::Service &service);
+    void setServiceRange(const network::Subnet &range) { m_serviceRange = range; }
     SkyRecords &sky() { return m_sky; }
 
     Resolution resolve(const Name &name, Type type, qint64 nowUs) const;
@@ -35,9 +36,12 @@ private:
 
     /// Empty if the name does not exist.
     std::optional<Records> find(const Name &name, Type type, qint64 nowUs) const;
+    /// Empty for a name that the node's resolvers are responsible for.
+    Name apexOf(const Name &name) const;
     bool hasRecordsAtOrBelow(const Name &name) const;
     bool isOpenToSkyDns(const Name &name) const;
 
+    network::Subnet m_serviceRange = network::kDefaultServiceRange;
     Index m_records;
     std::map<Key, std::vector<Index::iterator>> m_byService;
     SkyRecords m_sky;

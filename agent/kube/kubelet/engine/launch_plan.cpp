@@ -182,7 +182,7 @@ QString podResolvConf(const QJsonObject &pod, const NodeFacts &node)
         const QString services = "svc." + kClusterDomain;
         const QStringList own{
             stringAt(pod, "metadata.namespace") + u'.' + services, services, kClusterDomain};
-        resolver = {{kDnsServiceIp}, own + resolver.searches, {"ndots:5"}};
+        resolver = {{dnsAddress(node.serviceRange)}, own + resolver.searches, {"ndots:5"}};
     }
     resolver.servers += stringsAt(pod, "spec.dnsConfig.nameservers");
     resolver.searches += stringsAt(pod, "spec.dnsConfig.searches");

@@ -12,6 +12,7 @@ struct NodeFacts {
     QByteArray resolvConf;    ///< as the pod's network can use it
     quint64 capabilities = 0; ///< the agent's bounding set
     qint64 memoryBytes = 0;
+    network::Subnet serviceRange = network::kDefaultServiceRange;
 };
 
 struct VolumeMount {

@@ -60,8 +60,7 @@ public:
     void write()
     {
         // The built-in DNS server stands in for a Service on its address that has no backends.
-        if (m_all.empty() && m_port.port == 53 &&
-            network::formatIpv4(m_service.clusterIp) == kDnsServiceIp)
+        if (m_all.empty() && m_port.port == 53 && m_service.hasDnsAddress)
             return;
         const bool isLocal = m_service.isInternalLocal;
         addFrontend({m_service.clusterIp, m_port.port}, addBalancer(isLocal), !isLocal, isLocal);
@@ -197,7 +196,7 @@ ServiceRules rulesFor(const Service &service, const QString &nodeName)
     return rules;
 }
 
-QByteArray baseRules()
+QByteArray baseRules(const network::Subnet &services)
 {
     // A reply must return through this node's NAT, so these are masqueraded: clients that are not
     // local containers, a pod that reaches itself, and packets that are routed back to their own
@@ -235,16 +234,17 @@ QByteArray baseRules()
     }
 }
 )")
-        .arg(QLatin1String(kTableName), kDnsServiceIp, QString::number(kDnsListenPort))
+        .arg(QLatin1String(kTableName), dnsAddress(services), QString::number(kDnsListenPort))
         .toLatin1();
 }
 
-bool isStale(const UdpFlow &flow, const UdpRoutes &routes, Ipv4 nodeIp)
+bool isStale(
+    const UdpFlow &flow, const UdpRoutes &routes, Ipv4 nodeIp, const network::Subnet &services)
 {
     auto route = routes.find(flow.destination);
     const bool mayBeNodePort = flow.destination == flow.backend
                                    ? flow.destination.first == nodeIp
-                                   : !isServiceAddress(flow.destination.first);
+                                   : !services.contains(flow.destination.first);
     if (route == routes.end() && mayBeNodePort)
         route = routes.find({0, flow.destination.second});
     return route != routes.end() && !route->second.contains(flow.backend);

@@ -7,7 +7,7 @@
 namespace qd::kube::proxy {
 
 inline constexpr char kTableName[] = "quarterdeck";
-/// The agent's DNS server listens here; port 53 of kDnsServiceIp is redirected to it.
+/// The agent's DNS server listens here; port 53 of dnsAddress() is redirected to it.
 /// Below 1024, so that no unprivileged program can take the port and receive the queries.
 inline constexpr quint16 kDnsListenPort = 753;
 static_assert(kDnsListenPort < 1024);
@@ -40,7 +40,7 @@ struct ServiceRules {
 ServiceRules rulesFor(const Service &service, const QString &nodeName);
 
 /// The table's maps and base chains, as an nft script.
-QByteArray baseRules();
+QByteArray baseRules(const network::Subnet &services);
 
 /// A UDP entry of the connection tracking table.
 struct UdpFlow {
@@ -49,6 +49,8 @@ struct UdpFlow {
 };
 
 /// Whether the flow goes to one of these frontends, but not to one of its backends.
-bool isStale(const UdpFlow &flow, const UdpRoutes &routes, Ipv4 nodeIp);
+bool isStale(
+    const UdpFlow &flow, const UdpRoutes &routes, Ipv4 nodeIp,
+    const network::Subnet &services = network::kDefaultServiceRange);
 
 } // namespace qd::kube::proxy

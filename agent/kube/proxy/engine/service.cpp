@@ -35,7 +35,7 @@ std::optional<Protocol> protocolOf(const QJsonObject &port)
     return name == u"UDP" ? std::optional(Protocol::Udp) : std::nullopt;
 }
 
-void readServiceSpec(Service &service, const QJsonObject &spec)
+void readServiceSpec(Service &service, const QJsonObject &spec, const network::Subnet &range)
 {
     const QString type = stringAt(spec, "type");
     if (type == u"ExternalName") {
@@ -43,9 +43,10 @@ void readServiceSpec(Service &service, const QJsonObject &spec)
         return;
     }
     const Ipv4 clusterIp = network::parseIpv4(stringAt(spec, "clusterIP")).value_or(0);
-    service.clusterIp = isServiceAddress(clusterIp) ? clusterIp : 0;
+    service.clusterIp = range.contains(clusterIp) ? clusterIp : 0;
+    service.hasDnsAddress = stringAt(spec, "clusterIP") == dnsAddress(range);
     for (const QString &text : stringsAt(spec, "externalIPs")) {
-        if (const auto address = routableAddress(text); address && !isServiceAddress(*address))
+        if (const auto address = routableAddress(text); address && !range.contains(*address))
             service.externalIps.insert(*address);
     }
     if (stringAt(spec, "sessionAffinity") == u"ClientIP") {
@@ -116,11 +117,6 @@ Key serviceOfSlice(const Object &slice)
 
 } // namespace
 
-bool isServiceAddress(Ipv4 address)
-{
-    return network::Subnet{kServiceNetwork, kServicePrefixLength}.contains(address);
-}
-
 bool ServiceTracker::note(const Change &change)
 {
     if (change.kind() == Kind::Service)
@@ -158,7 +154,7 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
         const ObjectPtr object = state.find(key);
         if (!object)
             continue;
-        readServiceSpec(service, objectAt(object->json, "spec"));
+        readServiceSpec(service, objectAt(object->json, "spec"), state.serviceRange());
         const auto slices = m_slices.find(key);
         if (slices == m_slices.end())
             continue;

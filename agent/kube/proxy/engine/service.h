@@ -45,9 +45,8 @@ struct Service {
     bool isExternalLocal = false;
     std::vector<ServicePort> ports;
     std::vector<Endpoint> endpoints; ///< of all slices, also those without ports
+    bool hasDnsAddress = false;      ///< its cluster IP is the name server of pods
 };
-
-bool isServiceAddress(Ipv4 address);
 
 /// Indexes EndpointSlices by Service, and collects the Services that have changed.
 class ServiceTracker {

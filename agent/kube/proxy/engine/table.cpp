@@ -109,7 +109,7 @@ QByteArray Table::takeChanges()
     return script.text();
 }
 
-QByteArray Table::takeAll(bool replace)
+QByteArray Table::takeAll(bool replace, const network::Subnet &services)
 {
     m_applied.clear();
     Script script;
@@ -121,7 +121,7 @@ QByteArray Table::takeAll(bool replace)
     }
     const QByteArray table = QByteArray(" table ip ") + kTableName + '\n';
     const QByteArray start = replace ? "add" + table + "delete" + table : "create" + table;
-    return start + baseRules() + script.text();
+    return start + baseRules(services) + script.text();
 }
 
 } // namespace qd::kube::proxy

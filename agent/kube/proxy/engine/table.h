@@ -14,7 +14,8 @@ public:
     /// The script for the changes since the last call; empty if there are none.
     QByteArray takeChanges();
     /// The script for the whole table. Without `replace`, it fails if the table exists.
-    QByteArray takeAll(bool replace);
+    QByteArray
+    takeAll(bool replace, const network::Subnet &services = network::kDefaultServiceRange);
     /// The UDP frontends that the scripts so far have changed. A removed one has no backends.
     UdpRoutes takeUdpChanges() { return std::exchange(m_udpChanges, {}); }
 

@@ -9,9 +9,8 @@
 namespace qd::kube::registry {
 namespace {
 
-constexpr qint64 kServiceAddresses = qint64(1) << (32 - kServicePrefixLength);
 /// The start of each range is left to those who ask for a specific value.
-constexpr qint64 kStaticAddresses = 256;
+constexpr qint64 kMaxStaticAddresses = 256;
 constexpr qint64 kStaticNodePorts = 86;
 
 std::optional<qint64>
@@ -39,12 +38,28 @@ bool hasNodePorts(const QJsonObject &spec)
     return type == "NodePort" || type == "LoadBalancer";
 }
 
+/// A Service with such an address would cut its node off.
+QSet<qint64> nodeAddressesIn(const State &state)
+{
+    QSet<qint64> addresses;
+    for (const auto &[key, node] : state.all(Kind::Node)) {
+        const QJsonObject first = objectsAt(node->json, "status.addresses").value(0);
+        const quint32 address = QHostAddress(stringAt(first, "address")).toIPv4Address();
+        if (state.serviceRange().contains(address))
+            addresses.insert(address);
+    }
+    return addresses;
+}
+
 Result<QString> chooseAddress(const Inputs &in, const QString &wanted, const Taken &taken)
 {
-    const qint64 last = kServiceNetwork + kServiceAddresses - 2;
+    const network::Subnet range = in.state.serviceRange();
+    const qint64 last = range.address + qint64(range.size()) - 2;
+    const QSet<qint64> nodes = nodeAddressesIn(in.state);
     if (wanted.isEmpty()) {
-        const auto free =
-            pickFree(taken.addresses, kServiceNetwork + kStaticAddresses, last, in.random);
+        const qint64 first =
+            range.address + std::min(kMaxStaticAddresses, qint64(range.size()) / 16);
+        const auto free = pickFree(taken.addresses + nodes, first, last, in.random);
         if (!free)
             return fail(code::internal, "failed to allocate a serviceIP: range is full");
         return QHostAddress(quint32(*free)).toString();
@@ -53,15 +68,17 @@ Result<QString> chooseAddress(const Inputs &in, const QString &wanted, const Tak
         return rejected(in.key, "spec.clusterIP", '"' + wanted + '"', why);
     };
     const quint32 address = QHostAddress(wanted).toIPv4Address();
-    if (QHostAddress(address).toString() != wanted || address <= kServiceNetwork || address > last)
+    if (QHostAddress(address).toString() != wanted || address <= range.address || address > last)
         return refuse(
             QStringLiteral(
                 "the provided IP is not in the valid range. The range of valid IPs is %1/%2")
-                .arg(QHostAddress(kServiceNetwork).toString())
-                .arg(kServicePrefixLength));
+                .arg(QHostAddress(range.address).toString())
+                .arg(range.length));
     const bool isApiService = in.key.ns == "default" && in.key.name == "kubernetes";
-    if (taken.addresses.contains(address) || (wanted == kApiServiceIp && !isApiService))
+    if (taken.addresses.contains(address) || (wanted == apiAddress(range) && !isApiService))
         return refuse("provided IP is already allocated");
+    if (nodes.contains(address) && !isApiService)
+        return refuse("provided IP is the address of a node");
     return wanted;
 }
 

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/control/feature.h"
+#include "agent/kube/core/context.h"
+#include "agent/network/driver/kernel_monitor.h"
+
+#include <QThreadPool>
+#include <QTimer>
+#include <set>
+
+namespace qd::kube::proxy {
+
+/// Reports conflicts of the Service range with this machine's routes, and tracks the nodes whose
+/// addresses are in it. A Service must not capture their traffic.
+class RangeGuard : public QObject {
+public:
+    /// `nodesChanged` is called when isNodeAddress() changes.
+    RangeGuard(
+        const Context &context, const control::FeatureContext &agent,
+        std::function<void()> nodesChanged);
+
+    /// Call it once the cluster is active.
+    void start();
+    bool isNodeAddress(network::Ipv4 address) const { return m_nodes.contains(address); }
+
+private:
+    void checkSoon();
+    void check();
+    void report(const QString &conflict);
+
+    Context m_context;
+    const control::Membership &m_membership;
+    control::EventSink &m_events;
+    std::function<void()> m_nodesChanged;
+    std::set<network::Ipv4> m_nodes;
+    std::unique_ptr<network::KernelMonitor> m_monitor;
+    QTimer m_timer;
+    QThreadPool m_worker;
+};
+
+} // namespace qd::kube::proxy
