@@ -42,7 +42,7 @@ QString podSentence(const UnitMove &move, const char *verb)
 
 QString sentenceOf(const UnitMove &move, const FleetTask &task, const Names &names)
 {
-    if (isPodMove(move) && move.state != State::Waiting)
+    if (isPodMove(move) && move.state != State::Waiting && !needsForce(move))
         return podSentence(move, move.state == State::Moved ? "is evicted" : "is terminating");
     const QString where = nameOf(names, move.to);
     const bool stays = task.kind == FleetTask::Kind::Rollout;
@@ -219,7 +219,13 @@ QStringList planOf(const FleetTask &plan, const Names &names)
 {
     const bool isRollout = plan.kind == FleetTask::Kind::Rollout;
     QStringList out;
+    for (const QString &pod : podsNeedingForce(plan.moves))
+        out.append(
+            kPodMovePrefix + pod +
+            QStringLiteral(" would be lost: it has no controller, so the drain needs --force"));
     for (const UnitMove &move : plan.moves) {
+        if (needsForce(move))
+            continue;
         const QString to = nameOf(names, move.to);
         if (move.state == State::Blocked)
             out.append(sentenceOf(move, plan, names));

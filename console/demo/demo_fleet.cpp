@@ -115,8 +115,12 @@ Result<QCborMap> DemoClient::fleetTask(const QString &method, const QCborMap &pa
     const auto text = [&params](const char *name) {
         return params.value(QLatin1String(name)).toString();
     };
-    if (method == QLatin1String("fleet.plan"))
-        return codec::toCbor(planOf(text("id")));
+    if (method == QLatin1String("fleet.plan")) {
+        FleetTask plan = planOf(text("id"));
+        if (plan.id == m_data.nodes.value(2).id) // it has a pod without a controller
+            plan.moves.append({QStringLiteral("pod/default/debug"), plan.id, {}, Way::Blocked, {}});
+        return codec::toCbor(plan);
+    }
     if (method == QLatin1String("fleet.cancel")) {
         FleetTask task = m_tasks.value(text("id"));
         task.stage = FleetTask::Stage::Cancelled;

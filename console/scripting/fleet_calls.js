@@ -42,7 +42,7 @@ this.__fleetCalls = function (cluster, checks, freeze) {
             : task.stage === "Done" && !task.goesBack;
         if (task.stage === "Running" || (isComplete && !failed.length))
             return task;
-        const reason = task.reason ||
+        const reason = (task.kind !== "Drain" && task.reason) ||
             failed.map(function (move) { return move.unit + " is not running"; }).join(", ");
         const message = `${description} did not succeed (stage ${task.stage})`;
         throw Object.assign(new Error(reason ? message + ": " + reason : message),
@@ -83,7 +83,7 @@ this.__fleetCalls = function (cluster, checks, freeze) {
         tasks: {},
         cordon: { node: is.string },
         uncordon: { node: is.string },
-        drain: { node: is.string, options: taskOptions({ deadline: number }) },
+        drain: { node: is.string, options: taskOptions({ deadline: number, force: flag }) },
         rollout: {
             name: is.string,
             options: taskOptions({

@@ -51,7 +51,7 @@ Item {
 
         sourceComponent: AskDialog {
             title: qsTr("Replace the file?")
-            text: qsTr("A file with this name already exists.")
+            text: qsTr("The contents of the existing file will be lost.")
             actText: qsTr("Replace")
             namesCluster: false
             danger: true

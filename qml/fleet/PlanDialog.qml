@@ -14,6 +14,7 @@ UiDialog {
     readonly property bool known: dialog.plan.phase === TaskPlan.Known
     readonly property bool drains: dialog.plan.kind === "drain"
     readonly property bool rollsOut: dialog.plan.kind === "rollout"
+    readonly property bool losesPods: Array.from(dialog.plan.moves).some(move => move.isLost)
     readonly property var words: ({
             "drain": qsTr("Moves the units to other nodes and cordons the node. Global units and "
                           + "units that cannot run elsewhere stay."),
@@ -68,6 +69,13 @@ UiDialog {
             maximumLineCount: 1
             font.pixelSize: Theme.heading
             font.weight: Font.DemiBold
+        }
+        NoticeStrip {
+            width: parent.width
+            radius: Theme.radius
+            tone: Tone.Bad
+            lines: dialog.losesPods
+                   ? [qsTr("Pods without a controller will be lost, with their data.")] : []
         }
         UiText {
             width: parent.width
@@ -217,9 +225,11 @@ UiDialog {
             }
             UiButton {
                 objectName: "planBegin"
-                primary: true
-                text: dialog.drains ? qsTr("Drain") : dialog.rollsOut ? qsTr("Roll out")
-                                                                      : qsTr("Rebalance")
+                primary: !dialog.losesPods
+                danger: dialog.losesPods
+                text: dialog.losesPods ? qsTr("Delete pods and drain")
+                    : dialog.drains ? qsTr("Drain")
+                    : dialog.rollsOut ? qsTr("Roll out") : qsTr("Rebalance")
                 enabled: dialog.known && (dialog.drains || dialog.plan.count > 0)
                          && dialog.session.mayOperate
                 onClicked: {

@@ -155,7 +155,10 @@ Item {
         id: drainDialog
 
         title: qsTr("Drain these nodes?")
-        text: qsTr("Their units and pods move to other nodes. They stay cordoned afterwards.")
+        text: qsTr("Evicted pods lose their emptyDir data.") + " "
+              + qsTr("Units and pods move to other nodes, and these nodes stay cordoned. A node "
+                     + "that has pods without a controller is not drained; drain it on its own to "
+                     + "delete them.")
         actText: qsTr("Drain")
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => actions.act("drain", keys)
@@ -186,7 +189,8 @@ Item {
 
         title: qsTr("Remove this worker?")
         manyTitle: qsTr("Remove these workers?")
-        text: qsTr("A removed worker stops its workloads, and its certificate is revoked.")
+        text: qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
+              + qsTr("A removed worker stops its workloads, and its certificate is revoked.")
         actText: qsTr("Remove")
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => keys.forEach(
@@ -197,8 +201,10 @@ Item {
 
         title: qsTr("Reboot this node?")
         manyTitle: qsTr("Reboot these nodes?")
-        text: qsTr("The reboot is queued, and starts when the node gets the reboot lock.")
-        manyText: qsTr("The reboots are queued. Each starts when its node gets the reboot lock.")
+        text: qsTr("Evicted pods lose their emptyDir data.") + " "
+              + qsTr("The reboot is queued, and starts when the node gets the reboot lock.")
+        manyText: qsTr("Evicted pods lose their emptyDir data.") + " "
+                  + qsTr("The reboots are queued. Each starts when its node gets the reboot lock.")
         actText: qsTr("Reboot")
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => keys.forEach(key => controller.reboot(key))

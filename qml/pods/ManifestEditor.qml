@@ -112,7 +112,7 @@ FocusScope {
 
         namesCluster: false
         title: qsTr("Discard your changes?")
-        text: qsTr("The text has not been applied.")
+        text: qsTr("Your edits will be lost.") + " " + qsTr("The text has not been applied.")
         actText: qsTr("Discard")
         danger: true
         onConfirmed: editor.draft.close()

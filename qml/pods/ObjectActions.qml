@@ -199,7 +199,8 @@ Flow {
 
         foreignCluster: actions.model.context
         title: qsTr("Restart this workload?")
-        text: actions.targetText + " " + qsTr("A rollout replaces all its pods.")
+        text: qsTr("Replaced pods lose their emptyDir data.") + " " + actions.targetText + " "
+              + qsTr("A rollout replaces all its pods.")
         actText: qsTr("Restart")
         allowed: actions.model.mayChange
         onConfirmed: actions.model.restart(actions.target.key)
@@ -209,7 +210,8 @@ Flow {
 
         foreignCluster: actions.model.context
         title: qsTr("Restart these workloads?")
-        text: qsTr("Rollouts replace all their pods in %1.").arg(actions.clusterName)
+        text: qsTr("Replaced pods lose their emptyDir data.") + " "
+              + qsTr("Rollouts replace all their pods in %1.").arg(actions.clusterName)
         actText: qsTr("Restart")
         allowed: actions.model.mayChange
         onConfirmedMany: keys => actions.restartAll(keys)
@@ -230,7 +232,8 @@ Flow {
 
         foreignCluster: actions.model.context
         title: qsTr("Delete this object?")
-        text: actions.targetText + " " + qsTr("The objects that it owns are deleted too.")
+        text: qsTr("The object is lost, with everything that it owns or contains.") + " "
+              + actions.targetText
         actText: qsTr("Delete")
         allowed: actions.model.mayChange
         manyTitle: qsTr("Delete these objects?")

@@ -289,7 +289,8 @@ Panel {
         readonly property var after: panel.raft.without(panel.askedId)
 
         title: qsTr("Remove this node from the cluster?")
-        text: removeDialog.after.text + " "
+        text: qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
+              + removeDialog.after.text + " "
               + qsTr("The node's agent stops its units and exits. It can rejoin only with an empty "
                      + "state directory and a new token.")
         actText: qsTr("Remove")

@@ -268,7 +268,7 @@ FocusScope {
 
         title: qsTr("Discard your changes?")
         namesCluster: false
-        text: qsTr("The key is not changed.")
+        text: qsTr("Your edits will be lost.") + " " + qsTr("The key is not changed.")
         actText: qsTr("Discard")
         danger: true
         onConfirmed: editor.draft.close()

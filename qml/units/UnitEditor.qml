@@ -277,7 +277,7 @@ FocusScope {
         namesCluster: false
         danger: true
         title: qsTr("Discard your changes?")
-        text: qsTr("The unit file has not been saved.")
+        text: qsTr("Your edits will be lost.") + " " + qsTr("The unit file has not been saved.")
         actText: qsTr("Discard")
         onConfirmed: editor.closed()
         onClosed: Qt.callLater(editor.kept)

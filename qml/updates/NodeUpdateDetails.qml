@@ -113,8 +113,9 @@ DetailPane {
                     text: qsTr("Reboot")
                     enabled: details.mayAdminister
                     onClicked: details.confirm("update.reboot", qsTr("Reboot this node?"), text,
-                        qsTr("It takes the reboot lock, drains and reboots, whatever its strategy "
-                             + "and window."))
+                        qsTr("Evicted pods lose their emptyDir data.") + " "
+                        + qsTr("It takes the reboot lock, drains and reboots, whatever its "
+                               + "strategy and window."))
                 }
                 UiButton {
                     objectName: "rollBack"

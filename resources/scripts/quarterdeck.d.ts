@@ -206,6 +206,8 @@ interface FleetTaskOptions {
 interface DrainOptions extends FleetTaskOptions {
     /** Seconds after which the remaining units stay on the node; no limit by default. */
     deadline?: number;
+    /** Also deletes pods without a controller. Without it, such pods make the call fail. */
+    force?: boolean;
 }
 
 interface RolloutOptions extends FleetTaskOptions {

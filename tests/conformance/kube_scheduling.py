@@ -137,9 +137,14 @@ class Scheduling(KubeCase):
         daemon = self.wait_pods("app=daemon", 1)[0]["metadata"]["name"]
         replica = f"pod/default/{replicas['node-2']}"
         self.assertEqual(self.cluster.ctl("node", "drain", "node-2", "--dry-run").stdout.splitlines(), [
-            "pod/default/patient would be evicted: it has no controller and will not be replaced",
+            "pod/default/patient would be lost: it has no controller, so the drain needs --force",
             f"{replica} would be evicted"])
-        lines = self.cluster.ctl("node", "drain", "node-2", timeout=240).stdout.splitlines()
+        refused = self.cluster.ctl("node", "drain", "node-2", check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("pods without a controller would be lost: default/patient.", refused.stderr)
+        self.assertEqual(self.cluster.nodes()["node-2"]["cordon"], "None")
+        self.assertNotIn("deletionTimestamp", self.wait_object("Pod", "patient", node_of)["metadata"])
+        lines = self.cluster.ctl("node", "drain", "node-2", "--force", timeout=240).stdout.splitlines()
         self.assertEqual(lines[-1], "node-2 is drained")
         self.assertIn(f"{replica} is evicted", lines)
         left = self.api.list("Pod", fieldSelector="spec.nodeName=node-2")

@@ -8,7 +8,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from kube_case import KubeCase, is_ready, wait_for_api, workload
+from kube_case import KubeCase, is_ready, pod, wait_for_api, workload
 from local_cluster import get
 from qdtest import main, proves, time_bound, wait_for
 from update_case import UpdateCase
@@ -318,7 +318,7 @@ class PodsMove(KubeCase):
     def await_replicas(self, nodes):
         def placed():
             pods = self.api.list("Pod", labelSelector="app=web")
-            return all(map(is_ready, pods)) and sorted(pod["spec"]["nodeName"] for pod in pods) == nodes
+            return all(map(is_ready, pods)) and sorted(each["spec"]["nodeName"] for each in pods) == nodes
         wait_for_api(placed, 60, f"ready replicas on {nodes}")
 
     @proves("U77")
@@ -333,6 +333,33 @@ class PodsMove(KubeCase):
         self.assertIn("Draining: waiting for pod/default/web-", self.cluster.agent_log(2))
         self.await_replicas(["node-1", "node-1"])
         self.wait_object("Node", "node-2", lambda node: is_ready(node) and not node["spec"].get("unschedulable"))
+
+
+class BarePodsHoldReboots(KubeCase):
+    NODES = 2
+    NETWORK = "own"
+
+    def await_reason(self, text):
+        wait_for(lambda: text in self.cluster.agent_log(2), 30, text)
+
+    @proves()
+    def test_a_reboot_waits_for_a_pod_without_a_controller(self):
+        self.wait_object("Node", "node-2", is_ready)
+        self.api.create(pod("bare", nodeName="node-2", terminationGracePeriodSeconds=0))
+        self.wait_object("Pod", "bare", is_ready)
+        reason = "Waiting for pods without a controller, which a drain would lose: default/bare."
+        self.cluster.in_node(2, "touch", "/run/reboot-required")
+        self.cluster.ctl("update", "configure", "node-2", "--strategy", "etcd-lock")
+        self.await_reason(reason)
+        wait_for(lambda: reason in self.cluster.ctl("update", "status", "node-2").stdout, 30, "the node's status")
+        self.cluster.ctl("update", "reboot", "node-2")
+        wait_for(lambda: self.cluster.ctl("store", "ls", "--quorum", TICKETS, check=False).stdout, 30, "the ticket")
+        self.assertEqual(self.cluster.nodes()["node-2"]["cordon"], "None")
+        self.assertNotIn("Reboot: Draining", self.cluster.agent_log(2))
+        self.api.delete("Pod", "bare")
+        self.await_reason("Reboot: Draining")
+        wait_for(lambda: "node-2" in self.cluster.ctl("events", "--kind", "reboot.finished", check=False).stdout, 90,
+                 "the end of the reboot")
 
 
 if __name__ == "__main__":

@@ -111,6 +111,19 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("Cannot explain the placement")));
     }
 
+    void aDrainNamesThePodsThatItLoses()
+    {
+        FleetDesk desk;
+        QVERIFY(desk.opened());
+        desk.board().setCurrentKey(desk.client().data().nodes.at(2).id);
+        desk.click("nodeDrain");
+        QVERIFY(desk.says(QStringLiteral("Pods without a controller will be lost")));
+        QVERIFY(desk.says(QStringLiteral("pod/default/debug, Will be deleted and not replaced")));
+        QVERIFY(desk.says(QStringLiteral("Delete pods and drain")));
+        desk.click("planBegin");
+        QTRY_COMPARE(desk.client().lastRequest("node.drain").value("force"), QCborValue(true));
+    }
+
     void aDrainIsPlannedBegunAndFollowed()
     {
         FleetDesk desk;
@@ -126,6 +139,7 @@ private Q_SLOTS:
         desk.click("planBegin");
         QTRY_VERIFY(desk.isShown("taskPane"));
         QVERIFY(desk.says(QStringLiteral("Drain of node-2, running, 0 of 7")));
+        QCOMPARE(desk.client().lastRequest("node.drain").value("force"), QCborValue(false));
         QVERIFY(desk.says(QStringLiteral("Deadline: 14 May 2024")));
         desk.client().workOn(node);
         desk.client().workOn(node);

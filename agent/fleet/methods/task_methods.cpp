@@ -3,6 +3,7 @@
 
 #include "agent/fleet/engine/diagnosis.h"
 #include "agent/fleet/engine/tasks/forecast.h"
+#include "shared/model/pod_move.h"
 
 namespace qd::fleet {
 
@@ -73,6 +74,15 @@ void TaskMethods::drain(const rpc::CallOf<api::kNodeDrain> &call)
     task.id = *machine;
     task.kind = FleetTask::Kind::Drain;
     task.atOnce = int(*atOnce);
+    if (call->force)
+        task.reason = kForcedDrainReason;
+    const QStringList lost = podsNeedingForce(m_service.engine().podsOn(*machine).moves);
+    if (!lost.isEmpty() && !call->force)
+        return call.reply(fail(
+            code::conflict,
+            QStringLiteral("Cannot drain the node: pods without a controller would be lost: %1. "
+                           "To delete them, force the drain (qdctl node drain --force).")
+                .arg(podListText(lost))));
     m_service.tasks().begin(task, *deadline, call);
 }
 

@@ -5,6 +5,7 @@
 #include "agent/kube/scheduling/engine/fit.h"
 #include "shared/base/log.h"
 #include "shared/kube/status.h"
+#include "shared/model/pod_move.h"
 
 #include <limits>
 
@@ -46,6 +47,20 @@ Task<> runAll(std::vector<Task<>> tasks)
 }
 
 } // namespace
+
+fleet::DrainedPods podsToDrain(const State &state, const Object &node, const Member &member)
+{
+    // Binds that were in flight when the drain began are stored before the Node's cordon is.
+    fleet::DrainedPods pods{{}, boolAt(node.json, "spec.unschedulable")};
+    const int atOnce =
+        member.drainAtOnce > 0 ? member.drainAtOnce : std::numeric_limits<int>::max();
+    const QString machineId = scheduling::machineIdOf(node.json);
+    for (DrainStep &step : planDrain(state, node, atOnce, member.isDrainForced)) {
+        step.move.from = machineId;
+        pods.moves.append(step.move);
+    }
+    return pods;
+}
 
 NodeController::NodeController(
     const Context &context, Leadership &leadership, fleet::Service &fleet)
@@ -162,8 +177,11 @@ Member NodeController::memberOf(const QString &machineId) const
         !m_recovery.isSettling(m_context.clock.monotonicMs()))
         member.presence =
             m_fleet.knows(machineId) ? Member::Presence::Lost : Member::Presence::Removed;
-    if (cordon == qd::Node::Cordon::Draining)
-        member.drainAtOnce = std::max(1, state.tasks().value(machineId).atOnce);
+    if (cordon == qd::Node::Cordon::Draining) {
+        const FleetTask drain = state.tasks().value(machineId);
+        member.drainAtOnce = std::max(1, drain.atOnce);
+        member.isDrainForced = drain.reason == kForcedDrainReason;
+    }
     return member;
 }
 
@@ -172,15 +190,7 @@ fleet::DrainedPods NodeController::drainedPods(const QString &machineId) const
     const ObjectPtr node = m_context.state().find({Kind::Node, {}, m_machineIds.key(machineId)});
     if (!node)
         return {{}, m_context.cache.isReady()};
-    // Binds that were in flight when the drain began are stored before the Node's cordon is.
-    fleet::DrainedPods pods{{}, boolAt(node->json, "spec.unschedulable")};
-    const int atOnce = memberOf(machineId).drainAtOnce; // 0 in a dry run
-    for (DrainStep &step : planDrain(
-             m_context.state(), *node, atOnce > 0 ? atOnce : std::numeric_limits<int>::max())) {
-        step.move.from = machineId;
-        pods.moves.append(step.move);
-    }
-    return pods;
+    return podsToDrain(m_context.state(), *node, memberOf(machineId));
 }
 
 void NodeController::markDirty(const QString &name)

@@ -8,6 +8,9 @@
 
 namespace qd::kube::nodes {
 
+/// What the member's drain still has to remove. Without a running drain, this is a dry run.
+fleet::DrainedPods podsToDrain(const State &state, const Object &node, const Member &member);
+
 /// On the leader: carries out planNode() for each node that has changed, and maintains the
 /// system namespaces and the API's Service and Endpoints.
 class NodeController : public QObject {

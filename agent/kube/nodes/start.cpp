@@ -3,6 +3,7 @@
 
 #include "agent/kube/nodes/node_controller.h"
 #include "agent/kube/nodes/registration.h"
+#include "agent/kube/scheduling/engine/fit.h"
 
 namespace qd::kube::nodes {
 namespace {
@@ -42,7 +43,29 @@ private:
     bool m_isLeader = false;
 };
 
+/// A worker has no node controller, but must know before a reboot what a drain would delete.
+class WorkerPodSource {
+public:
+    WorkerPodSource(const Context &context, fleet::Service &fleet)
+        : m_fleet(fleet)
+    {
+        fleet.engine().setPodSource([context](const QString &machineId) {
+            for (const auto &entry : context.state().all(Kind::Node)) {
+                if (scheduling::machineIdOf(entry.second->json) == machineId)
+                    return podsToDrain(context.state(), *entry.second, {});
+            }
+            return fleet::DrainedPods();
+        });
+    }
+    ~WorkerPodSource() { m_fleet.engine().setPodSource({}); }
+    Q_DISABLE_COPY_MOVE(WorkerPodSource)
+
+private:
+    fleet::Service &m_fleet;
+};
+
 struct NodeComponents : QObject {
+    std::optional<WorkerPodSource> workerPods;
     std::optional<Registration> registration;
     std::optional<NodeController> controller;
 };
@@ -60,7 +83,9 @@ control::Feature start(
 {
     auto components = std::make_unique<NodeComponents>();
     components->registration.emplace(context, agent.workloads, fleet, apiPort);
-    if (!agent.isWorker)
+    if (agent.isWorker)
+        components->workerPods.emplace(context, fleet);
+    else
         components->controller.emplace(context, leadership, fleet);
     return components;
 }

@@ -7,6 +7,7 @@
 #include "agent/update/settings/window.h"
 #include "shared/api/methods/reboots.h"
 #include "shared/base/text_file.h"
+#include "shared/model/pod_move.h"
 #include "shared/rpc/serve.h"
 
 namespace qd::update {
@@ -143,7 +144,7 @@ QString RebootProcedure::cause() const
     return m_files.isRebootRequired() ? QStringLiteral("/run/reboot-required exists") : QString();
 }
 
-/// Why the settings do not allow a reboot to begin now; empty if they do.
+/// Why the settings or the pods do not allow a reboot to begin now; empty if they do.
 QString RebootProcedure::scheduleObstacle() const
 {
     const Settings &settings = m_settings.current();
@@ -164,9 +165,27 @@ QString RebootProcedure::scheduleObstacle() const
     const QDateTime time = now();
     const QDateTime opens = *window ? (*window)->nextOpen(time) : time;
     if (opens <= time || (m_ticket && m_ticket->phase != Ticket::Phase::Waiting))
-        return {}; // a reboot that has begun may outlast the window
+        return podObstacle(); // a reboot that has begun may outlast the window
     return QStringLiteral("Waiting for the maintenance window, which opens at ") +
            opens.toString(QStringLiteral("yyyy-MM-dd HH:mm t"));
+}
+
+/// On the only node, a drain would move nothing.
+bool RebootProcedure::drains() const
+{
+    return m_settings.current().drainTimeoutSeconds > 0 && m_membership.members().size() > 1;
+}
+
+/// Names the pods that nothing would replace after a drain; empty if there are none.
+QString RebootProcedure::podObstacle() const
+{
+    const QStringList pods =
+        drains() ? podsNeedingForce(m_fleet.engine().podsOn(m_self).moves) : QStringList();
+    if (pods.isEmpty())
+        return {};
+    return QStringLiteral("Waiting for pods without a controller, which a drain would lose: %1. "
+                          "Delete them, or run `qdctl node drain %2 --force`")
+        .arg(podListText(pods), m_name);
 }
 
 bool RebootProcedure::isWanted() const

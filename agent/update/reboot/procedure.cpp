@@ -10,7 +10,7 @@ namespace qd::update {
 namespace {
 
 constexpr qint64 kRebootIdleMs = 60'000;
-/// For what cannot be watched: the health of this node and of the other voters.
+/// For what cannot be watched: the health of this node and of the other voters, and its pods.
 constexpr qint64 kRebootPollMs = 1'000;
 constexpr qint64 kMaxRebootRetryMs = 300'000;
 /// After this long, a waiter that could go but does not is passed over.
@@ -63,6 +63,8 @@ Task<> RebootProcedure::step()
         else
             setStatus(
                 Phase::Pending, QStringLiteral("Waiting for an operator: reboot was cancelled"));
+        if (isNeeded && !podObstacle().isEmpty())
+            co_return co_await pause(kRebootPollMs);
         // Windows open on the minute.
         co_return co_await pause(kRebootIdleMs - m_clock.wallUs() / 1000 % kRebootIdleMs);
     }
@@ -183,6 +185,12 @@ Task<bool> RebootProcedure::awaitTurn()
     const auto isCurrent = co_await enqueue(*facts);
     if (!isCurrent || !*isCurrent)
         co_return isCurrent; // the next read shows all older tickets
+    // Only a requested reboot gets here with such pods. Its ticket preserves the request.
+    if (const QString pods = podObstacle(); !pods.isEmpty()) {
+        setStatus(Phase::Pending, pods);
+        co_await pause(2 * kRebootPollMs);
+        co_return false;
+    }
     Admission admission = admit(*facts, m_self, *m_ticket);
     const bool isLocked = admission.obstacle == Admission::Obstacle::Lock;
     if (!isLocked) {
@@ -326,8 +334,7 @@ Task<RebootFacts> RebootProcedure::confirm(qint64 patienceMs)
 Task<> RebootProcedure::drain()
 {
     const int timeoutSeconds = m_settings.current().drainTimeoutSeconds;
-    // On the only node, a drain would move nothing, and delete the pods that have no controller.
-    if (timeoutSeconds <= 0 || m_membership.members().size() < 2)
+    if (!drains())
         co_return {};
     setStatus(Phase::Rebooting, QStringLiteral("Draining"));
     auto begin = fromCallback<FleetTask>(
@@ -337,6 +344,8 @@ Task<> RebootProcedure::drain()
         co_return fail(begun.error().during(QStringLiteral("Cannot drain the node")));
     const qint64 until = m_clock.monotonicMs() + timeoutSeconds * qint64(1000);
     for (;;) {
+        if (const QString pods = podObstacle(); !pods.isEmpty())
+            co_return fail(code::conflict, pods);
         if (const auto may = mayContinue(); !may)
             co_return may;
         const FleetTask task = m_fleet.state().tasks().value(m_self);

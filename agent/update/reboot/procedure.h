@@ -30,6 +30,8 @@ private:
     // coordinator.cpp: inputs, status and health
     QString cause() const;
     QString scheduleObstacle() const;
+    bool drains() const;
+    QString podObstacle() const;
     bool isWanted() const;
     void setStatus(Phase phase, const QString &reason);
     void record(const char *kind, const QString &message, bool isWarning = false);

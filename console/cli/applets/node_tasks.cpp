@@ -2,6 +2,8 @@
 #include "console/cli/applets.h"
 #include "console/cli/named_node.h"
 #include "console/cli/task_progress.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/fleet.h"
 
 namespace qd::cli {
 namespace {
@@ -39,7 +41,8 @@ void drain(Invocation &run)
     withNode(run, name, [&run, seconds, atOnce](const Node &node, const QList<Node> &all) {
         if (run.values().has(QStringLiteral("dry-run")))
             return showPlan(run, node.id, all);
-        const auto asked = run.api().nodeDrain(node.id, *seconds, atOnce);
+        const api::Drain request{node.id, *seconds, atOnce, run.values().has("force")};
+        const auto asked = session::call(run.client(), api::kNodeDrain, request);
         run.then(asked, [&run, node, all](const FleetTask &task) {
             if (!run.values().has(QStringLiteral("no-wait")))
                 return followTask(run, task, all);
@@ -62,7 +65,8 @@ Applet drainApplet()
         "running elsewhere. Units that cannot run elsewhere stay and are listed with the\n"
         "reason. Global units also stay. The drain continues if this command is interrupted.\n"
         "`qdctl node uncordon` cancels it; until then, the node accepts no new units.\n"
-        "Pods are evicted, one ready pod of a workload at a time. DaemonSet pods stay.";
+        "Pods are evicted, one ready pod of a workload at a time. DaemonSet pods stay.\n"
+        "If the node has pods without a controller, the drain is refused unless it is forced.";
     out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.options = {
         {"deadline", "TIME",
@@ -73,12 +77,13 @@ Applet drainApplet()
          {},
          {},
          true},
+        {"force", {}, "also delete pods without a controller; nothing replaces them"},
         {"no-wait", {}, "submit the request without waiting for it to complete"},
         {"dry-run", {}, "only show where each unit would move and which units cannot move"}};
     out.examples =
         QStringList{"qdctl node drain node-2 --dry-run", "qdctl node drain node-2 --deadline 10m"};
-    out.exits = QStringList{
-        "1 a unit remains on the node or is not running elsewhere, or the drain was cancelled"};
+    out.exits = QStringList{"1 a unit remains on the node or is not running elsewhere, or the "
+                            "drain was refused or cancelled"};
     out.run = drain;
     return out;
 }

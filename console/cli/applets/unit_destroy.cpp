@@ -38,7 +38,10 @@ bool confirmDestroy(Invocation &run, const QStringList &names)
     if (run.values().has(QStringLiteral("yes")) || run.json() || !wasTypedAtPrompt())
         return true;
     run.out().errorBytes(
-        QStringLiteral("Destroy %1? [y/N] ").arg(names.join(QStringLiteral(", "))).toUtf8());
+        QStringLiteral("The units stop, and the cluster's copies of their unit files are deleted.\n"
+                       "Destroy %1? [y/N] ")
+            .arg(names.join(QStringLiteral(", ")))
+            .toUtf8());
     std::array<char, 64> line{};
     const ssize_t size = ::read(STDIN_FILENO, line.data(), line.size());
     const QByteArray answer = QByteArray(line.data(), qMax<ssize_t>(size, 0)).trimmed().toLower();

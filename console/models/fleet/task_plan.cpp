@@ -3,6 +3,9 @@
 
 #include "console/api/cluster_api.h"
 #include "console/models/common/while_alive.h"
+#include "console/session/calls.h"
+#include "shared/api/methods/fleet.h"
+#include "shared/model/pod_move.h"
 
 #include <QMetaEnum>
 
@@ -79,8 +82,10 @@ void TaskPlan::begin(int deadlineS, int atOnce, int pauseS, int canary)
         return;
     setPhase(Beginning);
     const session::ClusterApi api(*m_client);
+    // The user has confirmed a plan that names the pods that will be lost.
+    const api::Drain drain{m_plan.id, deadlineS, atOnce, !podsNeedingForce(m_plan.moves).isEmpty()};
     auto asked =
-        m_plan.kind == Kind::Drain ? api.nodeDrain(m_plan.id, deadlineS, atOnce)
+        m_plan.kind == Kind::Drain ? session::call(*m_client, api::kNodeDrain, drain)
         : m_plan.kind == Kind::Rollout
             ? api.unitRollout(
                   m_plan.id, {.atOnce = atOnce, .pauseS = pauseS, .text = m_text, .canary = canary})
@@ -99,15 +104,24 @@ QString TaskPlan::summary() const
 {
     const auto blocked =
         std::count_if(m_plan.moves.begin(), m_plan.moves.end(), [](const UnitMove &move) {
-            return move.state == UnitMove::State::Blocked;
+            return move.state == UnitMove::State::Blocked && !isPodMove(move);
         });
-    const qsizetype others = m_plan.moves.size() - blocked;
+    const auto pods = std::ranges::count_if(m_plan.moves, isPodMove);
+    const qsizetype lost = podsNeedingForce(m_plan.moves).size();
+    const qsizetype others = m_plan.moves.size() - blocked - pods;
     if (isOfCopies())
         return tr("Nodes to update: %1").arg(others);
     if (m_plan.kind == Kind::Rollout)
         return tr("Instances to update: %1").arg(others);
-    return blocked > 0 ? tr("Units to move: %1. Cannot move: %2").arg(others).arg(blocked)
-                       : tr("Units to move: %1").arg(others);
+    QStringList parts;
+    if (lost > 0)
+        parts.append(tr("Pods to delete: %1").arg(lost));
+    if (pods > lost)
+        parts.append(tr("Pods to evict: %1").arg(pods - lost));
+    parts.append(
+        blocked > 0 ? tr("Units to move: %1. Cannot move: %2").arg(others).arg(blocked)
+                    : tr("Units to move: %1").arg(others));
+    return parts.join(QLatin1String(". "));
 }
 
 QVariantList TaskPlan::moves() const

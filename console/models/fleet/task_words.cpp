@@ -84,11 +84,11 @@ QString versionOf(const UnitMove &move, const FleetTask &task)
 }
 
 /// What needs a look first.
-int rankOf(State state)
+int rankOf(const UnitMove &move)
 {
     static const QList<State> kOrder{
         State::Failed, State::Blocked, State::Moving, State::Waiting, State::Moved};
-    return int(kOrder.indexOf(state));
+    return needsForce(move) ? -1 : int(kOrder.indexOf(move.state));
 }
 
 } // namespace
@@ -183,7 +183,7 @@ QVariantList movesOf(const FleetTask &task, const NodesModel &nodes)
 {
     QList<UnitMove> moves = task.moves;
     std::stable_sort(moves.begin(), moves.end(), [](const UnitMove &a, const UnitMove &b) {
-        return rankOf(a.state) < rankOf(b.state);
+        return rankOf(a) < rankOf(b);
     });
     QVariantList out;
     for (const UnitMove &move : std::as_const(moves)) {
@@ -191,17 +191,22 @@ QVariantList movesOf(const FleetTask &task, const NodesModel &nodes)
             break;
         const QString from = move.from.isEmpty() ? QString() : nameOfId(move.from, nodes);
         const bool goes = !move.to.isEmpty() && move.to != move.from;
-        const QString words = wordsOf(move, task);
+        const bool isLost = needsForce(move) && !task.since.isValid(); // if the plan is confirmed
+        QString words = wordsOf(move, task);
+        if (isLost)
+            words = FleetTasks::tr("Will be deleted and not replaced");
+        else if (!move.reason.isEmpty())
+            words += QStringLiteral(": ") + move.reason;
         const bool isCopy = task.isOfCopies(); // its node is its name
         const QString way = goes ? from + QStringLiteral(" → ") + nameOfId(move.to, nodes) : from;
         out.append(QVariantMap{
             {QStringLiteral("name"), isCopy ? nameOfId(move.to, nodes) : move.unit},
-            {QStringLiteral("says"),
-             move.reason.isEmpty() ? words : words + QStringLiteral(": ") + move.reason},
+            {QStringLiteral("says"), words},
+            {QStringLiteral("isLost"), isLost},
             {QStringLiteral("note"), isCopy ? QString() : way},
             {QStringLiteral("unit"), isPodMove(move) ? QString() : move.unit},
             {QStringLiteral("tag"), task.kind == Kind::Rollout ? versionOf(move, task) : QString()},
-            {QStringLiteral("tone"), int(toneOfMove(move.state))}});
+            {QStringLiteral("tone"), int(isLost ? Tone::Bad : toneOfMove(move.state))}});
     }
     return out;
 }

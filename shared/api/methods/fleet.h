@@ -10,7 +10,8 @@ struct Drain {
     QString nodeId;
     Truncated deadline = 0; ///< seconds from now; 0: none
     Truncated atOnce = 1;   ///< units of one template that move in parallel
-    QD_FIELDS(nodeId, deadline, atOnce)
+    bool force = false;     ///< also delete pods without a controller
+    QD_FIELDS(nodeId, deadline, atOnce, force)
 };
 
 struct Rollout {

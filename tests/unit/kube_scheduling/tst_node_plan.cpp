@@ -158,6 +158,8 @@ private Q_SLOTS:
         cluster.addReadyPod("web-1", "web");
         cluster.addReadyPod("web-2", "web");
         cluster.input.member = Member{.cordoned = true, .drainAtOnce = 2};
+        QCOMPARE(cluster.evictedAt(0), "web-1 web-2");
+        cluster.input.member->isDrainForced = true;
         QCOMPARE(cluster.evictedAt(0), "bare web-1 web-2");
         cluster.input.member->drainAtOnce = 1;
         QCOMPARE(cluster.evictedAt(0), "bare web-1");

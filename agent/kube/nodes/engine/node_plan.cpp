@@ -57,6 +57,15 @@ QString podPath(const Object &pod)
     return pod.key.ns + u'/' + pod.key.name;
 }
 
+bool hasEmptyDir(const Object &pod)
+{
+    for (const QJsonObject &volume : objectsAt(pod.json, "spec.volumes")) {
+        if (volume.contains(u"emptyDir"))
+            return true;
+    }
+    return false;
+}
+
 /// A terminating pod and its unready replacement count as one. Pods on unreachable nodes stay
 /// terminating, so they do not count.
 int unavailablePods(const State &state, const QString &controllerUid)
@@ -155,7 +164,8 @@ private:
         }
         if (member.drainAtOnce > 0 && cordoned) {
             m_plan.watchesPods = true;
-            for (const DrainStep &step : planDrain(m_state, node, member.drainAtOnce)) {
+            for (const DrainStep &step :
+                 planDrain(m_state, node, member.drainAtOnce, member.isDrainForced)) {
                 if (step.evictsNow)
                     m_plan.evictions.push_back(
                         {step.pod, false, QStringLiteral("Evicted"),
@@ -217,7 +227,7 @@ void markPodNotReady(QJsonObject &pod, qint64 nowMs)
     setCondition(pod, condition, nowMs);
 }
 
-std::vector<DrainStep> planDrain(const State &state, const Object &node, int atOnce)
+std::vector<DrainStep> planDrain(const State &state, const Object &node, int atOnce, bool isForced)
 {
     const bool canConfirm = !isUnreachable(node.json);
     QHash<QString, int> unavailable; // by the controller's UID
@@ -230,8 +240,15 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
         const QString &controller = pod->controllerUid;
         if (controller.isEmpty())
             step.move.reason = QStringLiteral("it has no controller and will not be replaced");
+        else if (hasEmptyDir(*pod))
+            step.move.reason = QStringLiteral("the data in its emptyDir volumes is deleted");
         if (pod->deleting) {
             step.move.state = UnitMove::State::Moving;
+        } else if (controller.isEmpty() && !isForced) {
+            step.move.state = UnitMove::State::Blocked;
+            step.move.reason =
+                QStringLiteral("it has no controller; only a forced drain deletes it");
+            step.evictsNow = false;
         } else if (!controller.isEmpty() && isPodReady(pod->json)) {
             if (!unavailable.contains(controller))
                 unavailable.insert(controller, unavailablePods(state, controller));

@@ -22,6 +22,7 @@ struct Member {
     Presence presence = Presence::Present;
     bool cordoned = false;
     int drainAtOnce = 0; ///< 0: no drain is running
+    bool isDrainForced = false;
 
     bool operator==(const Member &) const = default;
 };
@@ -68,8 +69,8 @@ struct DrainStep {
     bool evictsNow = false;
 };
 /// The pods that a drain still has to remove. A ready pod waits while `atOnce` pods of its
-/// controller are unavailable.
-std::vector<DrainStep> planDrain(const State &state, const Object &node, int atOnce);
+/// controller are unavailable. A pod without a controller is Blocked unless `isForced`.
+std::vector<DrainStep> planDrain(const State &state, const Object &node, int atOnce, bool isForced);
 
 /// Detects outages of the store, after which missing presence does not yet mean a lost node.
 class Recovery {
