@@ -106,7 +106,7 @@ constexpr NameSource kNameSources[] = {
     {"^(container run|image rm) IMAGE$", "image list", "name", "node"},
     {"--channel | CHANNEL$", "channel list"},
     {"^update .*(--group | GROUP$)", "update groups"},
-    {"^(release remove|channel|update) .*VERSION$", "release list", "version"}};
+    {"^(release (remove|withdraw)|channel|update) .*VERSION$", "release list", "version"}};
 
 void completeValue(Completion &out, const TypedLine &line, const QString &placeholder)
 {

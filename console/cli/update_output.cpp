@@ -66,6 +66,8 @@ Cell updateStateCell(const NodeUpdate &node)
 Cell rolloutStateCell(const UpdateGroup &group)
 {
     using State = UpdateGroup::State;
+    if (group.cancelled)
+        return {"cancelled", Tone::Warning};
     return {
         enumWords(group.state), group.state == State::Halted     ? Tone::Bad
                                 : group.state == State::Complete ? Tone::Good

@@ -23,7 +23,9 @@ Panel {
             hint: qsTr("Remove channel %1").arg(card.title)
             enabled: card.actions.model.mayAdminister
             onClicked: card.actions.confirmCall("channel.remove", { "name": card.channel.name }, {
-                "title": qsTr("Remove this channel?"), "text": qsTr("Its releases stay."),
+                "title": qsTr("Remove this channel?"),
+                "text": qsTr("A group of the same name that follows it is removed too, with its "
+                             + "policy. Its releases stay."),
                 "subject": card.channel.name, "actText": qsTr("Remove"), "danger": true,
                 "done": qsTr("Removed %1").arg(card.channel.name)
             })

@@ -100,10 +100,10 @@ UiSplit {
             model: page.model.otherMachines
             label: qsTr("Other machines")
             columns: page.columnsOf(machines, [
-                [qsTr("Status"), 124, "state"], [qsTr("Address"), 136, "text"],
-                [qsTr("Version"), 88, "mono"], [qsTr("Group"), 88, "text", 460],
-                [qsTr("Board"), 148, "text", 900], [qsTr("Seen"), 72, "number", 540],
-                [qsTr("Message"), 0, "text", 660]])
+                [qsTr("Status"), 124, "state"], [qsTr("Machine"), 176, "text"],
+                [qsTr("Version"), 88, "mono"], [qsTr("Group"), 88, "text", 500],
+                [qsTr("Board"), 148, "text", 900], [qsTr("Seen"), 72, "number", 580],
+                [qsTr("Message"), 0, "text", 700]])
         }
     }
     DetailPane {
@@ -133,13 +133,24 @@ UiSplit {
                     radius: Theme.radius
                     lines: [page.release.warning ?? ""]
                 }
-                UiButton {
-                    objectName: "removeRelease"
-                    danger: true
-                    glyph: "trash"
-                    text: qsTr("Remove")
-                    enabled: page.model.mayAdminister
-                    onClicked: page.remove()
+                Row {
+                    spacing: Theme.sm
+
+                    UiButton {
+                        objectName: "withdrawRelease"
+                        visible: page.release.channels?.length > 0
+                        text: qsTr("Withdraw")
+                        enabled: page.model.mayAdminister
+                        onClicked: page.actions.withdraw(page.release.version)
+                    }
+                    UiButton {
+                        objectName: "removeRelease"
+                        danger: true
+                        glyph: "trash"
+                        text: qsTr("Remove")
+                        enabled: page.model.mayAdminister
+                        onClicked: page.remove()
+                    }
                 }
                 FieldGrid {
                     width: parent.width

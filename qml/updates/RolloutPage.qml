@@ -72,16 +72,35 @@ DetailBody {
                     qsTr("The rollout of %1 in %2 is halted.").arg(halt.group.targetVersion)
                         .arg(halt.group.name), halt.group.reason]
 
-                UiButton {
+                Row {
                     anchors.right: parent.right
                     anchors.margins: Theme.sm
                     y: 1
-                    ghost: true
-                    height: 26
-                    glyph: "play"
-                    text: qsTr("Resume")
-                    enabled: page.model.mayChange
-                    onClicked: page.actions.resume(halt.group)
+
+                    UiButton {
+                        objectName: "withdraw-" + halt.group.name
+                        visible: !halt.group.pinnedVersion
+                        ghost: true
+                        height: 26
+                        text: qsTr("Withdraw")
+                        enabled: page.model.mayAdminister
+                        onClicked: page.actions.withdraw(halt.group.targetVersion)
+                    }
+                    UiButton {
+                        ghost: true
+                        height: 26
+                        text: qsTr("Cancel rollout")
+                        enabled: page.model.mayChange
+                        onClicked: page.actions.cancel(halt.group)
+                    }
+                    UiButton {
+                        ghost: true
+                        height: 26
+                        glyph: "play"
+                        text: qsTr("Resume")
+                        enabled: page.model.mayChange
+                        onClicked: page.actions.resume(halt.group)
+                    }
                 }
             }
         }

@@ -32,7 +32,8 @@ Item {
     function confirmDiscard(act: var): void {
         actions.confirm({
             "title": qsTr("Discard your changes?"), "actText": qsTr("Discard"), "danger": true,
-            "text": qsTr("The text in the cloud-config editor has not been saved."), "act": act
+            "text": qsTr("Your edits will be lost.") + " "
+                    + qsTr("The text in the cloud-config editor has not been saved."), "act": act
         });
     }
 
@@ -74,13 +75,31 @@ Item {
         const groups = actions.groups.filter(
             group => group.channel === channel.next && !group.pinnedVersion);
         const nodes = actions.model.nodeNames(groups.map(group => group.name));
-        // channel.promote would take whatever version the channel has by then.
-        actions.confirmCall("channel.set", { "name": channel.next, "version": channel.version }, {
+        const force = !!channel.failure;
+        const warning = force ? qsTr("This release has failed: %1.").arg(channel.failure) + " "
+                              : "";
+        actions.confirmCall("channel.promote", {
+            "name": channel.name, "to": channel.next, "version": channel.version, force
+        }, {
             "title": qsTr("Promote %1 to %2?").arg(channel.version).arg(channel.next),
-            "text": nodes ? qsTr("These nodes follow the channel. Those on an older version update "
-                                 + "and reboot.") : qsTr("No node follows the channel."),
-            "subject": nodes, "actText": qsTr("Promote"),
+            "text": warning + (nodes ? qsTr("These nodes follow the channel. Those on an older "
+                                            + "version update and reboot.")
+                                     : qsTr("No node follows the channel.")),
+            "subject": nodes, "danger": force,
+            "actText": force ? qsTr("Promote anyway") : qsTr("Promote"),
             "done": qsTr("Promoted %1 to %2").arg(channel.version).arg(channel.next)
+        });
+    }
+
+    function withdraw(version: string): void {
+        const channels = Array.from(actions.model.channels).filter(
+            channel => channel.version === version);
+        actions.confirmCall("release.withdraw", { version }, {
+            "title": qsTr("Withdraw %1?").arg(version),
+            "text": qsTr("These channels stop offering it. Each returns to its previous version, "
+                         + "unless that has failed too. Nodes that run it keep it."),
+            "subject": channels.map(channel => channel.name).join(", "), "danger": true,
+            "actText": qsTr("Withdraw"), "done": qsTr("Withdrew %1").arg(version)
         });
     }
 
@@ -113,6 +132,16 @@ Item {
                     + qsTr("The group's nodes continue to update to %1.").arg(group.targetVersion),
             "subject": actions.model.nodeNames([group.name]), "actText": qsTr("Resume"),
             "danger": group.state === "Halted", "done": qsTr("Resumed %1").arg(group.name)
+        });
+    }
+
+    function cancel(group: var): void {
+        actions.confirmCall("group.cancel", { "name": group.name }, {
+            "title": qsTr("Cancel the rollout in %1?").arg(group.name),
+            "text": qsTr("No further node installs %1. Nodes that run it keep it, and the next "
+                         + "release rolls out as usual.").arg(group.targetVersion),
+            "subject": actions.model.nodeNames([group.name]), "actText": qsTr("Cancel rollout"),
+            "danger": true, "done": qsTr("Cancelled the rollout in %1").arg(group.name)
         });
     }
 

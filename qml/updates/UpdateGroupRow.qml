@@ -11,12 +11,15 @@ RowLayout {
     required property UpdateActions actions
     required property var group
     readonly property bool stopped: row.group.state === "Paused" || row.group.state === "Halted"
+                                    || row.group.cancelled === true
     readonly property var look: ({
         "Rolling": { "text": qsTr("Rolling out"), "tone": Tone.Busy },
         "Paused": { "text": qsTr("Paused"), "tone": Tone.Warn },
         "Halted": { "text": qsTr("Halted"), "tone": Tone.Bad },
         "Complete": { "text": qsTr("Complete"), "tone": Tone.Good }
-    })[row.group.state] ?? ({ "text": qsTr("Idle"), "tone": Tone.Neutral })
+    })[row.group.state] ?? ({
+        "text": row.group.cancelled ? qsTr("Cancelled") : qsTr("Idle"), "tone": Tone.Neutral
+    })
     readonly property string progress: {
         if (!row.group.instances)
             return qsTr("No machine has checked for updates");
@@ -76,6 +79,14 @@ RowLayout {
             color: Theme.textMuted
             font.pixelSize: Theme.small
         }
+    }
+    UiButton {
+        objectName: "cancel-" + row.group.name
+        visible: ["Rolling", "Paused", "Halted"].includes(row.group.state)
+                 && !!row.group.targetVersion
+        text: qsTr("Cancel…")
+        enabled: row.actions.model.mayChange
+        onClicked: row.actions.cancel(row.group)
     }
     UiButton {
         objectName: "pause-" + row.group.name

@@ -7,6 +7,10 @@
 
 namespace qd {
 
+/// An OEM or system extension of Flatcar is a release whose board is BOARD+FILE, such as
+/// "amd64-usr+oem-qemu.gz". Older agents therefore store and copy it like any other.
+inline constexpr QChar kExtraFileSeparator = u'+';
+
 /// A published release. Collection `releases`, key `id`.
 struct Release {
     Q_GADGET
@@ -49,6 +53,7 @@ struct UpdateChannel {
     Q_PROPERTY(QDateTime updated MEMBER updated)
     Q_PROPERTY(QString next MEMBER next)
     Q_PROPERTY(bool builtIn MEMBER builtIn)
+    Q_PROPERTY(QString failure MEMBER failure)
 
 public:
     QString name;
@@ -57,6 +62,7 @@ public:
     QDateTime updated;
     QString next; ///< the channel that it promotes to; empty: none
     bool builtIn = false;
+    QString failure; ///< why promoting its version needs `force`; empty: it does not
 
     bool operator==(const UpdateChannel &) const = default;
 };
@@ -102,6 +108,7 @@ struct UpdateGroup {
     Q_PROPERTY(qint32 updated MEMBER updated)
     Q_PROPERTY(qint32 inFlight MEMBER inFlight)
     Q_PROPERTY(qint32 failed MEMBER failed)
+    Q_PROPERTY(bool cancelled MEMBER cancelled)
 
 public:
     enum class State { Idle, Rolling, Paused, Halted, Complete };
@@ -120,6 +127,7 @@ public:
     qint32 updated = 0; ///< that run the target version
     qint32 inFlight = 0;
     qint32 failed = 0;
+    bool cancelled = false; ///< by an operator; the state is Idle
 
     bool operator==(const UpdateGroup &) const = default;
 };
@@ -142,7 +150,7 @@ struct UpdateInstance {
 public:
     QString id;
     QString machineId;
-    QString name; ///< of a member; the address of another machine
+    QString name; ///< of a member; of another machine, "ADDRESS" or "ALIAS (ADDRESS)"
     bool member = false;
     QString group;
     QString board;

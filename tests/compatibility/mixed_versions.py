@@ -8,6 +8,7 @@ import socket
 import subprocess
 from pathlib import Path
 
+import crau
 from baseline import old_program
 from local_cluster import LocalCluster, call, get
 from qdtest import Case, main, program, wait_for
@@ -125,7 +126,7 @@ class MixedVersions(Case):
     def test_a_release_is_stored_only_on_upgraded_nodes(self):
         cluster = self.cluster
         payload = Path(cluster.dir, "update.gz")
-        payload.write_bytes(b"CrAU payload")
+        payload.write_bytes(crau.payload(b"payload"))
 
         def copies():
             return [row["copies"] for row in json.loads(self.call_node_1("release", "list", "--json"))["items"]]

@@ -12,6 +12,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 from xml.etree import ElementTree
 
+import crau
 from bare_agents import await_votes
 from control_client import ControlClient, decode
 from image_nodes import ImageNode, Refused
@@ -19,7 +20,7 @@ from qdtest import FULL, Case, main, proves, wait_for
 from update_case import UpdateCase, update_tool
 
 APP_ID = "{e96281a6-d1af-4bde-9a0a-97b76e56dc57}"
-PAYLOAD = b"CrAU" + os.urandom(9_000_000)  # more than the server buffers for one client
+PAYLOAD = crau.payload(os.urandom(9_000_000))  # more than the server buffers for one client
 
 
 def fetch(url, method="GET", body=None, **headers):
@@ -36,8 +37,8 @@ def fetch(url, method="GET", body=None, **headers):
 
 
 class Flatcar:
-    def __init__(self, url, track, version="607.0.0", machine=None):
-        self.url, self.track, self.version = url, track, version
+    def __init__(self, url, track, version="607.0.0", machine=None, alias=""):
+        self.url, self.track, self.version, self.alias = url, track, version, alias
         self.machine, self.boot = machine or uuid.uuid4().hex, uuid.uuid4()
 
     def xml(self, children, app=APP_ID):
@@ -45,7 +46,8 @@ class Flatcar:
 <request protocol="3.0" version="update_engine-0.4.10" updaterversion="update_engine-0.4.10" installsource="scheduler"
  ismachine="1"><os version="Chateau" platform="CoreOS" sp="{self.version}_x86_64"></os>
 <app appid="{app}" version="{self.version}" track="{self.track}" bootid="{{{self.boot}}}" oem="" oemversion=""
- alephversion="607.0.0" machineid="{self.machine}" lang="en-US" board="amd64-usr" hardware_class="" delta_okay="false">
+ alephversion="607.0.0" machineid="{self.machine}" machinealias="{self.alias}"
+ lang="en-US" board="amd64-usr" hardware_class="" delta_okay="false">
 {children}</app></request>""".encode()
 
     def post(self, children, app=APP_ID):
@@ -147,7 +149,7 @@ class UpdateServer(Case):
 
     @proves("U87")
     def test_02_a_release_must_verify(self):
-        good = self.pack("1.0.0")
+        good, small = self.pack("1.0.0"), crau.payload(b"system")
         for data, params, message in (
                 (self.pack("1.0.0", key="other"), {}, "sign"),
                 (good[:-1] + b"X", {}, "does not match the hash"),
@@ -157,7 +159,11 @@ class UpdateServer(Case):
                 (good, {"version": "2.0.0"}, "the file is version 1.0.0"),
                 (good, {"channel": "stabel"}, "Available: alpha, beta, stable"),
                 (b"CrAU", {}, "needs a version"),
-                (b"CrAU", {"version": "1.0.0", "board": "../x"}, "Invalid board"),
+                (small, {"version": "1.0.0", "board": "../x"}, "Invalid board"),
+                (small, {"version": "1.0.0", "board": "+oem.raw"}, "must end in .gz"),
+                (b"CrAU", {"version": "1.0.0"}, "header is incomplete"),
+                (small[:-1], {"version": "1.0.0"}, "its manifest declares"),
+                (small.replace(b"system", b"damage"), {"version": "1.0.0"}, "does not match the hash"),
                 (b"CrAU", {"version": "1.0.0", "board": "quarterdeck-local"}, "Quarterdeck board")):
             with self.assertRaisesRegex(Refused, message):
                 self.first.publish(data, **params)
@@ -234,7 +240,7 @@ class UpdateServer(Case):
 
     @proves("U85", "U88")
     def test_05_promote_pause_halt_and_pin(self):
-        self.first.publish(b"CrAU old", version="900.0.0", channel="stable")
+        self.first.publish(crau.payload(b"old"), version="900.0.0", channel="stable")
         machine, other = (Flatcar(node.url, "stable") for node in self.nodes[1:3])
         self.assertEqual(machine.answer(), "900.0.0")
         self.first.call("group.pause", name="stable")
@@ -244,7 +250,7 @@ class UpdateServer(Case):
         self.first.call("group.resume", name="stable")
         self.assertEqual(machine.answer(), "1000.0.0")
         machine.report(3, 0, 'errorcode="268435466"')
-        self.assertRegex(other.answer(), "halted: the canary .* failed: error code 10$")
+        self.assertRegex(other.answer(), "halted: the canary .* the payload has the wrong hash .error code 10.$")
         wait_for(lambda: ("rollout.halted", "stable") in self.first.events(), 20, "the event")
         self.assertEqual(self.first.call("group.resume", name="stable")["state"], "Rolling")
         self.assertEqual(other.answer(), "1000.0.0")
@@ -256,6 +262,54 @@ class UpdateServer(Case):
         other.track = "beta"
         self.assertEqual(other.answer(), "")
         self.assertEqual(machine.answer(), "900.0.0", "a machine that changes its group frees its grant")
+
+    @proves()
+    def test_05b_a_release_that_rolled_back_is_cancelled_and_withdrawn(self):
+        self.first.call("channel.set", name="later")
+        self.first.call("channel.set", name="early", version="900.0.0", next="later")
+        self.first.publish(crau.payload(b"bad"), version="1100.0.0", channel="early")
+        canary, other = Flatcar(self.nodes[1].url, "early", alias="web-1"), Flatcar(self.nodes[2].url, "early")
+        self.assertEqual(canary.answer(), "1100.0.0")
+        canary.report(3, 1)
+        canary.post('<updatecheck></updatecheck><event eventtype="3" eventresult="0" errorcode="44"></event>')
+        with self.assertRaisesRegex(Refused, r"promote 1100.0.0: web-1 \(127.*\) in the group early rolled back"):
+            self.first.call("channel.promote", name="early")
+        with self.assertRaisesRegex(Refused, "now offers 1100.0.0"):
+            self.first.call("channel.promote", name="early", version="900.0.0", force=True)
+        self.assertEqual(self.first.row("channel.list", name="later")["version"], "")
+        cancelled = self.first.call("group.cancel", name="early")
+        self.assertEqual((cancelled["state"], cancelled["cancelled"]), ("Idle", True))
+        self.assertEqual(other.answer(), "The rollout was cancelled")
+        for name, message in (("later", "no rollout to cancel"), ("none", "Unknown update group")):
+            with self.assertRaisesRegex(Refused, message):
+                self.first.call("group.cancel", name=name)
+        self.assertEqual(self.first.call("channel.promote", name="early", force=True)["version"], "1100.0.0")
+        channels = self.nodes[3].call("release.withdraw", version="1100.0.0")["items"]
+        self.assertEqual({row["name"]: row["version"] for row in channels}, {"early": "900.0.0", "later": ""})
+        self.assertEqual(other.answer(), "900.0.0")
+        expected = {("rollout.cancelled", "early"), ("release.withdrawn", "1100.0.0")}
+        wait_for(lambda: expected <= self.first.events(), 20, "the events")
+
+    @proves()
+    def test_05c_extra_files_are_offered(self):
+        oem = crau.payload(b"oem")
+        self.first.publish(oem, version="1200.0.0", board="+oem-qemu.gz")
+        self.first.publish(oem, version="1200.0.0", board="arm64-usr+oem-azure.gz")
+        self.first.publish(crau.payload(b"new"), version="1200.0.0", channel="later")
+        check = Flatcar(self.nodes[3].url, "later").check()
+        main_package, extra = check.findall("manifest/packages/package")
+        self.assertRegex(main_package.get("hash_sha256"), "^[0-9a-f]{64}$")
+        self.assertEqual(extra.attrib, {
+            "name": "oem-qemu.gz", "size": str(len(oem)), "required": "false",
+            "hash": base64.b64encode(hashlib.sha1(oem).digest()).decode(),
+            "hash_sha256": hashlib.sha256(oem).hexdigest()})
+        codebase = check.find("urls/url").get("codebase")
+        self.assertEqual(fetch(codebase + "oem-qemu.gz").data, oem)
+        self.assertEqual(fetch(codebase + "oem-azure.gz").status, 404)
+        self.first.call("release.withdraw", version="1200.0.0")
+        self.first.call("release.remove", version="1200.0.0", board="amd64-usr")
+        self.assertEqual([row["board"] for row in self.first.call("release.list")["items"]
+                          if row["version"] == "1200.0.0"], ["arm64-usr+oem-azure.gz"])
 
     @proves()
     def test_06_concurrent_agents_keep_the_quota_and_silence_is_a_failure(self):

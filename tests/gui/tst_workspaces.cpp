@@ -475,10 +475,11 @@ private Q_SLOTS:
         QVERIFY(desk.says("1 rolled back"));
         desk.click("promote-alpha");
         QVERIFY(desk.says("Promote 1.5.0 to beta?"));
-        QVERIFY(desk.client().lastRequest("channel.set").isEmpty());
+        QVERIFY(desk.client().lastRequest("channel.promote").isEmpty());
         QVERIFY(desk.finish("askButton"));
-        QCOMPARE(desk.sent("channel.set", "name").toString(), "beta");
-        QCOMPARE(desk.sent("channel.set", "version").toString(), "1.5.0");
+        QCOMPARE(desk.sent("channel.promote", "to").toString(), "beta");
+        QCOMPARE(desk.sent("channel.promote", "force"), QCborValue(false));
+        QCOMPARE(desk.sent("channel.promote", "version").toString(), "1.5.0");
 
         desk.client().failNext("group.set", {code::badInput, "Unknown time zone", {}, {}});
         desk.click("policy-stable");
@@ -502,6 +503,35 @@ private Q_SLOTS:
         desk.client().loseConnection("closed");
         QVERIFY(desk.says("Up to date (last known)"));
         QVERIFY(!desk.item("pause-stable")->isEnabled());
+    }
+
+    void aFailedReleaseIsWithdrawnCancelledOrForced()
+    {
+        UpdatesDesk desk("normal", {1280, 1100});
+        QVERIFY(desk.open());
+        const QCborMap channel{
+            {"name", "alpha"},
+            {"version", "1.5.0"},
+            {"next", "beta"},
+            {"failure", "a rolled back"}};
+        const QCborMap group{
+            {"name", "alpha"},
+            {"channel", "alpha"},
+            {"targetVersion", "1.5.0"},
+            {"state", "Halted"}};
+        desk.client().publish("updateChannels", {channel}, {});
+        desk.client().publish("updateGroups", {group}, {});
+        QVERIFY(desk.says("The rollout of 1.5.0 in alpha is halted."));
+        desk.click("promote-alpha");
+        QVERIFY(desk.says("This release has failed: a rolled back."));
+        QVERIFY(desk.finish("askButton"));
+        QCOMPARE(desk.sent("channel.promote", "force"), QCborValue(true));
+        desk.click("withdraw-alpha");
+        QVERIFY(desk.finish("askButton"));
+        QCOMPARE(desk.sent("release.withdraw", "version").toString(), "1.5.0");
+        desk.click("cancel-alpha");
+        QVERIFY(desk.finish("askButton"));
+        QCOMPARE(desk.sent("group.cancel", "name").toString(), "alpha");
     }
 
     void aNodeWithoutAnUpdateStateIsCounted()

@@ -91,6 +91,7 @@ omaha::Request UpdateEngine::newRequest() const
     request.track = settings().group;
     request.board = m_status.board;
     request.machineId = m_setup.machineId;
+    request.machineAlias = settings().machineAlias;
     request.bootId = m_bootId;
     request.alephVersion = m_status.record.firstVersion;
     request.isOnDemand = m_isOnDemand;

@@ -42,6 +42,18 @@ void writeElement(QXmlStreamWriter &xml, const char *name, const Attributes &att
     xml.writeEndElement();
 }
 
+/// Flatcar's downloader of extensions rejects the response unless `hash_sha256` is hexadecimal.
+void writePackage(QXmlStreamWriter &xml, const ExtraFile &file, bool isRequired)
+{
+    writeElement(
+        xml, "package",
+        {{"name", file.name},
+         {"hash", QString::fromLatin1(file.sha1.toBase64())},
+         {"hash_sha256", QString::fromLatin1(file.sha256.toHex())},
+         {"size", QString::number(file.sizeBytes)},
+         {"required", isRequired ? "true" : "false"}});
+}
+
 void writeUpdate(QXmlStreamWriter &xml, const Update &update)
 {
     const QString sha256 = QString::fromLatin1(update.sha256.toBase64());
@@ -51,13 +63,9 @@ void writeUpdate(QXmlStreamWriter &xml, const Update &update)
     xml.writeEndElement();
     openElement(xml, "manifest", {{"version", update.version}});
     openElement(xml, "packages");
-    writeElement(
-        xml, "package",
-        {{"name", update.packageName},
-         {"hash", QString::fromLatin1(update.sha1.toBase64())},
-         {"hash_sha256", sha256},
-         {"size", QString::number(update.sizeBytes)},
-         {"required", "true"}});
+    writePackage(xml, {update.packageName, update.sizeBytes, update.sha256, update.sha1}, true);
+    for (const ExtraFile &file : update.extraFiles)
+        writePackage(xml, file, false);
     xml.writeEndElement();
     openElement(xml, "actions");
     writeElement(
@@ -167,6 +175,7 @@ QByteArray encode(const Request &request)
          {"oemversion", request.oemVersion},
          {"alephversion", request.alephVersion},
          {"machineid", request.machineId},
+         {"machinealias", request.machineAlias},
          {"lang", "en-US"},
          {"board", request.board},
          {"hardware_class", ""},
@@ -229,6 +238,7 @@ Result<Request> parseRequest(const QByteArray &xml)
             request.track = text("track");
             request.board = text("board");
             request.machineId = text("machineid");
+            request.machineAlias = text("machinealias");
             request.bootId = text("bootid");
             request.oem = text("oem");
             request.oemVersion = text("oemversion");
@@ -272,6 +282,11 @@ Result<Response> parseResponse(const QByteArray &xml)
             update.packageName = text("name");
             update.sizeBytes = text("size").toLongLong();
             update.sha1 = QByteArray::fromBase64(text("hash").toLatin1());
+        } else if (path == check + "/manifest/packages/package") {
+            update.extraFiles.append(
+                {text("name"), text("size").toLongLong(),
+                 QByteArray::fromHex(text("hash_sha256").toLatin1()),
+                 QByteArray::fromBase64(text("hash").toLatin1())});
         } else if (path == check + "/manifest/actions/action" && text("event") == "postinstall") {
             update.sha256 = QByteArray::fromBase64(text("sha256").toLatin1());
             update.isDowngrade = text("_downgrade") == "true";

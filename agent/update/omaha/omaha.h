@@ -22,7 +22,9 @@ inline constexpr int kResultSuccess = 1;       ///< with kEventUpdateComplete: s
 inline constexpr int kResultSuccessReboot = 2; ///< part of every check
 inline constexpr int kResultDeferred = 9;      ///< the client declines what it was offered
 /// update_engine's code for a rollback: the staged version did not boot or become healthy.
-inline constexpr qint64 kErrorRolledBack = 54;
+inline constexpr qint64 kErrorRolledBack = 44;
+/// What earlier agents send instead, and the only code for a rollback that they understand.
+inline constexpr qint64 kLegacyErrorRolledBack = 54;
 
 struct Event {
     int type = 0;
@@ -49,8 +51,19 @@ struct Request {
     bool hasUpdateCheck = false;
     QList<Event> events;
     QStringList skippedVersions; ///< extension `_skip`: the client will not install these
+    QString machineAlias;        ///< MACHINE_ALIAS of update.conf
 
     bool operator==(const Request &) const = default;
+};
+
+/// An OEM or system extension of Flatcar, which is downloaded from the update's codebases.
+struct ExtraFile {
+    QString name;
+    qint64 sizeBytes = 0;
+    QByteArray sha256; ///< as raw bytes
+    QByteArray sha1;
+
+    bool operator==(const ExtraFile &) const = default;
 };
 
 struct Update {
@@ -61,6 +74,7 @@ struct Update {
     QByteArray sha256;        ///< of the whole file, as raw bytes
     QByteArray sha1;          ///< likewise
     bool isDowngrade = false; ///< extension `_downgrade`: an operator has pinned this version
+    QList<ExtraFile> extraFiles;
 
     bool operator==(const Update &) const = default;
 };

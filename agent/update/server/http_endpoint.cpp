@@ -70,7 +70,7 @@ bool HttpEndpoint::handle(const http::Request &request, const http::Answer &answ
     const bool isHead = request.method == http::Method::Head;
     if (parts.isEmpty()) {
         exchange(request, answer);
-    } else if (parts.size() != 3 || parts[2] != kPackageName) {
+    } else if (parts.size() != 3 || !parts[2].endsWith(u".gz")) {
         answer.send(errorResponse(404, "Expected /v1/update/BOARD/VERSION/update.gz"));
     } else if (request.method != http::Method::Get && !isHead) {
         answer.send(errorResponse(405, "Expected GET or HEAD", "Allow: GET, HEAD\r\n"));
@@ -78,7 +78,8 @@ bool HttpEndpoint::handle(const http::Request &request, const http::Answer &answ
         answer.send(errorResponse(503, "Too many downloads", "Retry-After: 30\r\n"));
     } else {
         const Download download{
-            parts[0],
+            parts[2] == kPackageName ? parts[0]
+                                     : QString(parts[0] + kExtraFileSeparator + parts[2]),
             parts[1],
             QString::fromLatin1(request.field("Range")),
             request.field("If-Range").toByteArray(),

@@ -6,7 +6,10 @@
 #include "agent/update/disk/release_file.h"
 #include "agent/update/disk/version.h"
 #include "agent/update/server/engine/catalog.h"
+#include "agent/update/server/engine/payload.h"
 #include "shared/api/json_lines.h"
+
+#include <QCryptographicHash>
 
 namespace qd::update::server {
 namespace {
@@ -17,8 +20,54 @@ Result<ReleaseRecord> describePayload(const api::ReleasePublish &request)
         return fail(code::badInput, "a Flatcar or CoreOS payload needs a version");
     if (request.board.startsWith(kNativeFormat))
         return fail(code::badInput, "a Flatcar or CoreOS payload cannot have a Quarterdeck board");
+    if (request.board.contains(kExtraFileSeparator) && extraFileName(request.board).isEmpty())
+        return fail(
+            code::badInput, "the name of an extra file must end in .gz, as oem-qemu.gz does");
+    const bool hasBoard =
+        !request.board.isEmpty() && !request.board.startsWith(kExtraFileSeparator);
     return ReleaseRecord{
-        request.version, request.board.isEmpty() ? kDefaultCrauBoard : request.board, kCrauFormat};
+        request.version, hasBoard ? request.board : kDefaultCrauBoard + request.board, kCrauFormat};
+}
+
+/// Blocks.
+Result<void>
+verifyPayloadBlob(const QString &path, const PayloadBlob &blob, const images::CancelFlag &cancelled)
+{
+    constexpr qint64 chunkBytes = 1 << 20;
+    QCryptographicHash hash(QCryptographicHash::Sha256);
+    for (qint64 done = 0; done < blob.sizeBytes; done += chunkBytes) {
+        if (cancelled)
+            return fail(images::cancelledError());
+        const auto bytes = images::readRange(
+            path, blob.offset + done, std::min(chunkBytes, blob.sizeBytes - done));
+        if (!bytes)
+            return fail(bytes.error());
+        hash.addData(*bytes);
+    }
+    if (blob.sha256.isEmpty() || hash.result() == blob.sha256)
+        return {};
+    return fail(
+        code::corrupt,
+        QStringLiteral("the data at byte %1 does not match the hash in the payload's manifest")
+            .arg(blob.offset));
+}
+
+/// Blocks. Only the machines have the key to check the signature.
+Result<void> verifyPayload(
+    const QString &path, const QByteArray &header, qint64 fileBytes,
+    const images::CancelFlag &cancelled)
+{
+    const auto blobs =
+        payloadMetadataBytes(header)
+            .and_then([&path](qint64 size) { return images::readRange(path, 0, size); })
+            .and_then([=](const QByteArray &bytes) { return parsePayload(bytes, fileBytes); });
+    if (!blobs)
+        return fail(blobs.error());
+    for (const PayloadBlob &blob : *blobs) {
+        if (const auto verified = verifyPayloadBlob(path, blob, cancelled); !verified)
+            return verified;
+    }
+    return {};
 }
 
 Result<ReleaseRecord> describeRelease(
@@ -56,7 +105,11 @@ Result<ReleaseRecord> inspectUpload(
     Result<ReleaseRecord> release =
         fail(code::badInput, "it is neither a Quarterdeck release nor a Flatcar or CoreOS payload");
     if (header->startsWith("CrAU"))
-        release = describePayload(request);
+        release = describePayload(request).and_then([&](const ReleaseRecord &record) {
+            return verifyPayload(path, *header, request.sizeBytes, cancelled).map([&record] {
+                return record;
+            });
+        });
     else if (isReleaseHeader(*header))
         release = verifyHeader(*header, loadPublicKeys(keyDirectories))
                       .and_then([&](const Manifest &manifest) {

@@ -171,6 +171,27 @@ Task<> Rollouts::resume(QString group)
     co_return co_await editLedger(Origin::External, name, lift);
 }
 
+Task<> Rollouts::cancel(QString group)
+{
+    const QString name = std::move(group);
+    const LedgerEdit check = [this](const GroupRecord &record, Ledger &ledger) -> Result<void> {
+        const UpdateGroup row = groupRow(m_stored.state(), record, nowMs());
+        const bool isOver =
+            row.state == UpdateGroup::State::Complete && row.updated == row.instances;
+        if (record.targetVersion.isEmpty() || isOver)
+            return fail(code::conflict, "The group " + record.name + " has no rollout to cancel");
+        cancelRollout(ledger);
+        return {};
+    };
+    const LedgerEdit stop = [](const GroupRecord &, Ledger &ledger) {
+        cancelRollout(ledger);
+        return Result<void>();
+    };
+    if (const auto stopped = co_await editLedger(Origin::Member, name, check); !stopped)
+        co_return stopped;
+    co_return co_await editLedger(Origin::External, name, stop);
+}
+
 void Rollouts::settle(const GroupRecord &group, Ledger &ledger, Origin origin) const
 {
     const State &state = m_stored.state();

@@ -20,6 +20,8 @@ public:
 
     Task<omaha::Response> exchange(Inquiry inquiry);
     Task<> resume(QString group);
+    /// Does nothing if the group does not exist.
+    Task<> cancel(QString group);
     /// Records timeouts, departures, completions and the history. Any node may run it at any time.
     Task<> maintain();
 

@@ -55,7 +55,10 @@ private:
     void serveChannelsAndGroups(rpc::Methods &methods);
     void startPublish(const rpc::CallOf<api::kReleasePublish> &call);
     Task<UpdateChannel> changeChannel(std::function<Result<QString>(Catalog &)> edit);
+    Task<UpdateChannel> promoteChannel(api::ChannelPromotion promotion);
+    Task<api::Items<UpdateChannel>> withdrawRelease(QString version);
     Task<UpdateGroup> changeGroup(QString name, CatalogEdit edit, bool resumes = false);
+    Task<UpdateGroup> cancelGroup(QString name);
     void publishRows();
     void announceOffers();
     void tick();
@@ -137,9 +140,13 @@ void Service::listen(const QString &address)
 
 Task<omaha::Response> Service::exchange(omaha::Request request)
 {
-    if (m_isWorker)
-        return exchangeWithVoter({omaha::encode(request)});
-    return exchangeFor(m_nodes.self(), m_nodes.selfName(), std::move(request));
+    if (!m_isWorker)
+        return exchangeFor(m_nodes.self(), m_nodes.selfName(), std::move(request));
+    for (omaha::Event &event : request.events) { // the voter may be older
+        if (event.errorCode == omaha::kErrorRolledBack)
+            event.errorCode = omaha::kLegacyErrorRolledBack;
+    }
+    return exchangeWithVoter({omaha::encode(request)});
 }
 
 /// A worker may not write the rollouts' ledgers, so a voter decides for it.
@@ -220,6 +227,9 @@ void Service::serveReleases(rpc::Methods &methods)
     serveTask(methods, api::kReleaseRemove, [this](const auto &id) {
         return m_stored.editCatalog([id](Catalog &catalog) { return removeRelease(catalog, id); });
     });
+    serveTask(methods, api::kReleaseWithdraw, [this](const auto &release) {
+        return withdrawRelease(release.version);
+    });
     serveTask(methods, api::kReleaseFetch, [this](const auto &request) {
         return m_files.prefetch(request);
     });
@@ -237,9 +247,10 @@ void Service::serveChannelsAndGroups(rpc::Methods &methods)
         });
     });
     serveTask(methods, api::kChannelPromote, [this](const auto &promotion) {
-        return changeChannel(
-            [this, promotion](Catalog &catalog) { return promote(catalog, promotion, nowMs()); });
+        return promoteChannel(promotion);
     });
+    serveTask(
+        methods, api::kGroupCancel, [this](const auto &group) { return cancelGroup(group.name); });
     serveTask(methods, api::kChannelRemove, [this](const auto &channel) {
         return m_stored.editCatalog(
             [channel](Catalog &catalog) { return removeChannel(catalog, channel.name); });
@@ -297,7 +308,67 @@ Task<UpdateChannel> Service::changeChannel(std::function<Result<QString>(Catalog
     });
     const auto written = co_await write;
     co_return written.and_then([&] { return channelNamed(m_stored.catalog(), name); })
-        .map(channelRow);
+        .map(
+            [this](const ChannelRecord &channel) { return channelRow(m_stored.state(), channel); });
+}
+
+Task<UpdateChannel> Service::promoteChannel(api::ChannelPromotion promotion)
+{
+    const api::ChannelPromotion request = std::move(promotion);
+    // Another node may just have stored a rollback.
+    if (const auto fresh = co_await m_stored.refresh(kCatalogKey); !fresh)
+        co_return fail(fresh.error());
+    QStringList ledgers;
+    for (const GroupRecord &group : m_stored.catalog().groups) {
+        if (group.channel == request.name)
+            ledgers << ledgerKey(Origin::Member, group.name)
+                    << ledgerKey(Origin::External, group.name);
+    }
+    for (const QString &key : std::as_const(ledgers)) {
+        if (const auto fresh = co_await m_stored.refresh(key); !fresh)
+            co_return fail(fresh.error());
+    }
+    auto change = changeChannel([this, &request](Catalog &catalog) {
+        const QString version =
+            channelNamed(catalog, request.name).value_or(ChannelRecord()).version;
+        return promote(catalog, request, versionFailure(m_stored.state(), version), nowMs());
+    });
+    co_return co_await change;
+}
+
+Task<api::Items<UpdateChannel>> Service::withdrawRelease(QString version)
+{
+    const QString withdrawn = std::move(version);
+    const auto isUsable = [this](const QString &previous) {
+        return versionFailure(m_stored.state(), previous).isEmpty();
+    };
+    QStringList changed;
+    auto write = m_stored.editCatalog([&](Catalog &catalog) {
+        return withdraw(catalog, withdrawn, isUsable, nowMs())
+            .map([&changed](const QStringList &names) { changed = names; });
+    });
+    if (const auto written = co_await write; !written)
+        co_return fail(written.error());
+    m_events.record(
+        {.kind = "release.withdrawn",
+         .subject = withdrawn,
+         .message = "Withdrew " + withdrawn + " from " + changed.join(", ")});
+    api::Items<UpdateChannel> channels;
+    for (const ChannelRecord &channel : m_stored.catalog().channels) {
+        if (changed.contains(channel.name))
+            channels.items.append(channelRow(m_stored.state(), channel));
+    }
+    co_return channels;
+}
+
+Task<UpdateGroup> Service::cancelGroup(QString name)
+{
+    const QString group = std::move(name);
+    const auto cancelled = co_await m_rollouts.cancel(group);
+    co_return cancelled.and_then([&] { return groupNamed(m_stored.catalog(), group); })
+        .map([this](const GroupRecord &record) {
+            return groupRow(m_stored.state(), record, nowMs());
+        });
 }
 
 Task<UpdateGroup> Service::changeGroup(QString name, CatalogEdit edit, bool resumes)
@@ -331,7 +402,9 @@ void Service::publishRows()
     });
     if (!std::exchange(m_areRowsStale, false))
         return;
-    assign(m_channels, state.catalog.channels, channelRow);
+    assign(m_channels, state.catalog.channels, [&state](const ChannelRecord &channel) {
+        return channelRow(state, channel);
+    });
     assign(m_history, state.history.samples, sampleRow);
     m_instances.assign(instanceRows(state));
 }

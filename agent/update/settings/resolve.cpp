@@ -61,6 +61,11 @@ constexpr SettingKey kSettingKeys[] = {
          s.group = text;
          return text.size() <= kMaxGroupLength && text.contains(name);
      }},
+    {"MACHINE_ALIAS", &Settings::engineError, "any text",
+     [](Settings &s, const QString &text) {
+         s.machineAlias = text;
+         return true;
+     }},
     {"SERVER", &Settings::engineError, "an http or https URL",
      [](Settings &s, const QString &text) {
          const QUrl url(text, QUrl::StrictMode);

@@ -33,6 +33,7 @@ struct Settings {
     /// Why a setting is unusable. While these are set, the node does not check or reboot by itself.
     QString engineError;
     QString rebootError;
+    QString machineAlias; ///< MACHINE_ALIAS: the node's name on another server
 
     bool operator==(const Settings &) const = default;
 };

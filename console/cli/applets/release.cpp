@@ -5,6 +5,7 @@
 #include "console/cli/use_text.h"
 
 #include <QElapsedTimer>
+#include <QFileInfo>
 
 namespace qd::cli {
 namespace {
@@ -21,8 +22,9 @@ void reportPublished(Invocation &run, const Result<Release> &release)
     else
         run.out().line(visible(
             QStringLiteral("Release %1 published").arg(release->version) +
-            (channel.isEmpty() ? "; no channel offers it yet"
-                               : " to " + channel + "; follow it with `qdctl update status`")));
+            (!channel.isEmpty() ? " to " + channel + "; follow it with `qdctl update status`"
+             : release->channels.isEmpty() ? QStringLiteral("; no channel offers it yet")
+                                           : QString())));
     if (!release->warning.isEmpty())
         printWarnings(run.out(), {release->warning});
     run.finish();
@@ -31,9 +33,12 @@ void reportPublished(Invocation &run, const Result<Release> &release)
 void publishReleaseFile(Invocation &run)
 {
     const Values &values = run.values();
+    QString board = values.text("board");
+    if (values.has("extra"))
+        board += kExtraFileSeparator + QFileInfo(values.text("FILE")).fileName();
     auto started = session::ReleaseUpload::start(
         run.client(), values.text("FILE"),
-        {0, values.text("channel"), values.text("release-version"), values.text("board")});
+        {0, values.text("channel"), values.text("release-version"), board});
     if (!started)
         return run.fail(started.error());
     auto *const upload = run.keep(std::move(*started));
@@ -64,7 +69,8 @@ Applet releasePublishApplet()
     applet.options = {
         singleOption("channel", "NAME", "offer it on this channel (default: only store it)"),
         singleOption("release-version", "VERSION", "the version of a Flatcar or CoreOS payload"),
-        singleOption("board", "NAME", "the board of such a payload (default: amd64-usr)")};
+        singleOption("board", "NAME", "the board of such a payload (default: amd64-usr)"),
+        {"extra", {}, "FILE is an OEM or system extension of that version, such as oem-qemu.gz"}};
     return applet;
 }
 
@@ -105,6 +111,12 @@ void printChannels(Invocation &run, const api::Listing<UpdateChannel> &channels)
             {channel.name, channel.version, channel.previousVersion, ageText(channel.updated),
              channel.next});
     table.print(run.out());
+    for (const UpdateChannel &channel : channels.items) {
+        if (!channel.failure.isEmpty())
+            printWarnings(
+                run.out(),
+                {channel.name + " offers " + channel.version + ", but " + channel.failure});
+    }
 }
 
 void printChannel(Invocation &run, const UpdateChannel &channel)
@@ -112,6 +124,24 @@ void printChannel(Invocation &run, const UpdateChannel &channel)
     run.out().line(visible(
         QStringLiteral("Channel %1 offers %2")
             .arg(channel.name, channel.version.isEmpty() ? "no release" : channel.version)));
+}
+
+Applet releaseWithdrawApplet()
+{
+    Applet applet = makeApplet(
+        "release withdraw", api::kReleaseWithdraw.help, {{"VERSION", "the release's version"}},
+        "1.0.1", [](Invocation &run) {
+            callAndPrint(
+                run, api::kReleaseWithdraw, {run.values().text("VERSION")},
+                [](Invocation &same, const api::Items<UpdateChannel> &channels) {
+                    for (const UpdateChannel &channel : channels.items)
+                        printChannel(same, channel);
+                });
+        });
+    applet.details =
+        "Each channel returns to its previous version, or offers none if that one has failed too.\n"
+        "Nodes that run the release keep it. To downgrade them, use `qdctl update pin`.";
+    return applet;
 }
 
 void setChannel(Invocation &run)
@@ -148,10 +178,13 @@ Applet channelPromoteApplet()
         "channel promote", "Offer a channel's version on the next channel.",
         {{"CHANNEL", "alpha promotes to beta, and beta to stable"}}, "beta", [](Invocation &run) {
             const api::ChannelPromotion request{
-                run.values().text("CHANNEL"), run.values().text("to")};
+                run.values().text("CHANNEL"), run.values().text("to"), std::nullopt,
+                run.values().has("force")};
             callAndPrint(run, api::kChannelPromote, request, printChannel);
         });
-    applet.options = {singleOption("to", "CHANNEL", "promote to this channel instead")};
+    applet.options = {
+        singleOption("to", "CHANNEL", "promote to this channel instead"),
+        {"force", {}, "promote a version that has rolled back or halted a rollout"}};
     return applet;
 }
 
@@ -164,6 +197,7 @@ QList<Applet> releaseApplets()
         makeApplet(
             "release list", "List the published releases.", {}, {},
             [](Invocation &run) { callAndPrint(run, api::kReleaseList, {}, printReleases); }),
+        releaseWithdrawApplet(),
         releaseRemoveApplet(),
         makeApplet(
             "channel list", "List the update channels and their versions.", {}, {},

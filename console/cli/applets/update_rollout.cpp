@@ -146,6 +146,7 @@ QList<Applet> rolloutApplets()
         updateStatusApplet(),
         groupVerbApplet("update pause", api::kGroupPause),
         groupVerbApplet("update resume", api::kGroupResume),
+        groupVerbApplet("update cancel-rollout", api::kGroupCancel),
         updatePinApplet(),
         makeApplet(
             "update unpin", "Let a group follow its channel again.", {kGroupArgument}, "stable",

@@ -224,7 +224,7 @@ private:
             if (!row.stale && row.version == m_version && row.state == NodeUpdate::State::UpToDate)
                 ++updated;
             else if (const UpdateGroup group = targeted.value(row.group);
-                     group.state == UpdateGroup::State::Halted)
+                     group.state == UpdateGroup::State::Halted || group.cancelled)
                 return giveUp(rolloutText(group));
             else
                 pending.append(row.nodeName);

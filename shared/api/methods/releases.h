@@ -11,7 +11,7 @@ struct ReleasePublish {
     qint64 sizeBytes = 0; ///< the caller writes exactly this many bytes to the stream
     QString channel;      ///< empty: only store the release
     QString version;      ///< only for a Flatcar or CoreOS payload, which does not contain it
-    QString board;        ///< likewise; default "amd64-usr"
+    QString board;        ///< likewise; default "amd64-usr". Append "+FILE" for an extra file
     QD_FIELDS(sizeBytes, channel, version, board)
 };
 
@@ -38,9 +38,16 @@ struct ChannelChange {
 };
 
 struct ChannelPromotion {
-    QString name; ///< the channel whose version is promoted
-    QString to;   ///< empty: its next channel
-    QD_FIELDS(name, to)
+    QString name;                   ///< the channel whose version is promoted
+    QString to;                     ///< empty: its next channel
+    std::optional<QString> version; ///< fail unless the channel still offers this one
+    bool force = false;             ///< also if the version has rolled back or halted a rollout
+    QD_FIELDS(name, to, version, force)
+};
+
+struct ReleaseWithdrawal {
+    QString version;
+    QD_FIELDS(version)
 };
 
 /// Creates the group if it does not exist. Fields that are absent stay as they are.
@@ -96,6 +103,8 @@ inline constexpr Method<NoParameters, Listing<Release>> kReleaseList{
     "release.list", Access::Viewer, "List the releases."};
 inline constexpr Method<ReleaseId, void> kReleaseRemove{
     "release.remove", Access::Admin, "Remove a release that no channel or group uses."};
+inline constexpr Method<ReleaseWithdrawal, Items<UpdateChannel>> kReleaseWithdraw{
+    "release.withdraw", Access::Admin, "Stop offering a release on every channel."};
 inline constexpr Method<NoParameters, Listing<UpdateChannel>> kChannelList{
     "channel.list", Access::Viewer, "List the update channels."};
 inline constexpr Method<ChannelChange, UpdateChannel> kChannelSet{
@@ -113,7 +122,9 @@ inline constexpr Method<GroupPin, UpdateGroup> kGroupPin{
 inline constexpr Method<Name, UpdateGroup> kGroupPause{
     "group.pause", Access::Operator, "Pause a group's rollout."};
 inline constexpr Method<Name, UpdateGroup> kGroupResume{
-    "group.resume", Access::Operator, "Resume a paused or halted rollout."};
+    "group.resume", Access::Operator, "Resume a paused, halted or cancelled rollout."};
+inline constexpr Method<Name, UpdateGroup> kGroupCancel{
+    "group.cancel", Access::Operator, "Cancel a group's rollout."};
 inline constexpr Method<Name, void> kGroupRemove{
     "group.remove", Access::Admin, "Remove a custom update group."};
 inline constexpr Method<NoParameters, Listing<UpdateInstance>> kUpdateInstanceList{

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/engine/catalog.h"
+#include "agent/update/server/engine/payload.h"
 #include "agent/update/server/engine/policy.h"
 #include "tests/fuzz/target.h"
+#include "tests/support/crau_payload.h"
 
 namespace qd::fuzz {
 namespace {
@@ -19,9 +21,24 @@ const server::Catalog &omahaCatalog()
     return catalog;
 }
 
-/// The input is a request, a response or a stored record. Any request gets a valid response.
+Finding readCrauPayload(const QByteArray &input)
+{
+    const auto blobs = server::parsePayload(input, input.size());
+    if (!blobs)
+        return {{}, blobs.error().text().left(24).toUtf8()};
+    const bool isInside = std::ranges::all_of(*blobs, [&input](const server::PayloadBlob &blob) {
+        return blob.offset >= server::kPayloadHeaderBytes &&
+               blob.offset + blob.sizeBytes <= input.size();
+    });
+    return {isInside ? "" : "a blob lies outside the payload", "payload"};
+}
+
+/// The input is a request, a response, a payload or a stored record. Any request gets a valid
+/// response.
 Finding readOmaha(const QByteArray &input)
 {
+    if (input.startsWith("CrAU"))
+        return readCrauPayload(input);
     const server::GroupRecord &group = omahaCatalog().groups.last();
     if (const auto stored = server::decodeRecord<server::Catalog>(input))
         return {{}, "catalog " + QByteArray::number(stored->releases.size())};
@@ -56,7 +73,7 @@ QByteArrayList omahaSeeds()
         .skippedVersions = {"1.5.0"}};
     const omaha::Update offer{"2.0.0", {"http://a/"}, "update.gz", 1, QByteArray(32, 'x')};
     return {
-        omaha::encode(request),
+        omaha::encode(request), test::crauPayload({"one", "two"}, "signature"),
         omaha::encode(omaha::Response{.checkStatus = "ok", .update = offer}),
         server::encodeRecord(omahaCatalog())};
 }

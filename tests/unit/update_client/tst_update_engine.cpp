@@ -410,10 +410,10 @@ private Q_SLOTS:
 
         node.server.isDown = false;
         node.start(); // the report has outlived the process
-        QTRY_COMPARE(node.server.events.last(), "3/0/54");
+        QTRY_COMPARE(node.server.events.last(), "3/0/44");
         QVERIFY(node.await(node.engine->check()) && node.reaches(State::RolledBack));
         QCOMPARE(node.server.last.skippedVersions, QStringList{"2.0.0"});
-        QCOMPARE(node.server.events.count("3/0/54"), 1);
+        QCOMPARE(node.server.events.count("3/0/44"), 1);
         QCOMPARE(node.world.kinds.count("update.rolledBack"), 1);
         QCOMPARE(node.flags(), "101 200");
 

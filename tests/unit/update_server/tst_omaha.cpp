@@ -95,7 +95,8 @@ private Q_SLOTS:
                 flag(),
                 flag(),
                 {{3, random.bounded(3), random.bounded(60), text(), text()}},
-                {"1.0.0", "2.0.0"}};
+                {"1.0.0", "2.0.0"},
+                text()};
             QVERIFY(omaha::parseRequest(omaha::encode(request)).value() == request);
             omaha::Response response{text(), text(), "noupdate", {}, i, text(), text()};
             if (flag()) {
@@ -104,6 +105,8 @@ private Q_SLOTS:
                     omaha::Update{"1" + text(), {"a/", "b/" + text()},   "u" + text(),
                                   1LL << 33,    QByteArray(32, char(i)), QByteArray(20, char(i)),
                                   flag()};
+                response.update->extraFiles = {
+                    {text(), i, QByteArray(32, 'a'), QByteArray(20, 'b')}};
             }
             QVERIFY(omaha::parseResponse(omaha::encode(response)).value() == response);
         }

@@ -83,6 +83,19 @@ private:
             must(pauseGroup(catalog, "stable", verb == "pause"));
             if (verb == "resume")
                 resumeRollout(ledger());
+        } else if (verb == "cancel") {
+            cancelRollout(ledger());
+        } else if (verb == "promote") {
+            const api::ChannelPromotion promotion{"stable", "beta", {}, words.size() > 1};
+            const QString failure = versionFailure(m_state, group().targetVersion);
+            const auto to = promote(catalog, promotion, failure, m_nowMs);
+            return to ? *to : to.error().text();
+        } else if (verb == "withdraw") {
+            const auto isUsable = [this](const QString &version) {
+                return versionFailure(m_state, version).isEmpty();
+            };
+            const auto channels = withdraw(catalog, words[1], isUsable, m_nowMs);
+            return channels ? channels->join(' ') : channels.error().text();
         } else if (verb == "wait") {
             m_nowMs += words[1].toLongLong() * 1000;
             expireGrants(group(), ledger(), m_nowMs);
@@ -107,6 +120,7 @@ private:
             {"install", {3, 1}},
             {"defer", {3, 9}},
             {"fail", {3, 0, 9}},
+            {"legacy-rollback", {3, 0, 54, m_offered[name]}},
             {"rollback",
              {3, 0, omaha::kErrorRolledBack, m_offered[name],
               "Version 2.0.0 was rolled back: it did not boot"}}};

@@ -122,7 +122,10 @@ Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QS
     if (const auto version = parseVersion(release.version); !version)
         return fail(version.error());
     if (!isToken(release.board))
-        return fail(code::badInput, "Invalid board; expected a name such as amd64-usr");
+        return fail(
+            code::badInput,
+            "Invalid board; expected a name such as amd64-usr, of up to 64 characters including "
+            "the name of an extra file");
     const auto *const known = findRelease(catalog, release.board, release.version);
     if (known && known->sha256 != release.sha256)
         return fail(
@@ -153,7 +156,9 @@ Result<void> removeRelease(Catalog &catalog, const api::ReleaseId &id)
     if (!known)
         return fail(known.error());
     const auto removed = catalog.releases.removeIf([&id](const ReleaseRecord &release) {
-        return release.version == id.version && (id.board.isEmpty() || release.board == id.board);
+        return release.version == id.version &&
+               (id.board.isEmpty() || release.board == id.board ||
+                release.board.startsWith(id.board + kExtraFileSeparator));
     });
     if (removed == 0)
         return fail(code::notFound, "The release " + id.version + " has no file for that board");
@@ -193,7 +198,8 @@ Result<void> setChannel(Catalog &catalog, const api::ChannelChange &change, qint
     return retarget(catalog);
 }
 
-Result<QString> promote(Catalog &catalog, const api::ChannelPromotion &promotion, qint64 nowMs)
+Result<QString> promote(
+    Catalog &catalog, const api::ChannelPromotion &promotion, const QString &failure, qint64 nowMs)
 {
     const auto from = channelNamed(catalog, promotion.name);
     if (!from)
@@ -203,11 +209,44 @@ Result<QString> promote(Catalog &catalog, const api::ChannelPromotion &promotion
         return fail(code::conflict, "The channel " + from->name + " has no version to promote");
     if (to.isEmpty() || to == from->name)
         return fail(code::badInput, "Name another channel to promote " + from->name + " to");
+    if (promotion.version.value_or(from->version) != from->version)
+        return fail(code::conflict, "The channel " + from->name + " now offers " + from->version);
+    if (!failure.isEmpty() && !promotion.force)
+        return fail(
+            code::conflict,
+            QStringLiteral("Cannot promote %1: %2. To promote it anyway, use --force")
+                .arg(from->version, failure));
     return channelNamed(catalog, to)
         .and_then([&](const auto &) {
             return setChannel(catalog, {to, from->version, {}}, nowMs);
         })
         .map([&to] { return to; });
+}
+
+Result<QStringList> withdraw(
+    Catalog &catalog, const QString &version, const std::function<bool(const QString &)> &isUsable,
+    qint64 nowMs)
+{
+    const auto known = lookUp(catalog.releases, &ReleaseRecord::version, "release", version);
+    if (!known)
+        return fail(known.error());
+    const QString cannot = "Cannot withdraw the release " + version;
+    if (const auto *group = findBy(catalog.groups, &GroupRecord::pinnedVersion, version))
+        return fail(code::conflict, cannot + ": unpin the group " + group->name + " first");
+    QStringList changed;
+    for (ChannelRecord &channel : catalog.channels) {
+        if (channel.version != version)
+            continue;
+        const QString previous = std::exchange(channel.previousVersion, version);
+        const bool mayReturn = findBy(catalog.releases, &ReleaseRecord::version, previous) &&
+                               isNewer(version, previous) && isUsable(previous);
+        channel.version = mayReturn ? previous : QString();
+        channel.updatedMs = nowMs;
+        changed.append(channel.name);
+    }
+    if (changed.isEmpty())
+        return fail(code::conflict, cannot + ": no channel offers it");
+    return retarget(catalog).map([&changed] { return changed; });
 }
 
 Result<void> removeChannel(Catalog &catalog, const QString &name)

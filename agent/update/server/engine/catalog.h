@@ -26,8 +26,14 @@ Result<GroupRecord> groupNamed(const Catalog &catalog, const QString &name);
 Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QString &channel);
 Result<void> removeRelease(Catalog &catalog, const api::ReleaseId &id);
 Result<void> setChannel(Catalog &catalog, const api::ChannelChange &change, qint64 nowMs);
-/// Returns the name of the channel that received the version.
-Result<QString> promote(Catalog &catalog, const api::ChannelPromotion &promotion, qint64 nowMs);
+/// Returns the name of the channel that received the version. `failure` is versionFailure() of it.
+Result<QString> promote(
+    Catalog &catalog, const api::ChannelPromotion &promotion, const QString &failure, qint64 nowMs);
+/// Each channel that offers the version returns to its previous one, if that is older, still
+/// published and `isUsable`; otherwise it offers nothing. Returns the names of these channels.
+Result<QStringList> withdraw(
+    Catalog &catalog, const QString &version, const std::function<bool(const QString &)> &isUsable,
+    qint64 nowMs);
 /// Also removes the group of the same name, if it follows the channel.
 Result<void> removeChannel(Catalog &catalog, const QString &name);
 Result<void> setGroup(Catalog &catalog, const api::GroupChange &change);

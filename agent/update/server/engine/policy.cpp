@@ -3,6 +3,7 @@
 
 #include "agent/update/disk/version.h"
 #include "agent/update/server/engine/catalog.h"
+#include "agent/update/server/engine/error_codes.h"
 
 #include <QRegularExpression>
 #include <QTimeZone>
@@ -96,12 +97,12 @@ reportedFailure(const Ledger &ledger, const omaha::Request &request, bool isCrau
             return std::nullopt;
         if (event.type != omaha::kEventUpdateComplete || event.result != omaha::kResultError)
             continue;
-        if (event.errorCode != omaha::kErrorRolledBack) {
-            const QString number = QStringLiteral("error code %1").arg(event.errorCode);
+        if (event.errorCode != omaha::kErrorRolledBack &&
+            event.errorCode != omaha::kLegacyErrorRolledBack)
             return Grant{
                 .status = status::failed,
-                .message = event.message.isEmpty() ? number : event.message};
-        }
+                .message =
+                    event.message.isEmpty() ? describeEngineError(event.errorCode) : event.message};
         if (event.previousVersion.isEmpty() || event.previousVersion == ledger.version)
             return Grant{.status = status::rolledBack, .message = rollbackCause(event.message)};
     }
@@ -113,7 +114,7 @@ reportedFailure(const Ledger &ledger, const omaha::Request &request, bool isCrau
         return Grant{
             .status = isInstalled ? status::rolledBack : status::failed,
             .message = "it skips this version"};
-    // update_engine does not report a fallback.
+    // Older versions of update_engine do not report a fallback.
     if (isCrau && isInstalled && request.bootId != grant->bootId)
         return Grant{.status = status::rolledBack, .message = "it booted " + request.version};
     return std::nullopt;
@@ -219,6 +220,33 @@ QString admit(const GroupRecord &group, Ledger &ledger, const Inquiry &inquiry, 
     return {};
 }
 
+QList<omaha::ExtraFile> extraFilesOf(const Catalog &catalog, const ReleaseRecord &release)
+{
+    QList<omaha::ExtraFile> files;
+    for (const ReleaseRecord &each : catalog.releases) {
+        const QString name = extraFileName(each.board);
+        if (each.version == release.version && !name.isEmpty() &&
+            each.board == release.board + kExtraFileSeparator + name)
+            files.append(
+                {name, each.sizeBytes, QByteArray::fromHex(each.sha256.toLatin1()),
+                 QByteArray::fromHex(each.sha1.toLatin1())});
+    }
+    return files;
+}
+
+QString ledgerFailure(const QString &group, const Ledger &ledger)
+{
+    if (const Grant *grant = findBy(ledger.failures, &Grant::status, status::rolledBack))
+        return QStringLiteral("%1 in the group %2 rolled back").arg(grant->name, group);
+    if (!ledger.haltReason.isEmpty() && ledger.haltReason != kCancelledReason)
+        return QStringLiteral("it halted in the group %1: %2").arg(group, ledger.haltReason);
+    const auto counts = [](const Grant &failure) { return !failure.isAcknowledged; };
+    const auto failure = std::ranges::find_if(ledger.failures, counts);
+    if (ledger.haltReason == kCancelledReason && failure != ledger.failures.end())
+        return QStringLiteral("%1 in the group %2 failed").arg(failure->name, group);
+    return {};
+}
+
 } // namespace
 
 Result<Inquiry> makeInquiry(omaha::Request request, Origin origin, const QString &name)
@@ -240,7 +268,9 @@ Result<Inquiry> makeInquiry(omaha::Request request, Origin origin, const QString
     skipped.remove(0, std::max<qsizetype>(0, skipped.size() - kMaxSkippedVersions));
     for (omaha::Event &event : request.events)
         event.message = printable(event.message, kMaxReportLength);
-    return Inquiry{std::move(request), origin, name};
+    const QString alias = printable(request.machineAlias, maxIdLength).trimmed();
+    const bool showsAlias = origin == Origin::External && !alias.isEmpty();
+    return Inquiry{std::move(request), origin, showsAlias ? alias + " (" + name + ')' : name};
 }
 
 Ledger currentLedger(const GroupRecord &group, const Ledger &stored)
@@ -261,6 +291,8 @@ QString blocker(const GroupRecord &group, const Ledger &ledger, qint64 nowMs)
 {
     const RolloutPolicy &policy = group.policy;
     const qsizetype inFlight = ledger.grants.size();
+    if (ledger.haltReason == kCancelledReason)
+        return "The rollout was cancelled";
     if (!ledger.haltReason.isEmpty())
         return "The rollout is halted: " + ledger.haltReason;
     if (group.isPaused)
@@ -333,7 +365,8 @@ omaha::Response decide(
         release->sizeBytes,
         QByteArray::fromHex(release->sha256.toLatin1()),
         QByteArray::fromHex(release->sha1.toLatin1()),
-        !isNewer(release->version, request.version)};
+        !isNewer(release->version, request.version),
+        extraFilesOf(catalog, *release)};
     return response;
 }
 
@@ -366,6 +399,31 @@ void resumeRollout(Ledger &ledger)
         failure.isAcknowledged = true;
 }
 
+void cancelRollout(Ledger &ledger)
+{
+    ledger.haltReason = kCancelledReason;
+}
+
+QString versionFailure(const State &state, const QString &version)
+{
+    if (version.isEmpty())
+        return {};
+    for (const Origin origin : {Origin::Member, Origin::External}) {
+        const QMap<QString, Ledger> &ledgers = state.of(origin).ledgers;
+        for (auto it = ledgers.begin(); it != ledgers.end(); ++it) {
+            QString failure = it->version == version ? ledgerFailure(it.key(), *it) : QString();
+            if (!failure.isEmpty())
+                return failure;
+        }
+    }
+    // A member remembers its rollback after its group's next rollout has replaced the ledger.
+    for (const Instance &instance : state.members.instances) {
+        if (instance.skippedVersions.contains(version))
+            return instance.name + " rolled it back or discarded it";
+    }
+    return {};
+}
+
 QList<ClusterEvent>
 eventsBetween(const Ledger &before, const Ledger &after, const QString &group, Origin origin)
 {
@@ -379,8 +437,13 @@ eventsBetween(const Ledger &before, const Ledger &after, const QString &group, O
     };
     if (before.startedMs == 0 && after.startedMs != 0)
         add(Severity::Info, "rollout.started", rollout + " has started");
-    if (before.haltReason.isEmpty() && !after.haltReason.isEmpty())
+    if (before.haltReason.isEmpty() && !after.haltReason.isEmpty() &&
+        after.haltReason != kCancelledReason)
         add(Severity::Error, "rollout.halted", rollout + " is halted: " + after.haltReason);
+    // Both of a group's ledgers are cancelled together, which is one event.
+    if (before.haltReason != kCancelledReason && after.haltReason == kCancelledReason &&
+        origin == Origin::Member)
+        add(Severity::Info, "rollout.cancelled", rollout + " was cancelled");
     if (!before.isComplete && after.isComplete)
         add(Severity::Info, "rollout.complete", rollout + " is complete");
     return events;

@@ -18,7 +18,7 @@ inline const QString kPackageName = QStringLiteral("update.gz");
 struct Inquiry {
     omaha::Request request;
     Origin origin = Origin::Member;
-    QString name; ///< a member's name, or the caller's address
+    QString name; ///< a member's name, or the caller's alias and address
 };
 /// Error: code::badInput.
 Result<Inquiry> makeInquiry(omaha::Request request, Origin origin, const QString &name);
@@ -43,6 +43,10 @@ void expireGrants(const GroupRecord &group, Ledger &ledger, qint64 nowMs);
 void forgetMachine(Ledger &ledger, const QString &machineId);
 /// Lifts a halt. The failures so far no longer count.
 void resumeRollout(Ledger &ledger);
+/// Offers nothing more, until the rollout is resumed or the group has another target.
+void cancelRollout(Ledger &ledger);
+/// A rollback from this version, or a rollout of it that has halted; empty if none is on record.
+QString versionFailure(const State &state, const QString &version);
 
 /// The events that a change of the ledger stands for.
 QList<ClusterEvent>

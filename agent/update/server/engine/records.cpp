@@ -18,6 +18,12 @@ findRelease(const Catalog &catalog, const QString &board, const QString &version
     return nullptr;
 }
 
+QString extraFileName(const QString &board)
+{
+    const QString name = board.section(kExtraFileSeparator, 1);
+    return name.endsWith(u".gz") && name != u"update.gz" ? name : QString();
+}
+
 QByteArray encodeFields(QCborMap fields)
 {
     fields.insert(QStringLiteral("formatVersion"), kRecordFormat);

@@ -87,6 +87,10 @@ struct Grant {
     bool operator==(const Grant &) const = default;
 };
 
+/// The `haltReason` of a cancelled rollout, so that older agents offer nothing either. It is
+/// stored, so do not change it.
+inline const QString kCancelledReason = QStringLiteral("an operator cancelled it");
+
 /// A group's latest rollout. A machine that has succeeded is only counted.
 struct Ledger {
     qint64 rollout = 0;
@@ -160,6 +164,8 @@ auto *findBy(List &list, QString Item::*field, const QString &value)
 
 const ReleaseRecord *
 findRelease(const Catalog &catalog, const QString &board, const QString &version);
+/// The FILE of a board of the form BOARD+FILE.gz; otherwise empty.
+QString extraFileName(const QString &board);
 
 QByteArray encodeFields(QCborMap fields);
 /// Errors: code::corrupt, code::limit, and code::unsupported for a later format.

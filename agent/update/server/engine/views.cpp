@@ -98,7 +98,7 @@ Release releaseRow(const Catalog &catalog, const ReleaseRecord &release, const M
     return row;
 }
 
-UpdateChannel channelRow(const ChannelRecord &channel)
+UpdateChannel channelRow(const State &state, const ChannelRecord &channel)
 {
     return {
         channel.name,
@@ -106,7 +106,8 @@ UpdateChannel channelRow(const ChannelRecord &channel)
         channel.previousVersion,
         dateOf(channel.updatedMs),
         channel.next,
-        kBuiltInChannels.contains(channel.name)};
+        kBuiltInChannels.contains(channel.name),
+        versionFailure(state, channel.version)};
 }
 
 UpdateGroup rolloutOf(const State &state, const GroupRecord &group, Origin origin, qint64 nowMs)
@@ -132,7 +133,10 @@ UpdateGroup rolloutOf(const State &state, const GroupRecord &group, Origin origi
                    !instance.skippedVersions.contains(group.targetVersion) &&
                    findRelease(state.catalog, instance.board, group.targetVersion);
     }
-    if (!ledger.haltReason.isEmpty()) {
+    if (ledger.haltReason == kCancelledReason) {
+        row.cancelled = true;
+        row.reason = blocker(group, ledger, nowMs);
+    } else if (!ledger.haltReason.isEmpty()) {
         row.state = UpdateGroup::State::Halted;
         row.reason = ledger.haltReason.left(1).toUpper() + ledger.haltReason.mid(1);
     } else if (group.isPaused) {

@@ -15,7 +15,7 @@ inline constexpr qint64 kExternalSampleMs = 10 * 60'000;
 using MemberNames = QMap<QString, QString>;
 
 Release releaseRow(const Catalog &catalog, const ReleaseRecord &release, const MemberNames &names);
-UpdateChannel channelRow(const ChannelRecord &channel);
+UpdateChannel channelRow(const State &state, const ChannelRecord &channel);
 /// The rollout among the machines of one origin.
 UpdateGroup rolloutOf(const State &state, const GroupRecord &group, Origin origin, qint64 nowMs);
 /// Counts all machines. The state is that of the members' rollout, if the group has members.
