@@ -143,7 +143,12 @@ Result<void> fillPod(const Settings &settings, Pod &pod, PodRequest &request)
         PodApp &member = manifest.apps[i];
         const StoredImage &image = trees->at(i).last().image;
         const bool isOverridden = member.app && request.apps.isEmpty();
-        const App section = member.app.value_or(image.manifest.app.value_or(App()));
+        App section = member.app.value_or(image.manifest.app.value_or(App()));
+        const bool isDockerImage =
+            std::ranges::any_of(image.manifest.annotations, [](const NameValue &annotation) {
+                return annotation.name.startsWith(u"appc.io/docker/");
+            });
+        supplyMountPoints(manifest, member, section, isDockerImage, warnings);
         member.app = section;
         member.image.id = image.key();
         auto app = planApp(

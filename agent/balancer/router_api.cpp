@@ -28,6 +28,17 @@ std::optional<ApiCollection> collectionAt(const QStringList &path)
     return std::nullopt;
 }
 
+/// What vulcand serves at this path and this router lacks; empty if there is nothing.
+QString unsupportedFeatureAt(const QStringList &path)
+{
+    const QString first = path.value(0);
+    if (first == u"hosts" || first == u"listeners")
+        return first;
+    if (first == u"frontends" && path.value(2) == u"middlewares")
+        return "middlewares";
+    return first == u"top" ? "statistics" : QString();
+}
+
 QMap<QString, QJsonObject> storedObjects(const ApiCollection &collection, const KeyValues &keys)
 {
     QMap<QString, QJsonObject> out;
@@ -86,6 +97,8 @@ Task<QJsonObject> postObject(
 
 Task<QJsonObject> serveRouterApi(EtcdKeys &etcd, QString prefix, ApiRequest request)
 {
+    if (const QString feature = unsupportedFeatureAt(request.path); !feature.isEmpty())
+        co_return fail(code::unsupported, feature + " are not supported by this router");
     const auto collection = collectionAt(request.path);
     if (!collection)
         co_return fail(code::notFound, "not found");

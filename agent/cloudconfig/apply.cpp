@@ -50,6 +50,7 @@ public:
 private:
     Result<void> unitFiles(const UnitChange &unit);
     Result<void> command(const UnitCommand &command);
+    Result<void> skipIfAbsent(const QString &unit, const Error &error);
 
     const QString &m_root;
     UnitEngine &m_engine;
@@ -179,7 +180,15 @@ Result<void> Run::unit(const UnitChange &unit)
                 .arg(unit.name));
         return {};
     }
-    return done;
+    return done ? done : skipIfAbsent(unit.name, done.error());
+}
+
+Result<void> Run::skipIfAbsent(const QString &unit, const Error &error)
+{
+    if (error.code != code::notFound)
+        return fail(error);
+    m_say(QStringLiteral("warning: skipping %1: %2").arg(unit, error.text()));
+    return {};
 }
 
 Result<void> Run::command(const UnitCommand &command)
@@ -187,8 +196,10 @@ Result<void> Run::command(const UnitCommand &command)
     const auto &[verb, unit] = command;
     m_say(QStringLiteral("Calling unit command \"%1\" on \"%2\"'").arg(verb, unit));
     const auto result = m_engine.run(verb, unit);
-    if (!result)
-        return fail(result.error().during(unit));
+    if (!result) {
+        const auto skipped = skipIfAbsent(unit, result.error());
+        return skipped ? skipped : fail(result.error().during(unit));
+    }
     m_say(QStringLiteral("Result of \"%1\" on \"%2\": %3").arg(verb, unit, *result));
     return {};
 }

@@ -8,6 +8,7 @@
 namespace qd::cloudconfig {
 
 /// What applying asks of the node's unit engine. Each call returns when it is done.
+/// code::notFound: the node lacks the unit, or one that it requires.
 class UnitEngine {
 public:
     virtual ~UnitEngine() = default;
@@ -26,7 +27,8 @@ inline const QString kDefaultKeySet = QStringLiteral("coreos-cloudinit");
 
 /// Carries a plan out below the folder `root` ("" on a real node). The first step that fails ends
 /// it: what comes after it is not done (ch7 5.4). A command whose job fails is no such step, it is
-/// said. `say` gets a line for each step. Doing it again changes nothing.
+/// said. Neither is a unit that the node lacks. `say` gets a line for each step. Doing it again
+/// changes nothing.
 ///
 /// Below a root, the host name, accounts and keys are only reported. A failure to write SSH keys is
 /// returned after the other steps, because any user can cause it in their own home directory.

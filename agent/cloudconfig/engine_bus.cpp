@@ -15,10 +15,11 @@ constexpr int kCallTimeoutMs = 120'000; ///< a reload can be slow while the mach
 
 tl::unexpected<Error> callFailed(const QString &method, const Error &error)
 {
-    const bool isGenerated = systemd::errorName(error).endsWith(u".UnitGenerated");
-    return fail(
-        isGenerated ? code::unsupported : code::io,
-        QStringLiteral("%1: %2").arg(method, error.message));
+    const QString name = systemd::errorName(error);
+    const QString message = QStringLiteral("%1: %2").arg(method, error.message);
+    if (name.endsWith(u".NoSuchUnit") || name.endsWith(u".FileNotFound"))
+        return fail(code::notFound, message);
+    return fail(name.endsWith(u".UnitGenerated") ? code::unsupported : code::io, message);
 }
 
 /// Empty for the system bus.

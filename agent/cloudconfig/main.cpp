@@ -74,9 +74,10 @@ Result<NodeFacts> factsOf(const Metadata &metadata, const CloudinitOptions &opti
 
 int printPreview(const Fetched &fetched, const CloudinitOptions &options)
 {
-    const auto facts = factsOf(fetched.metadata, options);
+    auto facts = factsOf(fetched.metadata, options);
     if (!facts)
         return refuse(facts.error(), options);
+    facts->unitFiles = readUnitFileNames(options.root);
     const api::CloudConfigPreview result = preview(fetched.userData, *facts);
     for (const api::CloudConfigFinding &each : result.findings)
         say(QStringLiteral("line %1: %2: %3").arg(each.line).arg(each.severity, each.message));

@@ -11,6 +11,13 @@ inline const QString kUserDataPath = QStringLiteral("/var/lib/coreos-install/use
 /// Reads the files below `root` that a plan depends on. The addresses are /etc/environment's.
 Result<NodeFacts> readNodeFacts(const QString &root);
 
+/// The names of the unit files that the node's unit engine can load from below `root`.
+QSet<QString> readUnitFileNames(const QString &root);
+
+/// The `coreos.fleet.metadata` of a local node's user data, with its specifiers expanded. Its agent
+/// is no unit, so no drop-in reaches it. Empty on any other node.
+Result<QMap<QString, QString>> localNodeMetadata(const QString &machineId);
+
 /// Which files a node has to itself. The node host of a local cluster marks this in
 /// /run/quarterdeck.
 enum class NodeRoot {

@@ -65,10 +65,12 @@ void noteServiceKeys(const YamlNode &root, bool isLocalNode, QList<Finding> &out
             continue;
         const QString sectionName = QString::fromLatin1(name);
         if (isLocalNode && matchesWhole("etcd2?|fleet", sectionName)) {
-            warnAt(
-                out, *section,
-                QStringLiteral("\"%1\" does not configure the agent of a local node")
-                    .arg(sectionName));
+            const bool hasMetadata = sectionName == u"fleet" && child(section, "metadata");
+            if (section->keys.size() > int(hasMetadata))
+                warnAt(
+                    out, *section,
+                    QStringLiteral("\"%1\" does not configure the agent of a local node%2")
+                        .arg(sectionName, hasMetadata ? ", except for its metadata" : ""));
             continue;
         }
         for (const Field &field : serviceSchema(sectionName).fields) {
@@ -92,25 +94,6 @@ void noteServiceKeys(const YamlNode &root, bool isLocalNode, QList<Finding> &out
                 QStringLiteral(
                     "a proxy runs no fleet units unless it is a worker: write a token from "
                     "`qdctl cluster token --kind worker` to /etc/quarterdeck/worker-token"));
-    }
-}
-
-void noteAbsentUnits(const YamlNode *units, QList<Finding> &out)
-{
-    static const QRegularExpression absent(
-        QStringLiteral("^((fleet|sshd)\\.socket|"
-                       "(etcd-member|flannel|flannel-docker-opts|rkt-api|rkt-gc)\\.service)$"));
-    if (units == nullptr)
-        return;
-    for (const YamlNode &unit : units->items) {
-        const YamlNode *const name = child(&unit, "name");
-        if (name != nullptr && child(&unit, "content") == nullptr &&
-            child(&unit, "mask") == nullptr &&
-            absent.match(QString::fromUtf8(name->text)).hasMatch())
-            warnAt(
-                out, unit,
-                QStringLiteral("%1 is a unit of CoreOS that Quarterdeck does not have")
-                    .arg(QString::fromUtf8(name->text)));
     }
 }
 
@@ -139,7 +122,6 @@ QList<Finding> ineffectiveParts(const YamlNode &root, bool isLocalNode)
     noteDuplicateKeys(root, out);
     const YamlNode *const coreos = child(&root, "coreos");
     noteServiceKeys(root, isLocalNode, out);
-    noteAbsentUnits(child(coreos, "units"), out);
     const YamlNode *const oem = child(coreos, "oem");
     const YamlNode *const id = child(oem, "id");
     if (oem != nullptr && !oem->items.empty() && (id == nullptr || id->text.isEmpty()))

@@ -4,6 +4,7 @@
 #include "agent/cloudconfig/content.h"
 #include "agent/cloudconfig/notes.h"
 #include "agent/cloudconfig/schema.h"
+#include "agent/cloudconfig/unit_notes.h"
 #include "shared/base/text_file.h"
 
 #include <QRegularExpression>
@@ -260,6 +261,8 @@ Result<void> Planner::addFile(const YamlNode &item, qsizetype at)
         return fail(
             code::badInput,
             QStringLiteral("%1: %2: invalid value %3").arg(name, path, QString::fromUtf8(mode)));
+    if (file.content.isEmpty() && isUnitFilePath(path))
+        warn(item.line, path + QStringLiteral(" is empty, which masks the unit"));
     m_plan.files.append(file);
     return {};
 }
@@ -361,8 +364,10 @@ Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
             code::badInput,
             QStringLiteral("units[%1]: invalid unit name \"%2\"").arg(at).arg(unit.name));
     const YamlNode *const content = source.find(QStringLiteral("content"));
-    if (content != nullptr && content->kind == Kind::Scalar)
+    // An empty unit file would mask the unit.
+    if (content != nullptr && content->kind == Kind::Scalar && !content->text.trimmed().isEmpty())
         unit.content = content->text;
+    unit.line = source.line;
     unit.runtime = flag(source, "runtime");
     unit.enable = flag(source, "enable");
     unit.mask = flag(source, "mask");
@@ -372,7 +377,8 @@ Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
     const YamlNode *const dropIns = source.find(QStringLiteral("drop_ins"));
     for (const auto &[i, item] : mapsIn(dropIns)) {
         const DropIn dropIn{QString::fromUtf8(text(*item, "name")), text(*item, "content")};
-        if (dropIn.name.isEmpty() || dropIn.content.isEmpty() || dropIn.name.contains(u'/'))
+        if (dropIn.name.isEmpty() || dropIn.content.trimmed().isEmpty() ||
+            dropIn.name.contains(u'/'))
             m_plan.remarks.append(
                 QStringLiteral("%1: drop_ins[%2] lacks a name or content and is skipped")
                     .arg(unit.name)
@@ -427,6 +433,7 @@ void Planner::addServices(const YamlNode &coreos)
             agents.insert(variables);
     }
     addService(QStringLiteral("quarterdeckd.service"), agents);
+    m_plan.fleetMetadata = agents.value(QStringLiteral("FLEET_METADATA"));
 }
 
 void Planner::addUpdateUnits(const YamlNode &coreos)
@@ -507,8 +514,10 @@ Result<Plan> planOf(const YamlNode &root, const NodeFacts &facts)
             return fail(code::badInput, finding.text());
     }
     auto plan = Planner(facts).plan(root);
-    if (plan)
-        plan->findings += findings + ineffectiveParts(root, facts.isLocalNode);
+    if (!plan)
+        return plan;
+    plan->absentUnits = absentUnits(*plan, facts);
+    plan->findings += findings + ineffectiveParts(root, facts.isLocalNode) + unitFindings(*plan);
     return plan;
 }
 

@@ -6,6 +6,7 @@
 
 #include <QList>
 #include <QMap>
+#include <QSet>
 #include <optional>
 
 namespace qd::cloudconfig {
@@ -47,6 +48,7 @@ struct UnitChange {
     bool enable = false;
     bool mask = false;
     QString command; ///< empty: none
+    int line = 0;    ///< of the item; 0 if a section implies it
 
     /// A file of networkd, not of the unit engine.
     bool isNetwork() const;
@@ -68,6 +70,8 @@ struct Plan {
     QList<FileWrite> files;
     QList<UnitChange> units;
     QByteArray script;
+    QByteArray fleetMetadata;  ///< as in FLEET_METADATA
+    QSet<QString> absentUnits; ///< enabling them and their commands would be skipped
 
     QStringList remarks;     ///< what was passed over, and why
     QList<Finding> findings; ///< likewise, with a line; never an error
@@ -83,6 +87,7 @@ struct NodeFacts {
     Result<QByteArray> updateConf = QByteArray(); ///< the node's, or else the release's
     Metadata metadata = {};                       ///< its addresses are not used; see `addresses`
     bool isLocalNode = false;
+    std::optional<QSet<QString>> unitFiles = {}; ///< by name; only a preview needs them
 };
 
 /// What a document means for a node. Whatever has the wrong type is passed over with a remark.

@@ -46,7 +46,7 @@ public:
 private:
     void
     add(const char *kind, const QString &target, QString summary, const QByteArray &content = {});
-    void addUnit(const UnitChange &unit);
+    void addUnit(const UnitChange &unit, const QString &skipNote);
 
     qsizetype m_contentBytes = 0;
 };
@@ -68,10 +68,14 @@ StepList::StepList(const Plan &plan)
         add("file", file.path, file.isMerged ? "Set these variables, keep the others" : written,
             file.content);
     }
+    const auto skipNote = [&plan](const QString &unit) {
+        return plan.absentUnits.contains(unit) ? QStringLiteral(" (skipped: no such unit)")
+                                               : QString();
+    };
     for (const UnitChange &unit : plan.units)
-        addUnit(unit);
+        addUnit(unit, skipNote(unit.name));
     for (const UnitCommand &command : plan.commands())
-        add("command", command.unit, QStringLiteral("systemctl ") + command.verb);
+        add("command", command.unit, "systemctl " + command.verb + skipNote(command.unit));
     if (!plan.script.isEmpty())
         add("script", QStringLiteral("user data"), QStringLiteral("Run in a transient unit"),
             plan.script);
@@ -95,7 +99,7 @@ void StepList::add(
     steps.append({QString::fromLatin1(kind), shortened(target), shortened(summary), shown});
 }
 
-void StepList::addUnit(const UnitChange &unit)
+void StepList::addUnit(const UnitChange &unit, const QString &skipNote)
 {
     const QString path = unit.folder() + u'/' + unit.name;
     const QString duration = unit.runtime ? QStringLiteral(" until the next boot") : QString();
@@ -107,7 +111,7 @@ void StepList::addUnit(const UnitChange &unit)
     if (unit.mask && !unit.isNetwork())
         add("unit", unit.name, QStringLiteral("Mask") + duration);
     if (unit.enable && !unit.isNetwork())
-        add("unit", unit.name, QStringLiteral("Enable") + duration);
+        add("unit", unit.name, QStringLiteral("Enable") + duration + skipNote);
 }
 
 void appendKeys(QList<api::CloudConfigKey> &out, const QString &prefix, const Section &section)

@@ -592,6 +592,11 @@ Result<void> LocalCluster::enter(int number, const QStringList &command)
         qputenv("PATH", path + ":/usr/local/sbin");
     if (const QByteArray path = qgetenv("PATH"); !path.isEmpty())
         qputenv("PATH", path + ":/opt/bin");
+    // As in the node's units.
+    if (!qEnvironmentVariableIsSet("ETCDCTL_API"))
+        qputenv("ETCDCTL_API", "2");
+    if (!qEnvironmentVariableIsSet("ETCDCTL_PEERS"))
+        qputenv("ETCDCTL_PEERS", "http://" + spec->address.toLatin1() + ":2379");
     QStringList words{QStringLiteral("nsenter"), QStringLiteral("--target"),
                       QString::number(pid),      QStringLiteral("--mount"),
                       QStringLiteral("--pid"),   QStringLiteral("--uts"),

@@ -5,6 +5,7 @@
 #include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/power.h"
 #include "agent/localcluster/process.h"
+#include "agent/localcluster/stand_in_units.h"
 #include "agent/localcluster/unified_cgroup.h"
 #include "agent/localcluster/user_data.h"
 #include "shared/base/clock.h"
@@ -363,7 +364,10 @@ void stayHalted(const Power &power)
 
 bool bootSlot(const NodeSpec &spec, BootLoader &loader)
 {
-    const auto booted = loader.boot().and_then([&] { return installUserDataUnit(spec); });
+    const auto booted =
+        loader.boot().and_then([] { return installStandInUnits({}); }).and_then([&] {
+            return installUserDataUnit(spec);
+        });
     if (!booted)
         fprintf(stderr, "node: %s\n", qPrintable(booted.error().text()));
     return booted.has_value();

@@ -4,10 +4,12 @@
 #include "agent/localcluster/network_namespace.h"
 #include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/process.h"
+#include "agent/localcluster/stand_in_units.h"
 #include "shared/base/text_file.h"
 
 #include <QCoreApplication>
 #include <QDir>
+#include <QTemporaryDir>
 #include <QTemporaryFile>
 #include <sys/stat.h>
 
@@ -45,12 +47,21 @@ Result<QByteArray> readUserData(const QString &path)
     QTemporaryFile copy; // `path` may be a pipe
     if (!copy.open() || copy.write(*bytes) < 0 || !copy.flush())
         return fail(code::io, "cannot write a temporary file: " + copy.errorString());
+    // The preview must see a local node's units, not the host's.
+    const QTemporaryDir root;
+    if (!root.isValid())
+        return fail(code::io, "cannot create a temporary directory: " + root.errorString());
+    const auto prepared = installStandInUnits(root.path()).and_then([&root] {
+        return saveFile(root.filePath("run/systemd/container"), "quarterdeck\n", 0644);
+    });
+    if (!prepared)
+        return fail(prepared.error());
     // Unlike --validate, --preview fails only for errors. It changes nothing.
     const QString ip = nodeAddresses({}, {}, 0).ip;
     const auto checked = runToEnd(
         {"env", "COREOS_PRIVATE_IPV4=" + ip, "COREOS_PUBLIC_IPV4=" + ip,
          QCoreApplication::applicationDirPath() + "/quarterdeck-cloudinit", "--preview",
-         "--from-file=" + copy.fileName()},
+         "--root=" + root.path(), "--from-file=" + copy.fileName()},
         60'000);
     if (!checked)
         return fail(checked.error());

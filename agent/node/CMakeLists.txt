@@ -4,7 +4,7 @@ qd_library(qd_node
           qd_appc
           qd_images
           qd_enginelink
-          qd_cloudconfig_methods
+          qd_cloudconfig qd_cloudconfig_methods
           qd_containers
           qd_nativeruntime
           qd_events

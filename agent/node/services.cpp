@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/services.h"
 
+#include "agent/cloudconfig/node_facts.h"
 #include "agent/control/fixture.h"
 #include "agent/control/store_v3.h"
 #include "agent/enginelink/etcdctl_environment.h"
@@ -73,6 +74,17 @@ bool hasEndedWell(const QString &journal, const QString &unit, const QString &ru
     return reader && !(*reader)->read(1).isEmpty();
 }
 
+QMap<QString, QString> fleetMetadata(const Config &config, const QString &machineId)
+{
+    if (!config.metadata.isEmpty())
+        return config.metadata;
+    const auto metadata = cloudconfig::localNodeMetadata(machineId);
+    if (!metadata)
+        qCWarning(lcNode).noquote()
+            << "Ignoring the fleet metadata of the user data:" << metadata.error().text();
+    return metadata.value_or(config.metadata);
+}
+
 fleet::Service::Setup
 fleetSetup(const Config &config, const MemberInfo &self, const Backend &backend)
 {
@@ -86,7 +98,7 @@ fleetSetup(const Config &config, const MemberInfo &self, const Backend &backend)
     return {
         self.machineId,
         self.address,
-        config.metadata,
+        fleetMetadata(config, self.machineId),
         version,
         config.presenceTtl,
         capacityOfMachine(),

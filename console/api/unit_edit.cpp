@@ -2,6 +2,7 @@
 #include "console/api/unit_edit.h"
 
 #include "shared/unitfile/check.h"
+#include "shared/unitfile/legacy_docker.h"
 
 namespace qd::session {
 
@@ -17,7 +18,7 @@ checkEdit(const QString &unit, const QString &text, bool full, const QList<UnitT
     const QByteArray bytes = text.toUtf8();
     auto problems =
         full ? unitfile::check(unit, bytes) : unitfile::checkDropIn(unit, bytes, before);
-    problems += unitfile::checkSupport(bytes);
+    problems += unitfile::checkSupport(bytes) + unitfile::checkLegacyDocker(unitfile::parse(bytes));
     QList<UnitDiagnostic> out;
     for (const unitfile::Problem &problem : std::as_const(problems))
         out.append(

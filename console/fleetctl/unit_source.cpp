@@ -4,6 +4,7 @@
 #include "shared/base/text_file.h"
 #include "shared/unitfile/fleet_section.h"
 #include "shared/unitfile/known_keys.h"
+#include "shared/unitfile/legacy_docker.h"
 #include "shared/unitfile/unit_name.h"
 
 #include <QFileInfo>
@@ -68,6 +69,8 @@ void warnOfOddities(
 {
     for (const unitfile::Problem &problem : unitfile::checkFleetSection(name, file))
         warn(QStringLiteral("WARNING: ") + problem.message);
+    for (const unitfile::Problem &problem : unitfile::checkLegacyDocker(file))
+        warn(QStringLiteral("WARNING: Unit %1: %2").arg(name, problem.message));
     for (const unitfile::Option &option : file.options) {
         const QString key = unitfile::modernFleetKey(option.name);
         if (option.section == QLatin1String("X-Fleet") &&

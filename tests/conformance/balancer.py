@@ -194,6 +194,10 @@ class Balancer(Case):
         servers = [self.backend() for _ in range(3)]
         urls = [json.dumps({"URL": f"http://{ROUTER}:{server.server_port}"}) for server in servers]
         self.router("vulcand")
+        for path in ("hosts", "listeners/a", "frontends/f1/middlewares", "top/frontends"):
+            status, reply = self.api("GET", path)
+            self.assertEqual(status, 400)
+            self.assertIn("are not supported", reply["message"])
         self.etcd("set", "/vulcand/backends/b1/backend", '{"Type": "http"}')
         self.etcd("set", "/vulcand/frontends/f1/frontend", '{"Type": "http", "BackendId": "b1", "Route": "Path(`/`)"}')
         wait_for(lambda: self.request("/")[0] == 500, 30, "a backend without servers")

@@ -222,7 +222,12 @@ class Rkt(RktCase):
                           {"name": "resource/block-iops", "value": {"limit": "5"}}],
             "mountPoints": [{"name": "data", "path": "/data"}, {"name": "fixed", "path": "/fixed", "readOnly": True}],
         })).stdout
-        self.refuses('no volume for mountpoint "data" in app "full"', "run", "--volume=other,kind=empty", image[:15])
+        unsupplied = self.app("unsupplied", "ls /data; touch /data/new; ls /data", {"data/old": ""},
+                              app={"mountPoints": [{"name": "data", "path": "/data"}]})
+        ran = self.rkt("run", "--net=none", self.rkt("fetch", unsupplied).stdout[:15])
+        self.assertEqual(ran.stdout, "new\n")
+        self.assertIn('no volume specified for mount point "data" of app "unsupplied"', ran.stderr)
+        self.refuses('no volume named "other"', "run", "--mount=volume=other,target=/data", image[:15])
         self.refuses("image ID too short", "run", image[:8])
         (self.work / "data").mkdir()
         (self.work / "data").chmod(0o777)
@@ -343,7 +348,8 @@ class Rkt(RktCase):
 class RktMore(RktCase):
     @proves("C143", "C144", "C145", "C146", "C181", "C182", "C183", "C184", "M9", "M16", "M20")
     def test_docker_images(self):
-        layers = [sample_images.base_layer(), tar([Entry("bin/.wh.vi"), Entry("etc/motd", b"layer\n")])]
+        layers = [sample_images.base_layer(), tar([Entry("bin/.wh.vi"), Entry("etc/motd", b"layer\n"),
+                                                   Entry("var/www/index", b"from the image\n")])]
         image = sample_images.from_layers("team/app:latest", layers, {
             "Entrypoint": ["sh", "-c"], "Cmd": ["cat /etc/motd; echo $A; ls /bin/vi || true"], "Env": ["A=b"],
             "ExposedPorts": {"80/tcp": {}}, "Volumes": {"/var/www": {}}})
@@ -364,6 +370,9 @@ class RktMore(RktCase):
         ran = self.rkt(INSECURE, "run", "--net=none", volume, url + ":latest")
         self.assertEqual(ran.stdout, "layer\nb\n")
         self.assertIn("found image in local store, skipping fetching from " + url, ran.stderr)
+        ran = self.rkt(INSECURE, "run", "--net=none", url + ":latest", "--", "cat /var/www/index")
+        self.assertIn('no volume specified for mount point "volume-var-www"', ran.stderr)
+        self.assertIn("from the image", ran.stdout)
 
         sample_images.save(self.work / "saved.docker", image, sample_images.image())
         self.assertIn("--image", self.node("docker2aci", "saved.docker", status=1).stderr)

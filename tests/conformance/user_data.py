@@ -87,6 +87,22 @@ class Machine(MachineCase):
         self.assertEqual(self.sh("cat /etc/passwd /etc/group"), before)
         self.assertEqual(self.sh("getent shadow qd-fan | cut -d: -f2"), "!")
 
+    @proves()
+    def test_an_absent_unit_is_skipped_and_empty_content_is_no_content(self):
+        document = """coreos:
+  units:
+    - {name: qd-absent.service, enable: true, command: start}
+    - {name: update-engine.service, command: restart, content: ""}
+"""
+        output = self.apply(document)
+        self.assertEqual(output.count("warning: skipping qd-absent.service"), 2, output)
+        self.assertIn('Result of "restart" on "update-engine.service": done', output)
+        self.sh("test ! -e /etc/systemd/system/update-engine.service")
+        preview = self.sh(f"{program('quarterdeck-cloudinit')} --preview --from-file={self.machine.dir}/user-data")
+        self.assertIn("line 4: warning: qd-absent.service: the node does not have this unit", preview)
+        self.assertIn("command qd-absent.service: systemctl start (skipped: no such unit)\n", preview)
+        self.assertTrue(preview.endswith("command update-engine.service: systemctl restart"), preview)
+
     @proves("U40")
     def test_core_logs_in_with_its_key_until_it_is_revoked(self):
         self.sh("for name in host client; do ssh-keygen -q -t ed25519 -N '' -f /run/$name; done")

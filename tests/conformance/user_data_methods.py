@@ -9,7 +9,10 @@ from local_cluster import LocalCluster
 from qdtest import Case, main, proves, wait_for
 
 STORED = "/var/lib/coreos-install/user_data"
-FIRST = "#cloud-config\nwrite_files: [{path: /etc/qd-boot, content: first}]\n"
+FIRST = """#cloud-config
+write_files: [{path: /etc/qd-boot, content: first}]
+coreos: {fleet: {metadata: "disk=ssd, host=%H"}}
+"""
 SECOND = """#cloud-config
 users: [{name: qd-deckhand}]
 write_files: [{path: /home/qd-deckhand/note, owner: qd-deckhand, content: s3cret at $private_ipv4}]
@@ -59,6 +62,17 @@ class Methods(Case):
         self.assertEqual(self.node(*files), before)
         keys = self.cluster.ctl("cloud-config", "keys").stdout
         self.assertRegex(keys, r"coreos.fleet.metadata +string +FLEET_METADATA")
+
+    @proves()
+    def test_1b_files_of_coreos_work_on_a_local_node(self):
+        unit = Path(self.cluster.dir, "old.service")
+        unit.write_text("[Unit]\nRequires=systemd-resolved.service\nAfter=systemd-resolved.service\n"
+                        "[Service]\nExecStart=/bin/sleep 900\nExecStop=/bin/echo docker run -rm busybox\n"
+                        "[X-Fleet]\nMachineMetadata=disk=ssd\nMachineMetadata=host=node-1\n")
+        self.assertIn("the flag -rm; use --rm", self.cluster.ctl("unit", "submit", str(unit)).stderr)
+        self.cluster.ctl("unit", "start", "old.service", timeout=120)
+        self.assertEqual(self.node("systemctl", "is-active", "old.service"), "active\n")
+        self.assertEqual(self.node("etcdctl", "set", "/from-a-shell", "value"), "value\n")
 
     @proves()
     def test_2_invalid_user_data_is_not_stored(self):

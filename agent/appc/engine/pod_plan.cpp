@@ -101,18 +101,6 @@ applyIsolators(AppRecord &record, const App &app, const QString &acVersion, QStr
     return {};
 }
 
-Error missingVolume(const PodApp &member, const App &app, const QString &name)
-{
-    QString text =
-        QStringLiteral("Failed to generate nspawn args: no volume for mountpoint \"%1\" in app "
-                       "\"%2\".\nYou can inspect the volumes with:\n\tsudo rkt image cat-manifest "
-                       "--pretty-print %3\nApp \"%2\" requires the following volumes:")
-            .arg(name, member.name, member.image.id);
-    for (const MountPoint &point : app.mountPoints)
-        text += "\n\t--volume " + point.name + ",kind=host,source=/some/path";
-    return invalid(text).value();
-}
-
 Result<QList<nativeruntime::Mount>>
 planAppMounts(const PodManifest &pod, const PodApp &member, const App &app)
 {
@@ -136,8 +124,7 @@ planAppMounts(const PodManifest &pod, const PodApp &member, const App &app)
             return invalid("cannot mount volume " + quoted(mount.volume) + " on " + *target);
         const auto volume = std::ranges::find(pod.volumes, mount.volume, &Volume::name);
         if (volume == pod.volumes.end())
-            return isExplicit ? invalid("no volume named " + quoted(mount.volume))
-                              : fail(missingVolume(member, app, mount.volume));
+            return invalid("no volume named " + quoted(mount.volume));
         mounts[*target] = {
             volume->kind == u"host" ? volume->source : volume->name, *target,
             volume->readOnly.value_or(isDeclared && point->readOnly)};
@@ -146,6 +133,34 @@ planAppMounts(const PodManifest &pod, const PodApp &member, const App &app)
 }
 
 } // namespace
+
+void supplyMountPoints(
+    PodManifest &pod, PodApp &member, App &app, bool isDockerImage, QStringList &warnings)
+{
+    const auto hasVolume = [&pod](const QString &name) {
+        return std::ranges::count(pod.volumes, name, &Volume::name) > 0;
+    };
+    for (const MountPoint &point : QList(app.mountPoints)) {
+        const auto mountsIt = [&point](const AppMount &mount) {
+            return mount.mountPoint == point.name || mount.path == point.path;
+        };
+        if (hasVolume(point.name) || std::ranges::any_of(member.mounts, mountsIt))
+            continue;
+        warnings.append(
+            "no volume specified for mount point " + quoted(point.name) + " of app " +
+            quoted(member.name) + "; its data is deleted when the pod is garbage-collected");
+        if (isDockerImage && !member.readOnlyRootFS) {
+            app.mountPoints.removeIf(
+                [&point](const auto &each) { return each.name == point.name; });
+            continue;
+        }
+        QString name = member.name + u'-' + point.name;
+        while (hasVolume(name))
+            name += u"-implicit";
+        pod.volumes.append({name, QStringLiteral("empty")});
+        member.mounts.append({name, point.path});
+    }
+}
 
 Result<AppRecord> planApp(
     const PodManifest &pod, const PodApp &member, const App &app, const QString &acVersion,

@@ -50,6 +50,11 @@ struct PodRecord {
         released, pid, unit, ownsUnit, verified)
 };
 
+/// Gives each mount point without a volume an empty one of its own. Docker fills a new volume with
+/// the image's files, so such a mount point of a Docker image stays part of the app's writable
+/// root.
+void supplyMountPoints(
+    PodManifest &pod, PodApp &member, App &app, bool isDockerImage, QStringList &warnings);
 /// Leaves the user and what depends on the store to the caller. `acVersion` is that of the
 /// manifest that `app` comes from. Appends what it ignores, and added capabilities, to `warnings`.
 Result<AppRecord> planApp(

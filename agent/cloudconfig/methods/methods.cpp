@@ -20,14 +20,17 @@ namespace {
 constexpr qsizetype kMaxMethodTextBytes = 512 << 10;
 constexpr int kMaxPendingPreviews = 16;
 
-/// Viewers may call this, so it uses nothing of the node but its name and its addresses.
+/// Viewers may call this, so it uses nothing of the node but its name, addresses and unit names.
 Result<api::CloudConfigPreview> previewText(const QByteArray &text, const QString &nodeName)
 {
     if (text.size() > kMaxMethodTextBytes)
         return fail(sizeLimitError(kMaxMethodTextBytes).during(QStringLiteral("User data")));
     const NodeFacts node = readNodeFacts({}).value_or(NodeFacts());
     return preview(
-        text, {.hostName = nodeName, .addresses = node.addresses, .isLocalNode = node.isLocalNode});
+        text, {.hostName = nodeName,
+               .addresses = node.addresses,
+               .isLocalNode = node.isLocalNode,
+               .unitFiles = readUnitFileNames({})});
 }
 
 Result<api::StoredCloudConfig> readStored()

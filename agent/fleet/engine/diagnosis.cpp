@@ -4,6 +4,7 @@
 #include "agent/scheduler/requirements.h"
 #include "shared/unitfile/check.h"
 #include "shared/unitfile/fleet_section.h"
+#include "shared/unitfile/legacy_docker.h"
 #include "shared/unitfile/unit_name.h"
 
 namespace qd::fleet {
@@ -51,10 +52,11 @@ QList<UnitDiagnostic> diagnose(const QString &name, const QString &text)
             0, QStringLiteral("units of type %1 cannot be defined by a unit file")
                    .arg(unitfile::nameType(name)));
     const QByteArray bytes = text.toUtf8();
-    for (const unitfile::Problem &problem :
-         unitfile::check(name, bytes) + unitfile::checkSupport(bytes))
-        out.append(said(problem));
     const unitfile::UnitFile file = unitfile::parse(bytes);
+    for (const unitfile::Problem &problem : unitfile::check(name, bytes) +
+                                                unitfile::checkSupport(bytes) +
+                                                unitfile::checkLegacyDocker(file))
+        out.append(said(problem));
     QList<unitfile::Problem> odd;
     const Requirements need = readRequirements(name, file, &odd);
     for (unitfile::Problem &problem : odd) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/unitfile/unit_file.h"
+#include "shared/unitfile/legacy_docker.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -10,7 +11,7 @@ Finding readUnit(const QByteArray &input)
     const unitfile::UnitFile file = unitfile::parse(input);
     // As systemd reads lines: a zero byte ends one, too.
     const qsizetype lines = input.count('\n') + input.count('\r') + input.count('\0') + 1;
-    for (const unitfile::Problem &problem : file.problems) {
+    for (const unitfile::Problem &problem : file.problems + unitfile::checkLegacyDocker(file)) {
         if (problem.line < 0 || problem.line > lines)
             return {QStringLiteral("a problem in line %1 of %2").arg(problem.line).arg(lines), {}};
     }
@@ -38,6 +39,7 @@ QByteArrayList units()
         "\"B=2 3\"\n"
         "Environment=\n# comment\n; other\n[X-Fleet]\nMachineMetadata=a=b\nGlobal=true\n",
         "\xef\xbb\xbf[Unit]\r\nAfter=%i.service\r\n[Install]\r\nWantedBy=a.target\r\n",
+        "[Service]\nExecStart=/usr/bin/docker run -rm -e 'A=172.17.42.1' -name a busybox\n",
         "[Service\nExecStart\n=x\n[Unit]\nA=\\\n\\\n"};
 }
 

@@ -127,6 +127,11 @@ private Q_SLOTS:
             {"coreos: {fleet: {verbosity: 1}}", "no such setting"},
             {"coreos: {locksmith: {endpoint: 'a:2379'}}", "uses its own store"},
             {"coreos: {units: [{name: fleet.socket}]}", "does not have"},
+            {"coreos: {units: [{name: fleet.socket, content: ''}]}", "does not have"},
+            {"write_files: [{path: /etc/systemd/system/a.service}]", "masks the unit"},
+            {R"(coreos: {units: [{name: a.service, )"
+             R"(content: "[Service]\nExecStart=docker run -rm a"}]})",
+             "use --rm"},
             {"coreos: {units: [{name: a.network, mask: on}]}", "cannot be masked"}};
         for (const auto &[body, message] : rows)
             QTest::newRow(body) << body << message;
@@ -148,6 +153,34 @@ private Q_SLOTS:
             "  flannel: {etcd-prefix: /coreos.com/network}\n");
         QVERIFY2(plan.findings.isEmpty(), qPrintable(plan.findings.value(0).message));
         QCOMPARE(plan.users.value(1).groups, (QStringList{"x", "y", "z"}));
+    }
+    void emptyContentIsNoContent()
+    {
+        for (const QByteArray content : {"''", "|\n", "' '", "\"\\n\""}) {
+            const Plan plan = planned(
+                "coreos:\n  units:\n  - name: a.service\n    content: " + content +
+                "\n    drop-ins:\n    - name: a.conf\n      content: " + content + '\n');
+            QVERIFY2(!plan.units.value(0).content, content);
+            QVERIFY2(plan.units.value(0).dropIns.isEmpty(), content);
+        }
+    }
+    void absentUnitsAreThoseThatNothingProvides()
+    {
+        const QByteArray body =
+            "write_files: [{path: /etc/systemd/system/file.service, content: '[Unit]'}]\n"
+            "coreos: {units: [{name: rpc-statd.service, enable: true}, {name: etcd2.service},\n"
+            "  {name: file.service}, {name: own@.service, content: '[Unit]'}, {name: "
+            "own@1.service},\n"
+            "  {name: getty@tty1.service}, {name: docker.service}, {name: a.mount},\n"
+            "  {name: a.network, content: '[Match]'}]}";
+        NodeFacts facts{.unitFiles = QSet<QString>{"getty@.service", "systemd-networkd.service"}};
+        QCOMPARE(
+            planned(body, facts).absentUnits,
+            (QSet<QString>{"rpc-statd.service", "docker.service"}));
+        facts = {.isLocalNode = true, .unitFiles = QSet<QString>{"getty@.service"}};
+        QCOMPARE(
+            planned(body, facts).absentUnits,
+            (QSet<QString>{"rpc-statd.service", "systemd-networkd.service"}));
     }
     void metadataAddsKeysAndYieldsTheHostName()
     {
