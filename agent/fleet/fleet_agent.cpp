@@ -259,7 +259,8 @@ void FleetAgent::round()
     if (!m_backend.isConnected() || !m_mirror.isReady())
         return;
     if (!m_adopted) {
-        adopt();
+        if (!m_defersAdoption)
+            adopt();
         return;
     }
     if (m_working) {
@@ -636,6 +637,8 @@ void FleetAgent::fence()
 {
     suspend();
     m_lost = true;
+    if (std::exchange(m_defersAdoption, false))
+        wake();
     if (m_backend.isConnected() && m_adopted)
         stopAll(); // else when it is known what there is
 }
@@ -655,6 +658,7 @@ void FleetAgent::unfence()
 {
     m_fenced = false;
     m_lost = false;
+    m_defersAdoption = false;
     m_publisher.releaseAll();
     reconcileAll();
     sampleAll();

@@ -32,6 +32,9 @@ public:
         LeaseHolder &leases, const Clock &clock, QObject *parent = nullptr);
 
     void start();
+    /// Adopts no unit before unfence() or fence(). A new voter first replays the store's history,
+    /// whose stop and restart requests were carried out long ago.
+    void deferAdoption() { m_defersAdoption = true; }
     /// These units have changed in the store. `stopped`: ClusterState::takeStopped().
     void unitsChanged(const QSet<QString> &units, const QSet<QString> &stopped);
     /// While set, every unit is treated as held.
@@ -141,6 +144,7 @@ private:
     qint64 m_sampleNumber = 0;
     bool m_adopted = false;
     bool m_adopting = false;
+    bool m_defersAdoption = false;
     bool m_working = false;
     bool m_again = false;
     bool m_stale = false; ///< unit files changed since the engine last read them

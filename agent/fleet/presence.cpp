@@ -54,7 +54,8 @@ void Presence::tick()
     const qint64 age = now - m_validFromMs;
     // A process that was stopped for a while has not tried yet: it tries before it gives up.
     const bool tried = !m_able || m_failed || (m_inFlight && now - m_sentMs > ttlMs() / 4);
-    if (age >= fenceMs() && tried && !std::exchange(m_saidLost, true)) {
+    const bool isExpiring = age >= fenceMs() && now >= m_extendedToMs - (ttlMs() - fenceMs());
+    if (isExpiring && tried && !std::exchange(m_saidLost, true)) {
         m_there = false;
         if (m_able)
             qCWarning(lcFleet)
@@ -66,7 +67,7 @@ void Presence::tick()
                                << "s; no units are scheduled to this node until it is back";
         Q_EMIT lost();
     }
-    if (!m_there || m_failed || age >= renewalMs())
+    if (!m_there || m_failed || age >= renewalMs() || !isExtended())
         beat();
     if (m_there && !m_toldCapacity)
         tellCapacity();
@@ -92,11 +93,13 @@ void Presence::beat()
     m_sentMs = sent;
     const QByteArray document = encode(m_self);
     const QString key = m_keys.machineObject(m_self.id);
+    const qint64 until = m_extendToMs;
+    const int ttl = int(std::max<qint64>(m_ttl, (until - sent + 999) / 1000));
     const store::WriteRequest request = m_there && document == m_written
-                                            ? refreshRequest(key, document, m_ttl)
-                                            : putRequest(key, document, m_ttl);
+                                            ? refreshRequest(key, document, ttl)
+                                            : putRequest(key, document, ttl);
     const QPointer<Presence> self(this);
-    m_store.write(request, [self, sent, document](const Result<store::Event> &event) {
+    m_store.write(request, [self, sent, until, document](const Result<store::Event> &event) {
         if (!self)
             return;
         self->m_inFlight = false;
@@ -116,7 +119,31 @@ void Presence::beat()
         }
         self->m_written = document;
         self->confirmed(sent, event->node.modifiedIndex);
+        self->noteExtension(until);
     });
+}
+
+void Presence::extend(qint64 untilMs)
+{
+    m_extendToMs = untilMs;
+    m_isExtensionInherited = false;
+    beat();
+}
+
+void Presence::inheritExtension(qint64 untilMs)
+{
+    m_extendToMs = m_extendedToMs = untilMs;
+    m_isExtensionInherited = true;
+}
+
+void Presence::noteExtension(qint64 untilMs)
+{
+    if (std::exchange(m_isExtensionInherited, false)) {
+        m_extendToMs = m_extendedToMs = 0;
+        return beat(); // with the normal TTL
+    }
+    m_extendedToMs = untilMs;
+    Q_EMIT extended();
 }
 
 /// A store that is out of space or frozen rejects renewals, but stops expiring keys. The machine is

@@ -35,6 +35,11 @@ public:
     void renewLost();
     /// The agent ends and will be back: as long as the key lasts, nobody is to mind its silence.
     void pause();
+    /// Makes the key last at least until this time, whatever its TTL. See extended().
+    void extend(qint64 untilMs);
+    bool isExtended() const { return !m_able || m_extendedToMs >= m_extendToMs; }
+    /// Continues the previous agent's extension until the first renewal. Call it before start().
+    void inheritExtension(qint64 untilMs);
     /// Takes the key away at once, on a shutdown that is meant.
     void leave(std::function<void()> done);
 
@@ -46,12 +51,15 @@ Q_SIGNALS:
     void lost();
     /// A renewal was rejected for lack of space, or has failed while the machine is not there.
     void storeUnwritable();
+    /// isExtended() may have become true.
+    void extended();
 
 private:
     void tick();
     void beat();
     void confirm();
     void confirmed(qint64 sentMs, quint64 index);
+    void noteExtension(qint64 untilMs);
     void tellCapacity();
     void endPause();
     qint64 ttlMs() const { return qint64(m_ttl) * 1000; }
@@ -79,6 +87,9 @@ private:
     qint64 m_sentMs = 0; ///< of the latest attempt
     bool m_saidLost = false;
     qint64 m_validFromMs = 0; ///< when the latest success was sent; at first, the start
+    qint64 m_extendToMs = 0;   ///< what renewals request
+    qint64 m_extendedToMs = 0; ///< what the store has confirmed
+    bool m_isExtensionInherited = false;
 };
 
 } // namespace qd::fleet

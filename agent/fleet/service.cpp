@@ -2,12 +2,20 @@
 #include "agent/fleet/service.h"
 
 #include "agent/fleet/engine/explain.h"
+#include "shared/base/async.h"
+#include "shared/base/replace_file.h"
+#include "shared/base/text_file.h"
+
+#include <QDir>
+#include <QFile>
+#include <QFileInfo>
 
 namespace qd::fleet {
 
 namespace {
 
 constexpr int kShortTtl = 10;
+constexpr int kExtendTimeoutMs = 8'000;
 
 EngineRunner::Setup engineSetup(const Service::Setup &setup)
 {
@@ -86,6 +94,7 @@ Service::~Service() = default;
 
 void Service::start()
 {
+    resumeRoleChange();
     m_mirror.start();
     if (m_isRestoring) {
         m_agent.setHoldAll(true);
@@ -99,6 +108,32 @@ void Service::start()
         m_engine.stop();
     else
         m_engine.start();
+}
+
+Task<> Service::prepareRoleChange()
+{
+    const qint64 untilMs = m_clock.monotonicMs() + kRoleChangeMs;
+    m_presence.extend(untilMs);
+    auto confirmation = waitUntil(
+        &m_presence, &Presence::extended, [this] { return m_presence.isExtended(); },
+        QDeadlineTimer(kExtendTimeoutMs));
+    if (const auto confirmed = co_await confirmation; !confirmed)
+        co_return fail(code::io, QStringLiteral("The node cannot renew its presence in the store"));
+    if (!m_backend->isConnected()) // it has no presence
+        co_return {};
+    QDir().mkpath(QFileInfo(m_setup.roleChangeFile).path()); // replaceFile() reports a failure
+    co_return replaceFile(m_setup.roleChangeFile, QByteArray::number(untilMs));
+}
+
+void Service::resumeRoleChange()
+{
+    const auto recorded = readFileBytes(m_setup.roleChangeFile, kMaxConfigFileBytes);
+    // If the file stayed, a later agent would rely on an extension that this one has ended.
+    if (!recorded || !QFile::remove(m_setup.roleChangeFile))
+        return;
+    m_presence.inheritExtension(
+        std::min(recorded->toLongLong(), m_clock.monotonicMs() + kRoleChangeMs));
+    m_agent.deferAdoption();
 }
 
 QString Service::podHold() const

@@ -8,6 +8,7 @@
 #include "agent/fleet/restore_hold.h"
 #include "agent/fleet/task_registry.h"
 #include "agent/fleet/unit_registry.h"
+#include "shared/base/task.h"
 #include "shared/model/placement.h"
 
 #include <memory>
@@ -31,6 +32,7 @@ public:
         bool isWorker = false;      ///< it never runs the scheduler
         /// Without the store, units keep running instead of being stopped.
         bool keepsUnitsWhenCutOff = false;
+        QString roleChangeFile = {}; ///< see prepareRoleChange(); must not outlive a reboot
     };
     /// `store` and `clock` must outlive it. `names`: how the members are called, lost ones too.
     /// Without a guard no unit with SingleInstance=true is started.
@@ -53,6 +55,12 @@ public:
     void leave(std::function<void()> done);
     static constexpr int kLeaveMs = 10'000;
 
+    /// A node cannot renew its presence between losing one role and starting in the other. This
+    /// extends the presence by kRoleChangeMs, and records that for the next agent.
+    Task<> prepareRoleChange();
+    static constexpr int kRoleChangeMs = 60'000;
+
+    Presence &presence() { return m_presence; }
     UnitRegistry &registry() { return m_registry; }
     TaskRegistry &tasks() { return m_taskRegistry; }
     UnitBackend &backend() { return *m_backend; }
@@ -91,6 +99,7 @@ Q_SIGNALS:
     void stateChanged();
 
 private:
+    void resumeRoleChange();
     void mirrorChanged(bool decisive);
     QSet<QString> takeRenamedUnits();
     QString machineWithGlobal(const QString &unit, const Requirements &need) const;

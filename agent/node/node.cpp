@@ -285,7 +285,7 @@ Result<void> Node::startAccess()
     if (const auto started = m_access->start(m_services->control()); !started)
         return started;
     m_roleChanges = std::make_unique<RoleChanges>(
-        m_config, m_identity.self, m_services->control(), m_access->workers());
+        m_config, m_identity.self, m_services->control(), m_access->workers(), m_services->fleet());
     m_repairTimer.start(kRepairCheckMs);
     return {};
 }

@@ -2,6 +2,7 @@
 #include "agent/node/role_changes.h"
 
 #include "agent/control/control_service.h"
+#include "agent/fleet/service.h"
 #include "agent/membership/worker_setup.h"
 #include "agent/raft/membership.h"
 #include "shared/base/host_port.h"
@@ -17,10 +18,11 @@ constexpr int kRoleChangeMs = 30'000;
 
 RoleChanges::RoleChanges(
     Config config, const MemberInfo &self, control::ControlService &control,
-    access::WorkerAccess &workers)
+    access::WorkerAccess &workers, fleet::Service &fleet)
     : m_config(std::move(config))
     , m_control(control)
     , m_workers(workers)
+    , m_fleet(fleet)
 {
     m_config.machineId = self.machineId;
     m_config.name = self.name;
@@ -110,6 +112,8 @@ Task<> RoleChanges::demote(QString nodeId)
 /// The node remains a voter until its removal from Raft is committed.
 Task<> RoleChanges::becomeWorker()
 {
+    if (auto prepared = co_await m_fleet.prepareRoleChange(); !prepared)
+        co_return prepared;
     // An earlier role change may have left a record with another key.
     if (auto erased = co_await m_control.membership().erase(m_config.machineId); !erased)
         co_return erased;

@@ -5,6 +5,10 @@
 #include "agent/config/config.h"
 #include "agent/membership/member_info.h"
 
+namespace qd::fleet {
+class Service;
+}
+
 namespace qd::node {
 
 /// A voter's part in promoting workers and demoting voters. In both directions the node gets its
@@ -12,10 +16,10 @@ namespace qd::node {
 class RoleChanges final : public QObject {
     Q_OBJECT
 public:
-    /// Registers its methods with `control`. Both references must outlive it.
+    /// Registers its methods with `control`. The references must outlive it.
     RoleChanges(
         Config config, const MemberInfo &self, control::ControlService &control,
-        access::WorkerAccess &workers);
+        access::WorkerAccess &workers, fleet::Service &fleet);
 
 private:
     Task<> promote(QString nodeId);
@@ -26,6 +30,7 @@ private:
     Config m_config;
     control::ControlService &m_control;
     access::WorkerAccess &m_workers;
+    fleet::Service &m_fleet;
 };
 
 } // namespace qd::node

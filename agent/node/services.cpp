@@ -105,7 +105,8 @@ fleetSetup(const Config &config, const MemberInfo &self, const Backend &backend)
         ended,
         config.paths.restored(),
         backend.isWorker(),
-        backend.keepsWorkloadsWhenCutOff()};
+        backend.keepsWorkloadsWhenCutOff(),
+        config.paths.run + QStringLiteral("/role-change")};
 }
 
 /// Empty: the machine's message bus.

@@ -274,7 +274,7 @@ void WorkerNode::becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call)
         return call.reply(may);
     m_promotion = std::make_unique<Joining>(m_config);
     m_promotion->replaceWorker();
-    m_promotion->start(call->token, call->peer, [this, call](const Result<NodeIdentity> &joined) {
+    const auto finish = [this, call](const Result<NodeIdentity> &joined) {
         if (!joined) {
             m_promotion.release()->deleteLater(); // it is the caller
             m_followTimer.start(0);
@@ -285,7 +285,14 @@ void WorkerNode::becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call)
         QDir(m_config.paths.worker()).removeRecursively();
         call.reply({});
         QTimer::singleShot(kPromotionReplyMs, this, &WorkerNode::restartAsked);
-    });
+    };
+    m_services->fleet().prepareRoleChange().spawn(
+        this, [this, call, finish](const Result<void> &prepared) {
+            if (prepared)
+                m_promotion->start(call->token, call->peer, finish);
+            else
+                finish(fail(prepared.error()));
+        });
 }
 
 } // namespace qd::node
