@@ -14,6 +14,7 @@
 #include "agent/node/agent_run.h"
 #include "agent/node/heap.h"
 #include "agent/node/host_share.h"
+#include "agent/node/removal.h"
 #include "agent/systemd/systemd1_backend.h"
 #include "shared/base/crash_report.h"
 #include "shared/base/host_port.h"
@@ -180,7 +181,14 @@ int runWith(const Config &config)
         qCWarning(lcNode).noquote() << warning;
     const QString program = QCoreApplication::applicationFilePath(); // may be replaced meanwhile
     bool again = false;
+    // A node that was removed earlier may share its run directory with a successor by now.
+    const auto leftovers = isRemovedNode(config.paths) ? Leftovers::Pods : Leftovers::PodsAndUnits;
     const int status = runAgent(config, again);
+    if (isRemovedNode(config.paths)) {
+        if (const auto stopped = stopLeftovers(config, leftovers); !stopped)
+            qCWarning(lcNode).noquote()
+                << "cannot stop the workloads of this removed node:" << stopped.error().text();
+    }
     return again && status == kDone ? beginAnew(program) : status;
 }
 

@@ -109,14 +109,6 @@ fleetSetup(const Config &config, const MemberInfo &self, const Backend &backend)
         config.paths.run + QStringLiteral("/role-change")};
 }
 
-/// Empty: the machine's message bus.
-QString engineSocket(const Config &config)
-{
-    if (config.unitEngine.isEmpty())
-        return config.paths.unitBus();
-    return config.unitEngine == QLatin1String("systemd") ? QString() : config.unitEngine;
-}
-
 std::unique_ptr<fleet::UnitBackend> unitBackend(const Config &config, const MemberInfo &self)
 {
     fleet::Systemd1Backend::Setup setup{engineSocket(config), config.paths.fleetUnits()};
@@ -193,6 +185,13 @@ fleet::v1::Server::Setup fleetServerSetup(const Config &config, const MemberInfo
 }
 
 } // namespace
+
+QString engineSocket(const Config &config)
+{
+    if (config.unitEngine.isEmpty())
+        return config.paths.unitBus();
+    return config.unitEngine == QLatin1String("systemd") ? QString() : config.unitEngine;
+}
 
 Services::Services(
     const Config &config, const NodeIdentity &identity, const security::Credentials &credentials,

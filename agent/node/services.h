@@ -22,6 +22,9 @@ class Service;
 
 namespace qd::node {
 
+/// The unit engine's socket. Empty: the machine's message bus.
+QString engineSocket(const Config &config);
+
 /// What a member offers the world once it takes part in consensus: the control protocol, etcd's
 /// API, fleet. Each is made here and handed what it needs of the others.
 class Services final : public QObject {

@@ -6,13 +6,13 @@
 #include "agent/containers/service.h"
 #include "agent/docker/engine.h"
 #include "agent/images/image_service.h"
-#include "agent/membership/identity.h"
 #include "agent/metrics/service.h"
 #include "agent/nativeruntime/bridge_firewall.h"
 #include "agent/nativeruntime/instance.h"
 #include "agent/nativeruntime/native_runtime.h"
 #include "agent/network/service.h"
 #include "agent/node/kube_features.h"
+#include "agent/node/removal.h"
 #include "agent/tracing/service.h"
 
 #include <unistd.h>
@@ -104,10 +104,8 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
     NodePaths paths;
     paths.state = context.workloads.stateDirectory;
     all->firewall = std::make_unique<network::FirewallKeeper>(all->networkStatus, context.events);
-    all->network = network::start(context, all->networkStatus, *all->firewall, [paths] {
-        const auto identity = loadIdentity(paths);
-        return identity && identity->removed;
-    });
+    all->network = network::start(
+        context, all->networkStatus, *all->firewall, [paths] { return isRemovedNode(paths); });
 
     all->docker = std::make_unique<docker::Engine>(context);
     runtimes.push_back(&all->docker->runtime());

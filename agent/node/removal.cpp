@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/removal.h"
+
+#include "agent/kube/kubelet/pod_files.h"
+#include "agent/membership/identity.h"
+#include "agent/membership/worker_setup.h"
+#include "agent/node/services.h"
+#include "agent/systemd/systemd1_backend.h"
+#include "shared/base/task.h"
+
+#include <QCoreApplication>
+#include <QDeadlineTimer>
+#include <QDir>
+
+namespace qd::node {
+namespace {
+
+/// Outlasts a restart of the unit engine.
+constexpr std::chrono::seconds kLeftoverEngineTimeout{5};
+constexpr std::chrono::milliseconds kLeftoverPollInterval{20};
+
+/// Not kubepods.slice as a whole: under systemd, another kubelet may use it too.
+QStringList podSlicesOf(const NodePaths &paths)
+{
+    const QDir pods(kube::kubelet::PodPaths::parent({paths.state, paths.run, {}}));
+    QStringList slices;
+    for (const QString &uid : pods.entryList(QDir::Dirs | QDir::NoDotAndDotDot)) {
+        if (kube::kubelet::isPodUid(uid))
+            slices.append(kube::kubelet::podSlice(uid));
+    }
+    return slices;
+}
+
+Task<> stopRunningUnits(fleet::UnitBackend &engine, QStringList units)
+{
+    engine.open();
+    const QDeadlineTimer deadline(kLeftoverEngineTimeout);
+    while (!engine.isConnected()) {
+        if (deadline.hasExpired())
+            co_return fail(code::unreachable, QStringLiteral("the unit engine is not responding"));
+        co_await sleepFor(kLeftoverPollInterval);
+    }
+    auto query = fromCallback<QMap<QString, fleet::BackendState>>(
+        [&](const auto &done) { engine.query(units, done); });
+    const auto states = co_await query;
+    if (!states)
+        co_return fail(states.error());
+    Result<void> outcome;
+    for (const QString &unit : std::as_const(units)) {
+        // What runs under the name of a hidden unit belongs to the node.
+        if (!states->value(unit).hiddenBy.isEmpty())
+            continue;
+        auto request = fromCallback<void>([&](const auto &done) { engine.stop(unit, done); });
+        const auto stopped = co_await request;
+        if (!stopped && stopped.error().code != code::notFound)
+            outcome = fail(stopped.error().during(unit));
+    }
+    co_return outcome;
+}
+
+} // namespace
+
+bool isRemovedNode(const NodePaths &paths)
+{
+    if (isWorkerFolder(paths)) {
+        const auto worker = loadWorkerIdentity(paths);
+        return worker && worker->removed;
+    }
+    const auto voter = loadIdentity(paths);
+    return voter && voter->removed;
+}
+
+Result<void> stopLeftovers(const Config &config, Leftovers which)
+{
+    fleet::Systemd1Backend engine({engineSocket(config), config.paths.fleetUnits()});
+    QStringList units = podSlicesOf(config.paths);
+    if (which == Leftovers::PodsAndUnits)
+        units += engine.files().keys();
+    if (units.isEmpty())
+        return {};
+    std::optional<Result<void>> outcome;
+    stopRunningUnits(engine, units).spawn(&engine, [&outcome](const Result<void> &result) {
+        outcome = result;
+    });
+    while (!outcome)
+        QCoreApplication::processEvents(QEventLoop::WaitForMoreEvents);
+    return *outcome;
+}
+
+} // namespace qd::node
