@@ -152,12 +152,11 @@ bool hasMemoryController(const QString &group)
 QStringList createNodeCgroups(const NodeSpec &spec)
 {
     QFile::remove(spec.noLimitsFile());
-    const QString name = spec.cluster + QLatin1Char('-') + spec.name;
+    // The parent may be shared with clusters in other network namespaces, which can have any name.
+    const QString name = spec.cluster + u'-' + spec.name + u'-' + spec.machineId.left(8);
     QStringList groups;
     if (unified::isInUse()) {
-        // The parent may be shared with clusters in other network namespaces.
-        const auto created = unified::createCgroup(
-            QStringLiteral("quarterdeck-%1-%2").arg(name, spec.machineId.left(8)));
+        const auto created = unified::createCgroup(QStringLiteral("quarterdeck-") + name);
         if (!created) {
             recordNoLimits(spec, created.error().text());
             return {};
