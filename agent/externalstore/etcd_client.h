@@ -35,9 +35,10 @@ public:
     }
     /// Asks one member, even if it has no leader.
     template <class Response, class Request>
-    Task<Response> callAt(qsizetype endpoint, const char *path, const Request &request)
+    Task<Response>
+    callAt(qsizetype endpoint, const char *path, const Request &request, bool needsLeader = false)
     {
-        return decoded<Response>(authorized(endpoint, path, kv::encode(request), false));
+        return decoded<Response>(authorized(endpoint, path, kv::encode(request), needsLeader));
     }
     /// A watch stream on the current endpoint. It ends when that member loses its leader.
     std::unique_ptr<grpc::ClientStream> openWatch(

@@ -39,10 +39,15 @@ Task<> EtcdMonitor::probe(qsizetype endpoint)
     auto ask =
         m_client.callAt<kv::StatusResponse>(endpoint, kv::path::kStatus, kv::StatusRequest());
     const auto status = co_await ask;
-    m_probes[size_t(endpoint)].isReachable = status.has_value();
-    if (!status)
+    Probe &probe = m_probes[size_t(endpoint)];
+    if (status)
+        probe = {*status, true, {}, probe.task};
+    else if (status.error().message.endsWith(u"permission denied"))
+        co_await probeByReading(endpoint);
+    else
+        probe.isReachable = false;
+    if (!probe.isReachable)
         co_return {};
-    m_probes[size_t(endpoint)].status = *status;
     if (std::ranges::any_of(m_probes.begin(), m_probes.begin() + endpoint, &Probe::isReachable))
         co_return {};
     auto list = m_client.callAt<kv::MemberListResponse>(
@@ -50,6 +55,24 @@ Task<> EtcdMonitor::probe(qsizetype endpoint)
     const auto listed = co_await list;
     if (listed)
         m_members = listed->members;
+    co_return {};
+}
+
+/// Some versions of etcd reserve Status for root. A local read shows that the member responds and
+/// has a leader.
+Task<> EtcdMonitor::probeByReading(qsizetype endpoint)
+{
+    kv::RangeRequest request;
+    request.key = m_client.prefix();
+    request.serializable = true;
+    auto read = m_client.callAt<kv::RangeResponse>(endpoint, kv::path::kRange, request, true);
+    const auto response = co_await read;
+    const bool isLeaderless = !response && response.error().message.endsWith(u"no leader");
+    Probe &probe = m_probes[size_t(endpoint)];
+    probe.isReachable = response || isLeaderless;
+    probe.limitedState = QLatin1String(isLeaderless ? "leaderless" : "reachable");
+    if (response)
+        probe.status.header = response->header;
     co_return {};
 }
 
@@ -76,7 +99,12 @@ QList<EtcdMember> EtcdMonitor::members() const
         row.state = probe.isReachable ? stateOf(probe.status) : QStringLiteral("unreachable");
         if (!probe.isReachable)
             continue;
-        row.id = idText;
+        if (id != 0)
+            row.id = idText;
+        if (!probe.limitedState.isEmpty()) {
+            row.state = probe.limitedState;
+            continue;
+        }
         row.version = QString::fromUtf8(probe.status.version);
         row.term = qint64(probe.status.raftTerm);
         row.index = qint64(probe.status.raftIndex);

@@ -19,10 +19,12 @@ private:
     struct Probe {
         kv::StatusResponse status; ///< the last one received
         bool isReachable = false;
+        QString limitedState; ///< replaces `status` if the user may not call Status
         TaskHandle task;
     };
     void sample();
     Task<> probe(qsizetype endpoint);
+    Task<> probeByReading(qsizetype endpoint);
 
     EtcdClient &m_client;
     std::vector<Probe> m_probes;

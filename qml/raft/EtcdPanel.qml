@@ -19,6 +19,8 @@ Panel {
         const leaders = panel.members.filter(member => member.state === "leader");
         return leaders.sort((a, b) => b.term - a.term)[0];
     }
+    // There is a leader, but etcd does not tell this user which member it is.
+    readonly property bool leaderHidden: panel.members.some(member => member.state === "reachable")
     readonly property var headings: [qsTr("Member"), qsTr("State"), qsTr("Client URL"),
         qsTr("Term"), qsTr("Index"), qsTr("Database"), qsTr("Version")]
     readonly property var shares: [0.17, 0.14, 0.27, 0.08, 0.13, 0.11, 0.1]
@@ -29,6 +31,7 @@ Panel {
             "follower": qsTr("follower"),
             "learner": qsTr("learner"),
             "leaderless": qsTr("no leader"),
+            "reachable": qsTr("reachable"),
             "unreachable": qsTr("unreachable")
         };
         const figures = member.version ? [Format.grouped(member.term), Format.grouped(member.index),
@@ -58,7 +61,8 @@ Panel {
                 label: qsTr("etcd leader")
                 value: panel.leader ? Format.oneLine(panel.leader.name || panel.leader.id)
                                     : qsTr("unknown")
-                valueColor: panel.leader ? panel.colorOf("leader") : Theme.bad
+                valueColor: panel.leader ? panel.colorOf("leader")
+                                         : panel.leaderHidden ? Theme.textMuted : Theme.bad
             }
             RaftFigure {
                 width: rows.width * 0.27

@@ -58,7 +58,8 @@ void printExternal(Invocation &run, const QList<RaftStatus> &all)
         const auto number = [responds](qint64 value) {
             return numberCell(responds ? QString::number(value) : QString());
         };
-        const Cell state{member.state, responds ? Tone::Plain : Tone::Warning};
+        const bool isFine = responds || member.state == u"reachable";
+        const Cell state{member.state, isFine ? Tone::Plain : Tone::Warning};
         members.add(
             {member.name, member.id, member.url, state, number(member.term), number(member.index),
              number(member.dbBytes), member.version});
