@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/membership_waits.h"
 #include "console/cli/applets.h"
 #include "console/cli/named_node.h"
 
@@ -10,11 +11,13 @@ void remove(Invocation &run)
     const QString name = run.values().text(QStringLiteral("NODE"));
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.then(run.api().nodeRemove(node.id), [&run, node] {
-            if (run.json())
-                run.out().json(QJsonObject{{QStringLiteral("removed"), node.id}});
-            else
-                run.out().line(QStringLiteral("removed %1").arg(visible(node.name)));
-            run.finish();
+            run.then(session::awaitDisconnection(run.client(), node), [&run, node] {
+                if (run.json())
+                    run.out().json(QJsonObject{{QStringLiteral("removed"), node.id}});
+                else
+                    run.out().line(QStringLiteral("removed %1").arg(visible(node.name)));
+                run.finish();
+            });
         });
     });
 }
@@ -27,8 +30,8 @@ Applet nodeRemoveApplet()
     applet.words = QStringList{"node", "remove"};
     applet.summary = "Permanently remove a node from the cluster.";
     applet.details =
-        "The node's agent stops its units and exits. To add the node again, delete its state\n"
-        "directory and join with a new token. The request is rejected if the remaining\n"
+        "The node's agent stops its units and pods and exits. To add the node again, delete its\n"
+        "state directory and join with a new token. The request is rejected if the remaining\n"
         "reachable members would not form a quorum. If the leader is removed, another member\n"
         "takes over.";
     applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/membership_waits.h"
 #include "console/cli/applets.h"
 #include "console/cli/named_node.h"
 
@@ -10,14 +11,13 @@ void promote(Invocation &run)
     const QString name = run.values().text(QStringLiteral("NODE"));
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.then(run.api().raftPromote(node.id), [&run, node] {
-            if (run.json())
-                run.out().json(QJsonObject{{QStringLiteral("promoted"), node.id}});
-            else if (node.worker)
-                run.out().line(QStringLiteral("%1 is restarting, and votes once it has caught up")
-                                   .arg(visible(node.name)));
-            else
-                run.out().line(QStringLiteral("%1 is now a voter").arg(visible(node.name)));
-            run.finish();
+            run.then(session::awaitVoter(run.client(), node), [&run, node] {
+                if (run.json())
+                    run.out().json(QJsonObject{{QStringLiteral("promoted"), node.id}});
+                else
+                    run.out().line(QStringLiteral("%1 is now a voter").arg(visible(node.name)));
+                run.finish();
+            });
         });
     });
 }
@@ -36,8 +36,9 @@ Applet raftPromoteApplet()
         "10,000 entries behind.";
     applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl raft promote node-4"};
-    applet.exits =
-        QStringList{"1 the node does not exist, is already a voter, or is too far behind"};
+    applet.exits = QStringList{
+        "1 the node does not exist, is already a voter, or is too far behind",
+        "3 it does not vote after 60 s; the promotion continues"};
     applet.run = promote;
     return applet;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/api/membership_waits.h"
 #include "console/cli/applets.h"
 #include "console/cli/named_node.h"
 #include "console/cli/table.h"
@@ -26,9 +27,11 @@ void demoteNode(Invocation &run)
                     "%1 has held the CA's key, which may survive on its disk. To make that "
                     "key worthless, run `qdctl access rotate-ca`.")
                     .arg(visible(node.name)));
-            printOutcome(
-                run, "demoted", node.id,
-                QStringLiteral("%1 is restarting as a worker").arg(visible(node.name)));
+            run.then(session::awaitWorker(run.client(), node), [&run, node] {
+                printOutcome(
+                    run, "demoted", node.id,
+                    QStringLiteral("%1 is now a worker").arg(visible(node.name)));
+            });
         });
     });
 }
@@ -56,7 +59,8 @@ QList<Applet> workerApplets()
     promote.summary = "Promote a worker or a learner to a voter.";
     promote.details =
         "A worker receives the CA's key, restarts its agent as a learner, and votes once it has\n"
-        "caught up. Its workloads keep running. For a learner, this is `qdctl raft promote`.";
+        "caught up; the command returns then. Its workloads keep running. For a learner, this is\n"
+        "`qdctl raft promote`.";
     promote.examples = QStringList{"qdctl node promote node-4"};
 
     Applet demote;
@@ -64,10 +68,12 @@ QList<Applet> workerApplets()
     demote.summary = "Demote a voter to a worker.";
     demote.details =
         "The node leaves Raft, deletes its log and the CA's key, and restarts its agent as a\n"
-        "worker. Its workloads keep running. The node must be up.";
+        "worker; the command returns then. Its workloads keep running. The node must be up.";
     demote.arguments = promote.arguments;
     demote.examples = QStringList{"qdctl node demote node-3"};
-    demote.exits = QStringList{"1 the node is not a voter, is down, or quorum would be lost"};
+    demote.exits = QStringList{
+        "1 the node is not a voter, is down, or quorum would be lost",
+        "3 it was demoted, but does not respond after 60 s"};
     demote.run = demoteNode;
 
     Applet list;
