@@ -5,6 +5,7 @@
 #include "agent/localcluster/commands.h"
 #include "agent/node/allocator.h"
 #include "agent/node/commands.h"
+#include "shared/base/build_version.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
@@ -79,7 +80,7 @@ int main(int argc, char **argv)
     if (!isChosen)
         qunsetenv(kNoGlib); // what this process starts chooses for itself
     QCoreApplication::setApplicationName(QStringLiteral("quarterdeckd"));
-    QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
+    QCoreApplication::setApplicationVersion(qd::runningVersion());
     if (const auto status = qd::appc::runIfNamed(QCoreApplication::arguments()))
         return *status;
     const QStringList words = QCoreApplication::arguments().mid(1);
@@ -88,7 +89,7 @@ int main(int argc, char **argv)
         verb == QLatin1String("-h") || verb == QLatin1String("help"))
         return help();
     if (verb == QLatin1String("--version") || verb == QLatin1String("-version")) {
-        printf("quarterdeckd %s\n", QD_VERSION);
+        printf("quarterdeckd %s\n", qPrintable(qd::runningVersion()));
         return 0;
     }
     static const QMap<QString, int (*)(const QStringList &)> commands{

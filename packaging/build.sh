@@ -37,6 +37,7 @@ build_package() {
     mapfile -t programs < <(find "$root/usr/bin" -type f)
     [ ${#programs[@]} -gt 0 ] || die "$build installs no program in the component $1"
     [ "$1" != cli ] || "$packaging/cli_support_files.sh" "$root/usr/bin/qdctl" "$root/usr/share"
+    [ "$1" != agent ] || echo "$version" >"$root/usr/lib/quarterdeck/version" # shared/base/build_version.h
 
     mkdir "$root/DEBIAN"
     libraries=$(dpkg-shlibdeps -O "${programs[@]}" | sed -n 's/^shlibs:Depends=//p')

@@ -5,6 +5,8 @@
 #include "agent/fleet/store_mirror.h"
 #include "shared/base/log.h"
 
+#include <QJsonDocument>
+
 namespace qd::fleet {
 
 namespace {
@@ -41,6 +43,21 @@ void Presence::setSelf(const MachineDocument &self)
     beat();
 }
 
+void Presence::setPrograms(std::function<QJsonObject()> programs)
+{
+    m_programs = std::move(programs);
+    m_hasChanged = true;
+}
+
+/// fleet's document, whose readers ignore further members.
+QByteArray Presence::currentDocument() const
+{
+    if (!m_programs)
+        return encode(m_self);
+    return encode(m_self).chopped(1) +
+           ",\"Programs\":" + QJsonDocument(m_programs()).toJson(QJsonDocument::Compact) + '}';
+}
+
 void Presence::setAble(bool able)
 {
     m_able = able;
@@ -67,7 +84,7 @@ void Presence::tick()
                                << "s; no units are scheduled to this node until it is back";
         Q_EMIT lost();
     }
-    if (!m_there || m_failed || age >= renewalMs() || !isExtended())
+    if (!m_there || m_failed || m_hasChanged || age >= renewalMs() || !isExtended())
         beat();
     if (m_there && !m_toldCapacity)
         tellCapacity();
@@ -91,7 +108,8 @@ void Presence::beat()
     m_inFlight = true;
     const qint64 sent = m_clock.monotonicMs();
     m_sentMs = sent;
-    const QByteArray document = encode(m_self);
+    const QByteArray document = currentDocument();
+    m_hasChanged = false;
     const QString key = m_keys.machineObject(m_self.id);
     const qint64 until = m_extendToMs;
     const int ttl = int(std::max<qint64>(m_ttl, (until - sent + 999) / 1000));

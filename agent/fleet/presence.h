@@ -5,6 +5,7 @@
 #include "agent/store/store_client.h"
 #include "shared/base/clock.h"
 
+#include <QJsonObject>
 #include <QObject>
 #include <QTimer>
 
@@ -31,6 +32,8 @@ public:
     bool isThere() const { return m_there; }
     /// The metadata or the address is another now.
     void setSelf(const MachineDocument &self);
+    /// Supplies the document's member "Programs" for each renewal.
+    void setPrograms(std::function<QJsonObject()> programs);
     /// The key has gone before its time: it is written again.
     void renewLost();
     /// The agent ends and will be back: as long as the key lasts, nobody is to mind its silence.
@@ -56,6 +59,7 @@ Q_SIGNALS:
 
 private:
     void tick();
+    QByteArray currentDocument() const;
     void beat();
     void confirm();
     void confirmed(qint64 sentMs, quint64 index);
@@ -70,12 +74,14 @@ private:
     store::StoreClient &m_store;
     Keys m_keys;
     MachineDocument m_self;
+    std::function<QJsonObject()> m_programs;
     int m_ttl;
     const Clock &m_clock;
     QTimer m_timer;
     Resources m_capacity;
     bool m_toldCapacity = false;
     QByteArray m_written; ///< what the key says
+    bool m_hasChanged = false; ///< since the latest attempt
     bool m_able = true;
     bool m_keepsUnits = false;
     bool m_there = false;
@@ -87,7 +93,7 @@ private:
     qint64 m_sentMs = 0; ///< of the latest attempt
     bool m_saidLost = false;
     qint64 m_validFromMs = 0; ///< when the latest success was sent; at first, the start
-    qint64 m_extendToMs = 0;   ///< what renewals request
+    qint64 m_extendToMs = 0;  ///< what renewals request
     qint64 m_extendedToMs = 0; ///< what the store has confirmed
     bool m_isExtensionInherited = false;
 };

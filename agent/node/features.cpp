@@ -11,6 +11,7 @@
 #include "agent/fleet/methods/unit_methods.h"
 #include "agent/journal/journal_methods.h"
 #include "agent/node/update_features.h"
+#include "agent/node/versions.h"
 #include "agent/node/workload_features.h"
 #include "agent/nodeunits/node_unit_methods.h"
 #include "agent/nodeunits/shell_method.h"
@@ -71,6 +72,7 @@ std::vector<Feature> startFeatures(const FeatureContext &context, const CoreServ
         enginelink::journalControlSocket(context.journalDirectory, context.engineSocket)));
     features.push_back(enginelink::startStoreReadyFile(context, core.fleet.backend()));
     features.push_back(startNodeUnits(context));
+    features.push_back(startVersions(context, core.fleet));
     features.push_back(startHandlers<nodeunits::ShellMethod>(
         context, systemd::Client::Setup{context.engineSocket}));
     features.push_back(cloudconfig::startMethods(context));

@@ -1700,6 +1700,8 @@ interface Api {
         drain(request?: {nodeId?: string, deadline?: number, atOnce?: number}, node?: string): FleetTask;
         /** Open an interactive shell on a node or inside a unit. Role: admin. */
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** List the running and installed versions of present nodes. Role: viewer. */
+        versions(request?: {}, node?: string): {items: {nodeId: string, agent: string, unitEngine: string, installed: string}[]};
         /** Demote a voter to worker. Role: admin. */
         demote(request?: {nodeId?: string}, node?: string): {};
     };

@@ -2,6 +2,7 @@
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/properties.h"
 #include "agent/units/engine/options/resource_options.h"
+#include "shared/base/build_version.h"
 
 #include <QSysInfo>
 #include <algorithm>
@@ -120,7 +121,7 @@ QVariantMap managerProperties(const Context &context)
     const auto jobs = quint32(context.manager.jobs().size());
     QVariantMap out;
     // The first word is the systemd whose interface this is; the rest says who speaks.
-    out[QStringLiteral("Version")] = QStringLiteral("252 (quarterdeck " QD_VERSION ")");
+    out[QStringLiteral("Version")] = QStringLiteral("252 (quarterdeck %1)").arg(runningVersion());
     out[QStringLiteral("Features")] = QString();
     out[QStringLiteral("Tainted")] = QString();
     out[QStringLiteral("Virtualization")] = QString();
