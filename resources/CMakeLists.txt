@@ -14,7 +14,7 @@ function(qd_install_link component directory link target)
         COMPONENT ${component})
 endfunction()
 
-foreach(unit quarterdeckd quarterdeck-unitd etcd2 coreos-cloudinit rkt-metadata)
+foreach(unit quarterdeckd quarterdeck-unitd quarterdeck-workloads etcd2 coreos-cloudinit rkt-metadata)
     install(CODE "${install_paths}
         configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${unit}.service\"
                        \"\$ENV{DESTDIR}\${QD_UNITDIR}/${unit}.service\" @ONLY NO_SOURCE_PERMISSIONS)

@@ -116,7 +116,10 @@ void findWorkloads(const QByteArray &directory, int depth, QHash<QString, QByteA
         const QByteArray name(entry->d_name);
         const bool isWorkload = name.endsWith(".service") || name.startsWith("kubepods-pod") ||
                                 name.startsWith("docker-") || name.size() == kContainerIdLength;
-        if (isWorkload)
+        // Under a host's systemd, the workloads are inside one of these services.
+        const bool holdsWorkloads =
+            name == "quarterdeck-workloads.service" || name == "quarterdeck-unitd.service";
+        if (isWorkload && !holdsWorkloads)
             found.insert(QString::fromUtf8(name), directory + '/' + name);
         else
             findWorkloads(directory + '/' + name, depth + 1, found);

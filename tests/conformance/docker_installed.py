@@ -46,7 +46,7 @@ class DockerOfTheMachine(Case):
         cls.machine.boot()
         cls.root = Path(f"/proc/{cls.machine.first}/root")
         resources = Path(SOURCE, "resources/systemd")
-        for name in ("quarterdeckd.service", "quarterdeck-unitd.service"):
+        for name in ("quarterdeckd.service", "quarterdeck-unitd.service", "quarterdeck-workloads.service"):
             (cls.root / "usr/lib/systemd/system" / name).write_text(
                 (resources / name).read_text().replace("@QD_BINDIR@", "/programs"))
         (cls.root / "usr/lib/quarterdeck").mkdir(exist_ok=True)

@@ -5,6 +5,7 @@
 #include "agent/units/engine/update_units.h"
 #include "agent/units/unitd/builtin_files.h"
 #include "agent/units/unitd/host_power.h"
+#include "agent/units/unitd/host_service.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
 #include "shared/base/replace_file.h"
@@ -150,6 +151,13 @@ void Daemon::forgetTransients() const
 
 Result<void> Daemon::openDriver()
 {
+    CgroupVisit visit;
+    if (const auto entered = visit.enter(m_options.workloadService); !entered) {
+        qCWarning(lcUnits).noquote()
+            << "units will not survive a crash of the unit engine:" << entered.error().text();
+        if (auto left = visit.leave(); !left)
+            return left;
+    }
     m_driver = std::make_unique<LinuxDriver>(
         LinuxDriver::Parts{&m_journal, &m_clock}, openProcessGroups(m_options.run));
     m_driver->limitResources(m_options.run);
@@ -163,6 +171,8 @@ Result<void> Daemon::openDriver()
         qCWarning(lcUnits).noquote()
             << "sockets and output streams will not survive a restart of the unit engine:"
             << kept.error().text();
+    if (auto left = visit.leave(); !left)
+        return left;
     m_driver->keepEnds([this](qint32 pid, const ProcessEnd &end) {
         const QCborMap change = saved::ofEnd(pid, end);
         if (m_state.keep(change))

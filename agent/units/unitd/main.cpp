@@ -2,7 +2,9 @@
 // quarterdeck-unitd: the unit engine of a node, a process of its own so that workloads outlive the
 // agent (architecture.md 2).
 #include "agent/units/unitd/daemon.h"
+#include "agent/units/unitd/host_service.h"
 #include "agent/units/unitd/verify.h"
+#include "shared/base/build_version.h"
 #include "shared/base/crash_report.h"
 #include "shared/base/log.h"
 #include "shared/base/open_files.h"
@@ -28,6 +30,18 @@ void openStandardStreams()
         close(fd);
 }
 
+/// Returns the exit status.
+int reexecute(const QString &runDirectory)
+{
+    const auto version = qd::units::reexecuteEngine(runDirectory + QStringLiteral("/unitd.sock"));
+    if (version && version->endsWith(u' ' + qd::runningVersion() + u')'))
+        return 0;
+    const QString why = version ? QStringLiteral("the unit engine still runs %1").arg(*version)
+                                : version.error().text();
+    fprintf(stderr, "quarterdeck-unitd: %s\n", qPrintable(why));
+    return 1;
+}
+
 } // namespace
 
 int main(int argc, char **argv)
@@ -46,18 +60,19 @@ int main(int argc, char **argv)
     QCoreApplication app(argc, argv);
     qd::StopSignals signalsOfStop;
     QCoreApplication::setApplicationName(QStringLiteral("quarterdeck-unitd"));
-    QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
+    QCoreApplication::setApplicationVersion(qd::runningVersion());
     const auto options = qd::units::parseDaemonOptions(QCoreApplication::arguments().mid(1));
     if (!options) {
         fprintf(stderr, "quarterdeck-unitd: %s\n", qPrintable(options.error().text()));
         return 2;
     }
     if (options->help || options->version) {
-        printf(
-            "%s", options->help ? qPrintable(qd::units::daemonHelp())
-                                : "quarterdeck-unitd " QD_VERSION "\n");
+        const QString version = QStringLiteral("quarterdeck-unitd %1\n").arg(qd::runningVersion());
+        printf("%s", qPrintable(options->help ? qd::units::daemonHelp() : version));
         return 0;
     }
+    if (options->reexec)
+        return reexecute(options->run);
     if (!options->verify.isEmpty()) {
         const auto verdict = qd::units::verifyFiles(options->verify, options->unitPaths);
         for (const QString &line : verdict.lines)

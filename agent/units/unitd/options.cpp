@@ -23,6 +23,8 @@ const QMap<QString, Setter> &setters()
         {QStringLiteral("power"), [](DaemonOptions &o, const QString &v) { o.power = v; }},
         {QStringLiteral("power-command"),
          [](DaemonOptions &o, const QString &v) { o.powerCommand = v; }},
+        {QStringLiteral("workload-service"),
+         [](DaemonOptions &o, const QString &v) { o.workloadService = v; }},
         {QStringLiteral("control"), [](DaemonOptions &o, const QString &v) { o.control = v; }},
         {QStringLiteral("log-sockets"),
          [](DaemonOptions &o, const QString &v) { o.logSockets = v; }},
@@ -81,6 +83,7 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
     QList<options::Spec> specs{
         {QStringLiteral("help")},
         {QStringLiteral("version")},
+        {QStringLiteral("reexec")},
         {QStringLiteral("verify")},
         {QStringLiteral("docker"), true}};
     for (auto it = setters().cbegin(); it != setters().cend(); ++it)
@@ -97,6 +100,8 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
             out.help = true;
         } else if (token.name == u"version") {
             out.version = true;
+        } else if (token.name == u"reexec") {
+            out.reexec = true;
         } else if (token.name == u"verify") { // the rest are files
             out.verify = parser.takeRest();
             if (out.verify.isEmpty())
@@ -153,6 +158,11 @@ QString daemonHelp()
         "  --target UNIT          unit to start initially (default: default.target; empty: none)\n"
         "  --docker MODE          what docker.service does. own: runs dockerd; host: starts the\n"
         "                         Docker of the machine's systemd; off (default): fails\n"
+        "  --workload-service UNIT\n"
+        "                         run the units in the cgroup of this service of the host's\n"
+        "                         systemd, so that they outlive the unit engine's own service\n"
+        "  --reexec               replace the running unit engine with the installed program,\n"
+        "                         without restarting units, and exit\n"
         "  --verify FILE...       check unit files for errors and exit\n"
         "  --version              show the version\n"
         "  -h, --help             show this help\n"

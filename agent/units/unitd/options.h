@@ -18,6 +18,7 @@ struct DaemonOptions {
     QString systemBus;          ///< the socket of a message bus to join; empty = none
     QString power;              ///< the pipe to the machine's power; empty = it has none
     QString powerCommand;       ///< the host's systemctl, as an alternative to `power`
+    QString workloadService;    ///< the host's service that holds the units' cgroups; may be empty
     bool isContainer = false;   ///< not the machine itself
     QString kernelLog;          ///< whose messages go to the journal; empty = none
     QStringList privateSockets; ///< besides <run>/unitd.sock
@@ -28,6 +29,7 @@ struct DaemonOptions {
     DockerMode docker = DockerMode::Off;
     bool help = false;
     bool version = false;
+    bool reexec = false;
 
     bool hasPower() const { return !power.isEmpty() || !powerCommand.isEmpty(); }
     /// Where enabling makes its links: the first folder that a restart of the machine keeps.

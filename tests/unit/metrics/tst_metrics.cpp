@@ -112,6 +112,18 @@ private Q_SLOTS:
         QCOMPARE(counters.cgroups["kubepods-pod1.slice"].memoryBytes, -1);
     }
 
+    void workloadsAreFoundInsideTheServiceThatHoldsThem()
+    {
+        FakeKernel kernel;
+        kernel.cgroup("cgroup.controllers", "cpu memory");
+        kernel.cgroup(
+            "system.slice/quarterdeck-workloads.service/system.slice/a.service/cpu.stat",
+            "usage_usec 42\n");
+        const KernelCounters counters = kernel.read();
+        QCOMPARE(counters.cgroups.keys(), QStringList{"a.service"});
+        QCOMPARE(counters.cgroups["a.service"].cpuUs, 42);
+    }
+
     void nestedNodeReportsItsCgroup()
     {
         FakeKernel kernel;
