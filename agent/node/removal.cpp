@@ -81,9 +81,10 @@ Result<void> stopLeftovers(const Config &config, Leftovers which)
     std::optional<Result<void>> outcome;
     stopRunningUnits(engine, units).spawn(&engine, [&outcome](const Result<void> &result) {
         outcome = result;
+        QCoreApplication::exit();
     });
     while (!outcome)
-        QCoreApplication::processEvents(QEventLoop::WaitForMoreEvents);
+        QCoreApplication::exec();
     return *outcome;
 }
 

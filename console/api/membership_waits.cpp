@@ -17,7 +17,7 @@ constexpr std::chrono::seconds kMembershipTimeout{60};
 constexpr std::chrono::milliseconds kMembershipPollInterval{100};
 
 /// Fails with the reason why the change is not complete yet.
-using MembershipCheck = Task<> (*)(Client &, Node);
+using MembershipCheck = std::function<Task<>(Client &, Node)>;
 
 tl::unexpected<Error> stillPending(const char *reason)
 {
@@ -53,11 +53,8 @@ Task<> checkVoter(Client &client, Node node)
     co_return {};
 }
 
-/// Once a node is listed as a worker, only its new agent responds to a voter.
-Task<> checkWorker(Client &client, Node node)
+Task<> checkWorker(qint64 started, Client &client, Node node)
 {
-    if (client.welcome().value(QLatin1String("nodeId")).toString() == node.id)
-        co_return stillPending("no other voter is reachable");
     const auto listed = co_await listedNode(client, node.id);
     if (!listed)
         co_return fail(listed.error());
@@ -66,13 +63,16 @@ Task<> checkWorker(Client &client, Node node)
     const CallOptions options{.node = node.id};
     auto asking = fromFuture(call(client, api::kAgentAbout, {}, options));
     const auto about = co_await asking;
+    if (about && about->started == started)
+        co_return stillPending("its agent has not stopped");
     co_return about.map([](const api::AgentInfo &) {});
 }
 
 Task<> checkDisconnected(Client &client, Node node)
 {
+    const QCborMap peer = client.welcome().value(QLatin1String("node")).toMap();
     if (client.state() == Client::State::Connected &&
-        client.welcome().value(QLatin1String("nodeId")).toString() == node.id)
+        peer.value(QLatin1String("id")).toString() == node.id)
         co_return stillPending("it still accepts connections");
     co_return {};
 }
@@ -93,7 +93,7 @@ Task<> repeatCheck(Client &client, Node node, MembershipCheck check, QString goa
 }
 
 QFuture<Result<void>>
-awaitCheck(Client &client, const Node &node, MembershipCheck check, const char *goal)
+awaitCheck(Client &client, const Node &node, const MembershipCheck &check, const char *goal)
 {
     const auto promise = std::make_shared<QPromise<Result<void>>>();
     promise->start();
@@ -112,9 +112,9 @@ QFuture<Result<void>> awaitVoter(Client &client, const Node &node)
     return awaitCheck(client, node, checkVoter, "vote");
 }
 
-QFuture<Result<void>> awaitWorker(Client &client, const Node &node)
+QFuture<Result<void>> awaitWorker(Client &client, const Node &node, qint64 started)
 {
-    return awaitCheck(client, node, checkWorker, "restart as a worker");
+    return awaitCheck(client, node, std::bind_front(checkWorker, started), "restart as a worker");
 }
 
 QFuture<Result<void>> awaitDisconnection(Client &client, const Node &node)

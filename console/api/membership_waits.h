@@ -11,8 +11,9 @@ namespace qd::session {
 /// Until the promoted node votes and has recorded its key, which a CA rotation needs.
 QFuture<Result<void>> awaitVoter(Client &client, const Node &node);
 
-/// Until the demoted node's agent has restarted as a worker.
-QFuture<Result<void>> awaitWorker(Client &client, const Node &node);
+/// Until the demoted node's agent has restarted as a worker. `started` is AgentInfo::started from
+/// before the demotion.
+QFuture<Result<void>> awaitWorker(Client &client, const Node &node, qint64 started);
 
 /// Until the client is no longer connected to the removed node, which serves no further request.
 QFuture<Result<void>> awaitDisconnection(Client &client, const Node &node);

@@ -74,7 +74,8 @@ public:
     QString id;
     QString name;
     QString url;
-    /// leader, follower, learner, leaderless, unreachable, or unknown (not a configured endpoint)
+    /// leader, follower, learner, leaderless, unreachable, reachable (its role may not be read), or
+    /// unknown (not a configured endpoint)
     QString state;
     QString version; ///< empty unless it responds; then the numbers are 0
     qint64 term = 0;

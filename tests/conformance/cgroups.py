@@ -62,6 +62,11 @@ class LocalNode(Case):
         self.assert_memory_limit_holds()
 
     @proves()
+    def test_1b_the_cgroups_name_is_unique_among_clusters_with_one_base_address(self):
+        machine = self.node("cat", "/etc/machine-id")
+        self.assertEqual({os.path.basename(group).split("-")[-1] for group in self.cgroups()}, {machine[:8]})
+
+    @proves()
     def test_2_a_node_shell_can_start_a_scope(self):
         self.assertIn("/system.slice/own.scope", self.node("systemd-run", "--scope", "--unit=own", "cat",
                                                            "/proc/self/cgroup"))

@@ -4,10 +4,12 @@ import glob
 import json
 import os
 import re
+import signal
 import socket
 import ssl
 import subprocess
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from bare_agents import BareAgent
@@ -198,23 +200,42 @@ class WorkerLife(Case):
         self.assertIn("Cannot change the node's role", self.ctl("node", "promote", name, check=False).stderr)
         self.assertEqual(tokens(), before)
 
+    def change_role_slowly(self, verb, number):
+        """Stops the agent between its two roles for longer than the presence TTL, which is 5 s."""
+        agent = self.cluster.agent_pid(number)
+        endpoint = self.cluster.endpoint(1)
+        with ThreadPoolExecutor() as pool:
+            command = pool.submit(self.ctl, "node", verb, f"node-{number}", timeout=120)
+            wait_for(lambda: f"was {verb}d; restarting" in self.cluster.agent_log(number)
+                     or command.done() and command.result(), 30, "the end of the old role")
+            os.kill(agent, signal.SIGSTOP)
+            try:
+                wait_for(lambda: call(endpoint, "PUT", "/v2/keys/pause?value=on&ttl=6")[0] == 201, 30, "a write")
+                wait_for(lambda: call(endpoint, "GET", "/v2/keys/pause")[0] == 404, 30, "the key to expire")
+            finally:
+                os.kill(agent, signal.SIGCONT)
+            return command.result()
+
     @proves()
     def test_4_promotion_and_demotion_keep_workloads_running(self):
         def known_voters():
             return {voter["name"] for voter in json.loads((self.state(4) / "worker/worker.json").read_text())["voters"]}
 
         pids = {number: self.start_unit_on(number, f"steady{number}.service") for number in (3, 5)}
+        # The new voter replays these requests from the store's history.
+        for verb in ("stop", "start", "restart"):
+            self.ctl("unit", verb, "steady5.service")
         before = {number: pid() for number, pid in pids.items()}
-        self.ctl("node", "promote", "node-5")
-        self.wait_nodes(lambda nodes: nodes.get("node-5", {}).get("role") in ("Follower", "Leader"), "node-5 to vote")
+        self.assertNotIn("0\n", before.values())
+        self.assertIn("is now a voter", self.change_role_slowly("promote", 5).stdout)
+        self.assertIn(self.cluster.nodes()["node-5"]["role"], ("Follower", "Leader"))
         self.assertFalse((self.state(5) / "worker").exists())
 
-        # It is refused until the new voter has recorded that it supports workers.
-        wait_for(lambda: "rotate-ca" in self.ctl("node", "demote", "node-3", check=False).stderr, 30, "the demotion")
-        wait_for(lambda: "as a worker\n" in self.cluster.agent_log(3).rpartition("was demoted; restarting")[2]
-                 .partition("\n")[2], 30, "node-3 to restart")
+        self.assertIn("rotate-ca", self.change_role_slowly("demote", 3).stderr)
+        self.assertTrue(self.cluster.nodes()["node-3"]["worker"])
+        self.assertIn("as a worker\n", self.cluster.agent_log(3).rpartition("was demoted; restarting")[2]
+                      .partition("\n")[2])
         wait_for(lambda: self.run_on(3, "true").returncode == 0, 30, "a command on node-3")
-        self.wait_nodes(lambda nodes: nodes.get("node-3", {}).get("worker"), "node-3 to be listed as a worker")
         self.assert_holds_no_cluster_secret(3)
         wait_for(lambda: known_voters() == {"node-1", "node-2", "node-5"}, 30, "node-4 to learn the voters")
         self.ctl("cluster", "health", "--nodes", "5", "--wait", "30")

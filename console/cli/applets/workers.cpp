@@ -4,6 +4,7 @@
 #include "console/cli/named_node.h"
 #include "console/cli/table.h"
 #include "console/session/calls.h"
+#include "shared/api/methods/cluster.h"
 #include "shared/api/methods/worker_membership.h"
 
 namespace qd::cli {
@@ -18,21 +19,30 @@ void printOutcome(Invocation &run, const char *field, const QString &id, const Q
     run.finish();
 }
 
+void demoteVoter(Invocation &run, const Node &node, qint64 started)
+{
+    run.then(session::call(run.client(), api::kNodeDemote, {node.id}), [&run, node, started] {
+        run.out().note(
+            QStringLiteral("%1 has held the CA's key, which may survive on its disk. To make that "
+                           "key worthless, run `qdctl access rotate-ca`.")
+                .arg(visible(node.name)));
+        run.then(session::awaitWorker(run.client(), node, started), [&run, node] {
+            printOutcome(
+                run, "demoted", node.id,
+                QStringLiteral("%1 is now a worker").arg(visible(node.name)));
+        });
+    });
+}
+
 void demoteNode(Invocation &run)
 {
     withNode(run, run.values().text("NODE"), [&run](const Node &node, const QList<Node> &) {
-        run.then(session::call(run.client(), api::kNodeDemote, {node.id}), [&run, node] {
-            run.out().note(
-                QStringLiteral(
-                    "%1 has held the CA's key, which may survive on its disk. To make that "
-                    "key worthless, run `qdctl access rotate-ca`.")
-                    .arg(visible(node.name)));
-            run.then(session::awaitWorker(run.client(), node), [&run, node] {
-                printOutcome(
-                    run, "demoted", node.id,
-                    QStringLiteral("%1 is now a worker").arg(visible(node.name)));
+        // If the node does not respond, the demotion reports that.
+        run.settle(
+            session::call(run.client(), api::kAgentAbout, {}, {.node = node.id}),
+            [&run, node](const Result<api::AgentInfo> &about) {
+                demoteVoter(run, node, about ? about->started : 0);
             });
-        });
     });
 }
 
