@@ -49,8 +49,10 @@ QStringList routeConflicts(const LocalNetwork &local)
     auto used = readUsedRanges();
     if (!used)
         return {used.error().text()};
-    // Other container runtimes may use parts of the node's subnet.
-    used->removeIf([&local](const UsedRange &each) { return local.subnet.contains(each.range); });
+    // Other runtimes may use parts of the node's subnet, and syncBridges() reports Docker's.
+    used->removeIf([&local](const UsedRange &each) {
+        return local.subnet.contains(each.range) || each.description.endsWith(u" docker0");
+    });
     const QString conflict = findConflict(local.network, *used);
     if (conflict.isEmpty())
         return {};

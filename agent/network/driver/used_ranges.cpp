@@ -13,8 +13,7 @@ constexpr int kMinSpecificPrefix = 8;
 
 bool isOverlayInterface(const QString &name)
 {
-    return name == u"qd0" || name == u"docker0" || name == u"lo:flannel" ||
-           name.startsWith(u"flannel");
+    return name == u"qd0" || name == u"lo:flannel" || name.startsWith(u"flannel");
 }
 
 } // namespace

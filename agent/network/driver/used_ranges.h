@@ -5,8 +5,8 @@
 
 namespace qd::network {
 
-/// This machine's addresses and routes, except the default route and those of the overlay and its
-/// container bridges. Blocks.
+/// This machine's addresses and routes, except the default route and those of the overlay and of
+/// the native runtime's bridge. Blocks.
 Result<QList<UsedRange>> readUsedRanges();
 
 } // namespace qd::network
