@@ -65,9 +65,14 @@ bool isOnlyWaiting(pid_t pid)
         SYS_ppoll,         SYS_rt_sigaction,   SYS_rt_sigreturn, SYS_rt_sigprocmask,
         SYS_rt_sigsuspend, SYS_restart_syscall};
     __ptrace_syscall_info call{};
-    return ptrace(PTRACE_GET_SYSCALL_INFO, pid, sizeof call, &call) > 0 &&
-           (call.op != PTRACE_SYSCALL_INFO_ENTRY ||
-            std::ranges::count(kWaitingCalls, call.entry.nr));
+    if (ptrace(PTRACE_GET_SYSCALL_INFO, pid, sizeof call, &call) <= 0)
+        return false;
+    if (call.op != PTRACE_SYSCALL_INFO_ENTRY)
+        return true;
+    // A shell prints "Killed" for each process of a pipeline.
+    if (call.entry.nr == SYS_write || call.entry.nr == SYS_writev)
+        return call.entry.args[0] == STDERR_FILENO;
+    return std::ranges::count(kWaitingCalls, call.entry.nr) > 0;
 }
 
 /// Steps a stopped process until it has reaped its dead children, and kills it.
