@@ -16,6 +16,7 @@
 #include "agent/kube/streams/start.h"
 #include "agent/metrics/service.h"
 #include "agent/network/cluster_settings.h"
+#include "agent/node/diagnostics_feature.h"
 #include "agent/node/http_access.h"
 #include "agent/policy/service.h"
 #include "shared/base/log.h"
@@ -48,6 +49,7 @@ struct Kubernetes : QObject {
     kube::EventRecorder events;
     kube::Context context;
     std::unique_ptr<kube::Leadership> leadership;
+    control::Feature diagnostics;
     control::Feature nodes;
     control::Feature scheduler;
     control::Feature controllers;
@@ -107,6 +109,7 @@ control::Feature startKubernetes(
     all->policy = std::move(policy.feature);
     all->context.firewall = policy.firewall;
 
+    all->diagnostics = startDiagnostics(agent, core, runtime, all->cache);
     all->leadership = kube::nodes::startLeadership(context, core.fleet);
     all->nodes = kube::nodes::start(
         context, agent, *all->leadership, core.fleet, agent.isWorker ? 0 : config.kubePort);

@@ -23,8 +23,9 @@ const QList<Applet> &applets()
         QList<Applet>{
             unitDestroyApplet(), unitCatApplet(), unitStatusApplet(), journalApplet(),
             fleetApplet(), runApplet(), replApplet(), scriptHostApplet()} +
-        QList<Applet>{eventsApplet(), captureApplet(), auditApplet()} + systemctlApplets() +
-        systemctlAskApplets() + systemctlWebApplets() + systemctlNodeApplets() +
+        QList<Applet>{eventsApplet(), captureApplet(), auditApplet(), doctorApplet()} +
+        systemctlApplets() + systemctlAskApplets() + systemctlWebApplets() +
+        systemctlNodeApplets() +
         QList<Applet>{systemctlSetApplet(), systemdRunApplet(), nodeShellApplet(), topApplet()} +
         locksmithApplets() + containerApplets() + traceApplets() + imageApplets() +
         networkApplets() + kubeconfigApplets() + podApplets() + releaseApplets() +

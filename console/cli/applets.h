@@ -67,6 +67,7 @@ QList<Applet> helpApplets();
 QList<Applet> completionApplets();
 Applet eventsApplet();
 Applet captureApplet();
+Applet doctorApplet();
 Applet auditApplet();
 QList<Applet> containerApplets();
 Applet containerRunApplet();

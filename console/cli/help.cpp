@@ -152,6 +152,7 @@ QList<HelpSection> helpSections(const QList<Applet> &applets)
           {"capture", {}}}},
         {"cluster and nodes",
          {{"cluster", "Check the cluster's health and issue tokens."},
+          {"doctor", {}},
           {"node", "List, cordon, drain and remove nodes."},
           {"raft", "Inspect Raft, transfer leadership and restart agents."},
           {"network", "Inspect and test the overlay network."},
