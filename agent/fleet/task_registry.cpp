@@ -212,18 +212,18 @@ void TaskRegistry::drainForReboot(const QString &machineId, qint64 deadlineS, co
     change(machineId, edit, done, kTries);
 }
 
-void TaskRegistry::uncordonAfterReboot(const QString &machineId, const Done &done)
+void TaskRegistry::uncordonAfterReboot(const QString &machineId, bool hasRebooted, const Done &done)
 {
-    const auto edit = [ended = now()](const std::optional<FleetTask> &now) {
+    const auto edit = [hasRebooted, ended = now()](const std::optional<FleetTask> &now) {
         FleetTask task = now.value_or(FleetTask{});
         if (now && (!task.cordonsNode() || task.reason != kRebootDrainReason))
             return task;
+        // A reboot does not wait for units that can run nowhere else, so its drain may still run.
         if (task.stage == Stage::Running) {
-            task.stage = Stage::Cancelled;
+            task.stage = now && hasRebooted ? Stage::Done : Stage::Cancelled;
             task.ended = ended;
-        } else {
-            task.uncordoned = true;
         }
+        task.uncordoned = task.stage != Stage::Cancelled;
         return task;
     };
     change(machineId, edit, done, kTries);

@@ -34,7 +34,7 @@ public:
     /// Drains the machine for a reboot. An operator's cordon or running drain is kept.
     void drainForReboot(const QString &machineId, qint64 deadlineS, const Done &done);
     /// Uncordons the machine, unless an operator has cordoned or drained it before or since.
-    void uncordonAfterReboot(const QString &machineId, const Done &done);
+    void uncordonAfterReboot(const QString &machineId, bool hasRebooted, const Done &done);
 
     /// When the engine begins a rebalance by itself.
     void setRebalancePolicy(

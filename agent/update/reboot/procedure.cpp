@@ -425,8 +425,9 @@ Task<> RebootProcedure::standDown(bool keepsPlace)
     m_ticket = m_ticket.value_or(facts->tickets.value(m_self));
     const bool hasBegun = m_ticket->phase != Ticket::Phase::Waiting;
     if (hasBegun) {
-        auto uncordon = fromCallback<FleetTask>(
-            [this](auto done) { m_fleet.tasks().uncordonAfterReboot(m_self, done); });
+        auto uncordon = fromCallback<FleetTask>([this](auto done) {
+            m_fleet.tasks().uncordonAfterReboot(m_self, m_ticket->bootId != m_bootId, done);
+        });
         const auto task = co_await uncordon;
         if (!task)
             co_return fail(task.error());

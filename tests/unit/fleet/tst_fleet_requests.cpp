@@ -161,6 +161,25 @@ private Q_SLOTS:
         QVERIFY(!leases.extension(kHello, 10, 6'000)); // the unit has had to stop by now
     }
 
+    void theDrainOfAFinishedRebootIsDoneAlthoughAUnitCouldNotMove()
+    {
+        Cluster cluster(1);
+        FleetNode &one = cluster[1];
+        QVERIFY(launch(one, kHello));
+        QTRY_VERIFY(isUp(one, kHello));
+        const QString id = one.unit(kHello).machineId;
+        const auto drain = [&] { return one.service->state().tasks().value(id); };
+        for (const bool hasRebooted : {false, true}) {
+            one.service->tasks().drainForReboot(id, 600, [](const auto &) {});
+            QTRY_VERIFY(drain().cordonsNode() && !drain().moves.isEmpty());
+            QCOMPARE(drain().moves.first().state, UnitMove::State::Blocked);
+            one.service->tasks().uncordonAfterReboot(id, hasRebooted, [](const auto &) {});
+            QTRY_VERIFY(!drain().cordonsNode());
+            QCOMPARE(
+                drain().stage, hasRebooted ? FleetTask::Stage::Done : FleetTask::Stage::Cancelled);
+        }
+    }
+
     void olderAgentsReadAnUncordonedDrainAsCancelled()
     {
         FleetTask drain;
