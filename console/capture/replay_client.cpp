@@ -2,6 +2,7 @@
 #include "console/capture/replay_client.h"
 
 #include "console/session/refusal.h"
+#include "shared/api/methods/metrics.h"
 
 #include <QCoreApplication>
 #include <QPointer>
@@ -56,6 +57,27 @@ private:
     bool m_isMissing = false;
 };
 
+/// A capture has each usage history as it was at its end. This removes the later samples.
+Result<QCborMap> usageUntil(const QCborMap &reply, qint64 time)
+{
+    auto history = api::fromCbor<api::UsageHistory>(reply);
+    if (!history || history->stepSeconds <= 0)
+        return fail(notCaptured());
+    const qint64 stepMs = history->stepSeconds * qint64(1000);
+    const qint64 aheadMs = std::max<qint64>(0, history->end.toMSecsSinceEpoch() - time);
+    const qint64 later = (aheadMs + stepMs - 1) / stepMs;
+    history->end = history->end.addMSecs(-later * stepMs);
+    for (api::UsageSeries &series : history->series) {
+        const qsizetype kept = series.values.size() - later;
+        if (kept <= 0 && later > 0)
+            return fail(notCaptured());
+        series.values = QList<qint64>(later, -1) + series.values.first(kept);
+    }
+    if (later > 0)
+        history->warnings.clear(); // they describe the end
+    return api::toMap(*history);
+}
+
 } // namespace
 
 Error notCaptured()
@@ -101,7 +123,12 @@ ReplayClient::call(const QString &method, const QCborMap &params, const session:
         m_capture.at(kRepliesSource, m_capture.end()).rows.value(replyKey(method, params));
     if (row.isEmpty())
         return session::finishedCall(fail(notCaptured()));
-    return session::finishedCall(decodeRow(row).value(QLatin1String("reply")).toMap());
+    const QCborMap reply = decodeRow(row).value(QLatin1String("reply")).toMap();
+    if (m_position == m_capture.end())
+        return session::finishedCall(reply);
+    const bool isHistory = method == QLatin1String(api::kMetricsCluster.name) ||
+                           method == QLatin1String(api::kMetricsHistory.name);
+    return session::finishedCall(isHistory ? usageUntil(reply, m_position) : fail(notCaptured()));
 }
 
 std::unique_ptr<session::Subscription>

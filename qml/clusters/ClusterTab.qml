@@ -10,7 +10,9 @@ AbstractButton {
 
     required property ConsoleSession session
     property bool menuOpen: false
-    readonly property bool current: tab.session === Clusters.current
+    // The session is the current one, but its workspace shows another cluster.
+    property bool covered: false
+    readonly property bool current: tab.session === Clusters.current && !tab.covered
     readonly property color tint: Theme.clusterColor(tab.session.colorIndex)
     readonly property bool known: tab.session.link === ConsoleSession.Live
                                   && tab.session.nodes.phase === LiveTable.Ready
@@ -45,6 +47,7 @@ AbstractButton {
     }
 
     signal menuRequested
+    signal uncoverWanted
 
     implicitWidth: name.x + name.implicitWidth + trailer.width + Theme.sm + Theme.md + 1
     focusPolicy: Qt.TabFocus
@@ -53,7 +56,8 @@ AbstractButton {
     Accessible.role: Accessible.PageTab
     Accessible.name: tab.text + ", " + tab.health
     Accessible.selected: tab.current
-    onClicked: tab.current ? tab.menuRequested() : Clusters.current = tab.session
+    onClicked: tab.covered ? tab.uncoverWanted()
+                           : tab.current ? tab.menuRequested() : Clusters.current = tab.session
     Keys.onReturnPressed: tab.clicked()
 
     background: Rectangle {

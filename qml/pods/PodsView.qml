@@ -14,6 +14,8 @@ FocusScope {
     readonly property bool editing: draft.stage !== ManifestDraft.Closed
     readonly property bool detailed: pane.title !== "" && pods.section !== "graph"
     readonly property string clusterName: pods.context || view.session.clusterName
+    readonly property var foreignCluster: pods.context
+                                          ? { "name": pods.context, "server": pods.server } : null
     readonly property bool mayCreate: pods.mayChange && !view.editing
     readonly property DataTable table: list.table
     // resource: [section, kind]
@@ -60,6 +62,10 @@ FocusScope {
     }
     function chooseKubeconfig(): void {
         kubeconfig.begin();
+    }
+    function leaveContext(): void {
+        if (!view.editing)
+            pods.closeContext();
     }
     function focusFilter(): bool {
         pane.expanded = false;

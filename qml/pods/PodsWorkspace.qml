@@ -15,6 +15,8 @@ Workspace {
 
     title: qsTr("Pods")
     mainTable: view.table
+    foreignCluster: view.foreignCluster
+    onOwnClusterWanted: view.leaveContext()
     keyHelp: [
         { "keys": "[, ]", "what": qsTr("Previous or next section") },
         { "keys": "1 … 4", "what": qsTr("Overview, YAML, logs, shell") },

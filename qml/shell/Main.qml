@@ -11,6 +11,8 @@ Window {
     // The first session.
     required property ConsoleSession session
     property bool dark: true
+    // The name of a cluster that is shown instead of the current session's.
+    property string foreignTitle
     readonly property string clusterTitle: Clusters.current.recorded
                                            ? qsTr("%1 (recording)").arg(Clusters.current.profile)
                                            : Clusters.current.profile
@@ -25,7 +27,7 @@ Window {
     minimumHeight: 600
     visible: true
     color: Theme.ground
-    title: (window.clusterTitle ? window.clusterTitle + " – " : "") + "Quarterdeck"
+    title: [window.foreignTitle || window.clusterTitle, "Quarterdeck"].filter(Boolean).join(" – ")
     onDarkChanged: Theme.dark = window.dark
     Component.onCompleted: Theme.dark = window.dark
 

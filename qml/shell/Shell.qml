@@ -10,6 +10,8 @@ FocusScope {
     required property ConsoleSession session
     readonly property bool connected: shell.session.link !== ConsoleSession.Offline
     readonly property Workspace workspace: workspaces.workspace
+    // The session's connection and quorum say nothing about such a cluster.
+    readonly property var foreignCluster: shell.workspace?.foreignCluster ?? null
     readonly property list<string> workspaceNames: workspaces.names
     // The GlobalCommands items inside the shell, which register themselves.
     property var commandSets: []
@@ -107,13 +109,17 @@ FocusScope {
                 width: parent.width
                 notifications: notificationCenter
                 session: shell.session
+                foreignCluster: shell.foreignCluster
+                onOwnClusterWanted: shell.workspace.ownClusterWanted()
             }
             LostBanner {
                 width: parent.width
+                visible: shown && !shell.foreignCluster
                 session: shell.session
             }
             QuorumBanner {
                 width: parent.width
+                visible: !shell.foreignCluster
                 session: shell.session
             }
         }
@@ -127,7 +133,7 @@ FocusScope {
             anchors.bottom: parent.bottom
             session: shell.session
             // The last known state is dimmed while the connection is lost.
-            opacity: shell.session.link === ConsoleSession.Live ? 1 : 0.55
+            opacity: shell.session.link === ConsoleSession.Live || shell.foreignCluster ? 1 : 0.55
             onEntryChanged: toasts.leaveView()
         }
     }

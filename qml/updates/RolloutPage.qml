@@ -13,6 +13,7 @@ DetailBody {
     readonly property var channels: page.model.channels
     readonly property var groups: page.model.groups
     readonly property bool unused: page.model.versions.length === 0
+    readonly property StalenessModel staleness: page.model.session.staleness
     readonly property string headline: {
         if (page.unused)
             return qsTr("No release published yet");
@@ -111,7 +112,8 @@ DetailBody {
             UiText {
                 width: parent.width - pills.width - Theme.md
                 height: parent.height
-                text: Format.oneLine(page.headline)
+                text: Format.oneLine(page.staleness.stale
+                    ? `${page.headline} (${page.staleness.ageText})` : page.headline)
                 font.pixelSize: Theme.figure
                 font.weight: Font.DemiBold
                 Accessible.role: Accessible.Heading

@@ -20,6 +20,7 @@ RowLayout {
     })[row.group.state] ?? ({
         "text": row.group.cancelled ? qsTr("Cancelled") : qsTr("Idle"), "tone": Tone.Neutral
     })
+    readonly property StalenessModel staleness: row.actions.model.session.staleness
     readonly property string progress: {
         if (!row.group.instances)
             return qsTr("No machine has checked for updates");
@@ -75,7 +76,8 @@ RowLayout {
         }
         UiText {
             width: parent.width
-            text: Format.oneLine(row.progress)
+            text: Format.oneLine(row.staleness.stale
+                                 ? `${row.progress} (${row.staleness.ageText})` : row.progress)
             color: Theme.textMuted
             font.pixelSize: Theme.small
         }

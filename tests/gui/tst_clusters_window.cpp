@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Several clusters in one window, read-only mode and recordings.
 #include "console/capture/recorder.h"
+#include "console/capture/replay_client.h"
 #include "console/models/clusters/all_clusters.h"
 #include "console/models/common/while_alive.h"
+#include "console/models/overview/usage_models.h"
 #include "console/models/shell/preferences.h"
 #include "console/window/look.h"
 #include "tests/gui/desk.h"
@@ -243,6 +245,41 @@ private Q_SLOTS:
         desk.stage.clusters().openCapture(
             QUrl::fromLocalFile(qEnvironmentVariable("QD_SOURCE_DIR") + "/README.md"));
         QVERIFY(failed.value(0).value(1).toString().endsWith("not a Quarterdeck capture"));
+    }
+
+    void usageFollowsTheSlider()
+    {
+        Desk desk;
+        desk.connector.clock().advanceWall(-120'000); // the demo's history ends at its start time
+        desk.stage.clusters().setRecording(true);
+        QVERIFY(desk.connected());
+        const QTemporaryDir directory;
+        const QUrl file = QUrl::fromLocalFile(directory.filePath("usage.qdcapture"));
+        QSignalSpy saved(&desk.session(), &ConsoleSession::done);
+        for (const int count : {1, 2}) {
+            desk.stage.clusters().saveCapture(file);
+            QTRY_COMPARE(saved.size(), count);
+            desk.connector.clock().advanceWall(120'000);
+        }
+        desk.stage.clusters().openCapture(file);
+        QTRY_VERIFY(desk.session().isRecorded());
+        models::UsageHistoryModel usage;
+        usage.setSession(&desk.session());
+        usage.setProperty("kind", "cluster");
+        usage.setProperty("active", true);
+        const auto field = [&usage](const char *name) {
+            return usage.property("history").toMap().value(name);
+        };
+        QTRY_VERIFY(field("end").isValid());
+        const qint64 end = field("end").toLongLong();
+        const qint64 stepMs = field("stepSeconds").toLongLong() * 1000;
+        const QVariantList all = field("cpuMillicores").toList();
+
+        capture::ReplayClient &replay = *desk.session().replay();
+        replay.seek(end - 3 * stepMs + 1);
+        QCOMPARE(replay.position(), end - 3 * stepMs + 1);
+        QTRY_COMPARE(field("end").toLongLong(), end - 3 * stepMs);
+        QCOMPARE(field("cpuMillicores").toList().mid(3), all.first(all.size() - 3));
     }
 
     void theWindowRemembersItsGeometry()

@@ -188,6 +188,36 @@ private Q_SLOTS:
         QVERIFY(failed[0][1].toString().contains("read-only mode"));
     }
 
+    void aKubeconfigContextIsNotShownAsTheSessionsCluster()
+    {
+        QTcpServer server; // never responds
+        QTemporaryFile file;
+        QVERIFY(server.listen(QHostAddress::LocalHost) && file.open());
+        const QByteArray url = "http://127.0.0.1:" + QByteArray::number(server.serverPort());
+        file.write(
+            "contexts: [{name: staging, context: {cluster: c}}]\n"
+            "clusters: [{name: c, cluster: {server: '" +
+            url + "'}}]\n");
+        file.close();
+        PodsDesk desk;
+        QVERIFY(desk.connected("pods") && desk.says("text: live") && desk.says("as admin"));
+        auto *const pods = desk.item("pods")->findChild<models::PodsModel *>();
+        QVERIFY(pods);
+        pods->readKubeconfig(file.fileName());
+        QCOMPARE(pods->openContext("staging", {}), QString());
+        QVERIFY(desk.says("staging (kubeconfig)") && desk.says("text: " + url));
+        QCOMPARE(desk.window()->title(), "staging – Quarterdeck");
+        desk.client().setQuorum({QString(), "node-1", false, 12, 3, 1, {}});
+        QTRY_VERIFY(desk.session().staleness()->isStale());
+        for (const char *claim : {"text: live", "on node-", "as admin", "No quorum:"})
+            QVERIFY2(!desk.accessible().contains(claim), claim);
+
+        desk.click("clusterTab0");
+        QVERIFY(desk.says("as admin") && desk.says("No quorum:"));
+        QVERIFY(!desk.isShown("foreignTab"));
+        QCOMPARE(desk.window()->title(), "harbour – Quarterdeck");
+    }
+
     void aRefusalIsNotAnEmptyList()
     {
         PodsDesk desk("empty");

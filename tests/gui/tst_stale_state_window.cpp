@@ -62,6 +62,28 @@ private Q_SLOTS:
         QTRY_VERIFY(!desk.accessible().contains(QStringLiteral("last known")));
     }
 
+    void withoutAQuorumUpdatesAreLastKnownAndNotUnreachable()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("updates") && desk.says("1 of 3 nodes run 1.4.0"));
+        desk.client().setQuorum(kNoQuorum);
+        QVERIFY(desk.says("1 of 3 nodes run 1.4.0 (last known 12 s ago)"));
+        QVERIFY(desk.accessible().contains(QRegularExpression("1 of 3 updated.*last known")));
+        QVERIFY(!desk.accessible().contains("3 unreachable"));
+    }
+
+    void updateGroupsKeepTheirOrder()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("updates") && desk.says("No machine has checked for updates"));
+        const auto top = [&desk](const char *name) { return desk.item(name)->mapToScene({}).y(); };
+        QTRY_VERIFY(top("pause-alpha") < top("pause-beta"));
+        const qreal distance = top("pause-stable") - top("pause-alpha");
+        desk.client().publish("updateGroups", {{{"name", "alpha"}, {"instances", 7}}}, {});
+        QVERIFY(desk.says("Machines: 7"));
+        QCOMPARE(top("pause-stable") - top("pause-alpha"), distance);
+    }
+
     void aLostConnectionMakesAllStateStale()
     {
         Desk desk;

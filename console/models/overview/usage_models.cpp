@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/overview/usage_models.h"
 
+#include "console/capture/replay_client.h"
 #include "console/models/events/event_rules.h"
 #include "console/models/overview/cluster_state.h"
 #include "shared/api/methods/events.h"
@@ -23,6 +24,9 @@ void UsageHistoryModel::follow(session::Client *client)
     m_client = client;
     ++m_request;
     disconnect(m_reconnects);
+    disconnect(m_seeks);
+    if (client && session()->replay())
+        m_seeks = connect(session()->replay(), &capture::ReplayClient::moved, this, invalidator());
     if (client)
         m_reconnects = connect(client, &session::Client::stateChanged, this, invalidator());
     m_history.clear();
@@ -42,6 +46,8 @@ void UsageHistoryModel::refresh()
             if (request != m_request)
                 return;
             m_error = history ? QString() : history.error().text();
+            if (!history && session()->replay())
+                m_history.clear(); // it is of another time, perhaps a later one
             if (history) {
                 m_history = api::toMap(*history).toVariantMap();
                 m_history.remove(QStringLiteral("series"));

@@ -39,6 +39,7 @@ private:
     int m_request = 0;
     QTimer m_reloadTimer;
     QMetaObject::Connection m_reconnects;
+    QMetaObject::Connection m_seeks;
 };
 
 /// Fills the usage columns of the session's nodes, and reboots nodes.

@@ -126,8 +126,8 @@ QVariantList UpdatesModel::channels() const
 QVariantList UpdatesModel::groups() const
 {
     QVariantList rows = m_groups.toList();
-    std::stable_partition(rows.begin(), rows.end(), [](const QVariant &row) {
-        return row.toMap().value("instances").toInt() > 0;
+    std::sort(rows.begin(), rows.end(), [](const QVariant &a, const QVariant &b) {
+        return a.toMap().value("name").toString() < b.toMap().value("name").toString();
     });
     return rows;
 }
@@ -151,10 +151,12 @@ QVariantMap UpdatesModel::rollout() const
     m_nodes.forEach([&](const NodeUpdate &node) {
         shown.push_back(&node);
         const Tone::Value tone = m_nodes.shownTone(node);
-        const bool lastKnown = m_nodes.isLastKnown(node);
+        // Without a quorum or a connection every row is stale, but its node may be up.
+        const bool unreachable =
+            node.stale || (m_nodes.isStale(node) && !session()->staleness()->isStale());
         if (node.stale && node.state == NodeUpdate::State::Rebooting)
             ++counts["rebooting"];
-        else if (lastKnown)
+        else if (unreachable)
             ++counts["unreachable"];
         else if (tone == Tone::Busy)
             ++counts["updating"];
@@ -167,9 +169,7 @@ QVariantMap UpdatesModel::rollout() const
             return;
         ++counts["targeted"];
         targets.insert(group->targetVersion);
-        // Without a connection, the shell marks the whole view as stale.
-        const bool known = !node.stale && (!lastKnown || session()->staleness()->isStale());
-        if (known && node.version == group->targetVersion &&
+        if (!unreachable && node.version == group->targetVersion &&
             node.state != NodeUpdate::State::Verifying)
             ++counts["updated"];
     });
