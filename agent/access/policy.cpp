@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/access/policy.h"
 
+#include "shared/security/access_id.h"
 #include "shared/security/verify.h"
 
 #include <algorithm>
@@ -11,7 +12,6 @@ namespace {
 using security::Peer;
 namespace reason = security::reason;
 
-constexpr qsizetype kIdDigits = 16;
 const QString kValid = QStringLiteral("valid");
 
 tl::unexpected<Error> refusal(const QString &why, const Peer &peer, const char *predicate)
@@ -209,7 +209,7 @@ AccessEntry entryOf(const State &state, const QString &key, const KeyRecord &rec
     const QString status = revoked               ? QStringLiteral("revoked")
                            : record.expiry < now ? QStringLiteral("expired")
                                                  : kValid;
-    return {key.left(kIdDigits),
+    return {security::accessId(key),
             record.name,
             record.kind,
             record.role,
@@ -255,7 +255,7 @@ Result<QString> keyToRevoke(const State &state, const api::RevokeRequest &reques
                 .arg(entry->id));
     const auto key =
         std::find_if(state.keys.keyBegin(), state.keys.keyEnd(), [&](const auto &each) {
-            return each.left(kIdDigits) == request.id;
+            return security::accessId(each) == request.id;
         });
     return *key;
 }

@@ -3,6 +3,8 @@
 
 #include "agent/events/engine/audit_rules.h"
 #include "shared/codec/codec.h"
+#include "shared/security/access_id.h"
+#include "shared/security/trust.h"
 
 #include <QPointer>
 
@@ -76,11 +78,17 @@ rpc::ResultObserver AuditLog::observe(const rpc::ChangeAttempt &attempt)
     AuditRecord record = newRecord(
         isAnonymous ? QStringLiteral("anonymous") : call.caller().text(), QStringLiteral("control"),
         call.method());
+    if (call.caller().identity.kind == security::Identity::Kind::Person)
+        record.certificate =
+            security::accessId(security::keyId(QSslCertificate(call.caller().certificatePem)));
     describeRequest(record, call.params(), attempt.fields, m_setup.machineNames);
+    QString node = m_setup.nodeName;
     if (!call.node().isEmpty()) {
-        const QString node = m_setup.machineNames(call.node().left(kMaxAuditField));
+        node = m_setup.machineNames(call.node().left(kMaxAuditField));
         record.details = ("node=" + node + u' ' + record.details).trimmed();
     }
+    if (record.target.isEmpty())
+        record.target = impliedTarget(record, node);
     if (attempt.isAuthorized) {
         record.result = AuditRecord::Outcome::Unknown;
         record.error = AuditRecord::kNoResult;
@@ -92,6 +100,9 @@ rpc::ResultObserver AuditLog::observe(const rpc::ChangeAttempt &attempt)
     return [self = QPointer(this), record,
             isAuthorized = attempt.isAuthorized](const Result<QCborMap> &reply) mutable {
         describeResult(record, reply);
+        if (self && reply && record.action == u"raft.transfer") // the request may name no node
+            record.target =
+                self->m_setup.machineNames(reply->value(QLatin1String("nodeId")).toString());
         if (self)
             self->finish(record, isAuthorized);
     };
@@ -103,6 +114,7 @@ void AuditLog::record(const http::Change &change)
         return; // the root is read-only for every caller
     AuditRecord record = newRecord(change.caller, change.protocol, change.action);
     record.target = change.target.section(u'?', 0, 0);
+    record.certificate = change.certificate;
     describeStatus(record, change.status);
     finish(record, false); // only success proves that the caller was authorized
 }
@@ -111,7 +123,8 @@ void AuditLog::finish(const AuditRecord &record, bool isAuthorized)
 {
     if (isAuthorized || record.result == AuditRecord::Outcome::Ok)
         return append(partitionOf(record), record);
-    const QString series = record.caller + u' ' + record.action + u' ' + record.error;
+    const QString series =
+        record.caller + record.certificate + u' ' + record.action + u' ' + record.error;
     if (m_refusals.admit(series, record, kRefusalBurst, m_clock.monotonicMs()))
         append(Refusals, record);
     else if (!m_summaryTimer.isActive())

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/api/log_rows.h"
 
+#include "shared/security/access_id.h"
+
 namespace qd::session {
 namespace {
 
@@ -18,6 +20,13 @@ QString withLogNotes(QString text, qint64 count, bool isPending)
 QString eventMessage(const ClusterEvent &event)
 {
     return withLogNotes(event.message, event.count, event.pending);
+}
+
+QString auditCaller(const AuditRecord &record)
+{
+    if (record.certificate.isEmpty())
+        return record.caller;
+    return record.caller + " (" + security::shortAccessId(record.certificate) + u')';
 }
 
 QString auditDetails(const AuditRecord &record)

@@ -11,5 +11,7 @@ namespace qd::session {
 QString eventMessage(const ClusterEvent &event);
 /// The details and the error code, with the same note.
 QString auditDetails(const AuditRecord &record);
+/// "admin anna (3f9a1c0b)": with the start of the certificate's ID, as names are not unique.
+QString auditCaller(const AuditRecord &record);
 
 } // namespace qd::session

@@ -4,8 +4,23 @@
 #include "console/session/calls.h"
 
 #include <QPromise>
+#include <QRegularExpression>
 
 namespace qd::session {
+namespace {
+
+/// The version in the manifest of a Quarterdeck release; empty for any other file. With it in the
+/// request, the audit log names the release. The agent rejects a file of another version.
+QString declaredVersion(QFile &file)
+{
+    constexpr qint64 kHeaderBytes = 16'384;
+    static const QRegularExpression version(R"x("version":"(\d+\.\d+\.\d+)")x");
+    const QByteArray header = file.peek(kHeaderBytes);
+    return header.startsWith("QDRELEASE/") ? version.match(QString::fromLatin1(header)).captured(1)
+                                           : QString();
+}
+
+} // namespace
 
 Result<std::unique_ptr<ReleaseUpload>>
 ReleaseUpload::start(Client &client, const QString &path, api::ReleasePublish request)
@@ -14,6 +29,8 @@ ReleaseUpload::start(Client &client, const QString &path, api::ReleasePublish re
     if (!file)
         return fail(file.error());
     request.sizeBytes = (*file)->size();
+    if (request.version.isEmpty())
+        request.version = declaredVersion(**file);
     return std::make_unique<ReleaseUpload>(client, std::move(*file), request);
 }
 

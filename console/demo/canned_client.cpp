@@ -54,7 +54,8 @@ QCborMap CannedClient::welcome() const
         {QStringLiteral("cluster"),
          QCborMap{{QStringLiteral("name"), m_dataSet.fixture("clusterName")}}},
         {QStringLiteral("node"), QCborMap{{QStringLiteral("name"), m_nodeName}}},
-        {QStringLiteral("role"), m_role}};
+        {QStringLiteral("role"), m_role},
+        {QStringLiteral("certificate"), m_dataSet.fixture("ownCertificate")}};
 }
 
 void CannedClient::setState(State state)

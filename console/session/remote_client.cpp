@@ -7,6 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/codec/codec.h"
 #include "shared/model/node.h"
+#include "shared/security/access_id.h"
 #include "shared/security/trust.h"
 
 #include <QFutureWatcher>
@@ -135,6 +136,9 @@ void RemoteClient::connected(const QString &address, const rpc::Dialled &dialled
     m_connectedTo = address;
     m_connection = dialled.connection;
     m_welcome = dialled.welcome;
+    m_welcome.insert(
+        QStringLiteral("certificate"),
+        security::accessId(security::keyId(m_setup.credentials.certificate)));
     m_connection->setIncoming([this](const QCborMap &frame) {
         routeFrame(frame);
         return true;

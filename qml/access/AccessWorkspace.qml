@@ -47,15 +47,15 @@ Workspace {
             "title": qsTr("Last seen"),
             "column": AccessTable.LastSeen,
             "width": 160,
-            "kind": "mono"
+            "kind": "mono",
+            "from": 960
         },
         {
             "title": qsTr("ID"),
             "column": AccessTable.Id,
             "width": 170,
             "kind": "mono",
-            "quiet": true,
-            "from": 960
+            "quiet": true
         }
     ]
 
@@ -184,11 +184,16 @@ Workspace {
     ConfirmDialog {
         id: confirm
 
-        title: qsTr("Revoke access?")
-        text: qsTr("Every node closes the console's connections and refuses new ones. To regain "
-                   + "access, it must pair again with a new token.")
+        readonly property bool includesOwn: confirm.keys.some(key => workspace.entries.isOwn(key))
+
+        title: confirm.includesOwn ? qsTr("Revoke your own access?") : qsTr("Revoke access?")
+        text: confirm.includesOwn
+              ? qsTr("This console loses its connection to the cluster at once. To regain access, "
+                     + "you must pair again with a new token.")
+              : qsTr("Every node closes the console's connections and refuses new ones. To regain "
+                     + "access, it must pair again with a new token.")
         actText: qsTr("Revoke")
-        nameOf: key => workspace.entries.record(key).name ?? key
+        nameOf: key => workspace.entries.labelOf(key)
         onConfirmedMany: keys => keys.forEach(key => access.revoke(key, confirm.nameOf(key)))
     }
 }

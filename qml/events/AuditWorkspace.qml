@@ -230,7 +230,7 @@ Workspace {
             {
                 "title": qsTr("User"),
                 "column": EventsModel.AuditCaller,
-                "width": 150,
+                "width": 230,
                 "kind": "text",
                 "from": 720
             },

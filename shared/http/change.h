@@ -13,6 +13,7 @@ struct Change {
     QString action;   ///< for example "key.set", "member.remove" or "unit.destroy"
     QString target;   ///< the key, member, user, role, unit or machines; may be empty
     int status = 0;   ///< the HTTP status of the response
+    QString certificate = {}; ///< as in AuditRecord
 
     bool operator==(const Change &) const = default;
 };

@@ -22,6 +22,7 @@ struct AuditRecord {
     Q_PROPERTY(QString error MEMBER error)
     Q_PROPERTY(qint64 count MEMBER count)
     Q_PROPERTY(bool pending MEMBER pending)
+    Q_PROPERTY(QString certificate MEMBER certificate)
 
 public:
     /// Unknown: the change may or may not have been made.
@@ -40,9 +41,10 @@ public:
     QString target;   ///< the unit, key or node
     QString details;  ///< further parameters, as "name=value" words
     Outcome result = Outcome::Ok;
-    QString error;        ///< an error code; messages can quote values and are not recorded
-    qint64 count = 1;     ///< the requests that this row stands for
-    bool pending = false; ///< queued on the connected node, not replicated yet
+    QString error;            ///< an error code; messages can quote values and are not recorded
+    qint64 count = 1;         ///< the requests that this row stands for
+    bool pending = false;     ///< queued on the connected node, not replicated yet
+    QString certificate = {}; ///< the caller's ID in `access`, if it is a console
 
     /// "ok", "failed", "refused" or "unknown".
     QString resultName() const;

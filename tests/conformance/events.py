@@ -173,6 +173,28 @@ class Events(QdctlCase):
         self.assertIn("desiredState=loaded", self.stored("audit", "--action", "fleet.write")[-1]["details"])
 
     @proves()
+    def test_6d_records_name_their_object_and_the_callers_certificate(self):
+        twin = self.folder()
+        token = self.expect(DONE, "cluster", "token", "--kind", "console", "--role", "admin").stdout.strip()
+        self.expect(DONE, "pair", token, "--address", self.cluster.addresses[0], config=twin)
+        ids = []
+        for config in (None, twin):
+            own, = (line for line in self.expect(DONE, "access", "list", config=config).stdout.splitlines()
+                    if " (you) " in line)
+            ids.append(own.split()[0])
+            self.assertIn("your own", self.expect(DONE, "access", "revoke", ids[-1], config=config).stderr)
+            self.expect(DONE, "store", "set", "/twin", "x", config=config)
+        self.assertNotIn("your own", self.expect(DONE, "access", "revoke", ids[1]).stderr)
+        wait_for(lambda: [row["certificate"] for row in self.stored("audit", "--target", "/twin")] == ids, 30, ids)
+        self.assertIn(f"({ids[1][:8]})", self.expect(DONE, "audit", "--caller", ids[1]).stdout)
+
+        self.ctl("release", "publish", self.file("release", 'QDRELEASE/1 {"version":"1.2.3"}'), "--channel", "beta")
+        row, = self.stored("audit", "--action", "release.publish")
+        self.assertEqual((row["target"], row["details"]), ("1.2.3", "channel=beta"))
+        leader = self.script("print(cluster.node(cluster.api.raft.transfer({}).nodeId).name);").strip()
+        self.assertEqual(self.stored("audit", "--action", "raft.transfer")[-1]["target"], leader)
+
+    @proves()
     def test_7_an_agent_records_its_own_restart(self):
         started = 'print(cluster.api.agent.about().started);'
         config = self.at(1)
@@ -181,7 +203,7 @@ class Events(QdctlCase):
         probe = self.file("probe.js", started)
         wait_for(lambda: self.ctl("run", probe, config=config).stdout not in ("", before), 30, "the restart")
         row, = self.stored("audit", "--action", "agent.restart", config=self.at(2))
-        self.assertEqual(row["result"], "Ok")
+        self.assertEqual((row["result"], row["target"]), ("Ok", "node-1"))
 
     @proves()
     def test_8_a_node_records_its_own_removal(self):

@@ -188,6 +188,8 @@ class KubeAccess(KubeCase):
         log = wait_for(complete, 30, f"the audit records {expected}")
         self.assertNotIn(PASSWORD, log)
         self.assertNotIn("default/tried", log)
+        created, = (row for row in json.loads(log)["items"] if row["target"] == "default/audited")
+        self.assertIn(created["certificate"], [entry["id"] for entry in self.cluster.items("access", "list")])
 
     @proves()
     def test_revocation_ends_watches_and_streams(self):

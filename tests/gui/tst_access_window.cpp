@@ -12,7 +12,7 @@ class TestAccessWindow : public QObject {
         if (!desk.connected())
             return false;
         desk.stage.go(QStringLiteral("access"));
-        if (!desk.says(QStringLiteral("7 certificates")))
+        if (!desk.says(QStringLiteral("8 certificates")))
             return false;
         desk.click("accessFilter");
         desk.type(filter);
@@ -34,6 +34,19 @@ private Q_SLOTS:
         desk.type(QStringLiteral("deploy@ci"));
         desk.press(Qt::Key_Return);
         QVERIFY(desk.says(QStringLiteral("Revoked the access of deploy@ci")));
+    }
+
+    void namesakesAreToldApartAndTheOwnCertificateIsMarked()
+    {
+        for (const bool isOwn : {true, false}) {
+            Desk desk;
+            const QString id = isOwn ? "15e8b4c2" : "d81b6e3a";
+            QVERIFY(select(desk, id));
+            QTRY_COMPARE(desk.accessible().contains("admin@workstation (you)"), isOwn);
+            desk.click("revokeButton");
+            QVERIFY(desk.says(isOwn ? "Revoke your own access?" : "Revoke access?"));
+            QVERIFY(desk.says("admin@workstation " + id));
+        }
     }
 
     void reportsARefusal()

@@ -26,6 +26,13 @@ constexpr std::array kDetailFields{
     "full",     "runtime", "max",       "delay", "deadline", "atOnce",    "pause",
     "rollback", "rotate",  "threshold", "size",  "files",    "age",       "command",
     "settings", "dryRun",  "force",     "node",  "apply"};
+/// Replace both lists for releases, channels and groups, and for a node's update settings.
+constexpr std::array kReleaseTargetFields{"name", "version", "channel"};
+constexpr std::array kNodeTargetFields{"node"};
+constexpr std::array kUpdateDetailFields{
+    "group",        "board",       "to",       "allowDowngrade", "maxParallel",
+    "maxPerPeriod", "maxFailures", "strategy", "lockGroup",      "reboot",
+    "retry",        "force",       "apply"};
 /// Replace both lists for containers and images.
 constexpr std::array kWorkloadTargetFields{"name", "image"};
 constexpr std::array kWorkloadDetailFields{"verb",    "node",  "runtime",  "user",  "username",
@@ -35,6 +42,8 @@ QString scalarText(const QCborValue &value)
 {
     if (value.isString())
         return elided(value.toString(), kMaxParameterLength);
+    if (value.isByteArray()) // a v3 key
+        return elided(QString::fromUtf8(value.toByteArray()), kMaxParameterLength);
     if (value.isInteger() || value.isDouble())
         return value.toVariant().toString();
     return value.isTrue() ? QStringLiteral("true") : QString();
@@ -113,8 +122,13 @@ void describeRequest(
         for (const char *name : detailFields)
             add(name, false);
     };
+    const QString group = record.action.section(u'.', 0, 0);
     if (isWorkloadAction(record.action))
         addAll(kWorkloadTargetFields, kWorkloadDetailFields);
+    else if (group == u"release" || group == u"channel" || group == u"group")
+        addAll(kReleaseTargetFields, kUpdateDetailFields);
+    else if (group == u"update" || group == u"cloudconfig")
+        addAll(kNodeTargetFields, kUpdateDetailFields);
     else
         addAll(kTargetFields, kDetailFields);
     // Not for container.run, whose command may be only the arguments of an entrypoint.
@@ -129,6 +143,18 @@ void describeRequest(
     record.details = details.join(u' ');
 }
 
+QString impliedTarget(const AuditRecord &record, const QString &node)
+{
+    static const QStringList ofNode{"agent",  "cloudconfig", "journal",
+                                    "update", "node.shell",  "rebootlock.reboot"};
+    const QString group = record.action.section(u'.', 0, 0);
+    if (ofNode.contains(group) || ofNode.contains(record.action))
+        return node;
+    if (record.action == u"access.renew")
+        return record.certificate;
+    return group == u"rebootlock" ? QStringLiteral("default group") : QString();
+}
+
 void describeResult(AuditRecord &record, const Result<QCborMap> &reply)
 {
     record.result = reply ? Outcome::Ok : outcomeOf(reply.error().code);
@@ -140,6 +166,10 @@ void describeResult(AuditRecord &record, const Result<QCborMap> &reply)
         describeStatus(record, int(reply->value(QLatin1String("status")).toInteger()));
     } else if (record.action == u"cluster.pair") {
         record.details = "role=" + reply->value(QLatin1String("role")).toString();
+    } else if (record.action == u"access.revoke") {
+        const QString name =
+            scalarText(reply->value(QLatin1String("entry"))[QLatin1String("name")]);
+        record.details = ("name=" + name + u' ' + record.details).trimmed();
     } else if (record.action == u"container.run") {
         const QString name = scalarText(reply->value(QLatin1String("name")));
         if (!name.isEmpty() && name != record.target) // generated: the target was the image

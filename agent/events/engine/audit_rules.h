@@ -14,6 +14,8 @@ namespace qd::events {
 /// are on the allow-list. Any other parameter is omitted.
 void describeRequest(
     AuditRecord &record, const QCborMap &params, const QStringList &fields, const NodeNames &names);
+/// The object of a request that names none. `node` is the node that handles it. Empty: the cluster.
+QString impliedTarget(const AuditRecord &record, const QString &node);
 /// Sets `result` and `error` from the reply to the control method `record.action`.
 void describeResult(AuditRecord &record, const Result<QCborMap> &reply);
 /// Sets `result` and `error` from an HTTP status.

@@ -4,6 +4,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/server/engine/token.h"
 #include "shared/kube/status.h"
+#include "shared/security/access_id.h"
 
 #include <QMessageAuthenticationCode>
 
@@ -114,7 +115,8 @@ User Authenticator::userOf(const security::Peer &peer)
         identity.name,
         {"quarterdeck:" + security::roleName(identity.role), kAuthenticatedGroup},
         {},
-        identity.text()};
+        identity.text(),
+        security::accessId(peer.key)};
 }
 
 /// Derived from the CA's key, which every member has. Replacing the CA invalidates all tokens.

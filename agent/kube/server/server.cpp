@@ -299,14 +299,14 @@ void Server::auditResponse(const CallPtr &call)
         action += verbName(route.verb);
     // A create learns its name later, but a stream's status may come when the call is gone.
     const auto record = [this, alive = QPointer<QObject>(this), weak = std::weak_ptr(call), route,
-                         caller = call->user.auditName, action](int status) {
+                         user = call->user, action](int status) {
         const CallPtr current = weak.lock();
         QStringList target{route.ns, current ? current->route.name : route.name};
         target.removeAll(QString());
         if (alive && !(current && current->isDryRun))
             m_setup.audit(
-                {caller, "kubernetes", action, target.join(u'/').left(http::kMaxChangeTarget),
-                 status});
+                {user.auditName, "kubernetes", action,
+                 target.join(u'/').left(http::kMaxChangeTarget), status, user.certificate});
     };
     call->answer = call->answer.observed(record);
 }

@@ -27,6 +27,11 @@ QString describeEntry(const AccessEntry &entry)
     return QStringLiteral("%1 (%2 %3)").arg(entry.id, entry.role, visible(entry.name));
 }
 
+bool isOwnEntry(Invocation &run, const AccessEntry &entry)
+{
+    return run.client().welcome().value(QLatin1String("certificate")).toString() == entry.id;
+}
+
 void listAccess(Invocation &run)
 {
     const auto print = [&run](const api::Listing<AccessEntry> &listing) {
@@ -35,7 +40,7 @@ void listAccess(Invocation &run)
             const Tone tone = entry.state == QLatin1String("valid") ? Tone::Good : Tone::Bad;
             table.add(QList<Cell>{
                 entry.id,
-                entry.name,
+                isOwnEntry(run, entry) ? entry.name + " (you)" : entry.name,
                 entry.kind,
                 entry.role,
                 {entry.state, tone},
@@ -65,6 +70,10 @@ void revokeAccess(Invocation &run)
         else
             run.out().line(
                 QLatin1String(preview ? "Would revoke " : "Revoked ") + describeEntry(done.entry));
+        if (isOwnEntry(run, done.entry))
+            run.out().error(
+                preview ? "Warning: this is your own certificate. You would lose access."
+                        : "This was your own certificate. Pair again to regain access.");
         if (preview)
             run.out().note(QStringLiteral("Nothing was changed. Add --yes to revoke it."));
         if (!done.unenforcedOn.isEmpty())

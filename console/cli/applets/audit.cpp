@@ -10,7 +10,7 @@ namespace {
 std::optional<LogListing::Row> formatAuditRecord(const Values &values, const AuditRecord &record)
 {
     using Outcome = AuditRecord::Outcome;
-    const bool matches = matchesPart(values, "caller", record.caller) &&
+    const bool matches = matchesPart(values, "caller", record.caller + u' ' + record.certificate) &&
                          matchesGroup(values, "action", record.action) &&
                          matchesPart(values, "target", record.target) &&
                          matchesGroup(values, "result", record.resultName());
@@ -21,8 +21,8 @@ std::optional<LogListing::Row> formatAuditRecord(const Values &values, const Aud
                                                           : Tone::Bad;
     return LogListing::Row{
         codec::toJson(record),
-        {record.caller, record.action, record.target, Cell(record.resultName(), tone),
-         session::auditDetails(record)}};
+        {session::auditCaller(record), record.action, record.target,
+         Cell(record.resultName(), tone), session::auditDetails(record)}};
 }
 
 void listAudit(Invocation &run)
@@ -53,7 +53,7 @@ Applet auditApplet()
     applet.options =
         logListingOptions() +
         QList<Option>{
-            {"caller", "TEXT", "only callers that contain TEXT"},
+            {"caller", "TEXT", "only callers whose name or certificate ID contains TEXT"},
             {"action", "ACTION", "only this action, or a group such as \"unit\""},
             {"target", "TEXT", "only targets that contain TEXT"},
             {"result", "RESULT", "only this result", {}, {"ok", "failed", "refused", "unknown"}}};

@@ -5,6 +5,7 @@
 #include "console/session/calls.h"
 #include "shared/api/methods/access.h"
 #include "shared/api/methods/cluster.h"
+#include "shared/security/access_id.h"
 
 namespace qd::models {
 namespace {
@@ -37,6 +38,39 @@ AccessTable::AccessTable(QObject *parent)
     sortBy(Name, false);
 }
 
+void AccessTable::setOwnId(const QString &id)
+{
+    m_ownId = id;
+}
+
+bool AccessTable::isOwn(const QString &id) const
+{
+    return id == m_ownId;
+}
+
+QString AccessTable::cell(Slot slot, int column) const
+{
+    const QString text = LiveTableModel::cell(slot, column);
+    return column == Name && isOwn(keyOf(slot)) ? AccessModel::tr("%1 (you)").arg(text) : text;
+}
+
+QStringList AccessTable::cells(Slot slot) const
+{
+    QStringList texts = LiveTableModel::cells(slot);
+    texts[Name] = cell(slot, Name);
+    return texts;
+}
+
+QString AccessTable::labelOf(const QString &id) const
+{
+    const AccessEntry *const entry = find(id);
+    if (entry == nullptr)
+        return id;
+    int namesakes = 0;
+    forEach([&](const AccessEntry &other) { namesakes += other.name == entry->name ? 1 : 0; });
+    return namesakes > 1 ? entry->name + u' ' + security::shortAccessId(id) : entry->name;
+}
+
 Tone::Value AccessTable::toneOfRow(const AccessEntry &row) const
 {
     if (row.state == QLatin1String("valid"))
@@ -65,6 +99,11 @@ void AccessModel::subscribe()
         m_table.attach(nullptr);
         return;
     }
+    const auto noteOwnId = [this] {
+        m_table.setOwnId(m_client->welcome().value(QLatin1String("certificate")).toString());
+    };
+    connect(m_client, &session::Client::stateChanged, m_requests.get(), noteOwnId);
+    noteOwnId();
     m_table.attach(session::subscribe(*m_client, api::kAccess));
     const StalenessModel *const staleness = session()->staleness();
     const auto markStale = [this, staleness] { m_table.setStaleness(staleness->value()); };

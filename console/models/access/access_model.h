@@ -21,8 +21,19 @@ public:
     Q_ENUM(Columns)
     explicit AccessTable(QObject *parent = nullptr);
 
+    /// The ID of this console's certificate. Set it before the rows arrive.
+    void setOwnId(const QString &id);
+    Q_INVOKABLE bool isOwn(const QString &id) const;
+    /// The name, followed by the start of the ID if another certificate has the same name.
+    Q_INVOKABLE QString labelOf(const QString &id) const;
+
 protected:
     Tone::Value toneOfRow(const AccessEntry &row) const override;
+    QString cell(Slot slot, int column) const override;
+    QStringList cells(Slot slot) const override;
+
+private:
+    QString m_ownId;
 };
 
 /// The model of the Access workspace.

@@ -77,7 +77,7 @@ EventsModel::EventsModel(QObject *parent)
     , m_timeline(new LogTable<ClusterEvent>(eventColumns(), this))
     , m_audit(new LogTable<AuditRecord>(
           {{[](const AuditRecord &record) { return record.resultName(); }},
-           {[](const AuditRecord &record) { return record.caller; }},
+           {session::auditCaller},
            {[](const AuditRecord &record) { return record.action; }},
            {[](const AuditRecord &record) { return record.target; }},
            {session::auditDetails},
@@ -227,10 +227,11 @@ void EventsModel::exportTo(const QUrl &file)
     const QString path = file.toLocalFile();
     QStringList fields;
     if (path.endsWith(u".csv", Qt::CaseInsensitive))
-        fields = isAudit() ? QStringList{"time",   "caller",  "protocol", "node",  "action",
-                                         "target", "details", "result",   "error", "count"}
-                           : QStringList{"time", "severity", "kind", "subject",
-                                         "node", "message",  "count"};
+        fields =
+            isAudit()
+                ? QStringList{"time",    "caller", "protocol", "node",  "action",     "target",
+                              "details", "result", "error",    "count", "certificate"}
+                : QStringList{"time", "severity", "kind", "subject", "node", "message", "count"};
     const QByteArray text =
         isAudit() ? exportedRows(*m_audit, fields) : exportedRows(*m_events, fields);
     if (const auto saved = replaceFile(path, text); !saved) {

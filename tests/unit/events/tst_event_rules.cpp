@@ -4,8 +4,10 @@
 #include "agent/events/engine/repeat_limiter.h"
 #include "agent/events/engine/segment.h"
 #include "agent/fleet/engine/exit_record.h"
+#include "shared/api/catalog.h"
 #include "shared/api/methods/membership.h"
 #include "shared/api/methods/store.h"
+#include "shared/codec/codec.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
@@ -199,6 +201,41 @@ private Q_SLOTS:
         describeRequest(undeclared, {{"name", "decoy"}, {"key", "/real"}}, {"key"}, nodeName);
         QCOMPARE(undeclared.target, "/real");
         QCOMPARE(undeclared.details, "");
+    }
+
+    void everyAuditedMethodNamesItsObject()
+    {
+        const QStringList ofCluster{
+            "access.rotateCa", "fleet.rebalance", "image.prune", "network.enable", "store.migrate"};
+        QStringList unnamed;
+        for (const api::MethodInfo &method : api::catalog().methods) {
+            if (!method.isChange || method.access > api::Access::Admin)
+                continue;
+            QCborMap params;
+            QStringList fields;
+            for (const api::Schema &field : method.request.children) {
+                const bool isBytes = field.kind == api::Schema::Kind::Bytes;
+                params.insert(field.field, isBytes ? QCborValue(QByteArray("x")) : QCborValue("x"));
+                fields.append(field.field);
+            }
+            AuditRecord record;
+            record.action = method.name;
+            record.certificate = "3f9a1c0b7d2e4a68";
+            describeRequest(record, params, fields, nodeName);
+            if (record.target.isEmpty() && impliedTarget(record, "node-1").isEmpty() &&
+                !ofCluster.contains(method.name))
+                unnamed.append(method.name);
+        }
+        QCOMPARE(unnamed.join(u' '), "");
+    }
+
+    void aRecordWithoutACertificateFieldIsRead()
+    {
+        AuditRecord record;
+        record.caller = "admin anna";
+        QCborMap stored = codec::toCbor(record);
+        QVERIFY(!stored.take(QLatin1String("certificate")).isUndefined());
+        QVERIFY(codec::fromCbor<AuditRecord>(stored).value_or(AuditRecord()) == record);
     }
 
     void resultsHaveCodesButNoMessages()

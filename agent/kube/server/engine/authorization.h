@@ -20,6 +20,7 @@ struct User {
     QStringList groups = {};
     QString uid = {};
     QString auditName = {};
+    QString certificate = {}; ///< as in AuditRecord
 };
 
 /// What is authorized. An access review may name anything, including the wildcard "*".
