@@ -25,12 +25,19 @@ int help()
         "       quarterdeckd --name NAME --initial-cluster ...   (run with etcd's flags)\n"
         "\n"
         "commands:\n"
+        "  init --start             check this machine, create a cluster, and start its services\n"
+        "  join --start TOKEN       the same, with the command that init printed; both take\n"
+        "                           --skip-checks and --timeout SPAN\n"
+        "  reset [--delete-data [--force]]\n"
+        "                           stop the node; remove its mounts, devices and firewall rules\n"
         "  run                      run the agent\n"
         "  init                     create a cluster with this node as its first member\n"
         "  token [--kind node|console] [--role viewer|operator|admin]\n"
         "                           print a one-time token, valid for 15 minutes\n"
         "  token --kind worker [--ttl SPAN] [--label TEXT]\n"
         "                           print a reusable token for workers (default: 24h; 0: forever)\n"
+        "  token --print-join-command [--kind worker]\n"
+        "                           print a reusable command that adds a node\n"
         "  join TOKEN --peer ADDR   add this node to an existing cluster\n"
         "  join --worker TOKEN --peer ADDR[,ADDR...]\n"
         "                           the same, as a worker: without a vote, log or CA key\n"
@@ -97,6 +104,7 @@ int main(int argc, char **argv)
         {QStringLiteral("init"), qd::node::initCommand},
         {QStringLiteral("token"), qd::node::tokenCommand},
         {QStringLiteral("join"), qd::node::joinCommand},
+        {QStringLiteral("reset"), qd::node::resetCommand},
         {QStringLiteral("authority"), qd::node::authorityCommand},
         {QStringLiteral("backup"), qd::node::backupCommand},
         {QStringLiteral("guard"), qd::node::guardCommand},

@@ -23,7 +23,7 @@ foreach(unit quarterdeckd quarterdeck-unitd quarterdeck-workloads etcd2 coreos-c
 endforeach()
 install(PROGRAMS systemd/quarterdeck-generator DESTINATION lib/systemd/system-generators COMPONENT agent)
 install(PROGRAMS flannel/mk-docker-opts.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT agent)
-install(PROGRAMS systemd/quarterdeck-docker-hook DESTINATION lib/quarterdeck COMPONENT agent)
+install(PROGRAMS systemd/quarterdeck-docker-hook systemd/quarterdeck-reset DESTINATION lib/quarterdeck COMPONENT agent)
 install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d COMPONENT agent)
 qd_install_link(agent QD_BINDIR etcd2 quarterdeckd)
 # Only nodes have the link actool: Debian's appc-spec owns that name. `quarterdeckd actool` runs it.
@@ -44,7 +44,8 @@ qd_install_link(agent QD_BINDIR vulcand quarterdeck-balancer)
 qd_install_link(etcd-alias QD_UNITDIR etcd.service etcd2.service)
 
 qd_install_link(cli QD_BINDIR fleetctl qdctl)
-install(FILES units/hello.service units/web@.service DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
+install(FILES units/hello.service units/web@.service manifests/web.yaml
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY cloud-configs DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY examples scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
 

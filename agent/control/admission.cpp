@@ -79,14 +79,19 @@ void Admission::addMethods(rpc::Methods &methods)
             return call.reply(
                 fail(code::badInput, QStringLiteral("Only worker tokens have a TTL and a name.")));
         const QString role = call->role.value_or(QString());
-        makeToken(call->kind, role, [call, role](const Result<QString> &token) {
+        const bool reusable = call->reusable.value_or(false);
+        if (reusable && call->kind != kNode)
+            return call.reply(
+                fail(code::badInput, QStringLiteral("A console token cannot be reusable.")));
+        const auto reply = [call, role, reusable](const Result<QString> &token) {
             if (!token)
                 return call.reply(fail(token.error()));
             qCInfo(lcControl).noquote()
                 << call.caller().text() << "created a join token for a" << call->kind << role;
-            call.reply(
-                api::IssuedToken{*token, QDateTime::currentDateTimeUtc().addSecs(kTokenSeconds)});
-        });
+            const int seconds = reusable ? kReusableTokenSeconds : kTokenSeconds;
+            call.reply(api::IssuedToken{*token, QDateTime::currentDateTimeUtc().addSecs(seconds)});
+        };
+        makeToken(call->kind, role, reply, reusable);
     });
 }
 
@@ -101,7 +106,7 @@ Result<void> Admission::mayIssue() const
     return m_hooks.mayIssue ? m_hooks.mayIssue() : Result<void>();
 }
 
-void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer done)
+void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer done, bool reusable)
 {
     const bool console = kind == kConsole;
     if ((!console && kind != kNode) || (console && !security::roleFromName(role))) {
@@ -118,10 +123,11 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
     request.key = tokenKey(token.secret);
     request.value = QJsonDocument(QJsonObject{
                                       {QStringLiteral("kind"), kind},
+                                      {QStringLiteral("reusable"), reusable},
                                       {QStringLiteral("ca"), security::keyId(root)},
                                       {QStringLiteral("role"), console ? role : QString()}})
                         .toJson(QJsonDocument::Compact);
-    request.ttl = kTokenSeconds;
+    request.ttl = reusable ? kReusableTokenSeconds : kTokenSeconds;
     request.ttlGiven = true;
     request.prevExist = false;
     m_store.write(request, [token, done = std::move(done)](const Result<store::Event> &event) {
@@ -187,6 +193,8 @@ void Admission::take(
                 return done(fail(
                     code::denied, QStringLiteral("The token was created before the cluster's CA "
                                                  "was replaced. Create a new token.")));
+            if (json.value(QLatin1String("reusable")).toBool())
+                return done(grant);
             store::WriteRequest remove;
             remove.kind = store::WriteRequest::Kind::Delete;
             remove.key = key;

@@ -40,7 +40,8 @@ public:
 
     using TokenAnswer = std::function<void(Result<QString>)>;
     /// For cluster.token and `quarterdeckd token`. `kind`: node or console; `role` of a console.
-    void makeToken(const QString &kind, const QString &role, TokenAnswer done);
+    void
+    makeToken(const QString &kind, const QString &role, TokenAnswer done, bool reusable = false);
     /// Deletes a token of makeToken(). One that was used or has expired is no error.
     void revokeToken(const QString &text, std::function<void(Result<void>)> done);
 
@@ -64,6 +65,7 @@ private:
 };
 
 inline constexpr int kTokenSeconds = 900;
+inline constexpr int kReusableTokenSeconds = 3600;
 /// Apart from the single-use tokens, so that no agent of any version accepts one for a voter.
 inline const QString kWorkerTokens = QStringLiteral("/_qd/workers/tokens");
 

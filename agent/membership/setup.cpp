@@ -180,17 +180,17 @@ Result<NodeIdentity> Joining::accept(const QCborMap &answer) const
     return identity;
 }
 
-void TokenRequest::start(const Config &config, const api::TokenRequest &request, Done done)
+Task<QCborMap> callOwnAgent(Config config, QString method, QCborMap params)
 {
     const auto identity = loadIdentity(config.paths);
     if (!identity && QFile::exists(config.paths.workerIdentity()))
-        return done(fail(
-            code::denied, QStringLiteral("a worker cannot create tokens; run this on a voter")));
+        co_return fail(
+            code::denied, QStringLiteral("a worker cannot create tokens; run this on a voter"));
     if (!identity)
-        return done(fail(identity.error()));
+        co_return fail(identity.error());
     const auto credentials = security::PkiFolder(config.paths.pki()).node();
     if (!credentials)
-        return done(fail(credentials.error()));
+        co_return fail(credentials.error());
     rpc::Target target;
     target.address = config.address.isEmpty() ? identity->self.address : config.address;
     target.port = config.controlPort;
@@ -203,25 +203,29 @@ void TokenRequest::start(const Config &config, const api::TokenRequest &request,
         const auto node = security::verifyNode(socket.peerCertificate(), root);
         return node ? Result<void>() : fail(node.error());
     };
-    rpc::dial(target, this, [this, request, done](const Result<rpc::Dialled> &dialled) {
-        if (!dialled)
-            return done(fail(dialled.error()));
-        m_connection = dialled->connection;
-        const QCborMap params = api::toMap(request);
-        // Whoever may read the node's key may admit others: the authority's key lies beside it.
-        const QCborMap extra{
-            {QStringLiteral("as"),
-             QCborMap{{QStringLiteral("role"), security::roleName(security::Role::Admin)}}}};
-        m_connection->call(
-            api::kClusterToken.name, params, kTokenMs,
-            [done](const Result<QCborMap> &answer) {
-                if (answer)
-                    done(answer->value(QLatin1String("token")).toString());
-                else
-                    done(fail(answer.error()));
-            },
-            extra);
+    // Deleted later, with the connection, because the task resumes inside their callbacks.
+    const QScopedPointer<QObject, QScopedPointerDeleteLater> context(new QObject);
+    auto dialling = fromCallback<rpc::Dialled>(
+        [&](const auto &done) { rpc::dial(target, context.get(), done); });
+    const auto dialled = co_await dialling;
+    if (!dialled)
+        co_return fail(dialled.error());
+    QObject::connect(context.get(), &QObject::destroyed, [connection = dialled->connection] {});
+    // Whoever may read the node's key may admit others: the authority's key lies beside it.
+    const QCborMap extra{
+        {QStringLiteral("as"),
+         QCborMap{{QStringLiteral("role"), security::roleName(security::Role::Admin)}}}};
+    auto calling = fromCallback<QCborMap>([&](const auto &done) {
+        dialled->connection->call(method, params, kTokenMs, done, extra);
     });
+    co_return co_await calling;
+}
+
+Task<QString> requestToken(Config config, api::TokenRequest request)
+{
+    const auto answer = co_await callOwnAgent(config, api::kClusterToken.name, api::toMap(request));
+    co_return answer.map(
+        [](const QCborMap &map) { return map.value(QLatin1String("token")).toString(); });
 }
 
 } // namespace qd::node

@@ -4,6 +4,7 @@
 #include "agent/config/config.h"
 #include "agent/membership/identity.h"
 #include "shared/api/methods/cluster.h"
+#include "shared/base/task.h"
 #include "shared/rpc/dial.h"
 #include "shared/rpc/join_client.h"
 
@@ -43,15 +44,8 @@ private:
     std::unique_ptr<rpc::JoinClient> m_client;
 };
 
-/// Asks the agent of this node, which runs, for a token; with the node's own certificate.
-class TokenRequest final : public QObject {
-    Q_OBJECT
-public:
-    using Done = std::function<void(Result<QString>)>;
-    void start(const Config &config, const api::TokenRequest &request, Done done);
-
-private:
-    std::shared_ptr<rpc::Connection> m_connection;
-};
+/// Calls the running agent of this voter as an admin, with the node's own certificate.
+Task<QCborMap> callOwnAgent(Config config, QString method, QCborMap params);
+Task<QString> requestToken(Config config, api::TokenRequest request);
 
 } // namespace qd::node

@@ -7,6 +7,8 @@
 #include "agent/fleet/leases/lease_ender.h"
 #include "agent/fleet/leases/lease_file.h"
 #include "agent/fleet/leases/lease_timers.h"
+#include "agent/install/activation.h"
+#include "agent/install/start.h"
 #include "agent/membership/founding.h"
 #include "agent/membership/recovery.h"
 #include "agent/membership/setup.h"
@@ -48,7 +50,6 @@ constexpr int kCannotReach = 3;
 constexpr int kRemoved = 4;
 constexpr int kTimerPollUs = 5'000;
 constexpr int kAfterLeasesMs = 1'000; ///< by then the guard has ended what had none any more
-constexpr int kWorkerJoinMs = 5'000;  ///< outlasts an election, or the start of a voter
 constexpr int kSettledMs = 3'000;
 
 int statusOf(const Error &error)
@@ -142,10 +143,10 @@ int runAgent(const Config &config, bool &again)
 }
 
 /// The same process, with the program as it lies there now: who watches the process sees no end.
-int beginAnew(const QString &program)
+int replaceProcess(const QString &program, const QStringList &command)
 {
     std::vector<QByteArray> words;
-    for (const QString &word : QCoreApplication::arguments())
+    for (const QString &word : command)
         words.push_back(QFile::encodeName(word));
     std::vector<char *> arguments;
     arguments.reserve(words.size() + 1);
@@ -189,35 +190,41 @@ int runWith(const Config &config)
             qCWarning(lcNode).noquote()
                 << "cannot stop the workloads of this removed node:" << stopped.error().text();
     }
-    return again && status == kDone ? beginAnew(program) : status;
+    return again && status == kDone ? replaceProcess(program, QCoreApplication::arguments())
+                                    : status;
 }
 
-Result<NodeIdentity> initOnEtcd(const Config &config)
+/// Runs the event loop until the task has ended.
+template <class T>
+Result<T> runTask(Task<T> task)
 {
     QObject owner;
-    std::optional<Result<NodeIdentity>> made;
-    initExternalCluster(config).spawn(&owner, [&](const Result<NodeIdentity> &result) {
-        made = result;
+    std::optional<Result<T>> outcome;
+    std::move(task).spawn(&owner, [&](const Result<T> &result) {
+        outcome = result;
         QCoreApplication::exit();
     });
-    while (!made)
+    while (!outcome)
         QCoreApplication::exec();
-    return *made;
+    return *outcome;
+}
+
+int exitStatusOf(const Result<void> &result)
+{
+    return result ? kDone : complain(result.error());
+}
+
+Task<NodeIdentity> createCluster(Config config)
+{
+    if (config.externalEtcd.isEmpty())
+        co_return initCluster(config);
+    co_return co_await initExternalCluster(config);
 }
 
 int runSharingHost(Config config)
 {
     const HostShare share(config);
     return runWith(config);
-}
-
-void reportWorkerJoin(const Result<WorkerIdentity> &joined)
-{
-    if (joined)
-        printf(
-            "%s is a worker of the cluster \"%s\". Start it with `quarterdeckd run`\n",
-            qPrintable(joined->name), qPrintable(joined->clusterName));
-    QCoreApplication::exit(joined ? kDone : complain(joined.error()));
 }
 
 } // namespace
@@ -255,11 +262,17 @@ int etcdCommand(const QStringList &words)
 
 int initCommand(const QStringList &words)
 {
+    QStringList left = words;
+    const auto start = install::extractStartOptions(left, QProcessEnvironment::systemEnvironment());
+    if (!start)
+        return usage(start.error().text());
     int status = kFailed;
-    const auto config = plainConfig(words, &status);
+    const auto config = plainConfig(left, &status);
     if (!config)
         return status;
-    const auto made = config->externalEtcd.isEmpty() ? initCluster(*config) : initOnEtcd(*config);
+    if (*start)
+        return exitStatusOf(runTask(install::initAndStart(*config, **start, createCluster)));
+    const auto made = runTask(createCluster(*config));
     if (!made)
         return complain(made.error());
     printf(
@@ -276,6 +289,9 @@ int tokenCommand(const QStringList &words)
         options::extractOption(left, QStringLiteral("kind")).value_or(QStringLiteral("node"));
     const QString role =
         options::extractOption(left, QStringLiteral("role")).value_or(QStringLiteral("viewer"));
+    const bool printsCommand = left.removeAll(QStringLiteral("--print-join-command")) > 0;
+    if (printsCommand && kind == u"console")
+        return usage(QStringLiteral("--print-join-command needs --kind node or --kind worker"));
     api::TokenRequest wanted{kind, role};
     wanted.name = options::extractOption(left, QStringLiteral("label"));
     if (const auto ttl = options::extractOption(left, QStringLiteral("ttl"))) {
@@ -297,18 +313,12 @@ int tokenCommand(const QStringList &words)
         config->address = address->host;
         config->controlPort = address->port;
     }
-    TokenRequest request;
-    QMetaObject::invokeMethod(
-        &request,
-        [&] {
-            request.start(*config, wanted, [](const Result<QString> &token) {
-                if (token)
-                    printf("%s\n", qPrintable(*token));
-                QCoreApplication::exit(token ? kDone : complain(token.error()));
-            });
-        },
-        Qt::QueuedConnection);
-    return QCoreApplication::exec();
+    const auto token = runTask(
+        printsCommand ? install::makeJoinCommand(*config, wanted) : requestToken(*config, wanted));
+    if (!token)
+        return complain(token.error());
+    printf("%s\n", qPrintable(*token));
+    return kDone;
 }
 
 int joinCommand(const QStringList &words)
@@ -316,32 +326,39 @@ int joinCommand(const QStringList &words)
     QStringList left = words;
     const bool asWorker = left.removeAll(QStringLiteral("--worker")) > 0;
     const auto peer = options::extractOption(left, QStringLiteral("peer"));
+    const auto start = install::extractStartOptions(left, QProcessEnvironment::systemEnvironment());
+    if (!start)
+        return usage(start.error().text());
     QStringList rest;
     const auto config = configOf(left, &rest);
     if (!config)
         return usage(config.error().text());
-    if (!peer || rest.size() != 1)
-        return usage(QStringLiteral("usage: quarterdeckd join TOKEN --peer ADDR [OPTIONS]"));
-    Joining joining(*config);
-    QMetaObject::invokeMethod(
-        &joining,
-        [&] {
-            if (asWorker) {
-                const QStringList peers = peer->split(u',', Qt::SkipEmptyParts);
-                joinAsWorker(*config, rest.first(), peers, QDeadlineTimer(kWorkerJoinMs))
-                    .spawn(&joining, reportWorkerJoin);
-                return;
-            }
-            joining.start(rest.first(), *peer, [](const Result<NodeIdentity> &joined) {
-                if (joined)
-                    printf(
-                        "%s is a member of the cluster \"%s\". Start it with `quarterdeckd run`\n",
-                        qPrintable(joined->self.name), qPrintable(joined->clusterName));
-                QCoreApplication::exit(joined ? kDone : complain(joined.error()));
-            });
-        },
-        Qt::QueuedConnection);
-    return QCoreApplication::exec();
+    if (rest.size() != 1 || (!peer && !rest.first().contains(u'@')))
+        return usage(QStringLiteral(
+            "usage: quarterdeckd join TOKEN --peer ADDR [OPTIONS]\n"
+            "`quarterdeckd token --print-join-command` on a voter prints a token with addresses"));
+    auto invitation = install::Invitation::parse(rest.first());
+    if (!invitation)
+        return complain(invitation.error());
+    if (peer)
+        invitation->peers = peer->split(u',', Qt::SkipEmptyParts);
+    if (*start)
+        return exitStatusOf(
+            runTask(install::joinAndStart(*config, **start, *invitation, asWorker)));
+    const auto cluster = runTask(install::joinCluster(*config, *invitation, asWorker));
+    if (!cluster)
+        return complain(cluster.error());
+    printf(
+        "%s is a %s of the cluster \"%s\". Start it with `quarterdeckd run`\n",
+        qPrintable(config->name), asWorker ? "worker" : "member", qPrintable(*cluster));
+    return kDone;
+}
+
+int resetCommand(const QStringList &words)
+{
+    const QString script = QCoreApplication::applicationDirPath() +
+                           QStringLiteral("/../lib/quarterdeck/quarterdeck-reset");
+    return replaceProcess(script, QStringList{script} + words);
 }
 
 int authorityCommand(const QStringList &words)

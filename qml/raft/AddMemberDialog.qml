@@ -57,7 +57,7 @@ UiDialog {
         UiText {
             width: parent.width
             visible: dialog.issued
-            text: qsTr("Run this on the new node, replacing ADDRESS with its address:")
+            text: qsTr("Run this as root on the new node:")
             wrapMode: Text.Wrap
         }
         Rectangle {

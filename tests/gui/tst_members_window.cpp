@@ -163,8 +163,7 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("quarterdeckd join qd1.")));
         const QString command = desk.item("joinCommand")->property("text").toString();
         QVERIFY2(
-            command.endsWith(QLatin1String(" --peer 127.0.0.12 --address ADDRESS")),
-            qPrintable(command));
+            command.endsWith(QLatin1String(" --peer 127.0.0.12 --start")), qPrintable(command));
         QVERIFY(desk.item("copyCommand")->hasActiveFocus());
         desk.press(Qt::Key_Return);
         QCOMPARE(QGuiApplication::clipboard()->text(), command);

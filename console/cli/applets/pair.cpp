@@ -3,6 +3,7 @@
 #include "console/cli/invocation.h"
 #include "console/session/pairing.h"
 #include "console/session/user_profiles.h"
+#include "shared/base/text_file.h"
 #include "shared/security/join_token.h"
 #include "shared/security/verify.h"
 
@@ -95,7 +96,11 @@ void confirm(Invocation &run, Attempt &attempt)
 void pair(Invocation &run)
 {
     const Values &values = run.values();
-    const auto token = security::JoinToken::parse(values.text(QStringLiteral("TOKEN")));
+    const QString argument = values.text(QStringLiteral("TOKEN"));
+    const auto text = argument == u"-" ? readStdinText(kMaxConfigFileBytes) : argument.toUtf8();
+    if (!text)
+        return run.fail(text.error());
+    const auto token = security::JoinToken::parse(QString::fromUtf8(*text));
     if (!token) {
         run.wrongUsage(explain(token.error()));
         return;
@@ -146,7 +151,8 @@ Applet pairApplet()
         "The token contains the cluster's fingerprint, which is verified before any secret is\n"
         "sent. The private key is generated locally and never leaves this machine. It is\n"
         "stored in the desktop's keychain if there is one, and otherwise in a file.";
-    applet.arguments = {{"TOKEN", "token from `quarterdeckd token` or `qdctl cluster token`"}};
+    applet.arguments = {
+        {"TOKEN", "token from `qdctl cluster token`, or - to read it from standard input"}};
     applet.options = {
         {"address", "ADDRESS", "address of a cluster node, as host or host:port"},
         {"name", "NAME", "profile name (default: the cluster's name)"},

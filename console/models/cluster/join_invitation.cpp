@@ -31,7 +31,7 @@ void JoinInvitation::take(const QString &peer, const Result<session::IssuedToken
 {
     m_busy = false;
     if (issued) {
-        m_command = QStringLiteral("quarterdeckd join %1%2 --peer %3 --address ADDRESS")
+        m_command = QStringLiteral("quarterdeckd join %1%2 --peer %3 --start")
                         .arg(QLatin1String(m_forWorkers ? "--worker " : ""), issued->token, peer);
         m_expires = issued->expires;
     } else {

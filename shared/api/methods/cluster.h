@@ -20,7 +20,9 @@ struct TokenRequest {
     std::optional<QString> role;      ///< of a console
     std::optional<qint64> ttl = {};   ///< of a worker token, in seconds; 0: it never expires
     std::optional<QString> name = {}; ///< of a worker token, for token.list
-    QD_FIELDS(kind, role, ttl, name)
+    std::optional<bool> reusable =
+        {}; ///< a node token that admits any number of voters for an hour
+    QD_FIELDS(kind, role, ttl, name, reusable)
 };
 
 struct IssuedToken {
@@ -44,7 +46,7 @@ inline constexpr Method<NoParameters, AgentInfo> kAgentAbout{
 inline constexpr Method<NoParameters, void> kAgentRestart{
     "agent.restart", Access::Admin, "Restart the agent."};
 inline constexpr Method<TokenRequest, IssuedToken> kClusterToken{
-    "cluster.token", Access::Admin, "Create a join token. Only a worker token is reusable."};
+    "cluster.token", Access::Admin, "Create a token for joining or pairing."};
 inline constexpr Collection<Node> kNodes{"nodes", "id", "The nodes of the cluster."};
 inline constexpr Collection<RaftStatus> kRaft{"raft", "nodeId", "The Raft status of each member."};
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/install/invitation.h"
 #include "shared/base/host_port.h"
 #include "shared/base/nesting_limits.h"
 #include "shared/base/terminal_filter.h"
@@ -39,13 +40,19 @@ Finding readUserText(const QByteArray &input)
         parseHostPort(formatHostPort(address->host, address->port), 1).value_or(HostPort()) !=
             *address)
         return {QStringLiteral("a printed address is read as another one"), {}};
+    const auto invitation = install::Invitation::parse(QString::fromUtf8(input));
+    if (invitation &&
+        install::Invitation::parse(invitation->text()).value_or(install::Invitation()) !=
+            *invitation)
+        return {QStringLiteral("a printed token is read as another one"), {}};
     const auto text = decodeText(input);
     if (text && firstNonUtf8Line(*text) > text->count('\n') + 1)
         return {QStringLiteral("invalid UTF-8 is reported beyond the last line"), {}};
     QByteArray way;
     for (const bool outcome :
-         {address.has_value(), text.has_value(), shown == input, input.isValidUtf8(),
-          checkJsonNesting(input).has_value(), checkTomlNesting(input).has_value()})
+         {address.has_value(), invitation.has_value(), text.has_value(), shown == input,
+          input.isValidUtf8(), checkJsonNesting(input).has_value(),
+          checkTomlNesting(input).has_value()})
         way += outcome ? '1' : '0';
     return {{}, way};
 }
@@ -55,6 +62,7 @@ QByteArrayList userTexts()
     return {
         "[fd44::1%eth0]:7443",
         "deck.example.org:1",
+        "qd1." + QByteArray(32, 'a') + '.' + QByteArray(64, '0') + "@10.0.0.11,[fd00::1]:7444",
         "\xef\xbb\xbf[Unit]\r\nDescription=\x1b]0;x\x07 \xc2\x9b \xe2\x80\xae \xf0\x9f\x98\x80\r",
         QByteArray("\xff\xfe#\0c\0", 6),
         QByteArray(99, '[') + R"({"a\"": "\\", "b": [1, 2]})",

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QStringList>
+
+/// Decides whether a machine can become a node.
+namespace qd::install {
+
+struct Port {
+    quint16 number = 0;
+    bool isUdp = false;
+    bool isBetweenNodes = false; ///< a firewall must admit it
+    QString setting;             ///< the key in agent.toml that moves it, if there is one
+    bool isInUse = false;
+    QString user = {}; ///< the program that uses it, if known
+};
+
+struct MachineFacts {
+    QString address;
+    QString network; ///< the address's subnet; empty if the machine does not have the address
+    QStringList missingPackages;
+    QStringList missingKernelFeatures;
+    bool hasMemoryController = true;
+    QList<Port> ports;
+    bool isClockSynchronized = true;
+    QString firewallRules; ///< as `nft list ruleset` and `iptables -S` print them
+};
+
+struct Finding {
+    bool isFatal = false;
+    QString problem;
+    QString remedy;
+};
+
+QList<Finding> checkMachine(const MachineFacts &facts);
+
+} // namespace qd::install

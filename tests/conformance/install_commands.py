@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Join commands, the checks of `--start`, and `reset`, on a machine without systemd. tests/hosts has the rest."""
+import ctypes
+import os
+import shlex
+import socket
+import subprocess
+from pathlib import Path
+
+from bare_agents import BareAgent, await_votes
+from qdtest import SOURCE, Case, main, proves
+from small_disk import own_mounts
+
+CLONE_NEWNET = 0x40000000
+OURS = """
+ip link add qd0 type bridge
+ip link add veth1 master qd0 type veth
+ip link add flannel.1 type vxlan id 1 dstport 8472
+ip link set flannel.1 alias 'Quarterdeck overlay'
+ip address add 10.244.7.0/32 dev lo label lo:flannel
+ip route add blackhole 10.244.0.0/16 protocol 113
+nft add table ip quarterdeck
+nft add table inet quarterdeck-policy
+iptables -N FLANNEL-FWD
+iptables -A FORWARD -m comment --comment 'two words' -j FLANNEL-FWD
+iptables -A FORWARD -m comment --comment quarterdeck-policy -j ACCEPT
+iptables -t nat -N QD-NATIVE
+iptables -t nat -A POSTROUTING -j QD-NATIVE
+iptables -t nat -N CNI-DN-1a
+iptables -t nat -A CNI-HOSTPORT-DNAT -m comment --comment 'dnat name: "quarterdeck" id: "1"' -j CNI-DN-1a
+mkdir -p '/var/lib/quarterdeck/kube/pods/a b' /run/quarterdeck/native /run/volume
+echo precious >/run/volume/file
+mount --bind /run/volume '/var/lib/quarterdeck/kube/pods/a b'
+mount -t tmpfs none /run/quarterdeck/native
+echo '{"removed": false}' >/var/lib/quarterdeck/identity.json
+"""
+FOREIGN = """
+ip link add podman0 type bridge
+nft add table inet filter
+iptables -A FORWARD -i podman0 -j ACCEPT
+iptables -t nat -N CNI-HOSTPORT-DNAT
+iptables -t nat -N CNI-DN-2b
+iptables -t nat -A CNI-HOSTPORT-DNAT -m comment --comment 'dnat name: "podman" id: "2"' -j CNI-DN-2b
+"""
+STATE = ("ip -brief address; ip route; nft list tables; iptables -S; iptables -t nat -S; "
+         "cut -d' ' -f5 /proc/self/mountinfo")
+
+
+def shell(script):
+    return subprocess.check_output(["sh", "-ec", script], text=True)
+
+
+class JoinCommands(Case):
+    @proves()
+    def test_one_printed_command_adds_several_voters(self):
+        first, *others = agents = [BareAgent(f"node-{number}", f"127.0.0.{220 + number}") for number in (1, 2, 3)]
+        for agent in agents:
+            self.addCleanup(agent.stop)
+        first.init().start().await_health()
+        *command, token = shlex.split(first.must("token", *first.places(), "--print-join-command"))
+        self.assertEqual(command, ["quarterdeckd", "join", "--start"])
+        self.assertEqual(token.split("@")[1], first.address)
+        for agent in others:  # the first address refuses the connection
+            agent.must("join", token.replace("@", "@127.0.0.229,"), *agent.setup())
+            agent.start().await_health()
+        await_votes(agents)
+        command = first.must("token", *first.places(), "--print-join-command", "--kind", "worker")
+        self.assertIn(" --worker ", command)
+        self.assertEqual(set(command.split("@")[1].split(",")), {agent.address for agent in agents})
+
+
+class Machine(Case):
+    """The test process gets its own network, /run, /var/lib and /var/log."""
+
+    @classmethod
+    def setUpClass(cls):
+        own_mounts()
+        if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), "Cannot create a network namespace")
+        shell("ip link set lo up; for directory in /run /var/lib /var/log; do mount -t tmpfs none $directory; done")
+
+    @proves()
+    def test_start_changes_nothing_if_a_check_fails(self):
+        agent = BareAgent("node", "127.0.0.1")
+        self.addCleanup(agent.stop)
+        start = ["init", "--start", "--address", "127.0.0.1"]
+        self.assertIn("needs systemd", agent.command(*start).stderr)
+        os.makedirs("/run/systemd/system")
+        self.addCleanup(os.rmdir, "/run/systemd/system")
+        with socket.create_server(("127.0.0.1", 2379)):
+            run = agent.command(*start)
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("error: port 2379/tcp is in use by python", run.stderr)
+        self.assertFalse(os.path.exists("/var/lib/quarterdeck"))
+
+    @proves()
+    def test_reset_removes_only_what_the_node_added(self):
+        def reset(*flags):
+            return subprocess.run([f"{SOURCE}/resources/systemd/quarterdeck-reset", *flags], check=False).returncode
+        shell(FOREIGN)
+        before = shell(STATE)
+        shell(OURS)
+        dirty = shell(STATE)
+        self.assertEqual((reset("--delete-data"), shell(STATE)), (1, dirty))
+        self.assertEqual((reset(), shell(STATE)), (0, before))
+        self.assertTrue(os.path.exists("/var/lib/quarterdeck/identity.json"))
+        self.assertEqual(reset("--delete-data", "--force"), 0)
+        self.assertEqual(os.listdir("/var/lib"), [])
+        self.assertEqual(Path("/run/volume/file").read_text(), "precious\n")
+
+
+if __name__ == "__main__":
+    main()
