@@ -2,6 +2,7 @@
 #include "console/session/profile.h"
 
 #include "console/session/secret_store.h"
+#include "shared/base/home_directory.h"
 
 #include <QDir>
 #include <QFile>
@@ -39,7 +40,12 @@ Result<Profile> readProfile(const QString &path)
 QString configFolder()
 {
     const QString given = qEnvironmentVariable("QD_CONFIG_DIR");
-    return given.isEmpty() ? QDir::homePath() + QStringLiteral("/.config/quarterdeck") : given;
+    if (!given.isEmpty())
+        return given;
+    // Earlier versions used "/" in place of a missing HOME.
+    const QString name = QStringLiteral("/.config/quarterdeck");
+    const QString earlier = QDir::homePath() + name;
+    return QDir(earlier).exists() ? earlier : QDir::cleanPath(homeDirectory() + name);
 }
 
 ProfileStore::ProfileStore(QString folder, SecretStore &secrets)

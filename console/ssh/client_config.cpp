@@ -3,6 +3,7 @@
 
 #include "console/ssh/bounded_file.h"
 #include "console/ssh/host_pattern.h"
+#include "shared/base/home_directory.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -288,7 +289,7 @@ Result<Target> resolveDestination(const QString &text)
     const passwd *const account = ::getpwuid(::geteuid());
     const QString localUser = account ? account->pw_name : qEnvironmentVariable("USER");
     const QDir userDirectory(fullPath("~/.ssh"));
-    ClientConfig config(*destination, localUser, QDir::homePath());
+    ClientConfig config(*destination, localUser, homeDirectory());
     for (const auto &top : {std::pair(userDirectory, "config"), {QDir("/etc/ssh"), "ssh_config"}}) {
         const auto include = [&top](const QString &pattern) {
             return readConfigFiles(top.first.filePath(fullPath(pattern)));

@@ -3,6 +3,7 @@
 
 #include "console/ssh/authenticator.h"
 #include "console/ssh/bridge.h"
+#include "shared/base/home_directory.h"
 #include "shared/base/signs_of_life.h"
 
 #include <QDir>
@@ -72,7 +73,7 @@ HostKey shownKey(ssh_session session, const Target &target, const KnownKeys &kno
 
 QString fullPath(const QString &text)
 {
-    return text.startsWith(QLatin1String("~/")) ? QDir::homePath() + text.mid(1) : text;
+    return text.startsWith(QLatin1String("~/")) ? homeDirectory() + text.mid(1) : text;
 }
 
 Connection::Connection(Target target, QObject *parent)
