@@ -28,12 +28,17 @@ def _output_lines(*command: str) -> list[str]:
     return subprocess.check_output(command, text=True).splitlines()
 
 
-def _bootstrap(packages: list[str], output: Path) -> None:
+def apt_sources() -> list[str]:
     targets = _output_lines("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) main", "Origin: Debian",
                             "Component: main", "Created-By: Packages")
     sources = sorted({line for line in targets if "backports" not in line})
     if not sources:
         raise BuildError("apt has no package lists for Debian. Run `apt-get update`.")
+    return sources
+
+
+def _bootstrap(packages: list[str], output: Path) -> None:
+    sources = apt_sources()
     proxies = [line for line in _output_lines("apt-config", "dump")
                if line.startswith("Acquire::http") and "::Proxy" in line]
     subprocess.run(

@@ -5,6 +5,7 @@ import argparse
 import os
 import platform
 import re
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -13,6 +14,7 @@ from pathlib import Path
 
 import base
 import disk
+import runtime
 import system
 from base import BuildError
 
@@ -64,6 +66,10 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
     key = options.key or default_key(tool)
     public_key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", key])
     system.add_own_files(debian, usr, version, public_key, scratch)
+    shutil.copytree(runtime.files(CACHE), usr, dirs_exist_ok=True)
+    packages = dict(line.split() for line in debian.read("usr/share/debian-packages.txt").decode().splitlines())
+    packages["runc"] = runtime.version(usr)
+    system.write(usr / "share/debian-packages.txt", "".join(f"{name} {packages[name]}\n" for name in packages).encode())
     if options.broken in system.FAULTS:
         name, content = system.FAULTS[options.broken]
         system.write(usr / name, content.encode(), 0o755 if content.startswith("#!") else 0o644)
@@ -73,7 +79,6 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
     else:
         system.make_squashfs(debian, usr, squashfs)
 
-    packages = dict(line.split() for line in debian.read("usr/share/debian-packages.txt").decode().splitlines())
     details = [word for package, name in COMPONENTS.items() for word in ("--component", f"{name} {packages[package]}")]
     if options.broken:
         details += ["--notes", f"Broken on purpose: {options.broken}"]
@@ -92,6 +97,7 @@ def main() -> int:
         if platform.machine() != "x86_64":
             raise BuildError("The image can be built only on x86-64.")
         archive = base.archive(CACHE)
+        runtime.files(CACHE)
         if not options.base_only:
             options.out.mkdir(parents=True, exist_ok=True)
             with tarfile.open(archive) as debian, tempfile.TemporaryDirectory(dir=options.out.resolve()) as scratch:
