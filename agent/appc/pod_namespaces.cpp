@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/appc/pod_namespaces.h"
 
+#include "agent/nativeruntime/container_files.h"
+
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
@@ -143,7 +145,8 @@ QByteArray appConfig(
     const QString &user = launch.process.user;
     const qint64 gid = user.section(u':', 1).toLongLong();
     QJsonObject config = nativeruntime::ociConfig(
-        launch, {user.section(u':', 0, 0).toLongLong(), gid, {gid}, {}}, sandbox, "rkt-" + app.id);
+        launch, {user.section(u':', 0, 0).toLongLong(), gid, {gid}, {}}, sandbox, "rkt-" + app.id,
+        {nativeruntime::canLimitSwap()});
     QJsonArray namespaces;
     for (const auto &item : config.value(u"linux")[u"namespaces"].toArray()) {
         QJsonObject entry = item.toObject();

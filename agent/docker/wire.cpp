@@ -319,6 +319,7 @@ Result<QJsonObject> createRequest(const api::ContainerRun &run)
         {"PortBindings", *bindings},
         {"NetworkMode", run.network},
         {"Memory", run.memoryBytes},
+        {"MemorySwap", run.memoryBytes}, // by default, Docker allows as much swap again
         {"NanoCpus", run.cpuMillicores * 1'000'000},
         {"ReadonlyRootfs", run.readOnly},
         {"RestartPolicy", QJsonObject{{"Name", run.restart}}}};

@@ -31,6 +31,11 @@ Result<void> renameFile(const QString &from, const QString &to)
     return {};
 }
 
+bool hasLayers(const Record &record)
+{
+    return record.imageRoot.endsWith(u"/layers");
+}
+
 /// An overlay's root has the owner and mode of its upper directory.
 Result<void> createUpperDirectory(const QString &path, const QString &imageRoot)
 {
@@ -138,7 +143,8 @@ Result<void> createData(const Layout &layout, const Record &record)
 {
     const QString data = layout.data(record.id);
     const auto linkImage = [&]() -> Result<void> {
-        const QByteArray link = QFile::encodeName(data + "/lower");
+        const QByteArray link =
+            QFile::encodeName(data + (hasLayers(record) ? "/layers" : "/lower"));
         if (symlink(QFile::encodeName(record.imageRoot).constData(), link.constData()) != 0)
             return systemError(u"Cannot create a link in", data);
         return {};
@@ -181,7 +187,8 @@ bool isStoppedByRequest(const Layout &layout, const QString &id)
 
 Result<void> createBundle(const Layout &layout, const Record &record, const SandboxAccess &sandbox)
 {
-    const auto image = RootDirectory::open(record.imageRoot);
+    const auto image = hasLayers(record) ? RootDirectory::openLayers(record.imageRoot)
+                                         : RootDirectory::open(record.imageRoot);
     if (!image)
         return fail(image.error());
     const auto user = image->lookUpUser(record.launch.process.user);
@@ -194,7 +201,8 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
     launch.mounts = *mounts;
     const QJsonDocument config(ociConfig(
         launch, *user, sandbox, QLatin1String(monitor::kCgroupPrefix) + record.id,
-        launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()));
+        {launch.limits.memoryBytes > 0 && canLimitSwap(),
+         launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()}));
     const QString bundle = layout.bundle(record.id) + u'/';
     return makeDirectory(bundle + "rootfs")
         .and_then([&] { return makeFifo(bundle + QLatin1String(monitor::kEventsFifo)); })
@@ -253,6 +261,21 @@ StoredContainers loadContainers(const Layout &layout)
         }
     }
     return out;
+}
+
+bool canLimitSwap(const QString &cgroups)
+{
+    if (QFileInfo::exists(cgroups + "/memory/memory.limit_in_bytes"))
+        return QFileInfo::exists(cgroups + "/memory/memory.memsw.limit_in_bytes");
+    // The root of cgroup v2 has no limits, unless it is only the root of a namespace.
+    for (const QString &name : QDir(cgroups).entryList(QDir::Dirs | QDir::NoDotDot)) {
+        const QDir group(cgroups + u'/' + name);
+        if (group.exists("memory.swap.max"))
+            return true;
+        if (group.exists("memory.max"))
+            return false;
+    }
+    return true; // the memory controller is not in use yet
 }
 
 Result<QString> findRunc()

@@ -77,13 +77,17 @@ QJsonArray ociNamespaces(const SandboxAccess &sandbox)
     return namespaces;
 }
 
-QJsonObject ociResources(const Limits &limits, bool allowsAllDevices)
+QJsonObject ociResources(const Limits &limits, bool allowsAllDevices, bool canLimitSwap)
 {
     // runc adds the rules for /dev/null, /dev/tty and the other standard devices.
     const QJsonObject allDevices{{"allow", allowsAllDevices}, {"access", "rwm"}};
     QJsonObject resources{{"devices", QJsonArray{allDevices}}};
-    if (limits.memoryBytes > 0)
-        resources.insert(u"memory", QJsonObject{{"limit", limits.memoryBytes}, {"swappiness", 0}});
+    if (limits.memoryBytes > 0) {
+        QJsonObject memory{{"limit", limits.memoryBytes}, {"swappiness", 0}};
+        if (canLimitSwap) // the limit of memory and swap together
+            memory.insert(u"swap", limits.memoryBytes);
+        resources.insert(u"memory", memory);
+    }
     if (limits.cpuMillicores > 0) {
         const qint64 quotaUs = limits.cpuMillicores * (kCpuPeriodUs / 1000);
         resources.insert(u"cpu", QJsonObject{{"quota", quotaUs}, {"period", kCpuPeriodUs}});
@@ -95,26 +99,37 @@ QJsonObject ociResources(const Limits &limits, bool allowsAllDevices)
 
 /// A deny list of the system calls that reach beyond a container without needing a capability.
 /// runc compiles the filter at each start, and an allow list would take ten times as long.
-QJsonObject ociSeccomp()
+/// The same capabilities open a call as in Docker's default profile.
+QJsonObject ociSeccomp(const QStringList &capabilities)
 {
-    const auto deny = [](const char *names, int error) {
+    const auto deny = [](const QString &names, int error) {
         return QJsonObject{
-            {"names", wordArray(names)}, {"action", "SCMP_ACT_ERRNO"}, {"errnoRet", error}};
+            {"names", QJsonArray::fromStringList(names.split(u' '))},
+            {"action", "SCMP_ACT_ERRNO"},
+            {"errnoRet", error}};
     };
-    QJsonObject newUserNamespace = deny("clone", EPERM);
-    const QJsonObject hasFlag{
-        {"index", 0},
-        {"value", CLONE_NEWUSER},
-        {"valueTwo", CLONE_NEWUSER},
-        {"op", "SCMP_CMP_MASKED_EQ"}};
-    newUserNamespace.insert(u"args", QJsonArray{hasFlag});
-    const QJsonArray rules{
-        deny(
-            "add_key bpf keyctl open_by_handle_at perf_event_open request_key setns syslog "
-            "unshare uselib userfaultfd",
-            EPERM),
+    const bool isAdmin = capabilities.contains(u"CAP_SYS_ADMIN");
+    QString denied = QStringLiteral("add_key keyctl request_key uselib userfaultfd");
+    if (!capabilities.contains(u"CAP_DAC_READ_SEARCH"))
+        denied += " open_by_handle_at";
+    if (!isAdmin && !capabilities.contains(u"CAP_BPF"))
+        denied += " bpf";
+    if (!isAdmin && !capabilities.contains(u"CAP_PERFMON"))
+        denied += " perf_event_open";
+    if (!isAdmin && !capabilities.contains(u"CAP_SYSLOG"))
+        denied += " syslog";
+    QJsonArray rules{deny(denied, EPERM), deny("io_uring_setup", ENOSYS)};
+    if (!isAdmin) {
+        QJsonObject newUserNamespace = deny("clone", EPERM);
+        const QJsonObject hasFlag{
+            {"index", 0},
+            {"value", CLONE_NEWUSER},
+            {"valueTwo", CLONE_NEWUSER},
+            {"op", "SCMP_CMP_MASKED_EQ"}};
+        newUserNamespace.insert(u"args", QJsonArray{hasFlag});
         // A filter cannot read the flags of clone3. Programs fall back on ENOSYS.
-        deny("clone3 io_uring_setup", ENOSYS), newUserNamespace};
+        rules << deny("setns unshare", EPERM) << deny("clone3", ENOSYS) << newUserNamespace;
+    }
     QJsonObject seccomp{{"defaultAction", "SCMP_ACT_ALLOW"}, {"syscalls", rules}};
     // Without an entry, a program of the 32-bit architecture would be killed.
     if (QSysInfo::buildCpuArchitecture() == u"x86_64")
@@ -153,13 +168,13 @@ QJsonObject ociProcess(const Process &process, const Credentials &user)
 
 QJsonObject ociConfig(
     const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
-    const QString &cgroup, const QJsonArray &devices)
+    const QString &cgroup, const NodeFeatures &node)
 {
     QJsonObject platform{
         {"namespaces", ociNamespaces(sandbox)},
         {"cgroupsPath", cgroup}, // relative: below the unit's cgroup
-        {"resources", ociResources(launch.limits, launch.privileged)},
-        {"seccomp", ociSeccomp()},
+        {"resources", ociResources(launch.limits, launch.privileged, node.canLimitSwap)},
+        {"seccomp", ociSeccomp(launch.process.capabilities)},
         {"maskedPaths",
          wordArray("/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
                    "/proc/sched_debug /proc/scsi /proc/timer_list /proc/timer_stats "
@@ -170,7 +185,7 @@ QJsonObject ociConfig(
     if (launch.privileged) {
         platform.remove(u"maskedPaths");
         platform.remove(u"readonlyPaths");
-        platform.insert(u"devices", devices);
+        platform.insert(u"devices", node.devices);
     }
     if (!sandbox.usesHostNetwork) // as in Docker, any user may bind low ports and send pings
         platform.insert(

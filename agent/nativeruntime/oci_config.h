@@ -12,10 +12,15 @@ namespace qd::nativeruntime {
 /// The "process" object, which is also the input of `runc exec`. Adds HOME if it is missing.
 QJsonObject ociProcess(const Process &process, const Credentials &user);
 
+struct NodeFeatures {
+    bool canLimitSwap = false; ///< runc refuses a swap limit that the kernel cannot enforce
+    QJsonArray devices = {};   ///< added to the standard ones in a privileged container
+};
+
 /// config.json for a bundle whose root is `rootfs`. The sources of the mounts must be paths.
-/// `cgroup` is a name that is unique on the node. `devices` are added to the standard ones.
+/// `cgroup` is a name that is unique on the node.
 QJsonObject ociConfig(
     const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
-    const QString &cgroup, const QJsonArray &devices = {});
+    const QString &cgroup, const NodeFeatures &node = {});
 
 } // namespace qd::nativeruntime

@@ -27,7 +27,7 @@ struct Record {
     QString name;
     QString image;
     QString imageDigest;
-    QString imageRoot;
+    QString imageRoot; ///< as images::UnpackedImage::rootDirectory
     QDateTime created;
     Launch launch;
     SandboxSpec sandbox;

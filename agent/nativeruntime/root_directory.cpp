@@ -3,11 +3,14 @@
 
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/monitor/process.h"
+#include "shared/base/layer_stack.h"
 #include "shared/base/text_file.h"
 
 #include <QFile>
+#include <QFileInfo>
 #include <linux/openat2.h>
 #include <sys/stat.h>
+#include <thread>
 
 namespace qd::nativeruntime {
 
@@ -18,6 +21,21 @@ Result<RootDirectory> RootDirectory::open(const QString &path)
     if (!root.isValid())
         return systemError(u"Cannot open", path);
     return RootDirectory(std::move(root));
+}
+
+Result<RootDirectory> RootDirectory::openLayers(const QString &path)
+{
+    const QByteArray parent = QFile::encodeName(QFileInfo(path).path());
+    const std::string options = lowerLayersOption(parent.toStdString()) + ",index=off";
+    Result<RootDirectory> root = fail(code::internal, {});
+    // The descriptor keeps the mount usable after the thread's namespace has ended.
+    std::thread([&] {
+        if (mountPrivateOverlay(parent.constData(), "layers", options.c_str()))
+            root = open(path);
+        else
+            root = systemError(u"Cannot mount the image at", path);
+    }).join();
+    return root;
 }
 
 Result<FileDescriptor> RootDirectory::resolve(const QString &path, int flags) const

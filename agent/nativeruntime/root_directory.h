@@ -11,6 +11,9 @@ namespace qd::nativeruntime {
 class RootDirectory {
 public:
     static Result<RootDirectory> open(const QString &path);
+    /// The merged, read-only view of a directory `layers` (see layer_stack.h). It is not attached
+    /// to any mount namespace.
+    static Result<RootDirectory> openLayers(const QString &path);
 
     /// Reads a regular file. Errors: code::notFound, code::limit, code::badInput for another type
     /// of file, code::io.

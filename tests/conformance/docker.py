@@ -134,7 +134,7 @@ class DockerOnEveryNode(DockerCase):
         host = json.loads(self.container("inspect", "box", "--json").stdout)["details"]["HostConfig"]
         self.assertEqual([host[key] for key in ("Memory", "NanoCpus", "PidsLimit", "ReadonlyRootfs", "Binds")],
                          [64 << 20, 500_000_000, 50, True, ["/etc/machine-id:/node-id:ro", "data:/data:rw"]])
-        self.assertEqual(host["RestartPolicy"]["Name"], "on-failure")
+        self.assertEqual((host["RestartPolicy"]["Name"], host["MemorySwap"]), ("on-failure", 64 << 20))
         self.assertEqual(wait_for(lambda: self.container("logs", "box").stdout, 20, "output"),
                          "$b c nobody /tmp inner\n")
         self.assertIn("running container", self.container("rm", "box", check=False).stderr)

@@ -7,6 +7,7 @@
 #include "agent/nativeruntime/monitor/output_copy.h"
 #include "agent/nativeruntime/monitor/process.h"
 #include "agent/nativeruntime/monitor/protocol.h"
+#include "shared/base/layer_stack.h"
 
 #include <algorithm>
 #include <array>
@@ -75,10 +76,11 @@ std::string prepareRoot(const SupervisorOptions &options)
         return withErrno("Cannot create a mount namespace");
     // Relative paths, because commas and colons have a meaning in these options.
     const std::string target = options.bundleDirectory + "/rootfs";
+    const std::string layers = lowerLayersOption(options.dataDirectory);
+    const std::string paths =
+        (layers.empty() ? "lowerdir=lower" : layers) + ",upperdir=upper,workdir=work,index=off";
     if (chdir(options.dataDirectory.c_str()) != 0 ||
-        mount(
-            "overlay", target.c_str(), "overlay", 0,
-            "lowerdir=lower,upperdir=upper,workdir=work,index=off") != 0)
+        mount("overlay", target.c_str(), "overlay", 0, paths.c_str()) != 0)
         return withErrno("Cannot mount an overlay file system on " + options.dataDirectory);
     // The kernel falls back to a read-only mount if it cannot write the work directory.
     if (access(target.c_str(), W_OK) != 0)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/nativeruntime/container_files.h"
 #include "agent/nativeruntime/counters.h"
 #include "agent/nativeruntime/log_reader.h"
 #include "agent/nativeruntime/monitor/log_framer.h"
@@ -8,9 +9,11 @@
 #include "shared/base/log_line.h"
 #include "tests/support/proof.h"
 
+#include <QDir>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QRandomGenerator>
+#include <QTemporaryDir>
 #include <QTest>
 
 using namespace qd;
@@ -146,6 +149,53 @@ private Q_SLOTS:
         QCOMPARE(unprivileged["capabilities"].toObject().keys(), QStringList{"bounding"});
         const QJsonValue onHost = ociConfig(launch, {}, {.usesHostNetwork = true}, "name");
         QVERIFY(onHost["linux"]["sysctl"].isUndefined());
+    }
+
+    void capabilitiesOpenTheSystemCallsThatTheyDoInDocker()
+    {
+        const auto denied = [](const QStringList &capabilities) {
+            Launch launch;
+            launch.process.capabilities = capabilities;
+            const QJsonValue config = ociConfig(launch, {}, {}, "name");
+            QSet<QString> names;
+            for (const QJsonValue rule : config["linux"]["seccomp"]["syscalls"].toArray()) {
+                for (const QJsonValue name : rule["names"].toArray())
+                    names << name.toString();
+            }
+            return names;
+        };
+        const QSet<QString> usually = denied(defaultCapabilities());
+        QCOMPARE(usually, denied({}));
+        QCOMPARE(usually - denied({"CAP_BPF"}), QSet<QString>{"bpf"});
+        QCOMPARE(usually - denied({"CAP_SYSLOG"}), QSet<QString>{"syslog"});
+        QCOMPARE(usually - denied({"CAP_PERFMON"}), QSet<QString>{"perf_event_open"});
+        QCOMPARE(usually - denied({"CAP_DAC_READ_SEARCH"}), QSet<QString>{"open_by_handle_at"});
+        const QSet<QString> forAdmin{"bpf",   "clone",  "clone3", "perf_event_open",
+                                     "setns", "syslog", "unshare"};
+        QCOMPARE(usually - denied({"CAP_SYS_ADMIN"}), forAdmin);
+    }
+
+    void aMemoryLimitAllowsNoSwapIfTheKernelCanLimitIt()
+    {
+        const auto swapLimit = [](const QStringList &files) {
+            const QTemporaryDir cgroups;
+            for (const QString &name : files) {
+                QDir().mkpath(QFileInfo(cgroups.filePath(name)).path());
+                QFile(cgroups.filePath(name)).open(QIODevice::WriteOnly);
+            }
+            Launch launch;
+            launch.limits.memoryBytes = 7'000'000;
+            const QJsonValue config =
+                ociConfig(launch, {}, {}, "n", {canLimitSwap(cgroups.path())});
+            return config["linux"]["resources"]["memory"]["swap"].toInt(-1);
+        };
+        const QString v1 = "memory/memory.limit_in_bytes";
+        QCOMPARE(swapLimit({v1, "memory/memory.memsw.limit_in_bytes"}), 7'000'000);
+        QCOMPARE(swapLimit({v1}), -1);
+        QCOMPARE(swapLimit({"a.slice/memory.max", "a.slice/memory.swap.max"}), 7'000'000);
+        QCOMPARE(swapLimit({"a.slice/memory.max"}), -1);
+        QCOMPARE(swapLimit({"memory.max"}), -1);
+        QCOMPARE(swapLimit({"a.slice/cgroup.procs"}), 7'000'000);
     }
 
     void recordsHaveAVersion()
