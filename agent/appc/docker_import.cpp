@@ -82,6 +82,15 @@ Result<images::VerifiedImage> copyWithSkopeo(const DockerSource &source, const Q
         directory, images::kMaxArchiveBytes, images::CancelFlag(false));
 }
 
+/// libarchive needs the final padding that some layers lack. It ignores zeros after the end.
+Result<void> padLayer(const QString &path, bool isGzip)
+{
+    constexpr qsizetype paddingBytes = 1'536;
+    const QByteArray gzipMember = // of the same zeros
+        QByteArray::fromHex("1f8b080000000000020363601805a360148c8251301201007ee11c6c00060000");
+    return images::appendToFile(path, isGzip ? gzipMember : QByteArray(paddingBytes, '\0'));
+}
+
 App convertApp(const QJsonValue &config)
 {
     const auto strings = [&config](const char16_t *key) {
@@ -135,7 +144,9 @@ Result<DockerImage> loadDockerImage(
     RETURN_IF_ERROR(text);
     DockerImage image{from->reference, QJsonDocument::fromJson(*text).object(), {}, *scratch};
     for (const images::Blob &blob : manifest->layers) {
-        const auto layer = readDockerLayer(images::blobPath(copied->layout, blob.digest));
+        const QString path = images::blobPath(copied->layout, blob.digest);
+        RETURN_IF_ERROR(padLayer(path, blob.isCompressed));
+        const auto layer = readDockerLayer(path);
         RETURN_IF_ERROR(layer);
         image.layers.append(*layer);
     }

@@ -38,6 +38,7 @@ public:
         , m_cancelled(cancelled)
     {
         archive_read_support_filter_gzip(m_stream.get());
+        archive_read_support_filter_zstd(m_stream.get());
         archive_read_support_format_raw(m_stream.get());
         archive_read_support_format_empty(m_stream.get());
         archive_read_support_format_tar(m_tar.get());
@@ -55,6 +56,9 @@ public:
     }
 
     bool isCompressed() const { return archive_filter_count(m_stream.get()) > 1; }
+    bool isZstd() const { return archive_filter_code(m_stream.get(), 0) == ARCHIVE_FILTER_ZSTD; }
+    /// Accepts a stream that ends right after the data of its last entry, as Go's reader does.
+    void allowMissingPadding() { m_allowsMissingPadding = true; }
 
     /// `sink` gets the uncompressed stream.
     Result<void> run(ByteSink sink, const Visitor &visit)
@@ -68,6 +72,8 @@ public:
              (status = archive_read_next_header(m_tar.get(), &entry)) != ARCHIVE_EOF;) {
             if (status != ARCHIVE_OK && status != ARCHIVE_WARN)
                 return fail(cause());
+            m_entryEnd = archive_filter_bytes(m_tar.get(), 0) +
+                         std::min<qint64>(archive_entry_size(entry), kMaxUnpackedBytes);
             const QByteArray path(archive_entry_pathname(entry));
             const auto accepted =
                 m_budget.addEntry(path, archive_entry_hardlink(entry), archive_entry_size(entry))
@@ -99,7 +105,20 @@ private:
     {
         auto *const walk = static_cast<TarWalk *>(self);
         *bytes = walk->m_buffer.constData();
-        return walk->refill();
+        const la_ssize_t count = walk->refill();
+        walk->m_fedBytes += count;
+        return count == 0 ? walk->pad() : count;
+    }
+
+    la_ssize_t pad()
+    {
+        constexpr qint64 blockBytes = 512;
+        const qint64 missing = (m_entryEnd + blockBytes - 1) / blockBytes * blockBytes - m_fedBytes;
+        if (!m_allowsMissingPadding || m_fedBytes < m_entryEnd || missing <= 0)
+            return 0;
+        std::fill_n(m_buffer.data(), missing, '\0');
+        m_fedBytes += missing;
+        return missing;
     }
 
     la_ssize_t refill()
@@ -123,6 +142,9 @@ private:
     ByteSink m_sink;
     Result<void> m_state;
     bool m_isAtEnd = false;
+    bool m_allowsMissingPadding = false;
+    qint64 m_fedBytes = 0; ///< to the tar reader
+    qint64 m_entryEnd = 0; ///< the offset after the current entry's data
     QByteArray m_buffer{kBufferBytes, Qt::Uninitialized};
     ArchivePtr m_stream{archive_read_new(), &archive_read_free};
     ArchivePtr m_tar{archive_read_new(), &archive_read_free};
@@ -190,31 +212,78 @@ struct UploadedEntries {
     }
 };
 
-/// Also sets `layer.isCompressed`, which media types do not report reliably.
-Result<void> verifyLayer(
-    const QString &path, Blob &layer, const QString &diffId, UnpackBudget &budget,
+/// Gives the blob to unpack. Media types do not report its compression reliably.
+Result<Blob> verifyLayer(
+    const QString &layout, const Blob &layer, const QString &diffId, UnpackBudget &budget,
     const CancelFlag &cancelled)
 {
+    const QString path = blobPath(layout, layer.digest);
+    const QString plain = layout + "/plain";
+    if (QFileInfo(path).size() != layer.size)
+        return fail(code::corrupt, "its declared size is wrong");
     Sha256 hash;
     TarWalk walk(budget, cancelled);
-    const auto add = [&hash](QByteArrayView bytes) {
+    walk.allowMissingPadding();
+    const auto add = [&](QByteArrayView bytes) {
         hash.add(bytes);
-        return Result<void>();
+        if (!walk.isZstd())
+            return Result<void>();
+        return checkFreeSpace(layout, bytes.size()).and_then([&] {
+            return appendToFile(plain, bytes);
+        });
     };
     const auto walked = walk.open(path).and_then([&] {
         return walk.run(add, [](archive_entry *, const QByteArray &) { return Result<void>(); });
     });
     if (!walked)
-        return walked;
-    layer.isCompressed = walk.isCompressed();
+        return fail(walked.error());
     if (hash.finish() != diffId)
         return fail(code::corrupt, "it does not match its digest in the image configuration");
-    return {};
+    if (!walk.isZstd())
+        return Blob{layer.digest, layer.size, walk.isCompressed()};
+    const Blob decompressed{diffId, QFileInfo(plain).size()};
+    return appendToFile(plain, {})
+        .and_then([&] { return renamePath(plain, blobPath(layout, diffId)); })
+        .map([&] { return decompressed; });
 }
 
-Result<void>
-moveVerifiedBlobs(const QString &directory, const Manifest &manifest, const CancelFlag &cancelled)
+/// Replaces the manifest's layers with the blobs to unpack.
+Result<QList<LayerRecord>> verifyLayers(
+    const QString &layout, Manifest &manifest, const QStringList &diffIds,
+    const SkippedLayers &skipped, UnpackBudget &budget, const CancelFlag &cancelled)
 {
+    QList<LayerRecord> records;
+    QStringList replaced;
+    for (qsizetype i = 0; i < manifest.layers.size(); ++i) {
+        const Blob source = manifest.layers[i];
+        const UnpackBudget before = budget;
+        const auto blob = skipped.contains(i)
+                              ? budget.addLayer(skipped[i].entries, skipped[i].fileBytes).map([&] {
+                                    return source;
+                                })
+                              : verifyLayer(layout, source, diffIds[i], budget, cancelled);
+        if (!blob)
+            return fail(blob.error().during(QStringLiteral("layer %1 is refused").arg(i + 1)));
+        manifest.layers[i] = *blob;
+        if (blob->digest != source.digest)
+            replaced.append(source.digest);
+        records.append(
+            {kRecordVersion,
+             budget.entries() - before.entries(),
+             budget.fileBytes() - before.fileBytes(),
+             {{source.digest, QString::number(source.size)}}});
+    }
+    for (const QString &digest : std::as_const(replaced))
+        QFile::remove(blobPath(layout, digest));
+    return records;
+}
+
+Result<void> moveVerifiedBlobs(
+    const QString &directory, Manifest manifest, const SkippedLayers &skipped,
+    const CancelFlag &cancelled)
+{
+    for (auto it = skipped.cend(); it != skipped.cbegin();)
+        manifest.layers.removeAt((--it).key());
     auto done = makeDirectory(directory + "/blobs").and_then([&] {
         return makeDirectory(directory + "/blobs/sha256");
     });
@@ -279,15 +348,16 @@ Result<ArchiveContents> inspectArchive(const QString &path, const CancelFlag &ca
         std::max(QFileInfo(path).size(), budget.diskBytes())};
 }
 
-Result<VerifiedImage>
-verifyCopiedImage(const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled)
+Result<VerifiedImage> verifyCopiedImage(
+    const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled,
+    const SkippedLayers &skipped)
 {
     auto manifest =
         readRange(directory + "/manifest.json", 0, kMaxDocumentBytes + 1).and_then(parseManifest);
     if (!manifest)
         return fail(manifest.error());
     const auto configuration =
-        moveVerifiedBlobs(directory, *manifest, cancelled)
+        moveVerifiedBlobs(directory, *manifest, skipped, cancelled)
             .and_then([&] {
                 return readRange(
                     blobPath(directory, manifest->config.digest), 0, kMaxDocumentBytes);
@@ -298,16 +368,10 @@ verifyCopiedImage(const QString &directory, qint64 sourceBytes, const CancelFlag
     if (configuration->diffIds.size() != manifest->layers.size())
         return fail(code::corrupt, "the manifest and the configuration list different layers");
     UnpackBudget budget(std::min(manifest->totalBytes(), sourceBytes));
-    for (qsizetype i = 0; i < manifest->layers.size(); ++i) {
-        Blob &layer = manifest->layers[i];
-        const QString path = blobPath(directory, layer.digest);
-        const auto verified =
-            QFileInfo(path).size() == layer.size
-                ? verifyLayer(path, layer, configuration->diffIds[i], budget, cancelled)
-                : fail(code::corrupt, "its declared size is wrong");
-        if (!verified)
-            return fail(verified.error().during(QStringLiteral("layer %1 is refused").arg(i + 1)));
-    }
+    const auto layers =
+        verifyLayers(directory, *manifest, configuration->diffIds, skipped, budget, cancelled);
+    if (!layers)
+        return fail(layers.error());
     const QByteArray text = ociManifest(*manifest);
     const Blob stored{Sha256::of(text), text.size()};
     const auto written = appendToFile(blobPath(directory, stored.digest), text).and_then([&] {
@@ -315,8 +379,14 @@ verifyCopiedImage(const QString &directory, qint64 sourceBytes, const CancelFlag
     });
     if (!written)
         return fail(written.error());
-    return VerifiedImage{directory,          stored.digest,      manifest->config.digest,
-                         budget.fileBytes(), budget.diskBytes(), configuration->createdSeconds};
+    return VerifiedImage{
+        directory,
+        stored.digest,
+        manifest->config.digest,
+        budget.fileBytes(),
+        budget.diskBytes(),
+        configuration->createdSeconds,
+        *layers};
 }
 
 Result<void> writeDockerArchive(

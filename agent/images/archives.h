@@ -23,12 +23,18 @@ struct VerifiedImage {
     qint64 sizeBytes = 0;
     qint64 diskBytes = 0; ///< needed to unpack it
     qint64 createdSeconds = 0;
+    QList<LayerRecord> layers = {}; ///< empty if another node has checked them
 };
+
+/// The layers that were not copied because they are already unpacked, by their position.
+using SkippedLayers = QMap<qsizetype, LayerRecord>;
 
 /// Checks the image that `skopeo copy` wrote to `directory`, and turns that into an OCI layout.
 /// The compression ratio is relative to `sourceBytes` if the layers are larger than that.
-Result<VerifiedImage>
-verifyCopiedImage(const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled);
+/// A zstd layer is decompressed, because neither umoci nor Docker 20.10 reads one.
+Result<VerifiedImage> verifyCopiedImage(
+    const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled,
+    const SkippedLayers &skipped = {});
 
 /// Writes the image of an OCI layout in the format of `docker save`.
 Result<void> writeDockerArchive(

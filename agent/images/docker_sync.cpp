@@ -73,7 +73,7 @@ Task<> DockerSync::loadOnce(ImportedImage image)
     if (!m_docker.isRunning())
         co_return {};
     Result<void> loaded;
-    if (digestInDocker(image.name) != image.digest) {
+    if (!isSameImage(image, digestInDocker(image.name))) {
         Transfer transfer(m_transfers, kDockerRuntime, image.name, Image::State::Importing);
         loaded = co_await writeAndLoad(image, &transfer);
         loaded = transfer.finish(loaded, "Cannot load " + image.name + " into Docker");
@@ -85,8 +85,17 @@ Task<> DockerSync::loadOnce(ImportedImage image)
         m_retry.start();
         co_return loaded;
     }
-    if (std::exchange(m_store.record().inDocker[image.name], image.digest) != image.digest)
-        co_await m_store.saveRecord();
+    // A load gives the image the ID that Docker reports now; a pull from the mirror, the
+    // manifest's.
+    const QString ids = digestInDocker(image.name) + u' ' + image.manifest;
+    NodeRecord &record = m_store.record();
+    if (record.inDocker.value(image.name) == image.digest &&
+        record.idsInDocker.value(image.name) == ids)
+        co_return {};
+    record.inDocker.insert(image.name, image.digest);
+    record.idsInDocker.insert(image.name, ids);
+    Q_EMIT m_store.changed();
+    co_await m_store.saveRecord();
     co_return {};
 }
 
@@ -133,10 +142,11 @@ Task<> DockerSync::removeFormerImports()
         auto removed = co_await m_catalog.confirm();
         if (m_catalog.find(name) || !m_docker.isRunning())
             continue;
-        if (removed && digestInDocker(name) == it.value())
+        if (removed && m_store.record().isImportInDocker(name, it.value(), digestInDocker(name)))
             removed = co_await remove(name);
         if (removed) {
             m_store.record().inDocker.remove(name);
+            m_store.record().idsInDocker.remove(name);
             co_await m_store.saveRecord();
         } else {
             m_failed.insert(name, it.value());
@@ -153,6 +163,11 @@ QString DockerSync::digestInDocker(const QString &name) const
             return row.digest;
     }
     return {};
+}
+
+bool DockerSync::isSameImage(const ImportedImage &image, const QString &id) const
+{
+    return id == image.manifest || m_store.record().isImportInDocker(image.name, image.digest, id);
 }
 
 void DockerSync::updatePendingFile()
@@ -179,7 +194,7 @@ QList<Image> DockerSync::rows() const
     for (Image &row : rows) {
         const auto imported = m_catalog.find(row.name);
         row.runtime = kDockerRuntime;
-        row.imported = imported && imported->digest == row.digest;
+        row.imported = imported && isSameImage(*imported, row.digest);
     }
     return rows;
 }

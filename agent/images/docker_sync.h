@@ -29,6 +29,8 @@ private:
     Task<> writeAndLoad(ImportedImage image, Transfer *transfer);
     Task<> removeFormerImports();
     QString digestInDocker(const QString &name) const;
+    /// Whether Docker's image `id` is this import.
+    bool isSameImage(const ImportedImage &image, const QString &id) const;
     void updatePendingFile();
 
     DockerImages &m_docker;

@@ -99,6 +99,13 @@ Result<void> makeDirectory(const QString &path)
     return {};
 }
 
+Result<void> makeSymbolicLink(const QString &target, const QString &path)
+{
+    if (::symlink(QFile::encodeName(target).constData(), QFile::encodeName(path).constData()) != 0)
+        return fail(fileError("create", path));
+    return {};
+}
+
 Result<void> renamePath(const QString &from, const QString &to)
 {
     if (std::rename(QFile::encodeName(from).constData(), QFile::encodeName(to).constData()) != 0)
@@ -183,6 +190,20 @@ Result<void> verifyBlob(const QString &path, const Blob &blob, const CancelFlag 
 QString blobPath(const QString &layout, const QString &digest)
 {
     return layout + "/blobs/sha256/" + digestHex(digest);
+}
+
+bool linkKnownBlob(
+    const QStringList &layouts, const Blob &blob, const QString &path, const CancelFlag &cancelled)
+{
+    const QString candidate = path + ".link";
+    return std::ranges::any_of(layouts, [&](const QString &layout) {
+        const QByteArray known = QFile::encodeName(blobPath(layout, blob.digest));
+        if (::link(known.constData(), QFile::encodeName(candidate).constData()) != 0)
+            return false;
+        const bool isLinked = verifyBlob(candidate, blob, cancelled) && renamePath(candidate, path);
+        QFile::remove(candidate); // a rename between links to the same file leaves both
+        return isLinked;
+    });
 }
 
 Result<void> writeLayoutIndex(const QString &layout, const Blob &manifest)

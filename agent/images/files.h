@@ -33,6 +33,7 @@ DiskSpace diskSpace(const QString &path);
 Result<void> checkFreeSpace(const QString &path, qint64 bytes);
 
 Result<void> makeDirectory(const QString &path);
+Result<void> makeSymbolicLink(const QString &target, const QString &path);
 Result<void> renamePath(const QString &from, const QString &to);
 Result<void> writeAll(int file, QByteArrayView bytes, const QString &path);
 /// Creates the file if needed, with mode 0600.
@@ -47,6 +48,9 @@ Result<void> verifyBlob(const QString &path, const Blob &blob, const CancelFlag 
 
 /// Where an OCI layout keeps a blob.
 QString blobPath(const QString &layout, const QString &digest);
+/// Makes `path` a hard link to an intact copy of the blob in one of the layouts, if there is one.
+bool linkKnownBlob(
+    const QStringList &layouts, const Blob &blob, const QString &path, const CancelFlag &cancelled);
 /// Writes the files that make a directory with blobs an OCI layout.
 Result<void> writeLayoutIndex(const QString &layout, const Blob &manifest);
 Result<Manifest> readManifest(const QString &layout, const QString &digest);

@@ -15,7 +15,7 @@ public:
     ~ImageService() override;
 
     Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
-    /// A pull prefers `auths` to the cluster's credentials.
+    /// A pull tries the matching `auths` in turn, and then the cluster's credentials.
     Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
     void setUsage(std::function<QMap<QString, int>()> usage) override;
     void usageChanged() override;

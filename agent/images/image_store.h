@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/images/archives.h"
+#include "agent/images/layers.h"
 
 #include <QSet>
 #include <mutex>
@@ -25,7 +25,7 @@ public:
 
     const QString &directory() const { return m_directory; }
     Result<Staging> stage();
-    /// `digest` is that of a configuration or of a manifest.
+    /// `digest` is that of a configuration or of a manifest, or the ID of a layer.
     Pin pin(const QString &digest);
 
     /// Unpacked images, by the digest of their configuration.
@@ -35,13 +35,18 @@ public:
     /// Does nothing if the image is unpacked. `source` keeps `image.layout` in existence.
     Task<> unpack(VerifiedImage image, Pin source);
 
+    /// The layers that the roots share, by their ID.
+    const QHash<QString, LayerRecord> &layers() const { return m_layers; }
+
     /// The OCI layouts of imported images, by the digest of their manifest.
     const QSet<QString> &contents() const { return m_contents; }
     QString contentDirectory(const QString &manifest) const;
-    /// Moves a complete layout out of a staging directory.
+    QStringList contentDirectories() const;
+    /// Moves a complete layout out of a staging directory. Layouts share their blobs.
     Task<> addContent(QString layout, QString manifest);
 
-    /// The roots and contents that are neither in `digests` nor pinned.
+    /// The roots and contents that are neither in `digests` nor pinned, and the layers that are
+    /// neither part of a root nor pinned.
     QSet<QString> unreferenced(const QSet<QString> &digests) const;
     void remove(const QSet<QString> &digests);
 
@@ -61,12 +66,18 @@ private:
     };
 
     Task<> unpackOnce(VerifiedImage image, Pin source);
+    Task<> commitLayers(const QString *scratch, const QStringList *ids, const VerifiedImage *image);
+    QString unpackedDirectory(const QString &digest) const;
+    QString layerDirectory(const QString &id) const;
+    void loadRoots();
     static Task<> syncDirectory(const QString &path);
     void discard(const QString &path);
     Task<> deleteDiscarded();
 
     QString m_directory;
     QSet<QString> m_roots;
+    QHash<QString, QStringList> m_layersOfRoots; ///< none for a root of an earlier version
+    QHash<QString, LayerRecord> m_layers;
     QSet<QString> m_contents;
     QHash<QString, QJsonObject> m_configs;
     QHash<QString, int> m_pins;

@@ -109,8 +109,14 @@ Task<> Importer::store(Job *job)
             co_return fail(image.error());
         job->pins << m_store.pin(image->digest) << m_store.pin(image->manifest);
         job->transfer->report("Unpacking " + each.names.first());
-        if (const auto unpacked = co_await m_store.unpack(*image, *staging); !unpacked)
+        // Docker can use the image even where the native runtime cannot mount it.
+        const auto unpacked = co_await m_store.unpack(*image, *staging);
+        if (!unpacked && unpacked.error().code != code::unsupported)
             co_return unpacked;
+        if (!unpacked)
+            job->warnings.append(
+                "The native runtime cannot use " + each.names.first() + ": " +
+                unpacked.error().text());
         if (const auto added = co_await m_store.addContent(image->layout, image->manifest); !added)
             co_return added;
         for (const QString &name : each.names) {

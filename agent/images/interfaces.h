@@ -13,13 +13,16 @@ using ProgressHandler = std::function<void(const api::ImageProgress &)>;
 
 enum class PullPolicy { Missing, Always, Never };
 
-/// "USER:PASSWORD" in Base64, by registry, as in the "auths" of Docker's config.json.
-using RegistryAuths = QMap<QString, QString>;
+/// The keys and "auth" values (USER:PASSWORD in Base64) of the "auths" of Docker's config.json. A
+/// key may occur more than once.
+using RegistryAuths = QList<std::pair<QString, QString>>;
 
 struct UnpackedImage {
-    QString digest;        ///< of the image's configuration
-    QString rootDirectory; ///< shared and read-only: use it as the lower layer of an overlay
-    QJsonObject config;    ///< the "config" object of the OCI image configuration
+    QString digest; ///< of the image's configuration
+    /// Shared and read-only: the lower directory of an overlay or, if it is named `layers`, the
+    /// list of them (see layer_stack.h). Its owner and mode are those of the image's root.
+    QString rootDirectory;
+    QJsonObject config; ///< the "config" object of the OCI image configuration
 };
 
 /// The images of the native runtime.

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/images/native_images.h"
 
-#include "agent/images/engine/limits.h"
-#include "agent/images/skopeo.h"
-
 namespace qd::images {
 namespace {
 
@@ -27,14 +24,14 @@ Image nativeRow(const QString &name, const QString &digest, qint64 size, qint64 
 NativeLibrary::NativeLibrary(
     const control::FeatureContext &context, ImageStore &store, Catalog &catalog,
     Replicator &replicator, Transfers &transfers)
-    : m_clusterStore(context.store)
-    , m_clock(context.clock)
+    : m_clock(context.clock)
     , m_events(context.events)
     , m_unavailable(context.workloads.unavailable)
     , m_store(store)
     , m_catalog(catalog)
     , m_replicator(replicator)
     , m_transfers(transfers)
+    , m_puller(store, context.store)
 {
     m_sweepTimer.setSingleShot(true);
     m_evictionTimer.setInterval(kEvictionInterval);
@@ -97,7 +94,9 @@ Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy, RegistryAut
             code::notFound,
             QStringLiteral("The image %1 is not on this node; pull or import it first").arg(name));
     // Only callers with the same credentials share a pull.
-    const QString key = (QStringList{name} + auths.keys() + auths.values()).join(u' ');
+    QString key = name;
+    for (const auto &auth : std::as_const(auths))
+        key += u' ' + auth.first + u' ' + auth.second;
     auto shared = m_pulls.run(key, pull(*reference, std::move(auths)));
     co_return co_await shared;
 }
@@ -129,8 +128,8 @@ Task<QString> NativeLibrary::pull(Reference reference, RegistryAuths auths)
 {
     const QString name = reference.shortName();
     Transfer transfer(m_transfers, kNativeRuntime, name, Image::State::Pulling);
-    ImageStore::Pin pin;
-    auto image = co_await download(std::move(reference), std::move(auths), &transfer, &pin);
+    Puller::Request request{std::move(reference), std::move(auths), findPulled(name), &transfer};
+    auto image = co_await m_puller.pull(&request);
     if (image) {
         QList<PulledImage> &pulled = m_store.record().pulled;
         pulled.removeIf([&name](const PulledImage &each) { return each.name == name; });
@@ -143,41 +142,6 @@ Task<QString> NativeLibrary::pull(Reference reference, RegistryAuths auths)
         m_isRecordDirty = m_isRecordDirty || !saved;
     }
     co_return transfer.finish(image, "Cannot pull " + name).map(&PulledImage::digest);
-}
-
-Task<PulledImage> NativeLibrary::download(
-    Reference reference, RegistryAuths auths, Transfer *transfer, ImageStore::Pin *pin)
-{
-    const QString name = reference.shortName();
-    transfer->report("Contacting " + reference.registry);
-    const auto staging = m_store.stage();
-    if (!staging)
-        co_return fail(staging.error());
-    Skopeo skopeo(*staging);
-    if (const auto loggedIn = co_await skopeo.useCredentials(&m_clusterStore, std::move(auths));
-        !loggedIn)
-        co_return fail(loggedIn.error());
-    const auto inspected = co_await skopeo.inspect(reference);
-    if (!inspected)
-        co_return fail(inspected.error());
-    const std::optional<Manifest> &manifest = *inspected;
-    // Only under the same name: the signature policy may differ for another one.
-    if (const auto own = findPulled(name);
-        own && manifest && own->digest == manifest->config.digest)
-        co_return *own;
-    const qint64 totalBytes = manifest ? manifest->totalBytes() : 0;
-    if (totalBytes > kMaxArchiveBytes)
-        co_return fail(code::limit, "it is larger than " + formatSize(kMaxArchiveBytes));
-    if (const auto space = checkFreeSpace(**staging, totalBytes); !space)
-        co_return fail(space.error());
-    const auto image = co_await skopeo.download(reference, manifest, transfer);
-    if (!image)
-        co_return fail(image.error());
-    *pin = m_store.pin(image->digest);
-    transfer->report("Unpacking");
-    if (const auto unpacked = co_await m_store.unpack(*image, *staging); !unpacked)
-        co_return fail(unpacked.error());
-    co_return PulledImage{name, image->digest, image->sizeBytes, image->createdSeconds, 0};
 }
 
 void NativeLibrary::setUsage(std::function<QMap<QString, int>()> usage)
@@ -297,6 +261,7 @@ Task<QString> NativeLibrary::remove(QString name, QString importedDigest)
     if (containers > 0 && (pulled || isDigest(name)))
         co_return fail(code::conflict, inUse);
     m_transfers.forgetFailure(kNativeRuntime, name);
+    m_puller.discardPartial(name);
     const QStringList names{name};
     co_await forget(names);
     const bool filesStay = containers > 0 && !namedDigests().contains(digest);
@@ -307,6 +272,7 @@ Task<QString> NativeLibrary::remove(QString name, QString importedDigest)
 Task<api::ImageNames> NativeLibrary::prune()
 {
     api::ImageNames removed;
+    m_puller.discardPartial();
     for (const PulledImage &image : unusedPulled())
         removed.names.append(image.name);
     for (const Image &row : m_transfers.failed()) {
@@ -344,7 +310,7 @@ Task<> NativeLibrary::evict()
 
 void NativeLibrary::scheduleSweep()
 {
-    if (!m_store.roots().isEmpty() || !m_store.contents().isEmpty())
+    if (!m_store.roots().isEmpty() || !m_store.contents().isEmpty() || !m_store.layers().isEmpty())
         m_sweepTimer.start(0);
 }
 
@@ -355,6 +321,7 @@ Task<> NativeLibrary::sweep()
         const auto confirmed = co_await m_catalog.confirm();
         if (confirmed) {
             m_store.remove(garbage());
+            m_store.remove(garbage()); // the layers of the removed roots
             break;
         }
         co_await sleepFor(std::chrono::seconds(2));

@@ -3,6 +3,7 @@
 
 #include "agent/control/feature.h"
 #include "agent/images/engine/reference.h"
+#include "agent/images/puller.h"
 #include "agent/images/replicator.h"
 
 namespace qd::images {
@@ -40,8 +41,6 @@ private:
 
     Task<QString> unpackImported(ImportedImage image);
     Task<QString> pull(Reference reference, RegistryAuths auths);
-    Task<PulledImage>
-    download(Reference reference, RegistryAuths auths, Transfer *transfer, ImageStore::Pin *pin);
     std::optional<PulledImage> findPulled(const QString &name) const;
     QMap<QString, int> usage() const;
     QSet<QString> usedDigests() const;
@@ -54,7 +53,6 @@ private:
     void scheduleSweep();
     Task<> sweep();
 
-    store::StoreClient &m_clusterStore;
     const Clock &m_clock;
     control::EventSink &m_events;
     QString m_unavailable;
@@ -62,6 +60,7 @@ private:
     Catalog &m_catalog;
     Replicator &m_replicator;
     Transfers &m_transfers;
+    Puller m_puller;
     std::function<QMap<QString, int>()> m_usage;
     QMap<QString, int> m_lastUsage;
     QList<Reservation> m_reservations; ///< of prepare(), until a container uses the image

@@ -170,6 +170,14 @@ Task<> Replicator::fetchFrom(QString node, const ImportedImage *image, Transfer 
     for (const Blob &blob : blobs) {
         range.blob = blob.digest;
         const QString path = blobPath(layout, blob.digest);
+        auto link = onWorker<bool>(
+            [known = m_store.contentDirectories(), path, blob](const CancelFlag &cancelled) {
+                return linkKnownBlob(known, blob, path, cancelled);
+            });
+        if (const auto isLinked = co_await link; isLinked.value_or(false)) {
+            progress(blob.size);
+            continue;
+        }
         if (const auto copied = co_await fetchBlob(peer, range, path, blob.size, progress); !copied)
             co_return copied;
         auto verify = onWorker<void>([path, blob](const CancelFlag &cancelled) {

@@ -21,6 +21,11 @@ QString goArchitecture()
     return names.value(own, own);
 }
 
+Error missingPlatformError()
+{
+    return {code::notFound, "there is no image for linux/" + goArchitecture(), {}, nullptr};
+}
+
 qint64 bytesIn(const QString &directory)
 {
     qint64 total = 0;
@@ -58,7 +63,7 @@ ToolCall Skopeo::call(const QStringList &arguments) const
     return {"skopeo", QStringList{"--tmpdir", *m_staging} + arguments, *m_staging, m_environment};
 }
 
-Task<> Skopeo::useCredentials(store::StoreClient *store, RegistryAuths own)
+Task<QJsonObject> Skopeo::useCredentials(store::StoreClient *store, QMap<QString, QString> own)
 {
     auto stored = co_await readKey(store, kCredentialsKey, true);
     if (!stored) // a node without quorum can still pull
@@ -69,21 +74,27 @@ Task<> Skopeo::useCredentials(store::StoreClient *store, RegistryAuths own)
     if (!credentials)
         co_return fail(credentials.error());
     credentials->auths.insert(own);
-    if (credentials->auths.isEmpty())
-        co_return {};
     auto file = readAuthFile(m_environment);
+    if (credentials->auths.isEmpty())
+        co_return file.value_or(QJsonObject());
     if (!file)
         co_return fail(file.error());
+    QJsonObject helpers = file->value(u"credHelpers").toObject();
     QJsonObject auths = file->value(u"auths").toObject();
-    for (auto it = credentials->auths.cbegin(); it != credentials->auths.cend(); ++it)
+    for (auto it = credentials->auths.cbegin(); it != credentials->auths.cend(); ++it) {
         auths.insert(it.key(), QJsonObject{{"auth", it.value()}});
+        helpers.remove(it.key().section(u'/', 0, 0));
+    }
+    file->insert(u"credHelpers", helpers);
     file->insert(u"auths", auths);
     // With --authfile, skopeo would no longer fall back to ~/.docker/config.json.
     m_environment.remove("REGISTRY_AUTH_FILE");
     m_environment.insert("XDG_RUNTIME_DIR", *m_staging);
     const QString directory = *m_staging + "/containers";
-    co_return makeDirectory(directory).and_then(
-        [&] { return appendToFile(directory + "/auth.json", QJsonDocument(*file).toJson()); });
+    co_return makeDirectory(directory)
+        .and_then(
+            [&] { return appendToFile(directory + "/auth.json", QJsonDocument(*file).toJson()); })
+        .map([&file] { return *file; });
 }
 
 Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
@@ -110,60 +121,85 @@ Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
         if (current.digest.isEmpty())
             break;
     }
-    co_return fail(code::notFound, "there is no image for linux/" + goArchitecture());
+    co_return fail(missingPlatformError());
 }
 
-Task<VerifiedImage> Skopeo::download(
-    const Reference &reference, const std::optional<Manifest> &manifest, Transfer *transfer)
+Task<QString> Skopeo::downloadBlobs(
+    const Reference *reference, const QString *layout, std::function<qint64()> totalBytes,
+    Transfer *transfer)
 {
-    Source source{{"docker://" + reference.fullName()}, manifest ? manifest->totalBytes() : 0};
-    if (!manifest)
-        source.arguments.prepend("--format=v2s2");
-    return copy(source, transfer);
+    const QString name = QStringLiteral("image-%1").arg(++m_copies);
+    const Source source{
+        {"--preserve-digests", "--digestfile=digest",
+         "--dest-shared-blob-dir=" + *layout + "/blobs", "docker://" + reference->fullName(),
+         "oci:" + name},
+        0,
+        {*m_staging + u'/' + name, *layout + "/blobs/sha256"},
+        std::move(totalBytes)};
+    if (const auto copied = co_await copy(&source, transfer); !copied) {
+        const bool lacksPlatform = copied.error().message.contains(u"no image found in");
+        co_return fail(lacksPlatform ? missingPlatformError() : copied.error());
+    }
+    const auto digest = readRange(*m_staging + "/digest", 0, kMaxReferenceLength);
+    if (digest && !isDigest(*digest))
+        co_return fail(code::unsupported, "the manifest has no SHA-256 digest");
+    co_return digest.map([](const QByteArray &text) { return QString(text); });
+}
+
+Task<VerifiedImage> Skopeo::downloadConverted(const Reference &reference, Transfer *transfer)
+{
+    return copyAndVerify({{"--format=v2s2", "docker://" + reference.fullName()}}, transfer);
 }
 
 Task<VerifiedImage> Skopeo::extract(const QString &source, qint64 uploadedBytes, Transfer *transfer)
 {
-    return copy({{source}, 0, uploadedBytes}, transfer);
+    return copyAndVerify({{source}, uploadedBytes}, transfer);
 }
 
-Task<VerifiedImage> Skopeo::copy(Source source, Transfer *transfer)
+Task<> Skopeo::copy(const Source *source, Transfer *transfer)
 {
     constexpr int stalledMs = 120'000;
-    const QString name = QStringLiteral("image-%1").arg(++m_copies);
-    const QString directory = *m_staging + u'/' + name;
-    const qint64 totalBytes = source.downloadBytes;
-    const bool isDownload = source.uploadedBytes == 0;
-    const qint64 maxStoredBytes = isDownload ? kMaxArchiveBytes : source.uploadedBytes;
+    const bool isDownload = source->uploadedBytes == 0;
     const QString step = isDownload ? QStringLiteral("Downloading") : QStringLiteral("Reading");
-    QStringList arguments = std::move(source.arguments);
-    arguments = QStringList{"copy", "--quiet", "--remove-signatures"} + arguments;
-    arguments.append("dir:" + name);
     qint64 copied = 0;
     QElapsedTimer sinceProgress;
     sinceProgress.start();
-    ToolCall tool = call(arguments);
+    ToolCall tool = call(QStringList{"copy", "--quiet", "--remove-signatures"} + source->arguments);
     tool.check = [&]() -> Result<void> {
-        if (const qint64 now = bytesIn(directory); std::exchange(copied, now) != now)
+        qint64 now = 0;
+        for (const QString &directory : source->directories)
+            now += bytesIn(directory);
+        if (std::exchange(copied, now) != now)
             sinceProgress.start();
-        transfer->report(step, totalBytes > 0 ? qMin(copied, totalBytes) : copied, totalBytes);
+        const qint64 total = source->totalBytes ? source->totalBytes() : 0;
+        transfer->report(step, total > 0 ? qMin(copied, total) : copied, total);
         if (isDownload && sinceProgress.hasExpired(stalledMs))
             return fail(code::deadline, "the registry has sent no data for 2 minutes");
-        if (isDownload && copied > kMaxArchiveBytes)
+        if (isDownload && qMax(copied, total) > kMaxArchiveBytes)
             return fail(code::limit, "it is larger than " + formatSize(kMaxArchiveBytes));
         // skopeo decompresses the layers of a Docker archive.
-        return UnpackBudget(maxStoredBytes).addStreamBytes(copied).and_then([this] {
-            return checkFreeSpace(*m_staging, 0);
-        });
+        return UnpackBudget(isDownload ? kMaxArchiveBytes : source->uploadedBytes)
+            .addStreamBytes(copied)
+            .and_then(
+                [&] { return checkFreeSpace(*m_staging, std::max<qint64>(total - copied, 0)); });
     };
-    transfer->report(step, 0, totalBytes);
-    if (const auto ran = co_await runTool(tool); !ran)
-        co_return fail(ran.error());
-    if (totalBytes > 0)
-        transfer->report(step, totalBytes, totalBytes);
+    transfer->report(step);
+    const auto ran = co_await runTool(tool);
+    co_return ran.map([](const QByteArray &) {});
+}
+
+Task<VerifiedImage> Skopeo::copyAndVerify(Source source, Transfer *transfer)
+{
+    const QString name = QStringLiteral("image-%1").arg(++m_copies);
+    const QString directory = *m_staging + u'/' + name;
+    source.arguments.append("dir:" + name);
+    source.directories.append(directory);
+    if (const auto copied = co_await copy(&source, transfer); !copied)
+        co_return fail(copied.error());
     transfer->report("Verifying");
-    auto verify = onWorker<VerifiedImage>([directory, maxStoredBytes](const CancelFlag &cancelled) {
-        return verifyCopiedImage(directory, maxStoredBytes, cancelled);
+    const qint64 sourceBytes = source.uploadedBytes > 0 ? source.uploadedBytes : kMaxArchiveBytes;
+    auto verify = onWorker<VerifiedImage>([directory, sourceBytes](const CancelFlag &cancelled) {
+        return verifyCopiedImage(directory, sourceBytes, cancelled);
     });
     co_return co_await verify;
 }

@@ -2,10 +2,13 @@
 #include "agent/images/tool.h"
 
 #include "agent/images/engine/limits.h"
+#include "shared/base/home_directory.h"
+#include "shared/base/layer_stack.h"
 
 #include <QProcess>
 #include <QRegularExpression>
 #include <csignal>
+#include <cstring>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -41,6 +44,8 @@ QString codeOfToolMessage(const QString &message)
     };
     if (mentions("no space left|quota exceeded"))
         return code::noSpace;
+    if (mentions("^cannot mount an overlay"))
+        return code::unsupported;
     if (mentions("unauthorized|authentication required|denied:|image rejected"))
         return code::denied;
     if (mentions("manifest unknown|name unknown"))
@@ -63,13 +68,25 @@ Error toolError(const QString &program, const QByteArray &errors)
 void startTool(QProcess &process, const ToolCall &call)
 {
     process.setWorkingDirectory(call.directory);
-    process.setProcessEnvironment(call.environment);
+    QProcessEnvironment environment = call.environment;
+    if (environment.value("HOME").isEmpty())
+        environment.insert("HOME", homeDirectory());
+    process.setProcessEnvironment(environment);
     process.setStandardInputFile(QProcess::nullDevice());
-    process.setChildProcessModifier([agent = getpid()] {
-        if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != agent)
+    process.setChildProcessModifier(
+        [agent = getpid(), directory = QFile::encodeName(call.directory), overlay = call.overlay] {
+            if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != agent)
+                _exit(1);
+            umask(022); // applies to directories that a layer only implies
+            if (overlay.isEmpty() ||
+                mountPrivateOverlay(directory.constData(), "merged", overlay.constData()))
+                return;
+            for (const char *text :
+                 {"cannot mount an overlay file system in the state directory: ",
+                  strerrordesc_np(errno)})
+                std::ignore = write(STDERR_FILENO, text, strlen(text));
             _exit(1);
-        umask(022); // applies to directories that a layer only implies
-    });
+        });
     process.start(call.program, call.arguments);
 }
 

@@ -14,9 +14,13 @@ struct ToolCall {
     QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
     /// Called ten times a second while the program runs. An error kills it.
     std::function<Result<void>()> check = {};
+    /// If set, only the program sees an overlay with these options on `directory`/merged. The
+    /// error for a failed mount is code::unsupported.
+    QByteArray overlay = {};
 };
 
-/// Runs a program and gives its output. It is killed if the task is cancelled or the agent dies.
+/// Runs a program, always with HOME, and gives its output. It is killed if the task is cancelled or
+/// the agent dies.
 Task<QByteArray> runTool(ToolCall call);
 
 } // namespace qd::images

@@ -54,7 +54,8 @@ class ImageDistribution(Case):
         self.assertEqual(third.ready(), {})
         layer.write_bytes(new.layers[0])
         self.await_images(third, {"web:latest": new.digest})
-        wait_for(lambda: len(third.files()) == 1, 20, "the old image is deleted")
+        wait_for(lambda: [path.split("/")[0] for path in third.files()] == ["content"], 20,
+                 "the old image is deleted")
 
         await_votes([second, third])
         wait_for(lambda: len(second.call("image.list")["items"]) == 2, 20, "both nodes are listed")
@@ -66,6 +67,18 @@ class ImageDistribution(Case):
         first.start()
         for node in (first, second, third):
             node.await_empty_store()
+
+    @proves()
+    def test_imports_share_their_blobs_and_a_node_copies_each_once(self):
+        first = self.add_node(6)
+        second = self.add_node(7, first)
+        base = tar([Entry("base", b"shared")])
+        for name in ("a", "b"):
+            first.import_images(from_layers(name, [base, tar([Entry(name)])]))
+        for node in (first, second):
+            copies = list(node.store.glob(f"content/*/blobs/sha256/{sample_images.sha256(base)}"))
+            self.assertEqual([path.stat().st_nlink for path in copies], [2, 2])
+        self.assertEqual(len(first.files("layers")), 3)
 
     @proves()
     def test_an_import_needs_a_second_copy_unless_no_other_node_runs_containers(self):
@@ -159,7 +172,7 @@ class ImagesInRuntimes(Case):
         wait_for(lambda: self.cluster.ctl("image", "prune", check=False).returncode == 0, 30, "the restarted agent")
         self.assertEqual(self.rows("native")[image.digest]["containers"], 1)
         self.assertEqual(self.cluster.ctl("container", "exec", "holder", "cat", "/text").stdout, "held")
-        [root] = Path(self.cluster.dir).glob(f"node-1/state/images/roots/{image.digest.split(':')[1]}")
+        [root] = Path(self.cluster.dir).glob(f"node-1/state/images/stacks/{image.digest.split(':')[1]}")
         self.cluster.ctl("container", "rm", "--force", "holder")
         wait_for(lambda: not root.exists(), 30, "the deletion of the image")
 

@@ -97,7 +97,7 @@ class ImageImport(Case):
     def unpacked(self, *layers):
         image = from_layers("odd", [tar(entries) for entries in layers])
         self.node.import_images(image)
-        return self.node.root(image)
+        return self.node.root(image) if len(layers) == 1 else self.enterContext(self.node.mounted(image))
 
     @proves("C102")
     def test_every_format_keeps_the_names_and_the_image_id(self):

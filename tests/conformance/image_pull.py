@@ -47,11 +47,11 @@ class ImagePull(Case):
         self.node.await_empty_store()
         return caught.exception.code
 
-    def await_download(self):
+    def await_download(self, total=0):
         """The row of the stalled download."""
         def row():
             found = self.node.rows().get(self.large)
-            return found if found and found["doneBytes"] > 100_000 else None
+            return found if found and found["doneBytes"] > 100_000 and found["totalBytes"] >= total else None
         return wait_for(row, 20, "half of the download")
 
     @proves()
@@ -64,7 +64,7 @@ class ImagePull(Case):
         self.node.pull(name)
         self.assertEqual(self.node.ready(), {name: newer.digest})
         self.assertEqual((self.node.root(newer) / "etc/text").read_text(), "new")
-        wait_for(lambda: len(self.node.files()) == 1, 20, "the old image is deleted")
+        wait_for(lambda: len(self.node.files()) == 2, 20, "only the new root and its layer")
 
     @proves()
     def test_failures_name_their_cause(self):
@@ -135,7 +135,7 @@ class ImagePull(Case):
         with self.node.stream("image.pull", name=self.large) as first:
             with self.node.stream("image.pull", name=self.large), \
                     self.node.stream("image.pull", name=self.large) as third:
-                row = self.await_download()
+                row = self.await_download(total=1)
                 self.assertEqual(row["state"].lower(), "pulling")
                 self.assertLess(row["doneBytes"], row["totalBytes"])
                 self.mock.gate.set()

@@ -164,11 +164,18 @@ class Pods(PodCase):
                                             "capabilities": {"drop": ["ALL"], "add": ["CHOWN"]}})
         privileged = container("privileged", "mount -t tmpfs x /tmp && unshare -n echo allowed",
                                securityContext={"privileged": True, "runAsUser": 0})
-        self.create(pod("secure", strict, privileged, restartPolicy="Never", volumes=[{"name": "data", "emptyDir": {}}],
+        # Either file shows that no swap is allowed.
+        admin = container("admin", """unshare -n echo allowed; cd /sys/fs/cgroup
+            cat memory.swap.max 2>/dev/null || echo $(($(cat memory/memory.memsw.limit_in_bytes) - (64 << 20)))""",
+                          resources={"limits": {"memory": "64Mi"}},
+                          securityContext={"capabilities": {"add": ["SYS_ADMIN"]}, "runAsUser": 0})
+        self.create(pod("secure", strict, privileged, admin, restartPolicy="Never",
+                        volumes=[{"name": "data", "emptyDir": {}}],
                         securityContext={"runAsUser": 7, "runAsGroup": 8, "fsGroup": 9, "supplementalGroups": [10]}))
         self.assertEqual(self.output("secure", container="strict"),
                          ["7 8 9 10", "0000000000000001", "1", "2", "9", "read-only", str(64 << 20), "50000"])
         self.assertEqual(self.output("secure", container="privileged"), ["allowed"])
+        self.assertEqual(self.output("secure", container="admin"), ["allowed", "0"])
         self.assertEqual(self.api.get("Pod", "secure")["status"]["qosClass"], "Burstable")
 
     @proves()
@@ -324,12 +331,16 @@ if FULL:
             settings = self.shared / "registries.conf"
             settings.write_text(f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true\n')
             self.on_node(f"mount --bind {settings} /etc/containers/registries.conf")
-            login = {"auths": {registry.host: {"username": "deploy", "password": PASSWORD}}}
+
+            def create_secret(secret, key, password):
+                login = {"auths": {key: {"username": "deploy", "password": password}}}
+                self.create(manifest("Secret", secret, type="kubernetes.io/dockerconfigjson",
+                                     data={".dockerconfigjson": base64.b64encode(json.dumps(login).encode()).decode()}))
+            create_secret("outdated", registry.host, "old")
             self.create(pod("private", container(script="cat /text", image=name), nodeName="node-1",
-                            restartPolicy="Never", imagePullSecrets=[{"name": "login"}]))
+                            restartPolicy="Never", imagePullSecrets=[{"name": "outdated"}, {"name": "login"}]))
             self.assertIn("unauthorized", self.wait_reason("private", "waiting", "ImagePullBackOff")["message"])
-            self.create(manifest("Secret", "login", type="kubernetes.io/dockerconfigjson",
-                                 data={".dockerconfigjson": base64.b64encode(json.dumps(login).encode()).decode()}))
+            create_secret("login", "https://127.*.*.*:5000/v2/priv", PASSWORD)
             self.assertEqual(self.output("private"), ["private"])
 
         @proves()

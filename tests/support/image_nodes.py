@@ -5,6 +5,7 @@ import http.server
 import json
 import os
 import struct
+import subprocess
 import threading
 from pathlib import Path
 
@@ -140,8 +141,19 @@ class ImageNode(BareAgent):
     def root(self, image):
         return self.store / "roots" / image.digest.split(":")[1] / "rootfs"
 
-    def files(self):
-        return sorted(str(path.relative_to(self.store)) for path in self.store.glob("*/*"))
+    @contextlib.contextmanager
+    def mounted(self, image):
+        """The merged root of an image of several layers. Only a child process has the mount."""
+        stack = self.store / "stacks" / image.digest.split(":")[1]
+        lower = ":".join(f"layers/{position}" for position in reversed(range(len(image.layers))))
+        script = f"mount -t overlay -o lowerdir={lower} overlay layers && echo && exec cat"
+        with subprocess.Popen(["unshare", "--mount", "sh", "-c", script], cwd=stack, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as holder:
+            assert holder.stdout.readline(), f"cannot mount {stack}"
+            yield Path(f"/proc/{holder.pid}/cwd/layers")
+
+    def files(self, kind="*"):
+        return sorted(str(path.relative_to(self.store)) for path in self.store.glob(f"{kind}/*"))
 
     def await_empty_store(self):
         wait_for(lambda: not self.files(), 20, f"an empty image store on {self.name}")

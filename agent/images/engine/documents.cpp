@@ -104,8 +104,6 @@ Result<Manifest> parseManifest(const QByteArray &bytes)
         const auto layer = parseDescriptor(value);
         if (!layer)
             return fail(layer.error());
-        if (value[u"mediaType"].toString().endsWith(u"zstd"))
-            return fail(code::unsupported, "its layers are compressed with zstd; use gzip");
         manifest.layers.append(*layer);
     }
     return manifest;

@@ -20,7 +20,7 @@ Result<QJsonDocument> parseDocument(const QByteArray &bytes, const QString &what
 struct Blob {
     QString digest;
     qint64 size = 0;
-    bool isCompressed = false;
+    bool isCompressed = false; ///< with gzip
 
     bool operator==(const Blob &) const = default;
 };

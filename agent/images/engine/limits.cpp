@@ -34,9 +34,6 @@ QString quoted(const QString &text)
 Result<void>
 UnpackBudget::addEntry(const QByteArray &path, const QByteArray &hardLinkTarget, qint64 size)
 {
-    if (++m_entries > kMaxEntries)
-        return fail(code::limit, QStringLiteral("it has more than 500,000 entries"));
-    m_fileBytes += std::clamp<qint64>(size, 0, kMaxUnpackedBytes + 1);
     // These would delete a parent directory, which may be outside the root.
     const auto isParentWhiteout = [](const QByteArray &name) {
         return name == ".wh." || name == ".wh.." || name == ".wh...";
@@ -47,7 +44,15 @@ UnpackBudget::addEntry(const QByteArray &path, const QByteArray &hardLinkTarget,
             QStringLiteral("the whiteout %1 is invalid").arg(quoted(QString::fromUtf8(path))));
     return checkEntryPath(path)
         .and_then([&] { return checkEntryPath(hardLinkTarget); })
-        .and_then([this] { return checkSize(m_fileBytes); });
+        .and_then([&] { return addLayer(1, size); });
+}
+
+Result<void> UnpackBudget::addLayer(qint64 entries, qint64 fileBytes)
+{
+    if ((m_entries += entries) > kMaxEntries)
+        return fail(code::limit, QStringLiteral("it has more than 500,000 entries"));
+    m_fileBytes += std::clamp<qint64>(fileBytes, 0, kMaxUnpackedBytes + 1);
+    return checkSize(m_fileBytes);
 }
 
 Result<void> UnpackBudget::addStreamBytes(qint64 count)

@@ -40,6 +40,8 @@ public:
 
     /// Call it with an entry's header, before reading its data. `size` includes holes.
     Result<void> addEntry(const QByteArray &path, const QByteArray &hardLinkTarget, qint64 size);
+    /// A layer that was read earlier.
+    Result<void> addLayer(qint64 entries, qint64 fileBytes);
     /// Bytes that came out of the decompressor, including headers and padding.
     Result<void> addStreamBytes(qint64 count);
 

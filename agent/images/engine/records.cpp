@@ -52,6 +52,13 @@ bool CatalogRecord::remove(const QString &name)
     return images.removeIf([&name](const ImportedImage &image) { return image.name == name; }) > 0;
 }
 
+bool NodeRecord::isImportInDocker(
+    const QString &name, const QString &digest, const QString &id) const
+{
+    return id == digest || (inDocker.value(name) == digest &&
+                            idsInDocker.value(name).split(u' ', Qt::SkipEmptyParts).contains(id));
+}
+
 Result<void> checkImportedImage(const ImportedImage &image)
 {
     if (importName(image.name) != image.name || !isDigest(image.digest) ||
@@ -88,6 +95,16 @@ Result<NodeRecord> decodeNodeRecord(const QByteArray &bytes)
         if (!isDigest(image.digest))
             return fail(code::corrupt, "the list of pulled images contains an invalid digest");
     }
+    return record;
+}
+
+Result<LayerRecord> decodeLayerRecord(const QByteArray &bytes)
+{
+    auto record = decodeVersioned<LayerRecord>(bytes, "the record of a layer");
+    if (record && (record->entries < 0 || record->entries > kMaxEntries || record->fileBytes < 0 ||
+                   record->fileBytes > kMaxUnpackedBytes ||
+                   !std::all_of(record->blobs.keyBegin(), record->blobs.keyEnd(), isDigest)))
+        return fail(code::corrupt, "the record of a layer is damaged");
     return record;
 }
 

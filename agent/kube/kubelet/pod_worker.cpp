@@ -303,7 +303,7 @@ Task<> PodWorker::pull(QJsonObject container)
     } else if (unpacked.error().code == code::notFound) {
         record({false, "Pulling", QStringLiteral("Pulling image \"%1\"").arg(image), name});
         const qint64 beganMs = m_node.context.clock.monotonicMs();
-        const StringMap credentials = pullCredentials(inputs());
+        const images::RegistryAuths credentials = pullCredentials(inputs());
         unpacked =
             co_await m_node.images.prepareWith(image, images::PullPolicy::Always, credentials);
         const QString seconds =

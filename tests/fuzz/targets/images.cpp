@@ -2,6 +2,7 @@
 #include "agent/images/engine/documents.h"
 #include "agent/images/engine/records.h"
 #include "agent/images/engine/reference.h"
+#include "agent/images/engine/registries.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -46,6 +47,13 @@ Finding parseImageDocument(const QByteArray &input)
     note(images::parseConfiguration(input));
     note(images::decodeNodeRecord(input));
     note(images::decodeCredentials(input));
+    note(images::decodeLayerRecord(input));
+    const images::Reference reference{"a.example.org", "team/web", "1", {}};
+    if (const auto sources = note(images::pullSources({input}, reference));
+        sources && sources->isEmpty())
+        return {"registries.conf leaves no source", {}};
+    way += QByteArray::number(images::parseChallenge(input).contains("realm"));
+    way += QByteArray::number(images::matchingSecrets({{input, "auth"}}, reference).size());
     return {{}, way};
 }
 
@@ -62,6 +70,10 @@ QByteArrayList imageDocumentSeeds()
     return {
         images::ociManifest({blob, {blob, {kDigest, 7, true}}}),
         images::ociIndex(blob),
+        "[[registry]]\nlocation = 'a.example.org'\nmirror = [{location = 'm.io', insecure = true}]",
+        R"(Bearer realm="https://example.org/token",service=registry)",
+        "https://*.example.org/v2/team",
+        images::encodeRecord(images::LayerRecord{1, 2, 3, {{kDigest, "4"}}}),
         R"([{"Config":"c.json","RepoTags":["web:1","quay.io/a/b:2"],"Layers":["l.tar"]}])",
         R"({"os":"linux","created":"2023-06-10T00:00:00Z","rootfs":{"diff_ids":["x"]}})",
         images::encodeRecord(images::CatalogRecord{1, {{"web:1", kDigest, kDigest, 5, 6}}}),

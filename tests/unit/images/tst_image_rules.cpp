@@ -4,9 +4,13 @@
 #include "agent/images/engine/eviction.h"
 #include "agent/images/engine/limits.h"
 #include "agent/images/engine/reference.h"
+#include "agent/images/engine/registries.h"
+#include "agent/images/tool.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
+#include <pwd.h>
+#include <unistd.h>
 
 using namespace qd;
 using namespace qd::images;
@@ -19,6 +23,21 @@ template <class T>
 QString codeOf(const Result<T> &result)
 {
     return result ? QString() : result.error().code;
+}
+
+Reference named(const QString &name)
+{
+    return parseReference(name).value();
+}
+
+/// The names of the sources, with "!" after an insecure one; or the code of the error.
+QString sourcesOf(const QByteArrayList &settings, const QString &name)
+{
+    const auto sources = pullSources(settings, named(name));
+    QStringList names;
+    for (const PullSource &source : sources.value_or(QList<PullSource>()))
+        names << source.reference.fullName() + (source.isInsecure ? "!" : "");
+    return sources ? names.join(u' ') : sources.error().code;
 }
 
 Task<int> countedWait(Notifier *gate, int *started, int *ended)
@@ -164,6 +183,94 @@ private Q_SLOTS:
         QCOMPARE(one->first().names, QStringList{"a:latest"});
         const QByteArray two = "{\"manifests\":[" + entry('a') + ',' + entry('b') + "]}";
         QCOMPARE(codeOf(parseOciArchiveIndex(two)), code::badInput);
+    }
+
+    void pullSecretsMatchAsInTheKubelet()
+    {
+        const auto matches = [](const QString &key, const QString &image) {
+            return !matchingSecrets({{key, "auth"}}, named(image)).isEmpty();
+        };
+        for (const char *key :
+             {"eu.r.io", "https://eu.r.io/", "http://eu.r.io/v1/", "eu.r.io/v2/team", "*.r.io",
+              "e*.*.io", "eu.r.io/te", "*.r.io/team/web"})
+            QVERIFY2(matches(key, "eu.r.io/team/web:1"), key);
+        for (const char *key :
+             {"", "r.io", "*.io", "*", "*.eu.r.io", "eu.r.io:443", "eu.r.io/other", "eu.r.io/*",
+              "eu.r.io/team/web/x", "index.docker.io"})
+            QVERIFY2(!matches(key, "eu.r.io/team/web:1"), key);
+        QVERIFY(matches("*.r.io:5000", "a.r.io:5000/web"));
+        QVERIFY(!matches("*.r.io", "a.r.io:5000/web"));
+        QVERIFY(matches("[::1]:5000", "[::1]:5000/web"));
+        QVERIFY(matches("https://index.docker.io/v1/", "busybox"));
+        const QList<std::pair<QString, QString>> secrets{
+            {"*.r.io", "glob"},    {"a.r.io", "first"},         {"a.r.io/team", "path"},
+            {"a.r.io/", "second"}, {"https://a.r.io", "first"}, {"b.r.io", "other"}};
+        QCOMPARE(
+            matchingSecrets(secrets, named("a.r.io/team/web")),
+            QStringList({"path", "first", "second", "glob"}));
+    }
+
+    void theProbeGoesWhereSkopeoDoes()
+    {
+        const QByteArray hub = R"([[registry]]
+            location = "docker.io"
+            mirror = [{location = "m.io/hub/", insecure = true},
+                      {location = "d.io", pull-from-mirror = "digest-only"}])";
+        QCOMPARE(sourcesOf({}, "a"), "docker.io/library/a:latest");
+        QCOMPARE(sourcesOf({hub}, "a:1"), "m.io/hub/library/a:1! docker.io/library/a:1");
+        QCOMPARE(sourcesOf({hub}, "a@" + kDigest).count(kDigest), 3);
+        QCOMPARE(sourcesOf({hub}, "docker.io.org/a:1"), "docker.io.org/a:1");
+        const QByteArray moved = "[[registry]]\nprefix = 'docker.io/library'\nlocation = 'n.io/l'";
+        QCOMPARE(sourcesOf({moved, hub}, "a:1"), "n.io/l/a:1");
+        QCOMPARE(
+            sourcesOf({hub, "[[registry]]\nlocation = 'docker.io'"}, "a/b:1"), "docker.io/a/b:1");
+        for (const char *unknown :
+             {"[[registry]]\nprefix = '*.io'", "[registries.block]\nregistries = ['docker.io']",
+              "[[registry]]\nlocation = 'docker.io'\nblocked = true", "registry = [1]", "[["})
+            QCOMPARE(sourcesOf({unknown}, "a"), code::unsupported);
+    }
+
+    void randomChallengesSurviveParsing()
+    {
+        const QStringList pieces{"a", " ", ",", "=", "realm=", ":", "/"};
+        QRandomGenerator random(29);
+        for (int round = 0; round < 500; ++round) {
+            QMap<QString, QString> expected{{"", "bearer"}};
+            QStringList parameters;
+            for (const char *name : {"Realm", "service", "scope"}) {
+                QString &value = expected[QString(name).toLower()];
+                for (int i = random.bounded(6); i > 0; --i)
+                    value += pieces[random.bounded(int(pieces.size()))];
+                parameters << name + ("=\"" + value + u'"');
+            }
+            const QString header = "Bearer " + parameters.join(round % 2 ? ", " : ",");
+            QCOMPARE(parseChallenge(header.toLatin1()), expected);
+        }
+    }
+
+    void anImportIsRecognizedUnderTheIdsThatDockerGivesIt()
+    {
+        const NodeRecord record{1, {}, {{"web:1", "config"}}, {{"web:1", "loaded pulled"}}};
+        for (const char *id : {"config", "loaded", "pulled"})
+            QVERIFY(record.isImportInDocker("web:1", "config", id));
+        QVERIFY(!record.isImportInDocker("web:1", "config", "retagged"));
+        QVERIFY(!record.isImportInDocker("web:1", "config", ""));
+        QVERIFY(!record.isImportInDocker("web:1", "newer", "loaded"));
+        QVERIFY(!record.isImportInDocker("other:1", "config", "loaded"));
+    }
+
+    void aToolGetsTheAccountsHomeInASystemService()
+    {
+        const QByteArray home = qgetenv("HOME");
+        const auto restore = qScopeGuard([&home] { qputenv("HOME", home); });
+        qunsetenv("HOME");
+        QByteArray output;
+        QObject owner;
+        runTool({"printenv", {"HOME"}}).spawn(&owner, [&](const Result<QByteArray> &printed) {
+            output = printed.value_or("none").trimmed();
+        });
+        QTRY_VERIFY(!output.isEmpty());
+        QCOMPARE(output, getpwuid(geteuid())->pw_dir);
     }
 
     void aSharedTaskEndsWithItsLastCaller()

@@ -187,8 +187,9 @@ private Q_SLOTS:
     void readsPullSecrets()
     {
         const QJsonObject pod =
-            podWith("{'imagePullSecrets':[{'name':'missing'},{'name':'pull'}]}");
-        QCOMPARE(pullCredentials({m_state, pod, {}, {}}), StringMap({{"r", "YTpi"}}));
+            podWith("{'imagePullSecrets':[{'name':'missing'},{'name':'pull'},{'name':'pull'}]}");
+        const std::pair<QString, QString> login{"r", "YTpi"};
+        QCOMPARE(pullCredentials({m_state, pod, {}, {}}), QList({login, login}));
     }
 
     void readsOnlyItsOwnStoredFormat()

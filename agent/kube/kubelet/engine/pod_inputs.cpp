@@ -321,9 +321,9 @@ bool isContainedPath(const QString &path)
            !path.split(u'/').contains(u"..");
 }
 
-StringMap pullCredentials(const PodInputs &inputs)
+QList<std::pair<QString, QString>> pullCredentials(const PodInputs &inputs)
 {
-    StringMap credentials;
+    QList<std::pair<QString, QString>> credentials;
     for (const QJsonObject &reference : objectsAt(inputs.pod, "spec.imagePullSecrets")) {
         const KeyedData data =
             referencedData(inputs, Kind::Secret, reference).value_or(KeyedData());
@@ -336,10 +336,9 @@ StringMap pullCredentials(const PodInputs &inputs)
         for (auto entry = auths.begin(); entry != auths.end(); ++entry) {
             const QJsonObject login = entry->toObject();
             const QString pair = stringAt(login, "username") + u':' + stringAt(login, "password");
-            if (!credentials.contains(entry.key()))
-                credentials.insert(
-                    entry.key(),
-                    login.value(u"auth").toString(QString::fromLatin1(pair.toUtf8().toBase64())));
+            const QString auth = stringAt(login, "auth");
+            credentials.emplace_back(
+                entry.key(), auth.isEmpty() ? QString::fromLatin1(pair.toUtf8().toBase64()) : auth);
         }
     }
     return credentials;

@@ -40,8 +40,9 @@ Result<ProjectedFiles> projectVolume(const PodInputs &inputs, const QJsonObject 
 /// Not empty, not absolute, and without NUL or a component "..".
 bool isContainedPath(const QString &path);
 
-/// "USER:PASSWORD" in Base64 by registry, from the pod's imagePullSecrets that exist.
-StringMap pullCredentials(const PodInputs &inputs);
+/// Each registry pattern with its "USER:PASSWORD" in Base64, in the order of the pod's
+/// imagePullSecrets that exist.
+QList<std::pair<QString, QString>> pullCredentials(const PodInputs &inputs);
 
 /// The ConfigMaps and Secrets that the functions above may read.
 QList<Key> referencedObjects(const QJsonObject &pod);
