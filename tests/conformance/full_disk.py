@@ -100,11 +100,15 @@ class FullDisk(Case):
     @proves("R-45")
     def test_2_a_leader_whose_disk_is_full_leaves_the_lead_to_another(self):
         leader = self.await_leader()
+        for number in range(4):  # more than the quota that a full disk leaves
+            self.assertEqual(try_put(leader.endpoint(), f"/large/{number}", "x" * 400_000)[0], 201)
         self.disks[leader].fill()
         wait_for(lambda: self.leader() not in (None, leader), 10, "another leader")
         self.await_written(leader, "/two")
         self.assertEqual(health(leader)[0], 503)
         self.assertIn("ALARM", leader.log())
+        self.assertNotIn("delete keys", leader.log())
+        self.assertEqual(call(self.await_leader().endpoint(), "DELETE", "/v2/keys/large?recursive=true")[0], 200)
 
     @proves("R-45")
     def test_3_when_all_are_full_reads_go_on_and_writes_are_refused_in_words(self):

@@ -458,19 +458,30 @@ void Replica::watchSpace()
     const wal::Space space = m_world.disk.space();
     using Room = SpaceWatch::LogRoom;
     const Room more = m_wal->isNearlyFull() ? Room::Little : Room::Enough;
+    const bool wasLow = m_space.isLow();
     m_space.look(space, isWaiting ? Room::None : more);
     m_quota = DiskQuota::of(space, m_options.segmentSize);
     m_compaction.blocked = false;
     compactIfNeeded();
     trimHistory();
-    if (isFull())
+    // A quota that follows from this member's disk limits the cluster only while it leads, and a
+    // nearly full disk has an alarm of its own.
+    const bool lacksDisk =
+        isFull() && m_world.machine.byteCount() + m_v3.byteCount() <= m_options.mostStateBytes;
+    if (isFull() && (!lacksDisk || (isLeader() && !m_space.isLow())))
         alarm(Alarm::Kind::NoSpace, kNobody, quotaMessage());
     else if (isV3Full())
         alarm(Alarm::Kind::NoSpace, kNobody, v3QuotaMessage());
     else
         m_alarms.lift(Alarm::Kind::NoSpace, kNobody);
+    if (m_space.isLow() != wasLow && (lacksDisk || !wasLow)) // the alarm's text changes
+        m_alarms.lift(Alarm::Kind::NoSpace, m_options.raft.id);
     if (m_space.isLow()) {
         beLow();
+    } else if (lacksDisk && !isLeader()) {
+        alarm(
+            Alarm::Kind::NoSpace, m_options.raft.id,
+            QStringLiteral("its disk has too little space for the store; free disk space"));
     } else if (m_alarms.lift(Alarm::Kind::NoSpace, m_options.raft.id)) {
         qCInfo(lcStore) << "disk space is available again:" << space.free << "bytes";
     }
