@@ -95,6 +95,15 @@ NodeController::~NodeController()
     m_fleet.engine().setPodSource({});
 }
 
+void NodeController::followSilentWorkers(store::StoreClient &store)
+{
+    m_silent.emplace(store, [this](const QString &machineId) {
+        if (const QString name = m_machineIds.key(machineId);
+            !name.isEmpty() && m_leadership.isLeader())
+            markDirty(name);
+    });
+}
+
 void NodeController::followLeadership()
 {
     m_pass.cancel();
@@ -177,6 +186,7 @@ Member NodeController::memberOf(const QString &machineId) const
         !m_recovery.isSettling(m_context.clock.monotonicMs()))
         member.presence =
             m_fleet.knows(machineId) ? Member::Presence::Lost : Member::Presence::Removed;
+    member.isSilent = m_silent && m_silent->contains(machineId);
     if (cordon == qd::Node::Cordon::Draining) {
         const FleetTask drain = state.tasks().value(machineId);
         member.drainAtOnce = std::max(1, drain.atOnce);

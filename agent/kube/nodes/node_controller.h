@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/fleet/service.h"
+#include "agent/fleet/silent_workers.h"
 #include "agent/kube/core/context.h"
 #include "agent/kube/core/leadership.h"
 #include "agent/kube/nodes/engine/node_plan.h"
@@ -17,6 +18,9 @@ class NodeController : public QObject {
 public:
     NodeController(const Context &context, Leadership &leadership, fleet::Service &fleet);
     ~NodeController() override;
+
+    /// Withdraws the endpoints of workers as soon as a voter marks them as silent.
+    void followSilentWorkers(store::StoreClient &store);
 
 private:
     void followLeadership();
@@ -47,6 +51,7 @@ private:
     Leadership &m_leadership;
     fleet::Service &m_fleet;
     Recovery m_recovery;
+    std::optional<fleet::SilentWorkers> m_silent;
     QHash<QString, QString> m_machineIds; ///< by the names of the members' Nodes
 
     // The rest is used only on the leader.

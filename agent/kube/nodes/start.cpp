@@ -86,7 +86,7 @@ control::Feature start(
     if (agent.isWorker)
         components->workerPods.emplace(context, fleet);
     else
-        components->controller.emplace(context, leadership, fleet);
+        components->controller.emplace(context, leadership, fleet).followSilentWorkers(agent.store);
     return components;
 }
 

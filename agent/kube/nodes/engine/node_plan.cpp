@@ -155,7 +155,7 @@ private:
         if (QJsonObject edited = node.json; edit(edited) && edited != node.json)
             m_plan.editNode = edit;
 
-        if (isLost) {
+        if (isLost || member.isSilent) {
             m_plan.watchesPods = true;
             for (const ObjectPtr &pod : pods()) {
                 if (isPodReady(pod->json))

@@ -23,6 +23,8 @@ struct Member {
     bool cordoned = false;
     int drainAtOnce = 0; ///< 0: no drain is running
     bool isDrainForced = false;
+    /// It has stopped responding. Its pods get no traffic, but stay until it is lost.
+    bool isSilent = false;
 
     bool operator==(const Member &) const = default;
 };
