@@ -9,7 +9,7 @@ set(QD_AREA_DIRECTORIES_store etcd node peer raft replica simulation store wal m
 set(QD_AREA_DIRECTORIES_units nodeunits systemd unitfile units units_bus units_driver units_engine)
 set(QD_AREA_DIRECTORIES_journal journal logs)
 set(QD_AREA_DIRECTORIES_fleet fleet fleetctl scheduler)
-set(QD_AREA_DIRECTORIES_console charts gui items metrics model models scripting session terminal window)
+set(QD_AREA_DIRECTORIES_console charts gui health items metrics model models scripting session terminal window)
 set(QD_AREA_DIRECTORIES_containers appc containers docker images nativeruntime network)
 set(QD_AREA_DIRECTORIES_pods kube kube_schema kube_server kube_controllers kube_scheduling kubelet kube_streams kube_services)
 set(QD_AREA_DIRECTORIES_base api base codec control grpc http rpc security)

@@ -283,7 +283,8 @@ void Service::metrics(const Request &, const Answer &answer) const
         {200, "Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n",
          metricsText(
              m_cluster, statistics(), {m_health, m_requests, m_server.unreadEnded()},
-             ProcessFigures::now())});
+             ProcessFigures::now()) +
+             (m_extraMetrics ? m_extraMetrics() : QByteArray())});
 }
 
 void Service::debugVars(const Request &, const Answer &answer) const

@@ -72,6 +72,8 @@ public:
     /// Serves a client of the worker `relay` on a new socket pair, and returns the other end.
     /// code::denied if no listener of this node accepts that kind of connection.
     Result<int> openRelayed(const QString &relay, bool encrypted);
+    /// `text` returns further lines for /metrics. It may be empty.
+    void setExtraMetrics(std::function<QByteArray()> text) { m_extraMetrics = std::move(text); }
     quint16 figuresPort() const { return m_figures.port(); }
     qsizetype connections() const { return m_server.connections(); }
     /// Whether keys and members ask for a name and a password.
@@ -132,6 +134,7 @@ private:
     store::Statistics m_reads; ///< of clients, here
     mutable HealthFigures m_health;
     RequestFigures m_requests;
+    std::function<QByteArray()> m_extraMetrics;
     http::ChangeReporter m_changes;
     FallbackHandler m_fallback;
     QByteArray m_clusterField;

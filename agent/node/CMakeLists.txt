@@ -15,6 +15,7 @@ qd_library(qd_node
           qd_network
           qd_policy
           qd_metrics
+          qd_health
           qd_workers
           qd_tracing
           qd_update_client qd_update_reboot qd_update_server qd_update_settings

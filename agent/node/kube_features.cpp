@@ -4,6 +4,7 @@
 #include "agent/access/service.h"
 #include "agent/control/event_sink.h"
 #include "agent/control/interfaces.h"
+#include "agent/health/start.h"
 #include "agent/kube/controllers/start.h"
 #include "agent/kube/dns/start.h"
 #include "agent/kube/kubelet/start.h"
@@ -59,6 +60,7 @@ struct Kubernetes : QObject {
     control::Feature proxy;
     control::Feature dns;
     std::unique_ptr<kube::server::Server> server;
+    control::Feature health;
 };
 
 QString deriveNodeName(const control::FeatureContext &agent)
@@ -124,6 +126,7 @@ control::Feature startKubernetes(
     all->proxy = kube::proxy::start(context, agent);
     all->dns = kube::dns::start(context, agent);
     metrics.followPods(context);
+    all->health = health::start({agent, context, all->kubelet.get()}, core.etcd);
 
     if (!core.access)
         return all;

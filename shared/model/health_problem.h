@@ -22,6 +22,7 @@ struct HealthProblem {
     Q_PROPERTY(QString cause MEMBER cause)
     Q_PROPERTY(QString remedy MEMBER remedy)
     Q_PROPERTY(QDateTime since MEMBER since)
+    Q_PROPERTY(qint32 count MEMBER count)
 
 public:
     /// Unknown: a check could not run.
@@ -39,7 +40,8 @@ public:
     QString summary; ///< such as "node-2 is unreachable"
     QString cause;
     QString remedy;
-    QDateTime since; ///< when the reporting agent first saw it
+    QDateTime since;  ///< when the reporting agent first saw it
+    qint32 count = 1; ///< more in a row that stands for a rule's unlisted problems
 
     bool operator==(const HealthProblem &) const = default;
 };

@@ -18,7 +18,7 @@ MAX_LINE, MAX_FUNCTION, MAX_FILE = 100, 70, 800
 PURE = ("agent/raft/", "agent/store/", "agent/kv/", "agent/units/engine/", "agent/fleet/engine/", "agent/scheduler/",
         "shared/unitfile/", "shared/codec/", "agent/events/engine/", "agent/images/engine/", "agent/network/engine/",
         "agent/balancer/engine/", "shared/kube/", "agent/kube/schema/", "agent/kube/admission/",
-        "agent/appc/engine/",
+        "agent/appc/engine/", "agent/health/engine/", "shared/health/",
         "agent/update/omaha/", *(f"agent/update/{module}/engine/" for module in ("client", "server", "reboot")),
         *(f"agent/kube/{module}/engine/"
           for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns", "streams")))

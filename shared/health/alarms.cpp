@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/api/raft_alarms.h"
+#include "shared/health/alarms.h"
 
 #include <algorithm>
 
-namespace qd::session {
+namespace qd::health {
 
 QList<Alarm> alarmsOf(const QList<RaftStatus> &all)
 {
@@ -34,4 +34,4 @@ QString alarmText(const Alarm &alarm)
            alarm.sentence;
 }
 
-} // namespace qd::session
+} // namespace qd::health

@@ -1,0 +1,1 @@
+qd_test(tst_health SOURCES tst_health.cpp LINKS qd_health qd_kube_nodes_engine)
