@@ -24,7 +24,7 @@ constexpr const char *kRecordedCollections[] = {
     "nodes",        "units",          "raft",           "quorum",       "events",
     "fleetTasks",   "containers",     "images",         "overlayNodes", "subnetLeases",
     "nodeUpdates",  "releases",       "updateChannels", "updateGroups", "updateInstances",
-    "rebootQueues", "versionHistory", "nodeUsage",      "podGroups"};
+    "rebootQueues", "versionHistory", "nodeUsage",      "podGroups",    "health"};
 constexpr kube::Kind kRecordedKinds[] = {
     kube::Kind::Namespace,  kube::Kind::Pod,        kube::Kind::Service,
     kube::Kind::Deployment, kube::Kind::ReplicaSet, kube::Kind::ReplicationController,

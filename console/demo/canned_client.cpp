@@ -235,6 +235,7 @@ void CannedClient::publish(
         if (subscription && subscription->collection == collection)
             Q_EMIT subscription->changed(changed, removed);
     }
+    Q_EMIT published(collection);
 }
 
 void CannedClient::publishAll(const QString &collection, const QStringList &removed)
@@ -246,6 +247,7 @@ void CannedClient::publishAll(const QString &collection, const QStringList &remo
         if (const auto current = rows(collection, subscription->params))
             Q_EMIT subscription->changed(*current, removed);
     }
+    Q_EMIT published(collection);
 }
 
 } // namespace qd::demo

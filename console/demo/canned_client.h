@@ -59,6 +59,9 @@ public:
     void
     publish(const QString &collection, const QList<QCborMap> &changed, const QStringList &removed);
 
+Q_SIGNALS:
+    void published(const QString &collection);
+
 protected:
     /// Handles a method that has no canned reply.
     virtual Result<QCborMap>

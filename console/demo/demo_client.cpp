@@ -89,6 +89,11 @@ DemoClient::DemoClient(const QString &kind, QObject *parent)
     , m_data(DemoData::make(kind))
     , m_engine(DemoEngine::make(kind))
 {
+    connect(this, &CannedClient::published, this, [this](const QString &collection) {
+        if (collection == u"nodes" || collection == u"units" || collection == u"raft" ||
+            collection == u"fleetTasks")
+            publishHealth();
+    });
 }
 
 Result<QCborMap>
@@ -448,6 +453,8 @@ Result<QList<QCborMap>> DemoClient::rows(const QString &collection, const QCborM
         return encodeRows(m_tasks);
     if (collection == QLatin1String("raft"))
         return encodeRows(m_data.raft);
+    if (collection == QLatin1String("health"))
+        return healthRows();
     if (collection != QLatin1String("store"))
         return CannedClient::rows(collection, params);
     const QString prefix = params.value(QLatin1String("key")).toString() + u'/';

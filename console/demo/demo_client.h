@@ -64,6 +64,8 @@ private:
     Result<QCborMap>
     answer(const QString &method, const QCborMap &params, const QString &nodeId) override;
     Result<QList<QCborMap>> rows(const QString &collection, const QCborMap &params) const override;
+    QList<QCborMap> healthRows() const;
+    void publishHealth();
     Result<QCborMap>
     tellOfJournal(const QString &method, const QCborMap &params, const QString &nodeId);
     void tellJournal(DemoStream &stream);
@@ -99,6 +101,7 @@ private:
     qint64 m_restarts = 0;            ///< of agents
     int m_second = 0;                 ///< of what units use
     QList<QJsonObject> m_events;      ///< of the store, oldest first
+    mutable QStringList m_healthIds;  ///< as last sent
     qint64 m_index = 18'442;          ///< of the store
 };
 

@@ -19,15 +19,24 @@ AbstractButton {
                                   && tab.session.units.phase === LiveTable.Ready
     readonly property bool unavailable: tab.session.link === ConsoleSession.Lost
                                         || tab.session.staleness.noQuorum
-    readonly property int failing: tab.session.nodes.total - tab.session.nodes.readyCount
-                                   + tab.session.units.failedCount
-    readonly property int failingPods: Math.max(0, pods.count)
-    readonly property int alarms: tab.session.raft.alarms.length
+    readonly property var alerts: tab.extensions.unsilenced
+    readonly property int alertErrors: tab.alerts.filter(alert => alert.severity === "error").length
+    // Without the agent's health model, the tab counts what it can and is never green.
+    readonly property int localErrors: !report.unsupported ? 0
+        : tab.session.nodes.total - tab.session.nodes.readyCount + tab.session.units.failedCount
+          + Math.max(0, pods.count) + tab.session.raft.alarms.length
     readonly property int problems: !tab.known || tab.session.staleness.stale
-                                    ? 0 : tab.failing + tab.failingPods + tab.alarms
+                                    ? 0 : report.errors + tab.localErrors + tab.alertErrors
+    readonly property int warnings: report.warnings + tab.alerts.length - tab.alertErrors
     readonly property int tone: tab.unavailable || tab.problems > 0 ? Tone.Bad
-                                : !tab.known || tab.session.staleness.stale ? Tone.Busy
-                                : pods.count < 0 ? Tone.Neutral : Tone.Good
+                                : !tab.known || tab.session.staleness.stale || report.loading
+                                  ? Tone.Busy
+                                : tab.warnings > 0 ? Tone.Warn
+                                : report.unsupported || report.unchecked > 0 ? Tone.Neutral
+                                : Tone.Good
+    readonly property ExtensionStatus extensions: ExtensionStatus {
+        extensions: tab.session.script.extensions
+    }
     readonly property string health: {
         if (tab.session.link === ConsoleSession.Lost)
             return qsTr("Connection lost");
@@ -36,14 +45,10 @@ AbstractButton {
         if (tab.tone === Tone.Busy)
             return qsTr("State unknown");
         if (tab.tone === Tone.Good)
-            return qsTr("All nodes ready, no failing units or pods");
-        const parts = [
-            tab.failing > 0 ? qsTr("Nodes and units with problems: %1").arg(tab.failing)
-                            : qsTr("All nodes ready, no failing units"),
-            pods.count < 0 ? qsTr("Pod state unknown") : qsTr("Failing pods: %1").arg(pods.count)];
-        if (tab.alarms > 0)
-            parts.push(qsTr("Raft alarm"));
-        return parts.join(". ");
+            return qsTr("No problems found");
+        if (tab.tone === Tone.Neutral)
+            return qsTr("Some checks could not run");
+        return qsTr("Errors: %1 · Warnings: %2").arg(tab.problems).arg(tab.warnings);
     }
 
     signal menuRequested
@@ -74,11 +79,17 @@ AbstractButton {
         }
     }
 
+    HealthSummary {
+        id: report
+
+        session: tab.session
+        active: true
+    }
     FailingPods {
         id: pods
 
         session: tab.session
-        active: true
+        active: report.unsupported
     }
     MouseArea {
         anchors.fill: parent

@@ -4,7 +4,8 @@ import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
-// A panel of links to objects. Rows: {tone, title, detail, aside, done, total, kind, key, node}.
+// A panel of links to objects.
+// Rows: {tone, title, detail, remedy, aside, done, total, kind, key, node}.
 Panel {
     id: panel
 
@@ -57,6 +58,7 @@ Panel {
             required property int index
             readonly property var row: panel.rows[item.index] ?? {"tone": 0, "title": ""}
             readonly property var texts: [title.text, detail.text, aside.text]
+            readonly property string remedy: item.row.remedy ?? ""
             readonly property bool hasProgress: item.row.total > 0
 
             width: list.width - 6
@@ -65,6 +67,7 @@ Panel {
             color: pointer.hovered ? Theme.hover : "transparent"
             Accessible.role: Accessible.Link
             Accessible.name: item.texts.filter(text => text).join(", ")
+            Accessible.description: item.remedy
             Accessible.onPressAction: panel.open(item.index)
 
             StateMark {
@@ -139,11 +142,12 @@ Panel {
             }
             Loader {
                 anchors.fill: parent
-                active: pointer.hovered && (title.truncated || detail.truncated)
+                active: (pointer.hovered || item.activeFocus)
+                        && (title.truncated || detail.truncated || item.remedy !== "")
                 sourceComponent: Item {
                     UiToolTip {
                         visible: true
-                        text: (title.text + "\n" + detail.text).trim()
+                        text: [title.text, detail.text, item.remedy].filter(line => line).join("\n")
                     }
                 }
             }

@@ -41,7 +41,7 @@ Row {
             return [Tone.Warn, qsTr("Warning"), counts];
         if (strip.loading)
             return [Tone.Busy, qsTr("Checking…"), ""];
-        if (strip.summary.unchecked !== "")
+        if (strip.summary.unchecked !== "" || strip.summary.unknown > 0)
             return [Tone.Neutral, qsTr("Unknown"), qsTr("Some checks could not run")];
         return [Tone.Good, qsTr("Healthy"), qsTr("No problems found")];
     }

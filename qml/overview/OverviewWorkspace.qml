@@ -29,8 +29,8 @@ Workspace {
     }
     readonly property var problems: {
         const all = Array.from(overview.problems).concat(workspace.alerts);
-        return all.filter(row => row.tone === Tone.Bad)
-            .concat(all.filter(row => row.tone !== Tone.Bad));
+        return [Tone.Bad, Tone.Warn, Tone.Neutral]
+            .reduce((rows, tone) => rows.concat(all.filter(row => row.tone === tone)), []);
     }
     readonly property var history: usageModel.history
     readonly property var events: recent.rows

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/charts/treemap.h"
+#include "console/models/overview/health_summary.h"
 #include "console/models/overview/usage_models.h"
 #include "desk.h"
+#include "shared/health/problems.h"
 
 #include <QRandomGenerator>
 #include <QSignalSpy>
@@ -79,22 +81,46 @@ private Q_SLOTS:
         QVERIFY(desk.says("Cluster health: Disconnected"));
     }
 
-    void theTabDoesNotReportUnknownPodsAsHealthy()
+    void theTabAndTheOverviewShowTheAgentsProblems()
+    {
+        using health::Severity;
+        Desk desk(QStringLiteral("empty"));
+        QVERIFY(desk.connected("overview"));
+        QVERIFY(desk.says("harbour, No problems found"));
+        QVERIFY(desk.says("Cluster health: Healthy"));
+        const auto report = [&desk](health::RuleId rule, Severity severity) {
+            const auto problem = health::problemOf(rule, severity, {"b", "node-2"}, "The cause");
+            desk.client().publish("health", {codec::toCbor(problem)}, {});
+        };
+        report("check.node", Severity::Unknown);
+        QVERIFY(desk.says("harbour, Some checks could not run"));
+        QVERIFY(desk.says("Cluster health: Unknown"));
+        report("node.cordoned", Severity::Warning);
+        QVERIFY(desk.says("harbour, Errors: 0 · Warnings: 1"));
+        report("overlay.unreachable", Severity::Error);
+        QVERIFY(desk.says("harbour, Errors: 1 · Warnings: 1"));
+        QVERIFY(desk.says("Cluster health: Degraded. Errors: 1 · Warnings: 1"));
+        QVERIFY(desk.says("node-2 is cut off from the pod network, The cause"));
+    }
+
+    void anAgentWithoutTheHealthModelIsNeverHealthy()
     {
         Desk desk(QStringLiteral("empty"));
-        QVERIFY(desk.connected());
-        QVERIFY(desk.says("harbour, All nodes ready, no failing units or pods"));
+        QVERIFY(desk.connected("raft"));
+        QVERIFY(desk.says("harbour, No problems found"));
+        const Error oldAgent{code::notFound, "Old agent", {}, {}};
+        auto *const summary = desk.item("clusterTab0")->findChild<models::HealthSummary *>();
+        QVERIFY(summary);
+        desk.client().failNext("health", oldAgent);
+        Q_EMIT summary->scopeChanged();
+        QVERIFY(desk.says("harbour, Some checks could not run"));
+        desk.client().failNext("health", oldAgent);
+        desk.stage.go("overview");
+        QVERIFY(desk.says("The network and the workloads were not checked: Old agent"));
+        QVERIFY(desk.says("Cluster health: Unknown"));
         desk.client().publish("podGroups", {codec::toCbor(PodGroup{.id = "a", .failing = 2})}, {});
-        QVERIFY(desk.says("Failing pods: 2"));
-
-        auto *const pods = desk.item("clusterTab0")->findChild<models::FailingPods *>();
-        QVERIFY(pods);
-        pods->setSession(nullptr);
-        desk.client().failNext("podGroups", {code::unsupported, "Old agent", {}, {}});
-        pods->setSession(&desk.session());
-        const QSignalSpy changed(pods, &models::FailingPods::changed);
-        QTRY_VERIFY(changed.size() >= 2); // the subscription and its first refresh
-        QVERIFY(desk.says("harbour, All nodes ready, no failing units. Pod state unknown"));
+        QVERIFY(desk.says("harbour, Errors: 2 · Warnings: 0"));
+        QVERIFY(desk.says("Cluster health: Degraded. Errors: 2"));
     }
 
     void recentEventsNameTheirNode()

@@ -3,7 +3,10 @@
 #include "console/cli/health.h"
 #include "console/cli/invocation.h"
 #include "console/cli/live_rows.h"
+#include "console/session/calls.h"
 #include "shared/api/methods/cluster.h"
+#include "shared/api/methods/health.h"
+#include "shared/health/problems.h"
 #include "shared/model/quorum_tracker.h"
 
 #include <QMap>
@@ -13,6 +16,7 @@ namespace qd::cli {
 namespace {
 
 constexpr int kAskAgainMs = 1'000;
+constexpr int kReportDeadlineMs = 8'000;
 const QString kKeyNotFound = QStringLiteral("etcd.100");
 
 /// Watches nodes and consensus until they are well, or until the time is over.
@@ -24,6 +28,7 @@ public:
         , m_raft(run.client().subscribe(api::kRaft.name), &RaftStatus::nodeId)
         , m_wanted(int(run.values().number(QStringLiteral("nodes"), 0)))
         , m_waits(run.values().has(QStringLiteral("wait")))
+        , m_isStrict(run.values().has(QStringLiteral("strict")))
     {
         follow(m_nodes);
         follow(m_raft);
@@ -67,7 +72,7 @@ private:
         if (m_ailments.isEmpty())
             askMajority();
         else if (!m_waits)
-            timeOver();
+            askProblems();
     }
 
     /// A read that a majority must confirm: the proof that what the rows say is true now.
@@ -82,55 +87,120 @@ private:
         request.quorum = true;
         m_run.settle(m_run.api().storeGet(request), [this](const auto &answer) {
             m_asking = false;
-            if (answer || answer.error().code == kKeyNotFound) {
-                healthy();
-                return;
-            }
-            m_ailments = {QStringLiteral("no quorum: ") + answer.error().text()};
-            if (m_waits)
-                m_again.start();
+            if (!answer && answer.error().code != kKeyNotFound)
+                m_ailments = {QStringLiteral("no quorum: ") + answer.error().text()};
+            if (m_ailments.isEmpty() || !m_waits)
+                askProblems();
             else
-                timeOver();
+                m_again.start();
         });
     }
 
-    void healthy()
+    void askProblems()
     {
-        const QList<RaftStatus> raft = withOneLeader(m_raft.values());
-        QString leader;
-        for (const RaftStatus &status : raft) {
-            if (status.role == Node::Role::Leader)
-                leader = status.nodeName;
-        }
-        if (m_run.json())
-            m_run.out().json(
-                {{QStringLiteral("healthy"), true},
-                 {QStringLiteral("nodes"), members().size()},
-                 {QStringLiteral("leader"), leader}});
-        else
-            m_run.out().line(QStringLiteral("healthy: %1 nodes ready, leader %2")
-                                 .arg(members().size())
-                                 .arg(leader));
-        m_run.finish();
+        m_asking = true;
+        const session::CallOptions options{.deadlineMs = kReportDeadlineMs};
+        m_run.settle(
+            session::call(m_run.client(), api::kClusterHealth, {}, options),
+            [this](const Result<api::HealthReport> &report) {
+                m_asking = false;
+                m_problems = report ? report->problems : problemsWithoutReport(report.error());
+                addSilentWorkers();
+                if (passes() || !m_waits)
+                    conclude();
+                else
+                    m_again.start();
+            });
     }
 
+    static health::Problems problemsWithoutReport(const Error &error)
+    {
+        const QString cause =
+            error.code == code::notFound
+                ? QStringLiteral("The agent is too old to check the network and the workloads")
+                : error.text();
+        return {health::failedCheck(QStringLiteral("health"), cause)};
+    }
+
+    /// Such a worker is listed as Ready until its presence expires.
+    void addSilentWorkers()
+    {
+        for (const Node &node : members()) {
+            const auto isAboutIt = [&node](const HealthProblem &problem) {
+                return problem.rule == u"node.silent" && problem.node == node.id;
+            };
+            if (node.worker && std::ranges::any_of(m_problems, isAboutIt))
+                m_ailments.append(QStringLiteral("%1 is not responding").arg(node.name));
+        }
+    }
+
+    bool passes() const { return m_ailments.isEmpty() && (!m_isStrict || m_problems.isEmpty()); }
+
+    void printProblems()
+    {
+        Output &out = m_run.out();
+        for (const HealthProblem &problem : std::as_const(m_problems)) {
+            const auto severity = size_t(problem.severity);
+            const QString label = std::array{"unknown", "warning", "error"}.at(severity);
+            const Tone tone = std::array{Tone::Faint, Tone::Warning, Tone::Bad}.at(severity);
+            out.line(
+                out.coloured(label.leftJustified(7), tone) + "  " + problem.summary.simplified());
+            if (!problem.cause.isEmpty())
+                out.line("         Cause: " + problem.cause.simplified());
+            if (!problem.remedy.isEmpty())
+                out.line("         Fix: " + problem.remedy.simplified());
+        }
+    }
+
+    void conclude()
+    {
+        const bool isSound = m_ailments.isEmpty();
+        const QString status = isSound ? health::statusOf(m_problems) : QStringLiteral("degraded");
+        QString leader;
+        for (const RaftStatus &member : withOneLeader(m_raft.values())) {
+            if (member.role == Node::Role::Leader)
+                leader = member.nodeName;
+        }
+        if (m_run.json()) {
+            QJsonObject result{
+                {"healthy", passes()},
+                {"nodes", members().size()},
+                {"status", status},
+                {"problems", listJson(0, m_problems).value(u"items")}};
+            if (isSound)
+                result.insert(u"leader", leader);
+            if (!passes())
+                result.insert(u"ailments", QJsonArray::fromStringList(m_ailments));
+            m_run.out().json(result);
+        } else {
+            if (isSound)
+                m_run.out().line(QStringLiteral("%1: %2 nodes ready, leader %3")
+                                     .arg(status, QString::number(members().size()), leader));
+            printProblems();
+        }
+        if (passes())
+            return m_run.finish();
+        m_run.out().error(QStringLiteral("The cluster is not healthy: %1.")
+                              .arg(isSound ? m_problems.first().summary : m_ailments.join(u"; ")));
+        m_run.finish(exit_status::failed);
+    }
+
+    /// The result of a request that is in flight is the last; each request has its own deadline.
     void timeOver()
     {
-        if (!m_nodes.arrived() || !m_raft.arrived()) {
-            Error why{code::unreachable, QStringLiteral("No node is responding"), {}, nullptr};
-            if (m_trouble)
-                why.cause = std::make_shared<const Error>(*m_trouble);
-            m_run.fail(why);
-            return;
-        }
-        if (m_run.json())
-            m_run.out().json(
-                {{QStringLiteral("healthy"), false},
-                 {QStringLiteral("nodes"), members().size()},
-                 {QStringLiteral("ailments"), QJsonArray::fromStringList(m_ailments)}});
-        m_run.out().error(QStringLiteral("The cluster is not healthy: %1.")
-                              .arg(m_ailments.join(QStringLiteral("; "))));
-        m_run.finish(exit_status::failed);
+        m_waits = false;
+        if (m_nodes.arrived() && m_raft.arrived() &&
+            m_run.client().state() == session::Client::State::Connected)
+            return judge();
+        Error why{code::unreachable, QStringLiteral("No node is responding"), {}, nullptr};
+        if (m_trouble)
+            why.cause = std::make_shared<const Error>(*m_trouble);
+        if (!m_nodes.arrived() || !m_raft.arrived())
+            return m_run.fail(why);
+        if (m_ailments.isEmpty())
+            m_ailments.append(why.text());
+        m_problems = problemsWithoutReport(why);
+        conclude();
     }
 
     Invocation &m_run;
@@ -138,14 +208,16 @@ private:
     LiveRows<RaftStatus> m_raft;
     int m_wanted;
     bool m_waits;
+    bool m_isStrict;
     bool m_asking = false;
+    health::Problems m_problems;
     QStringList m_ailments;
     std::optional<Error> m_trouble;
     QTimer m_deadline;
     QTimer m_again;
 };
 
-void health(Invocation &run)
+void watchHealth(Invocation &run)
 {
     run.keep(std::make_unique<HealthWatch>(run));
 }
@@ -159,15 +231,19 @@ Applet clusterHealthApplet()
     applet.summary = "Check whether the cluster is healthy.";
     applet.details =
         "A cluster is healthy if every node is Ready, is a voter and reports the same leader,\n"
-        "no alarm is active (see `qdctl raft alarms`), and a quorum read succeeds.";
+        "no alarm is active (see `qdctl raft alarms`), and a quorum read succeeds.\n"
+        "Problems of the network, workloads, disks, certificates and rollouts are listed with\n"
+        "their causes. They change the exit status only with --strict.";
     applet.options = {
         {"wait", "SECONDS", "wait up to SECONDS for the cluster to become healthy", {}, {}, true},
-        {"nodes", "N", "minimum number of nodes (default: the current number)", {}, {}, true}};
-    applet.examples =
-        QStringList{"qdctl cluster health", "qdctl cluster health --wait 60 --nodes 3"};
+        {"nodes", "N", "minimum number of nodes (default: the current number)", {}, {}, true},
+        {"strict", {}, "also fail on any other error or warning, or a check that cannot run"}};
+    applet.examples = QStringList{
+        "qdctl cluster health", "qdctl cluster health --wait 60 --nodes 3",
+        "qdctl cluster health --strict --json"};
     applet.exits = QStringList{"0 healthy", "1 not healthy"};
     applet.patientWith = "wait";
-    applet.run = health;
+    applet.run = watchHealth;
     return applet;
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "words.h"
 
+#include "shared/health/cluster_rules.h"
+
 #include <QCoreApplication>
 #include <QMetaEnum>
 
@@ -35,7 +37,7 @@ Tone::Value toneOf(const Unit &unit)
 
 bool waitsForNode(const Unit &unit)
 {
-    return unit.machineId.isEmpty() && !unit.global && unit.current != unit.desired;
+    return health::waitsForNode(unit);
 }
 
 QString stateOf(const Unit &unit)

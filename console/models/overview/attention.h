@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster_state.h"
+#include "shared/health/problems.h"
 
 #include <QCoreApplication>
 
@@ -17,37 +18,23 @@ struct Finding {
     QString node;
     int done = 0; ///< of an operation's `total` steps
     int total = 0;
+    QString remedy = {};
 };
 
 /// What the Overview lists. Pure.
 class Attention {
     Q_DECLARE_TR_FUNCTIONS(Attention)
 public:
-    static constexpr int kNearlyFullPercent = 90;
-    static constexpr int kFullPercent = 97;
-    static constexpr int kExpiryWarningDays = 14;
-    static constexpr int kMaxAdvisedVoters = 7;
-
-    /// Errors before warnings, and causes (quorum, nodes) before their effects (workloads).
-    static QList<Finding> problems(const ClusterState &state);
+    /// The agent's problems, or for an agent without a health model, what the same rules find in
+    /// the console's collections. Ranked.
+    static health::Problems problems(const ClusterState &state);
+    /// The rows of the list, in the window's language.
+    static QList<Finding> findings(const ClusterState &state, const health::Problems &problems);
     /// Drains, rollouts and updates that are running.
     static QList<Finding> operations(const ClusterState &state);
 
 private:
-    explicit Attention(const ClusterState &state);
-
-    void checkQuorum();
-    void checkNode(const Node &node);
-    void checkUnits();
-    void checkPods();
-    void checkTask(const FleetTask &task);
-    void checkUpdates();
-    void checkCertificates();
-    QString nodeName(const QString &id) const;
-    Finding describe(const FleetTask &task) const;
-
-    const ClusterState &m_state;
-    QList<Finding> m_findings;
+    static Finding describe(const ClusterState &state, const FleetTask &task);
 };
 
 } // namespace qd::models

@@ -6,6 +6,7 @@
 #include "shared/model/access_entry.h"
 #include "shared/model/alarm.h"
 #include "shared/model/fleet_task.h"
+#include "shared/model/health_problem.h"
 #include "shared/model/node_update.h"
 #include "shared/model/release.h"
 #include "shared/model/usage.h"
@@ -31,6 +32,8 @@ struct ClusterState {
     QMap<QString, UpdateGroup> updateGroups;
     QMap<QString, NodeUpdate> nodeUpdates;
     QMap<QString, AccessEntry> certificates;
+    /// Empty if the agent or the capture has no health model.
+    std::optional<QList<HealthProblem>> reported;
 };
 
 /// False if what the node and its workloads have reported may be out of date.

@@ -35,6 +35,7 @@ public:
         QObject::connect(m_source.get(), &Subscription::reset, [this, apply](const auto &all) {
             rows.clear();
             isSettled = true;
+            error.clear();
             apply(all, {});
         });
         QObject::connect(m_source.get(), &Subscription::failed, [this, changed](const Error &why) {

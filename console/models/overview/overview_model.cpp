@@ -6,6 +6,7 @@
 #include "console/models/overview/map_tiles.h"
 #include "shared/api/methods/access.h"
 #include "shared/api/methods/fleet.h"
+#include "shared/api/methods/health.h"
 #include "shared/api/methods/metrics.h"
 #include "shared/api/methods/releases.h"
 #include "shared/api/methods/updates.h"
@@ -21,6 +22,7 @@ QVariantList findingRows(const QList<Finding> &findings)
             {"tone", int(each.tone)},
             {"title", each.title},
             {"detail", each.detail},
+            {"remedy", each.remedy},
             {"kind", each.kind},
             {"key", each.key},
             {"node", each.node},
@@ -47,8 +49,17 @@ void OverviewModel::follow(session::Client *client)
     m_pods.follow(client, api::kPodGroups, changed);
     m_tasks.follow(client, api::kFleetTasks, changed);
     m_updateGroups.follow(client, api::kUpdateGroups, changed);
-    m_nodeUpdates.follow(client, api::kNodeUpdates, changed);
-    m_certificates.follow(client, api::kAccess, changed);
+    const auto followForLocalChecks = [this, changed](session::Client *source) {
+        m_checksLocally = source != nullptr;
+        m_nodeUpdates.follow(source, api::kNodeUpdates, changed);
+        m_certificates.follow(source, api::kAccess, changed);
+    };
+    followForLocalChecks(nullptr);
+    m_health.follow(client, api::kHealth, [=, this] {
+        if (!m_health.error.isEmpty() && !m_checksLocally)
+            followForLocalChecks(client);
+        changed();
+    });
     m_connections = client ? std::make_unique<QObject>() : nullptr;
     if (!client)
         return;
@@ -72,6 +83,8 @@ ClusterState OverviewModel::collect() const
         .updateGroups = m_updateGroups.rows,
         .nodeUpdates = m_nodeUpdates.rows,
         .certificates = m_certificates.rows};
+    if (m_health.error.isEmpty())
+        state.reported = m_health.rows.values();
     session()->nodes()->forEach([&state](const Node &node) { state.nodes.append(node); });
     std::ranges::sort(
         state.nodes, {}, [](const Node &node) { return std::tie(node.name, node.id); });
@@ -91,7 +104,8 @@ ClusterState OverviewModel::collect() const
     return state;
 }
 
-QVariantMap OverviewModel::summarize(const ClusterState &state, int errors, int warnings) const
+QVariantMap
+OverviewModel::summarize(const ClusterState &state, const QList<HealthProblem> &problems) const
 {
     QSet<QString> reporting;
     for (const Node &node : state.nodes) {
@@ -120,10 +134,14 @@ QVariantMap OverviewModel::summarize(const ClusterState &state, int errors, int 
     });
     const std::array<const LiveTable *, 3> tables{
         session()->nodes(), session()->units(), session()->raft()};
-    QStringList unchecked{m_usage.error,        m_pods.error,        m_tasks.error,
-                          m_updateGroups.error, m_nodeUpdates.error, m_certificates.error};
+    QStringList unchecked{m_usage.error, m_pods.error, m_tasks.error, m_updateGroups.error};
+    if (!state.reported)
+        unchecked +=
+            {tr("The network and the workloads were not checked: %1").arg(m_health.error),
+             m_nodeUpdates.error, m_certificates.error};
     // The merged collections wait for unreachable nodes, which are reported anyway.
-    bool isLoading = !m_pods.isSettled || !m_tasks.isSettled || !m_updateGroups.isSettled;
+    bool isLoading =
+        !m_health.isSettled || !m_pods.isSettled || !m_tasks.isSettled || !m_updateGroups.isSettled;
     for (const LiveTable *table : tables) {
         isLoading |= table->phase() == LiveTable::Idle || table->phase() == LiveTable::Loading;
         unchecked.append(table->errorText());
@@ -133,8 +151,9 @@ QVariantMap OverviewModel::summarize(const ClusterState &state, int errors, int 
     return {
         {"units", QVariantList(units.begin(), units.end())},
         {"pods", QVariantList(pods.begin(), pods.end())},
-        {"errors", errors + units[Tone::Bad] + pods[Tone::Bad]},
-        {"warnings", warnings + units[Tone::Warn] + pods[Tone::Warn]},
+        {"errors", health::countOf(problems, health::Severity::Error)},
+        {"warnings", health::countOf(problems, health::Severity::Warning)},
+        {"unknown", health::countOf(problems, health::Severity::Unknown)},
         {"reachableVoters", reachableVoters},
         {"loading", isLoading},
         {"unchecked", unchecked.join(u'\n')}};
@@ -144,24 +163,17 @@ void OverviewModel::refresh()
 {
     const ClusterState state = collect();
     m_throttleMs = state.nodes.size() > 100 ? 2000 : state.units.size() > 100 ? 1000 : 200;
-    const QList<Finding> problems = Attention::problems(state);
-    // Workloads are counted from the totals, because not all of them are listed.
-    const auto countOthers = [&problems](Tone::Value tone) {
-        return int(std::ranges::count_if(problems, [tone](const Finding &each) {
-            return each.tone == tone && each.kind != u"unit" && each.kind != u"placement" &&
-                   each.kind != u"kube";
-        }));
-    };
+    const health::Problems problems = Attention::problems(state);
     const auto assign = [this](auto &member, const auto &value, void (OverviewModel::*signal)()) {
         if (std::exchange(member, value) != value)
             Q_EMIT(this->*signal)();
     };
-    assign(m_problems, findingRows(problems), &OverviewModel::problemsChanged);
+    assign(
+        m_problems, findingRows(Attention::findings(state, problems)),
+        &OverviewModel::problemsChanged);
     assign(
         m_operations, findingRows(Attention::operations(state)), &OverviewModel::operationsChanged);
-    assign(
-        m_summary, summarize(state, countOthers(Tone::Bad), countOthers(Tone::Warn)),
-        &OverviewModel::summaryChanged);
+    assign(m_summary, summarize(state, problems), &OverviewModel::summaryChanged);
     assign(
         m_map, QVariant::fromValue(buildClusterMap(state, m_byMemory)), &OverviewModel::mapChanged);
 }

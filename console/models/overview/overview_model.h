@@ -16,8 +16,8 @@ class OverviewModel : public qd::models::VisibleModel {
     /// The fields of a Finding each.
     Q_PROPERTY(QVariantList problems MEMBER m_problems NOTIFY problemsChanged)
     Q_PROPERTY(QVariantList operations MEMBER m_operations NOTIFY operationsChanged)
-    /// `units` and `pods` (counts by Tone), `reachableVoters`, `errors`, `warnings`, `loading`, and
-    /// `unchecked` (why some checks are missing).
+    /// `units` and `pods` (counts by Tone), `reachableVoters`, `errors`, `warnings`, `unknown`
+    /// (the agent's checks that could not run), `loading`, and `unchecked` (why data is missing).
     Q_PROPERTY(QVariantMap summary MEMBER m_summary NOTIFY summaryChanged)
     /// For ClusterMap.
     Q_PROPERTY(QVariant map MEMBER m_map NOTIFY mapChanged)
@@ -42,7 +42,7 @@ private:
     void follow(session::Client *client) override;
     void refresh() override;
     ClusterState collect() const;
-    QVariantMap summarize(const ClusterState &state, int errors, int warnings) const;
+    QVariantMap summarize(const ClusterState &state, const QList<HealthProblem> &problems) const;
 
     bool m_byMemory = true;
     QVariantList m_problems;
@@ -50,10 +50,12 @@ private:
     QVariantMap m_summary;
     QVariant m_map;
     std::unique_ptr<QObject> m_connections;
+    CollectionMirror<HealthProblem> m_health;
     CollectionMirror<NodeUsage> m_usage;
     CollectionMirror<PodGroup> m_pods;
     CollectionMirror<FleetTask> m_tasks;
     CollectionMirror<UpdateGroup> m_updateGroups;
+    bool m_checksLocally = false; ///< only then are the next two subscribed
     CollectionMirror<NodeUpdate> m_nodeUpdates;
     CollectionMirror<AccessEntry> m_certificates;
 };

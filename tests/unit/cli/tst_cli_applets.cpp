@@ -620,13 +620,14 @@ private Q_SLOTS:
     {
         const Node n1 = node("n1", Node::State::Ready, Node::Role::Leader);
         m_client->answers.insert(s("store.get"), entryAnswer(entry("/", "", true)));
+        m_client->answers.insert(s("cluster.health"), QCborMap{{s("status"), s("healthy")}});
         Shell shell(m_client);
         shell.start(words("cluster health"));
         Q_EMIT m_client->live.value(s("nodes"))->reset({codec::toCbor(n1)});
         Q_EMIT m_client->live.value(s("raft"))->reset({codec::toCbor(member(n1, 5))});
         QCOMPARE(shell.await(), 0);
         QCOMPARE(shell.out, QByteArray("healthy: 1 nodes ready, leader n1\n"));
-        QVERIFY(m_client->asked.last().params.value(s("quorum")).toBool());
+        QVERIFY(m_client->asked.at(m_client->asked.size() - 2).params.value(s("quorum")).toBool());
         Shell sick(m_client);
         sick.start(words("cluster health --nodes 2 --json"));
         Q_EMIT m_client->live.value(s("nodes"))->reset({codec::toCbor(n1)});
@@ -636,6 +637,21 @@ private Q_SLOTS:
         QCOMPARE(
             sick.err,
             QByteArray("qdctl: The cluster is not healthy: only 1 of 2 nodes are present.\n"));
+    }
+
+    void anOlderAgentIsUnknownAndFailsOnlyStrictHealth()
+    {
+        const Node n1 = node("n1", Node::State::Ready, Node::Role::Leader);
+        m_client->answers.insert(s("store.get"), entryAnswer(entry("/", "", true)));
+        for (const bool isStrict : {false, true}) {
+            Shell shell(m_client);
+            shell.start(words(isStrict ? "cluster health --strict" : "cluster health"));
+            Q_EMIT m_client->live.value(s("nodes"))->reset({codec::toCbor(n1)});
+            Q_EMIT m_client->live.value(s("raft"))->reset({codec::toCbor(member(n1, 5))});
+            QCOMPARE(shell.await(), isStrict ? 1 : 0);
+            QVERIFY(shell.out.startsWith("unknown: 1 nodes ready, leader n1\n"));
+            QVERIFY(shell.out.contains("Cause: The agent is too old"));
+        }
     }
 
     void healthIsAwaitedFromBeforeTheConnection()

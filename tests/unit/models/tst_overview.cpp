@@ -37,10 +37,15 @@ QStringList linesOf(const QList<Finding> &findings)
     return lines;
 }
 
+QList<Finding> findingsOf(const ClusterState &state)
+{
+    return Attention::findings(state, Attention::problems(state));
+}
+
 QStringList titlesOf(const ClusterState &state)
 {
     QStringList titles;
-    for (const Finding &each : Attention::problems(state))
+    for (const Finding &each : findingsOf(state))
         titles.append(each.title);
     return titles;
 }
@@ -72,8 +77,8 @@ private Q_SLOTS:
         QCOMPARE(
             titlesOf(state),
             QStringList(
-                {"The cluster has no quorum", "Raft alarm", "node-a is low on disk space",
-                 "node-b is unreachable", "The update of group stable has halted",
+                {"The cluster has no quorum", "Raft alarm", "node-b is unreachable",
+                 "node-a is low on disk space", "The update of group stable has halted",
                  "ok.service has failed", "node-a is cordoned", "node-a is low on memory",
                  "node-a rolled back an update", "The certificate of laptop expires soon"}));
     }
@@ -94,12 +99,26 @@ private Q_SLOTS:
                 {"shop/web", PodState::Health::Failing, "CrashLoopBackOff", {}, 7, 1},
                 {"shop/fine", PodState::Health::Ready}}};
         QCOMPARE(
-            linesOf(Attention::problems(state)),
+            linesOf(findingsOf(state)),
             QStringList(
                 {"a.service is crash-looping|Exit code 2 · Restarts: 9 · node-a|unit|a.service",
                  "Pod shop/web is failing|CrashLoopBackOff · Exit code 1 · Restarts: 7 · node-a|"
                  "kube|pods/shop/web",
                  "b.service is not scheduled|no ssd|placement|b.service"}));
+    }
+
+    void theAgentsProblemsReplaceTheLocalRules()
+    {
+        ClusterState state = healthyCluster();
+        state.units[0].activeState = "failed";
+        state.reported = {health::problemOf(
+            "unit.local", health::Severity::Error, {"x.service", "x.service", "a", "node-a"},
+            "Exit code 3")};
+        QCOMPARE(
+            linesOf(findingsOf(state)),
+            {"x.service has failed on node-a|Exit code 3|nodeUnit|x.service"});
+        QCOMPARE(findingsOf(state).first().node, "a");
+        QVERIFY(findingsOf(state).first().remedy.endsWith("reset-failed x.service --node node-a"));
     }
 
     void rolloutsAreReportedByStage()
