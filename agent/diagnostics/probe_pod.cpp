@@ -5,7 +5,6 @@
 #include "agent/nativeruntime/blocking.h"
 #include "agent/nativeruntime/instance.h"
 #include "agent/network/driver/socket_address.h"
-#include "shared/base/text_file.h"
 
 #include <QDir>
 #include <fcntl.h>
@@ -61,11 +60,7 @@ Task<api::ProbePod> ProbePod::attach()
         co_return fail(code::unreachable, QStringLiteral("The node has no overlay subnet yet"));
     api::ProbePod pod;
     pod.hasOverlay = QFile::exists(layout.overlayRange());
-    Result<AddressRange> range;
-    if (pod.hasOverlay) {
-        range = readTextFile(layout.overlayRange(), kMaxConfigFileBytes)
-                    .and_then(nativeruntime::parseAddressRange);
-    }
+    const auto range = nativeruntime::nodeAddressRange(layout);
     if (!range)
         co_return fail(range.error());
     Result<void> done = checkAllocations(layout, *range);

@@ -321,6 +321,11 @@ Result<void> repairFirewall(const Layout &layout)
     return outcome;
 }
 
+Result<AddressRange> nodeAddressRange(const Layout &layout)
+{
+    return currentRange(layout);
+}
+
 QByteArray nodeResolvConf(bool usesHostNetwork)
 {
     if (usesHostNetwork)

@@ -18,6 +18,9 @@ struct NodeNetwork {
     std::optional<AddressRange> firewallRange; ///< for which the rules are installed
 };
 
+/// The range from which a new sandbox gets its address.
+Result<AddressRange> nodeAddressRange(const Layout &layout);
+
 /// The node's resolv.conf, as a container can use it.
 QByteArray nodeResolvConf(bool usesHostNetwork);
 
