@@ -20,6 +20,7 @@ from xml.etree import ElementTree
 SOURCE_DIR = Path(__file__).resolve().parent.parent
 KINDS = ("unit", "gui", "conformance", "fuzz", "simulation", "bench", "tidy")
 FULL_LABEL = "full"
+HOSTS_LABEL = "hosts"
 # Most tests spend more time waiting for timers and other processes than computing.
 JOBS_PER_CPU = 2.5
 # CTest options that select tests, apart from -L. Each takes one value.
@@ -50,6 +51,7 @@ class Test:
 class Options:
     build_dir: Path
     full: bool
+    hosts: bool
     labels: list[str]
     filters: list[str]
     ctest_arguments: list[str]
@@ -64,7 +66,9 @@ def parse_options(arguments: Sequence[str]) -> Options:
         description="Runs the tests of an existing build.", epilog="Other arguments are passed to ctest.",
         allow_abbrev=False)
     parser.add_argument("--build-dir", type=Path, required=True)
-    parser.add_argument("--full", action="store_true", help="run the full tier")
+    tier = parser.add_mutually_exclusive_group()
+    tier.add_argument("--full", action="store_true", help="run the full tier")
+    tier.add_argument("--hosts", action="store_true", help="run the tests on stock hosts")
     parser.add_argument("-L", "--label-regex", dest="labels", action="append", default=[], metavar="AREA",
                         help="run one area or kind of test")
     for short, long in FILTER_OPTIONS:
@@ -75,7 +79,7 @@ def parse_options(arguments: Sequence[str]) -> Options:
     for short, _ in FILTER_OPTIONS:
         if getattr(parsed, short) is not None:
             filters += [short, getattr(parsed, short)]
-    return Options(parsed.build_dir.resolve(), parsed.full, parsed.labels, filters, others)
+    return Options(parsed.build_dir.resolve(), parsed.full, parsed.hosts, parsed.labels, filters, others)
 
 
 def list_tests(build_dir: Path, filters: Sequence[str] = ()) -> list[Test]:
@@ -109,13 +113,17 @@ def matching_labels(pattern: str, known: set[str]) -> set[str]:
 
 
 def select_tests(options: Options) -> list[Test]:
-    """Applies the filters and the tier. A filter that matches only full-tier tests selects them without --full."""
+    """Applies the filters and the tier. A filter that matches only the tests of another tier selects them."""
     everything = list_tests(options.build_dir)
     known = {label for test in everything for label in test.labels}
     tests = list_tests(options.build_dir, options.filters) if options.filters else everything
     for pattern in options.labels:
         labels = matching_labels(pattern, known)
         tests = [test for test in tests if test.labels & labels]
+    if options.hosts:
+        tests = [test for test in tests if HOSTS_LABEL in test.labels]
+    elif "--rerun-failed" not in options.filters:
+        tests = [test for test in tests if HOSTS_LABEL not in test.labels] or tests
     if not tests:
         raise UsageError("No test matches the filter.")
     default_tier = [test for test in tests if FULL_LABEL not in test.labels]
@@ -216,7 +224,7 @@ def run_phases(options: Options, tests: Sequence[Test]) -> dict[str, str]:
     missed_file = options.build_dir / "missed-time-bounds.txt"
     missed_file.write_text("")
     environment = {"QD_TEST_TIER": "full" if options.full else "default", "QD_MISSED_BOUNDS": str(missed_file)}
-    if any(FULL_LABEL in test.labels for test in tests):
+    if any(FULL_LABEL in test.labels and HOSTS_LABEL not in test.labels for test in tests):
         seed = environment["QD_TEST_SEED"] = os.environ.get("QD_TEST_SEED") or str(secrets.randbelow(10**9) + 1)
         report(f"Random seed: QD_TEST_SEED={seed}")
 

@@ -165,6 +165,13 @@ class Script(Case):
             self.assertEqual(sum(" image import " in line for line in self.calls("qdctl")), imports, listed)
 
     @proves()
+    def test_a_missing_sample_image_is_reported(self):
+        self.record_running_cluster()
+        status, output = self.run_to_end("run", "--detach")
+        self.assertEqual(status, 0)
+        self.assertIn("could not import the sample image", output)
+
+    @proves()
     def test_what_is_wrong_with_the_words_is_status_2_and_starts_nothing(self):
         for words in (("run", "--nodes"), ("run", "--dir", ""), ("run", "--base"), ("run", "--bogus"), ("stop", "--dir"),
                       ("build", "--preset"), ("node", "crash"), ("node", "eat", "1"), ("node", "crash", "1", "--dir"),

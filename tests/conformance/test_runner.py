@@ -77,6 +77,16 @@ class Runner(Case):
         self.assertEqual(self.passed("-LE", "store", "-j1"), ["timers"])
 
     @proves()
+    def test_the_hosts_tier_runs_only_on_request(self):
+        self.add("wal", "unit;store")
+        self.add("reboot", "conformance;hosts;full", properties="RUN_SERIAL TRUE")
+        self.assertEqual(self.passed(), ["wal"])
+        self.assertEqual(self.passed("--full", "-R", "."), ["wal"])
+        self.assertEqual(self.passed("--hosts"), ["reboot"])
+        self.assertEqual(self.passed("-R", "reboot"), ["reboot"])
+        self.assertEqual(self.run_tests("--hosts", "-R", "wal").returncode, 2)
+
+    @proves()
     def test_an_empty_selection_is_a_usage_error(self):
         self.add("wal", "unit;store")
         for arguments, message in ((("-L", "store|stroe"), 'Unknown area "stroe". Areas: store.'),

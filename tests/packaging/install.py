@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs the Debian packages on clean machines that boot systemd, and follows docs/guide/install.md.
+"""Installs the Debian packages on clean machines that boot systemd, and checks what each package provides.
 
 The machines see neither the checkout nor the host's network. The tests build on each other and run in name order.
 """
-import ctypes
 import json
-import os
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -14,9 +13,8 @@ from pathlib import Path
 
 import debian_root
 from qdtest import BUILD, SOURCE, Case, main, wait_for
-from systemd_machine import REBOOTS, SystemdMachine
+from stock_host import Host, Site
 
-CLONE_NEWNET = 0x40000000
 HELLO = "/usr/share/quarterdeck/examples/hello.service"
 CLOUD_CONFIG = "#cloud-config\ncoreos:\n  units:\n" + "".join(
     f"    - name: {unit}.service\n      command: start\n" for unit in ("etcd", "etcd2", "fleet"))
@@ -31,43 +29,28 @@ ExecStart=/usr/bin/etcdctl set /seen/%H yes
 """
 
 
-def ip(arguments, prefix=()):
-    subprocess.run([*prefix, "ip", *arguments.split()], check=True)
-
-
-def enter_private_network():
-    """Moves this process into a new network namespace that has only a bridge for the machines."""
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
-        raise OSError(ctypes.get_errno(), "Cannot create a network namespace")
-    ip("link add name cluster up type bridge")
-
-
 def external_dependencies(packages):
     fields = [subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], text=True) for package in packages]
     return sorted({item.strip() for item in ",".join(fields).split(",") if "quarterdeck" not in item})
 
 
 class Node:
-    """A booted machine on the bridge."""
+    """A booted host that has the package files."""
 
-    def __init__(self, number, root):
-        self.name = f"node-{number}"
-        self.address = f"10.0.0.{10 + number}"
-        self.machine = SystemdMachine(["--machine", self.name, "--private-network"], root=str(root))
-        unittest.addModuleCleanup(self.machine.remove)
-        unittest.addModuleCleanup(self.machine.stop)
-        self.machine.boot()
-        inside = ["nsenter", "--target", str(self.machine.first), "--net"]
-        ip(f"link add name {self.name} up master cluster type veth peer name eth0 netns {self.machine.first}")
-        ip(f"address add {self.address}/24 dev eth0", inside)
-        ip("link set eth0 up", inside)
+    def __init__(self, site, number, mirror, packages):
+        self.host = Host(site, number, mirror)
+        self.name = self.host.name
+        self.address = self.host.address
+        for package in packages:
+            shutil.copy(package, self.host.root / "srv")
+        self.host.boot()
+        self.run("apt-get", "update")
 
     def run(self, *command, check=True):
-        result = self.machine.run("env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", "LANG=C.UTF-8",
-                                  "DEBIAN_FRONTEND=noninteractive", *command, timeout=900)
+        result = self.host.attempt(shlex.join(command) + " 2>/run/stderr")
         assert result.returncode == 0 or not check, (
-            f"{self.name}: {command} exited with status {result.returncode}: {result.stdout[-3000:]}{result.stderr}"
-            + self.machine.run("journalctl", "--lines=30", "--no-pager").stdout)
+            f"{self.name}: {command} exited with status {result.returncode}: {result.stdout[-3000:]}"
+            + self.host.attempt("cat /run/stderr; journalctl --lines=30 --no-pager").stdout)
         return result.stdout.strip()
 
     def apt(self, *arguments):
@@ -91,24 +74,15 @@ class Install(Case):
         scratch = Path(tempfile.mkdtemp(prefix="qd-packages-"))
         unittest.addModuleCleanup(shutil.rmtree, scratch)
         subprocess.run([f"{SOURCE}/packaging/build.sh", BUILD, scratch], check=True)
-        packages = sorted(scratch.glob("*.deb"))
-        archive = debian_root.archive(
-            [*external_dependencies(packages), "etcd-server", "etcd-client", "desktop-file-utils"])
-        cls.root = scratch / "root"
-        cls.root.mkdir()
-        subprocess.run(["tar", "--extract", "--numeric-owner", "--file", archive], cwd=cls.root, check=True)
-        (cls.root / "etc/hostname").unlink(missing_ok=True)
-        (cls.root / "etc/hosts").write_text("127.0.0.1 localhost\n")  # as Debian's installer does
-        # A first boot enables systemd-networkd, which would delay network-online.target for a link it does not manage.
-        (cls.root / "etc/systemd/system/systemd-networkd-wait-online.service").symlink_to("/dev/null")
-        for package in packages:
-            shutil.copy(package, cls.root / "srv")
-        enter_private_network()
-        cls.first = Node(1, cls.root)
+        cls.packages = sorted(scratch.glob("*.deb"))
+        cls.mirror = debian_root.mirror(
+            [*external_dependencies(cls.packages), "etcd-server", "etcd-client", "desktop-file-utils"])
+        cls.site = cls.enterClassContext(Site())
+        cls.first = Node(cls.site, 1, cls.mirror, cls.packages)
         cls.nodes = [cls.first]
 
     def test_1_the_agent_installs_without_gui_libraries_and_starts_nothing(self):
-        self.assertFalse(os.path.exists(f"/proc/{self.first.machine.first}/root{SOURCE}/CMakeLists.txt"))
+        self.first.run("test", "!", "-e", f"{SOURCE}/CMakeLists.txt")
         self.first.install("agent")
         installed = self.first.run("dpkg-query", "--show", "--showformat=${Package}\n")
         self.assertNotRegex(installed, r"libqt6(gui|qml|quick)|libx11|libxcb|libgl1|libegl|fontconfig")
@@ -140,12 +114,12 @@ class Install(Case):
     def test_2b_coreos_units_and_cloud_configs_work(self):
         node = self.first
         node.apt("install", "etcd-client")
-        directory = node.machine.put("user-data", CLOUD_CONFIG)
-        output = node.run("coreos-cloudinit", f"--from-file={directory}/user-data")
+        node.host.write("/srv/user-data", CLOUD_CONFIG)
+        output = node.run("coreos-cloudinit", "--from-file=/srv/user-data")
         self.assertEqual(output.count(": done"), 3, output)
         self.assertEqual(node.run("systemctl", "is-active", "etcd", "etcd2", "fleet").split(), ["active"] * 3)
-        node.machine.put("announce.service", ANNOUNCE)
-        node.run("qdctl", "unit", "submit", f"{directory}/announce.service")
+        node.host.write("/srv/announce.service", ANNOUNCE)
+        node.run("qdctl", "unit", "submit", "/srv/announce.service")
         node.run("qdctl", "unit", "start", "announce.service")
         wait_for(lambda: node.run("env", "ETCDCTL_API=2", "etcdctl", "get", "/seen/node-1", check=False) == "yes", 60,
                  "the unit's key")
@@ -169,7 +143,7 @@ class Install(Case):
 
     def test_4_three_nodes_form_a_cluster_and_move_the_unit(self):
         for number in (2, 3):
-            node = Node(number, self.root)
+            node = Node(self.site, number, self.mirror, self.packages)
             self.nodes.append(node)
             node.install("agent")
             token = self.first.run("quarterdeckd", "token")
@@ -185,7 +159,8 @@ class Install(Case):
     def test_4b_a_node_reboots_under_the_reboot_lock(self):
         node = self.nodes[2]
         self.first.run("qdctl", "locksmith", "reboot", node.name, check=False)
-        self.assertEqual(node.machine.process.wait(120), REBOOTS)
+        node.host.await_reboot()
+        self.first.run("qdctl", "cluster", "health", "--wait", "120", "--nodes", "3")
 
     def test_5_the_console_renders_with_its_declared_dependencies(self):
         self.first.install("console")

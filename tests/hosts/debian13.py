@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""On Debian 13: builds the source, starts the local cluster, and installs the packages of that build on three hosts."""
+import os
+import re
+from pathlib import Path
+
+import checkout
+import packages
+from guide import Section
+from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually
+from qdtest import SOURCE, main
+from stock_host import log
+
+RELEASE = "trixie"
+BUILD_TIMEOUT = 4 * 3600
+# What tools/fetch_node_tools.sh downloads, besides the dependencies of these.
+NODE_TOOLS = ("docker.io", "docker-cli", "docker-registry", "busybox-static", "kubernetes-client", "nginx")
+
+
+def declared_dependencies() -> list[str]:
+    """Those of the agent and CLI packages, without the libraries, which the build needs too."""
+    files = [Path(SOURCE, f"packaging/quarterdeck-{name}/control") for name in ("agent", "cli")]
+    fields = [" ".join(re.search(r"(?ms)^Depends: (.*?)^\S", file.read_text())[1].split()) for file in files]
+    return [item.strip() for item in ",".join(fields).split(",") if "@" not in item and "quarterdeck" not in item]
+
+
+class Debian13(HostCase):
+    """The later tests need the build of the second."""
+
+    @classmethod
+    def create_cluster(cls) -> HostCluster:
+        listed = packages.listed_in_qd("BUILD_PACKAGES", "RUN_PACKAGES", "TEST_PACKAGES", "IMAGE_PACKAGES")
+        return HostCluster([*listed, *NODE_TOOLS, *declared_dependencies(), "sudo"], RELEASE)
+
+    @classmethod
+    def install(cls) -> None:
+        cls.builder = cls.cluster.new_host(9)
+        checkout.create(cls.builder)
+
+    def as_user(self, command: str) -> str:
+        log(f"{checkout.USER}$ {command}")
+        jobs = os.environ.get("QD_JOBS") or len(os.sched_getaffinity(0))
+        result = self.builder.attempt(checkout.as_user(f"export QD_JOBS={jobs} && {command}"), BUILD_TIMEOUT)
+        self.assertEqual(result.returncode, 0, result.stdout[-6000:])
+        return result.stdout
+
+    def test_1_the_dependencies_and_the_node_tools_install(self) -> None:
+        self.as_user("./qd deps")
+        self.as_user("tools/fetch_node_tools.sh build/node-tools && python3 tools/sample_image.py /tmp/busybox.tar")
+        self.assertIn("Docker version", self.as_user("build/node-tools/usr/bin/docker --version"))
+
+    def test_2_the_local_cluster_runs_docker_and_pods(self) -> None:
+        tour = Section("README.md", "A short tour")
+        self.addCleanup(self.builder.attempt, checkout.as_user("[ ! -d .qd ] || ./qd stop"))
+        self.assertNotIn("could not", self.as_user("./qd run --headless --detach"))
+        for pattern, page in (("web@1", "Hello from web-2"), ("kubectl apply", "Hello from web-")):
+            *commands, fetch = tour.step(pattern).commands
+            for command in commands:
+                eventually(lambda command=command: self.as_user(command), 15, command)
+            eventually(lambda fetch=fetch, page=page: self.assertIn(page, self.as_user(fetch)), 30, fetch)
+
+    def test_3_the_packages_form_a_cluster(self) -> None:
+        self.as_user("QD_PRESET=dev ./qd package")
+        self.cluster.start(self.builder.root / checkout.DIRECTORY.lstrip("/") / "dist")
+        self.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps)
+        self.cluster.await_working()
+        self.cluster.reboot(self.cluster.first)
+        self.cluster.await_working()
+
+
+if __name__ == "__main__":
+    main()

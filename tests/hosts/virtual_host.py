@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Boots the disk of a stock host on Debian's own kernel in QEMU, with cgroup v2, swap and AppArmor.
+
+The CPU is emulated, so it needs no KVM. Its network reaches nothing.
+"""
+import base64
+import subprocess
+
+from stock_host import ENVIRONMENT, Host, Site
+
+PACKAGES = ("linux-image-cloud-amd64", "initramfs-tools", "apparmor", "iproute2")
+DISK_SIZE = "12G"
+SWAP_SIZE = "1G"
+# Runs one script per line of the second serial port, and responds with its status and output.
+SERVER = """#!/bin/bash
+exec </dev/ttyS1 >/dev/ttyS1
+stty raw -echo
+ip link set eth0 up && ip address add 10.0.2.15/24 dev eth0 && ip route add default via 10.0.2.2
+echo ready
+while read -r seconds script; do
+    timeout --kill-after=30 "$seconds" bash -e -c "$(base64 --decode <<<"$script")" </dev/null &>/run/test-output
+    echo "$? $(tail --bytes=100000 /run/test-output | base64 --wrap=0)"
+    rm /run/test-output
+done
+"""
+SERVICE = f"""[Unit]
+After=multi-user.target
+[Service]
+Environment={" ".join(ENVIRONMENT)}
+ExecStart=/bin/bash /usr/local/lib/test-server
+TasksMax=infinity
+IgnoreSIGPIPE=no
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+class VirtualHost:
+    def __init__(self, site: Site, host: Host) -> None:
+        """Installs the kernel on `host`, turns it off, and boots a copy of its disk."""
+        host.write("/etc/initramfs-tools/conf.d/small", "MODULES=list\nCOMPRESS=gzip\nRESUME=none\n")
+        host.write("/etc/initramfs-tools/modules", "virtio_pci\nvirtio_blk\next4\n")
+        host.run("apt-get install --no-install-recommends -o Dpkg::Options::=--force-confold " + " ".join(PACKAGES))
+        host.write("/etc/fstab", "/dev/vda / ext4 defaults 0 0\n/dev/vdb none swap sw 0 0\n")
+        host.write("/usr/local/lib/test-server", SERVER)
+        host.write("/etc/systemd/system/test-server.service", SERVICE)
+        host.run("systemctl enable test-server")
+        host.power_off()
+
+        disk, swap = site.directory / "disk", site.directory / "swap"
+        subprocess.run(["mkfs.ext4", "-q", "-d", host.root, disk, DISK_SIZE], check=True)
+        subprocess.run(["truncate", "--size", SWAP_SIZE, swap], check=True)
+        swap.chmod(0o600)
+        subprocess.run(["mkswap", "--quiet", swap], check=True)
+        self._console = site.directory / "vm.console"
+        self._qemu = site.enter_context(subprocess.Popen(
+            ["qemu-system-x86_64", "-machine", "q35,accel=tcg", "-smp", "1", "-m", "3072", "-nodefaults", "-no-reboot",
+             "-display", "none", "-nic", "user,model=virtio-net-pci,restrict=on",
+             "-serial", f"file:{self._console}", "-serial", "stdio",
+             "-kernel", next(host.root.glob("boot/vmlinuz-*")), "-initrd", next(host.root.glob("boot/initrd.img-*")),
+             "-append", "root=/dev/vda rw console=ttyS0 panic=-1 quiet mitigations=off net.ifnames=0",
+             *(word for file in (disk, swap) for word in ("-drive", f"file={file},format=raw,if=virtio,cache=unsafe"))],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        site.callback(self._qemu.kill)
+        assert self._read_line().endswith("ready")
+
+    def _read_line(self) -> str:
+        line = self._qemu.stdout.readline()
+        assert line, "QEMU has exited:\n" + self._console.read_text(errors="replace")[-3000:]
+        return line.rstrip("\n")
+
+    def attempt(self, script: str, timeout: float = 1800) -> subprocess.CompletedProcess[str]:
+        """Runs a script as root. The result's stdout includes the standard error."""
+        print(timeout, base64.b64encode(script.encode()).decode(), file=self._qemu.stdin, flush=True)
+        status, _, output = self._read_line().partition(" ")
+        return subprocess.CompletedProcess(script, int(status), base64.b64decode(output).decode(errors="replace"))
+
+    def output(self, script: str) -> str:
+        """The output of a script that must succeed."""
+        result = self.attempt(script)
+        assert result.returncode == 0, f"`{script}` exited with status {result.returncode}:\n{result.stdout[-3000:]}"
+        return result.stdout.strip()
