@@ -9,7 +9,10 @@
 #include "shared/api/methods/metrics.h"
 #include "shared/api/methods/network.h"
 #include "shared/api/methods/updates.h"
+#include "shared/base/build_version.h"
 #include "shared/kube/pod.h"
+
+#include <QDBusVariant>
 
 namespace qd::health {
 namespace {
@@ -48,6 +51,8 @@ NodeChecks::NodeChecks(const Setup &setup, std::function<void()> onComplete)
           {"usage", &NodeChecks::checkUsage, 2'000},
           {"update", &NodeChecks::checkUpdate, 2'000},
           {"units", &NodeChecks::checkUnits, 2'000},
+          {"versions", &NodeChecks::checkVersions, 2'000},
+          {"network", &NodeChecks::checkNetworkStatus, 1'000},
           {"overlay", &NodeChecks::checkOverlay, 1'000},
           {"dns", &NodeChecks::checkDns, 2'000}}
 {
@@ -151,6 +156,34 @@ Task<QString> NodeChecks::whyFailed(QString path)
     if (status != 0 && (result == u"signal" || result == u"core-dump"))
         co_return QStringLiteral("Killed by signal %1").arg(status);
     co_return QString("Result: " + result);
+}
+
+Task<Problems> NodeChecks::checkVersions()
+{
+    api::NodeVersions versions{.agent = runningVersion(), .installed = installedVersion()};
+    if (m_engine.isOpen() || m_engine.open()) { // otherwise checkUnits() reports it
+        auto asking = fromCallback<QVariantList>(
+            [this](const auto &done) { m_engine.managerProperty("Version", done); });
+        const auto reply = co_await asking;
+        if (!reply)
+            co_return fail(reply.error().during("Cannot read the unit engine's version"));
+        // "252 (quarterdeck 0.1.0)"; systemd's own version gives the empty string.
+        const QString text = reply->value(0).value<QDBusVariant>().variant().toString();
+        versions.unitEngine = text.section("(quarterdeck ", 1).section(u')', 0, 0);
+    }
+    co_return versionProblems(versions, m_self);
+}
+
+Task<Problems> NodeChecks::checkNetworkStatus()
+{
+    const network::NodeStatus &status = *m_setup.kubernetes.networkStatus;
+    Problems problems = networkProblems(status, m_self);
+    // With a running overlay, checkOverlay() reports the same cause as an error.
+    const QString notReady = status.problem(network::NodeStatus::Part::PodNetwork);
+    if (m_setup.agent.workloads.overlay == u"off" && !notReady.isEmpty())
+        problems.append(problemOf(
+            "overlay.warning", Severity::Warning, m_self, "It takes no pods. " + notReady));
+    co_return problems;
 }
 
 Task<Problems> NodeChecks::checkOverlay()

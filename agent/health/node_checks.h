@@ -35,6 +35,8 @@ private:
     Task<Problems> checkUpdate();
     Task<Problems> checkUnits();
     Task<QString> whyFailed(QString path);
+    Task<Problems> checkVersions();
+    Task<Problems> checkNetworkStatus();
     Task<Problems> checkOverlay();
     Task<> probeOverlay(OverlayNode overlay);
     Task<Problems> checkDns();

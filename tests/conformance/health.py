@@ -88,6 +88,7 @@ class Health(KubeCase):
             plain = self.cluster.ctl("cluster", "health")
             self.assertRegex(plain.stdout, r"^degraded: 3 nodes ready(?s:.*)node-3 is cut off from the pod network")
             self.assertEqual(self.cluster.ctl("cluster", "health", "--strict", check=False).returncode, 1)
+            self.assertIn("node-3 is cut off from the pod network", self.cluster.ctl("doctor", check=False).stdout)
             script = "console.log(cluster.api.cluster.health().status)"
             self.assertEqual(self.cluster.ctl("run", "-e", script).stdout, "degraded\n")
             wait_for(lambda: 'quarterdeck_health_problems{rule="overlay.unreachable",severity="error"} 1'

@@ -94,6 +94,37 @@ QStringList neighboursOf(const QString &own, QStringList subnets)
     return subnets.mid(0, kProbedNeighbours);
 }
 
+Problems versionProblems(const api::NodeVersions &versions, const Subject &node)
+{
+    Problems problems;
+    const auto add = [&](RuleId rule, const QString &running) {
+        problems.append(problemOf(
+            rule, Severity::Warning, node,
+            QStringLiteral("Version %1 is running, and %2 is installed")
+                .arg(running, versions.installed)));
+    };
+    if (versions.isUnitEngineOutdated())
+        add("node.oldEngine", versions.unitEngine);
+    if (versions.isAgentOutdated())
+        add("node.oldAgent", versions.agent);
+    return problems;
+}
+
+Problems networkProblems(const network::NodeStatus &status, const Subject &node)
+{
+    using Part = network::NodeStatus::Part;
+    Problems problems;
+    const auto check = [&](Part part, RuleId rule, Severity severity) {
+        if (const QString cause = status.problem(part); !cause.isEmpty())
+            problems.append(problemOf(rule, severity, node, cause));
+    };
+    check(Part::Firewall, "overlay.firewall", Severity::Error);
+    check(Part::Services, "service.rules", Severity::Error);
+    check(Part::ServiceRange, "service.range", Severity::Warning);
+    check(Part::Dns, "dns.down", Severity::Error);
+    return problems;
+}
+
 Problems nodeProblems(const ClusterFacts &facts, const api::NodeHealth &checked)
 {
     Names names;

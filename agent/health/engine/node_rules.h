@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/network/node_status.h"
 #include "shared/api/methods/health.h"
+#include "shared/api/methods/versions.h"
 #include "shared/health/cluster_rules.h"
 
 namespace qd::health {
@@ -11,6 +13,11 @@ inline constexpr qsizetype kProbedNeighbours = 3;
 
 /// The subnets that follow `own` in the ring of all subnets.
 QStringList neighboursOf(const QString &own, QStringList subnets);
+
+/// Programs that a restart would replace with the installed version.
+Problems versionProblems(const api::NodeVersions &versions, const Subject &node);
+/// What the firewall, the Service proxy and the DNS server report.
+Problems networkProblems(const network::NodeStatus &status, const Subject &node);
 
 /// Combines the nodes' own checks. It attributes failed probes to the nodes that explain most of
 /// them, and reports each running node that is missing from `checked` as unknown.

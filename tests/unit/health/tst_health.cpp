@@ -144,6 +144,22 @@ private Q_SLOTS:
         QCOMPARE(linesOf(ring.problems()), QStringList());
     }
 
+    void outdatedProgramsAndNetworkFaultsNameTheirNode()
+    {
+        const Subject node = Subject::ofNode("a", "n0");
+        QCOMPARE(linesOf(versionProblems({"a", "2", "2", "2"}, node)), QStringList());
+        QCOMPARE(
+            linesOf(versionProblems({"a", "2", "1", "2"}, node)),
+            {"warning|n0 runs an outdated unit engine|Version 1 is running, and 2 is installed"});
+        QCOMPARE(versionProblems({"a", "1", "", "2"}, node).value(0).id, "node.oldAgent/a");
+        network::NodeStatus status;
+        QCOMPARE(linesOf(networkProblems(status, node)), QStringList());
+        status.setProblem(network::NodeStatus::Part::Services, "No nft");
+        QCOMPARE(
+            linesOf(networkProblems(status, node)),
+            {"degraded|The Services on n0 are out of date|No nft"});
+    }
+
     void cordonedVotersAreNoProblemBesideWorkers()
     {
         Ring ring(2, {});
