@@ -11,7 +11,7 @@ DIRECTORY = f"/home/{USER}/quarterdeck"
 
 
 def create(host: Host) -> None:
-    host.install("sudo")
+    host.install("passwd", "sudo")
     host.run(f"useradd --create-home --shell /bin/bash {USER} && mkdir {DIRECTORY}")
     host.write(f"/etc/sudoers.d/{USER}", f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
     files = subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=SOURCE)

@@ -51,7 +51,7 @@ def machine_state(host: Host) -> dict[str, list[str]]:
     def lines(command: str) -> list[str]:
         return sorted(" ".join(line.split()) for line in host.in_network(*command.split()).splitlines())
 
-    docker = host.attempt(r"tr '\0' '\n' </proc/$(cat /run/docker.pid)/cmdline")
+    docker = host.attempt(r"pid=$(cat /run/docker.pid); tr '\0' '\n' </proc/$pid/cmdline")
     return {
         "links": [line.split()[0].split("@")[0] for line in lines("ip -brief link")],
         "addresses": [line.split()[3] for line in lines("ip -4 -oneline address")],

@@ -30,7 +30,7 @@ class Debian13(HostCase):
     @classmethod
     def create_cluster(cls) -> HostCluster:
         listed = packages.listed_in_qd("BUILD_PACKAGES", "RUN_PACKAGES", "TEST_PACKAGES", "IMAGE_PACKAGES")
-        return HostCluster([*listed, *NODE_TOOLS, *declared_dependencies(), "sudo"], RELEASE)
+        return HostCluster([*listed, *NODE_TOOLS, *declared_dependencies(), "passwd", "sudo"], RELEASE, in_memory=False)
 
     @classmethod
     def install(cls) -> None:

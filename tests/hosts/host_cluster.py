@@ -70,11 +70,12 @@ def fetch_page(host: Host, timeout: float = 3) -> str:
 class HostCluster:
     """Three voters and the workers that are added later. The first voter runs qdctl and kubectl."""
 
-    def __init__(self, requirements: Iterable[str], release: str = debian_root.OWN_RELEASE) -> None:
+    def __init__(self, requirements: Iterable[str], release: str = debian_root.OWN_RELEASE,
+                 in_memory: bool = True) -> None:
         """`requirements` are what the hosts' apt must be able to install besides OPTIONAL_PACKAGES."""
         self._release = release
         self._mirror = debian_root.mirror([*requirements, *OPTIONAL_PACKAGES], release)
-        self.site = Site()
+        self.site = Site(in_memory)
         self.voters: list[Host] = []
         self.workers: list[Host] = []
         self.package_directory: Path | None = None

@@ -21,9 +21,9 @@ from stock_host import Host, Site, log
 # What ./qd would install with its build and test packages, and the tour uses.
 TOUR_PACKAGES = ("binutils", "curl", "etcd-client", "openssl")
 CONSOLE_PACKAGES = ("qml6-", "qt6-", "fonts-", "bpftrace")
-# Emulation makes a command about this much slower.
-SLOWDOWN = 10
-FOLLOW_SECONDS = 3 * SLOWDOWN
+FOLLOW_SECONDS = 5
+# By this machine's clock, which runs much faster than the guest's.
+FETCH_SECONDS = 100
 HOST_STATE = "findmnt --raw --noheadings --output TARGET,FSTYPE | grep -v ^/run/credentials; ls /sys/class/net; " \
              "nft list ruleset"
 
@@ -76,7 +76,7 @@ class Tour(Case):
             if command.endswith(" -f"):
                 output += self.as_user(f"timeout {FOLLOW_SECONDS} {command}", 124)
             elif "wget " in command or command.startswith("curl "):
-                output += eventually(lambda command=command: self.as_user(command), 10 * SLOWDOWN, command)
+                output += eventually(lambda command=command: self.as_user(command), FETCH_SECONDS, command)
             else:
                 output += self.as_user(command, 1 if command.endswith("--wait 1.0.1") else 0)
         return output

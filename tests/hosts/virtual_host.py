@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Boots the disk of a stock host on Debian's own kernel in QEMU, with cgroup v2, swap and AppArmor.
 
-The CPU is emulated, so it needs no KVM. Its network reaches nothing.
+The CPU is emulated, so it needs no KVM. The guest's clock counts instructions, so its timeouts hold however slow
+the emulation is. Its network reaches nothing.
 """
 import base64
 import subprocess
@@ -47,15 +48,16 @@ class VirtualHost:
         host.run("systemctl enable test-server")
         host.power_off()
 
-        disk, swap = site.directory / "disk", site.directory / "swap"
-        subprocess.run(["mkfs.ext4", "-q", "-d", host.root, disk, DISK_SIZE], check=True)
+        disk, swap = site.disks / "disk", site.disks / "swap"
+        subprocess.run(["mkfs.ext4", "-q", "-d", host.root, disk, DISK_SIZE], check=True,
+                       stdout=subprocess.DEVNULL)
         subprocess.run(["truncate", "--size", SWAP_SIZE, swap], check=True)
         swap.chmod(0o600)
         subprocess.run(["mkswap", "--quiet", swap], check=True)
         self._console = site.directory / "vm.console"
         self._qemu = site.enter_context(subprocess.Popen(
             ["qemu-system-x86_64", "-machine", "q35,accel=tcg", "-smp", "1", "-m", "3072", "-nodefaults", "-no-reboot",
-             "-display", "none", "-nic", "user,model=virtio-net-pci,restrict=on",
+             "-icount", "shift=0", "-display", "none", "-nic", "user,model=virtio-net-pci,restrict=on",
              "-serial", f"file:{self._console}", "-serial", "stdio",
              "-kernel", next(host.root.glob("boot/vmlinuz-*")), "-initrd", next(host.root.glob("boot/initrd.img-*")),
              "-append", "root=/dev/vda rw console=ttyS0 panic=-1 quiet mitigations=off net.ifnames=0",
@@ -69,7 +71,7 @@ class VirtualHost:
         assert line, "QEMU has exited:\n" + self._console.read_text(errors="replace")[-3000:]
         return line.rstrip("\n")
 
-    def attempt(self, script: str, timeout: float = 1800) -> subprocess.CompletedProcess[str]:
+    def attempt(self, script: str, timeout: float = 600) -> subprocess.CompletedProcess[str]:
         """Runs a script as root. The result's stdout includes the standard error."""
         print(timeout, base64.b64encode(script.encode()).decode(), file=self._qemu.stdin, flush=True)
         status, _, output = self._read_line().partition(" ")

@@ -49,7 +49,7 @@ _began = time.monotonic()
 
 
 def log(text: str) -> None:
-    print(f"[{time.monotonic() - _began:6.1f}] {text}", file=sys.stderr, flush=True)
+    sys.stderr.write(f"[{time.monotonic() - _began:6.1f}] {text}\n")  # one write, so that threads do not mix lines
 
 
 def _run(command: str) -> None:
@@ -66,7 +66,8 @@ class Site(contextlib.ExitStack):
     """A bridge and a directory for hosts. Creating it moves this process into new network and mount namespaces, where
     it has the address GATEWAY, so download everything first. Closing it removes the hosts."""
 
-    def __init__(self) -> None:
+    def __init__(self, in_memory: bool = True) -> None:
+        """Disks in memory are much faster to create and to delete. They take about 500 MiB for a node."""
         super().__init__()
         if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET | CLONE_NEWNS) != 0:
             raise OSError(ctypes.get_errno(), "Cannot create namespaces")
@@ -77,6 +78,11 @@ class Site(contextlib.ExitStack):
         _run(f"ip address add {GATEWAY}/24 dev site")
         self.directory = Path(tempfile.mkdtemp(prefix="qd-hosts-", dir="/var/tmp"))
         self.callback(shutil.rmtree, self.directory)
+        self.disks = self.directory / "disks"
+        self.disks.mkdir()
+        if in_memory:
+            _run(f"mount -t tmpfs -o mode=755 tmpfs {self.disks}")
+            self.callback(_run, f"umount --lazy {self.disks}")
 
 
 class Host:
@@ -85,7 +91,7 @@ class Host:
     def __init__(self, site: Site, number: int, mirror: Path, release: str = debian_root.OWN_RELEASE) -> None:
         self.name = f"node-{number}"
         self.address = f"10.0.0.{10 + number}"
-        self.root = site.directory / self.name
+        self.root = site.disks / self.name
         self._hardware_address = f"02:00:00:00:01:{number:02x}"
         self._mirror = mirror
         self._console = site.directory / f"{self.name}.console"
