@@ -59,7 +59,10 @@ Result<QString> chooseAddress(const Inputs &in, const QString &wanted, const Tak
     if (wanted.isEmpty()) {
         const qint64 first =
             range.address + std::min(kMaxStaticAddresses, qint64(range.size()) / 16);
-        const auto free = pickFree(taken.addresses + nodes, first, last, in.random);
+        Taken::Counts unavailable = taken.addresses;
+        for (const qint64 node : nodes)
+            unavailable.insert(node, 1);
+        const auto free = pickFree(unavailable, first, last, in.random);
         if (!free)
             return fail(code::internal, "failed to allocate a serviceIP: range is full");
         return QHostAddress(quint32(*free)).toString();
