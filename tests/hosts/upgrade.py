@@ -111,15 +111,13 @@ class Upgrade(HostCase):
             return [pod["status"]["containerStatuses"] for pod in self.cluster.pods()]
 
         before = containers()
-        upgrade = Section(INSTALL_GUIDE, "Upgrade")
+        steps = Section(INSTALL_GUIDE, "Upgrade").steps
         with under_load(self.cluster) as load:
             for host in self.cluster.nodes:
                 self.cluster.copy_packages(host, packages.current())
-            self.cluster.follow([Section(INSTALL_GUIDE, "Set up a cluster").step("^apt install .*quarterdeck-agent")])
+            self.cluster.follow(steps[:1])
             self.assertFalse(runs_installed_program(self.cluster.first, "quarterdeckd"))
-            for host in self.cluster.nodes:
-                host.run(upgrade.command("systemctl reload quarterdeck-unitd"))
-            self.cluster.first.run(upgrade.command("qdctl raft restart"))
+            self.cluster.follow(steps[1:])
             self.cluster.await_members()
             self.cluster.await_working()
         for host in self.cluster.nodes:
