@@ -169,6 +169,16 @@ class PodNetwork(KubeCase):
         self.cluster.ctl("store", "set", CONFIG_KEY, config)
         self.assertRegex(self.wait_ready("late")["status"]["podIP"], r"^10\.32\.")
 
+    @proves()
+    def test_6_without_a_pod_network_pods_avoid_the_range_of_podman(self):
+        self.nodes[1].sh("ip link add podman0 up type bridge; ip address add 10.88.0.1/16 dev podman0")
+        for key in ("/coreos.com/network/autostart", CONFIG_KEY):
+            self.cluster.ctl("store", "rm", key)
+        wait_for(lambda: not self.nodes[1].read("/run/quarterdeck/network/native.env"), 20, "the overlay is removed")
+        self.api.create(pod("local", nodeName="node-1"))
+        self.assertRegex(self.wait_ready("local")["status"]["podIP"], r"^10\.87\.")
+        self.assertTrue(is_ready(self.api.get("Node", "node-1")))
+
 
 if __name__ == "__main__":
     main()

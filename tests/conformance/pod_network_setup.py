@@ -140,6 +140,20 @@ class PodNetworkSetup(Case):
         self.assertEqual(self.first.ctl("store", "get", "/registry/ranges/services").stdout.strip(), "10.101.0.0/16")
 
     @proves()
+    def test_a_service_does_not_capture_the_address_of_a_node(self):
+        self.first.init("--pod-network", "none").start()
+        self.first.ctl("pod", "list")  # creates the Service kubernetes, at 10.100.0.1
+
+        def cluster_ips():
+            return self.first.space.attempt("nft list set ip quarterdeck cluster-ips").stdout
+        wait_for(lambda: "10.100.0.1" in cluster_ips(), 20, "the Service's rules")
+        self.first.kill()
+        self.first.space.sh("ip address add 10.100.0.1/32 dev eth0")
+        self.first.start("--node-ip", "10.100.0.1")
+        wait_for(lambda: "overlaps the node address 10.100.0.1" in self.first.log(), 20, "the warning")
+        self.assertTrue(wait_for(lambda: "10.100.0.1" not in (cluster_ips() or "10.100.0.1"), 20, "the rules are gone"))
+
+    @proves()
     def test_a_founder_without_the_overlay_does_not_require_it(self):
         self.first.init().start("--overlay", "off")
         wait_for(lambda: not os.path.exists(f"{self.first.dir}/state/network/initial.json"), 20, "the first start")
