@@ -850,6 +850,7 @@ interface AuditRecord {
     readonly error: string;
     readonly count: number;
     readonly pending: boolean;
+    readonly certificate: string;
 }
 
 interface ClusterEvent {
@@ -926,6 +927,22 @@ interface FleetTask {
     readonly canary: number;
     readonly awaitsPromotion: boolean;
     readonly promoted: boolean;
+}
+
+interface HealthProblem {
+    readonly id: string;
+    readonly severity: ("Error" | "Unknown" | "Warning");
+    readonly rule: string;
+    readonly kind: string;
+    readonly object: string;
+    readonly name: string;
+    readonly node: string;
+    readonly nodeName: string;
+    readonly summary: string;
+    readonly cause: string;
+    readonly remedy: string;
+    readonly since: Time;
+    readonly count: number;
 }
 
 interface Image {
@@ -1417,6 +1434,7 @@ interface UpdateChannel {
     readonly updated: Time;
     readonly next: string;
     readonly builtIn: boolean;
+    readonly failure: string;
 }
 
 interface UpdateGroup {
@@ -1433,6 +1451,7 @@ interface UpdateGroup {
     readonly updated: number;
     readonly inFlight: number;
     readonly failed: number;
+    readonly cancelled: boolean;
 }
 
 interface UpdateInstance {
@@ -1486,6 +1505,8 @@ interface Collections {
     audit: {row: AuditRecord, parameters: {}};
     /** Cordons, drains, rollouts and rebalances. Role: viewer. */
     fleetTasks: {row: FleetTask, parameters: {}};
+    /** The cluster's problems. It is empty only if every check ran and passed. Role: viewer. */
+    health: {row: HealthProblem, parameters: {}};
     /** The images of all nodes. Role: viewer. */
     images: {row: Image, parameters: {}};
     /** The images of the connected node. Role: viewer. */
@@ -1565,7 +1586,7 @@ interface Api {
         /** Create a channel, or change its version. Role: admin. */
         set(request?: {name?: string, version?: string, next?: string}, node?: string): UpdateChannel;
         /** Offer a channel's version on the next channel. Role: admin. */
-        promote(request?: {name?: string, to?: string}, node?: string): UpdateChannel;
+        promote(request?: {name?: string, to?: string, version?: string, force?: boolean}, node?: string): UpdateChannel;
         /** Remove a custom channel. Role: admin. */
         remove(request?: {name?: string}, node?: string): {};
     };
@@ -1580,8 +1601,10 @@ interface Api {
         set(request?: {node?: string, text?: string, apply?: boolean}, node?: string): {path: string, text: string};
     };
     readonly cluster: {
-        /** Create a join token. Only a worker token is reusable. Role: admin. */
-        token(request?: {kind?: string, role?: string, ttl?: number, name?: string}, node?: string): {token: string, expires: Time};
+        /** Create a token for joining or pairing. Role: admin. */
+        token(request?: {kind?: string, role?: string, ttl?: number, name?: string, reusable?: boolean}, node?: string): {token: string, expires: Time};
+        /** Get the cluster's problems, with causes and remedies. Role: viewer. */
+        health(request?: {}, node?: string): {status: string, problems: HealthProblem[], time: Time};
         /** Get whether the node is in contact with a quorum. Role: viewer. */
         quorum(request?: {}, node?: string): QuorumStatus;
     };
@@ -1602,6 +1625,16 @@ interface Api {
         attach(request: {name?: string, node?: string}, onLine: (line: any) => void, node?: string): Stoppable;
         /** Run a command in a container. Role: operator. */
         exec(request: {name?: string, node?: string, command?: string[], environment?: string[], user?: string, input?: boolean, terminal?: boolean, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+    };
+    readonly doctor: {
+        /** Read the node's clock. Role: viewer. */
+        clock(request?: {}, node?: string): {wallUs: number};
+        /** Inspect the node, and attach a probe pod for 30 seconds. Role: operator. */
+        open(request?: {}, node?: string): {listeners: {protocol: string, address: string, port: number}[], disk: {path: string, availableBytes: number, totalBytes: number, freeInodes: number, syncMs: number, error: string}, pod: {id: string, unavailable: string, error: string, address: string, port: number, mtu: number, hasOverlay: boolean}, serviceAddress: string, dnsAddress: string};
+        /** Probe addresses from the node and its probe pod. Role: operator. */
+        probe(request?: {id?: string, targets?: {kind?: string, address?: string, port?: number, expected?: string}[]}, node?: string): {items: {error: string, largestPacket: number}[]};
+        /** Remove a probe pod. Role: operator. */
+        close(request?: {id?: string}, node?: string): {};
     };
     readonly fleet: {
         /** Rebalance now, or set the policy. Role: operator. */
@@ -1624,8 +1657,10 @@ interface Api {
         pin(request?: {name?: string, version?: string, allowDowngrade?: boolean}, node?: string): UpdateGroup;
         /** Pause a group's rollout. Role: operator. */
         pause(request?: {name?: string}, node?: string): UpdateGroup;
-        /** Resume a paused or halted rollout. Role: operator. */
+        /** Resume a paused, halted or cancelled rollout. Role: operator. */
         resume(request?: {name?: string}, node?: string): UpdateGroup;
+        /** Cancel a group's rollout. Role: operator. */
+        cancel(request?: {name?: string}, node?: string): UpdateGroup;
         /** Remove a custom update group. Role: admin. */
         remove(request?: {name?: string}, node?: string): {};
     };
@@ -1678,6 +1713,8 @@ interface Api {
         nodes(request?: {}, node?: string): {items: NodeUsage[], warnings: string[]};
     };
     readonly network: {
+        /** Start the pod network on all nodes, now and at every boot. Role: admin. */
+        enable(request?: {podNetwork?: string}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
         /** Get the overlay's configuration, nodes and leases. Role: viewer. */
         status(request?: {}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
         /** Send probes between the nodes across the overlay. Role: viewer. */
@@ -1697,7 +1734,7 @@ interface Api {
         /** Mark a node schedulable. Role: operator. */
         uncordon(request?: {nodeId?: string}, node?: string): FleetTask;
         /** Cordon a node and move its units. Role: operator. */
-        drain(request?: {nodeId?: string, deadline?: number, atOnce?: number}, node?: string): FleetTask;
+        drain(request?: {nodeId?: string, deadline?: number, atOnce?: number, force?: boolean}, node?: string): FleetTask;
         /** Open an interactive shell on a node or inside a unit. Role: admin. */
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
         /** List the running and installed versions of present nodes. Role: viewer. */
@@ -1754,6 +1791,8 @@ interface Api {
         list(request?: {}, node?: string): {revision: number, items: Release[]};
         /** Remove a release that no channel or group uses. Role: admin. */
         remove(request?: {version?: string, board?: string}, node?: string): {};
+        /** Stop offering a release on every channel. Role: admin. */
+        withdraw(request?: {version?: string}, node?: string): {items: UpdateChannel[]};
     };
     readonly store: {
         /** Move the cluster's data to an external etcd. Role: admin. */
