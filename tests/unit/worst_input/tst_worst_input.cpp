@@ -85,7 +85,9 @@ auto reading(Read read, const std::function<QByteArray()> &make)
         meter([&] { return read(input); });
     };
 }
+#ifndef Q_MOC_RUN // moc cannot read raw strings in a macro's arguments
 #define READ(read, input) reading(read, [] { return QByteArray(input); })
+#endif
 
 Result<void> readFrame(const QByteArray &body)
 {
