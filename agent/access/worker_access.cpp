@@ -32,7 +32,11 @@ api::WorkerToken tokenOf(const store::Node &node, const QString &currentCa)
     token.created = QDateTime::fromSecsSinceEpoch(json[u"created"].toInteger(), Qt::UTC);
     if (node.expirationUs)
         token.expires = QDateTime::fromMSecsSinceEpoch(*node.expirationUs / 1'000, Qt::UTC);
-    token.valid = json[u"version"].toInt() == kRecordVersion && json[u"ca"] == currentCa;
+    const bool isForVoters = json[u"reusable"].toBool();
+    if (isForVoters)
+        token.name = QStringLiteral("(admits voters)");
+    token.valid =
+        (isForVoters || json[u"version"].toInt() == kRecordVersion) && json[u"ca"] == currentCa;
     return token;
 }
 
@@ -122,8 +126,8 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
         co_return fail(existing.error());
     if (existing->items.size() >= kMaxWorkerTokens)
         co_return fail(
-            code::limit,
-            QStringLiteral("There are %1 worker tokens. Revoke one first.").arg(kMaxWorkerTokens));
+            code::limit, QStringLiteral("There are %1 reusable tokens. Revoke one first.")
+                             .arg(kMaxWorkerTokens));
     const auto issuer = m_ca.issuer();
     if (!issuer)
         co_return fail(issuer.error());
@@ -147,15 +151,32 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
     co_return issued;
 }
 
+Task<QList<store::Node>> WorkerAccess::readReusableTokens()
+{
+    QList<store::Node> tokens;
+    const QStringList directories{control::kWorkerTokens, control::kTokens};
+    for (const QString &directory : directories) {
+        const auto stored = co_await read(directory);
+        if (isUnknownKey(stored))
+            continue;
+        if (!stored)
+            co_return fail(stored.error());
+        for (const store::Node &node : stored->node.children) {
+            if (directory == control::kWorkerTokens ||
+                QJsonDocument::fromJson(node.value)[u"reusable"].toBool())
+                tokens.append(node);
+        }
+    }
+    co_return tokens;
+}
+
 Task<api::Items<api::WorkerToken>> WorkerAccess::listTokens()
 {
-    const auto stored = co_await read(control::kWorkerTokens);
-    api::Items<api::WorkerToken> tokens;
-    if (isUnknownKey(stored))
-        co_return tokens;
+    const auto stored = co_await readReusableTokens();
     if (!stored)
         co_return fail(stored.error());
-    for (const store::Node &node : stored->node.children)
+    api::Items<api::WorkerToken> tokens;
+    for (const store::Node &node : *stored)
         tokens.items.append(tokenOf(node, m_registry.state().currentCa));
     std::ranges::sort(tokens.items, {}, &api::WorkerToken::created);
     co_return tokens;
@@ -163,19 +184,19 @@ Task<api::Items<api::WorkerToken>> WorkerAccess::listTokens()
 
 Task<> WorkerAccess::revokeToken(QString id)
 {
-    const auto stored = co_await read(control::kWorkerTokens);
-    if (!stored && !isUnknownKey(stored))
+    const auto stored = co_await readReusableTokens();
+    if (!stored)
         co_return fail(stored.error());
     store::WriteRequest removal;
     removal.kind = store::WriteRequest::Kind::Delete;
-    for (size_t i = 0; stored && i < stored->node.children.size(); ++i) {
-        if (tokenIdOf(stored->node.children[i]) == id)
-            removal.key = stored->node.children[i].key;
+    for (const store::Node &node : *stored) {
+        if (tokenIdOf(node) == id)
+            removal.key = node.key;
     }
     if (removal.key.isEmpty())
         co_return fail(
             code::notFound,
-            QStringLiteral("No worker token has this ID. `qdctl token list` shows the IDs."));
+            QStringLiteral("No reusable token has this ID. `qdctl token list` shows the IDs."));
     if (const auto removed = co_await write(removal); !removed)
         co_return fail(removed.error());
     co_return {};

@@ -37,6 +37,8 @@ public:
 private:
     using FollowCall = rpc::CallOf<api::kWorkerFollow>;
 
+    /// Those for workers, and those of `--print-join-command` for voters.
+    Task<QList<store::Node>> readReusableTokens();
     Task<api::Items<api::WorkerToken>> listTokens();
     Task<> revokeToken(QString id);
     Task<api::WorkerJoinReply> join(api::WorkerJoinRequest request);

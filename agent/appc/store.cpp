@@ -2,6 +2,7 @@
 #include "agent/appc/store.h"
 
 #include "agent/images/files.h"
+#include "shared/base/replace_file.h"
 
 #include <QCryptographicHash>
 #include <QFileInfo>
@@ -146,7 +147,7 @@ Result<StoredImage> Store::add(const QString &archive, StoredImage image) const
     RETURN_IF_ERROR(images::syncPath(archive));
     RETURN_IF_ERROR(images::renamePath(archive, blobPath(image)));
     RETURN_IF_ERROR(images::syncPath(directory));
-    RETURN_IF_ERROR(images::replaceFile(recordPath(image), recordJson(api::toMap(record))));
+    RETURN_IF_ERROR(qd::replaceFile(recordPath(image), recordJson(api::toMap(record)), 0600));
     notifyAgent();
     return image;
 }

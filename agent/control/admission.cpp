@@ -23,7 +23,7 @@ const QString kConsole = QStringLiteral("console");
 
 QString tokenKey(const QByteArray &secret)
 {
-    return QStringLiteral("/_qd/tokens/") + security::JoinToken::secretName(secret);
+    return kTokens + u'/' + security::JoinToken::secretName(secret);
 }
 
 Error unknownToken()
@@ -121,12 +121,14 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
     const auto token = security::JoinToken::make(security::keyFingerprint(root));
     store::WriteRequest request;
     request.key = tokenKey(token.secret);
-    request.value = QJsonDocument(QJsonObject{
-                                      {QStringLiteral("kind"), kind},
-                                      {QStringLiteral("reusable"), reusable},
-                                      {QStringLiteral("ca"), security::keyId(root)},
-                                      {QStringLiteral("role"), console ? role : QString()}})
-                        .toJson(QJsonDocument::Compact);
+    request.value =
+        QJsonDocument(QJsonObject{
+                          {QStringLiteral("kind"), kind},
+                          {QStringLiteral("reusable"), reusable},
+                          {QStringLiteral("created"), QDateTime::currentSecsSinceEpoch()},
+                          {QStringLiteral("ca"), security::keyId(root)},
+                          {QStringLiteral("role"), console ? role : QString()}})
+            .toJson(QJsonDocument::Compact);
     request.ttl = reusable ? kReusableTokenSeconds : kTokenSeconds;
     request.ttlGiven = true;
     request.prevExist = false;

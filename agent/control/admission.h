@@ -66,6 +66,8 @@ private:
 
 inline constexpr int kTokenSeconds = 900;
 inline constexpr int kReusableTokenSeconds = 3600;
+/// The tokens of voters and consoles.
+inline const QString kTokens = QStringLiteral("/_qd/tokens");
 /// Apart from the single-use tokens, so that no agent of any version accepts one for a voter.
 inline const QString kWorkerTokens = QStringLiteral("/_qd/workers/tokens");
 

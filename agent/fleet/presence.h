@@ -80,7 +80,7 @@ private:
     QTimer m_timer;
     Resources m_capacity;
     bool m_toldCapacity = false;
-    QByteArray m_written; ///< what the key says
+    QByteArray m_written;      ///< what the key says
     bool m_hasChanged = false; ///< since the latest attempt
     bool m_able = true;
     bool m_keepsUnits = false;
@@ -92,8 +92,8 @@ private:
     qint64 m_startedMs = 0;
     qint64 m_sentMs = 0; ///< of the latest attempt
     bool m_saidLost = false;
-    qint64 m_validFromMs = 0; ///< when the latest success was sent; at first, the start
-    qint64 m_extendToMs = 0;  ///< what renewals request
+    qint64 m_validFromMs = 0;  ///< when the latest success was sent; at first, the start
+    qint64 m_extendToMs = 0;   ///< what renewals request
     qint64 m_extendedToMs = 0; ///< what the store has confirmed
     bool m_isExtensionInherited = false;
 };

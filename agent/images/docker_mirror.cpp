@@ -3,6 +3,7 @@
 
 #include "agent/images/engine/limits.h"
 #include "agent/images/engine/reference.h"
+#include "shared/base/replace_file.h"
 #include "shared/http/client.h"
 
 #include <QDir>
@@ -65,7 +66,7 @@ Result<void> DockerMirror::start(const QString &directory)
     if (line == previous)
         return {};
     QDir().mkpath(directory);
-    return replaceFile(path, line);
+    return replaceFile(path, line, 0600);
 }
 
 void DockerMirror::handle(const http::Request &request, const http::Answer &answer)

@@ -132,17 +132,6 @@ Result<void> appendToFile(const QString &path, QByteArrayView bytes)
     return writeAll(file.get(), bytes, path);
 }
 
-Result<void> replaceFile(const QString &path, const QByteArray &bytes)
-{
-    const QString partial = path + ".part";
-    QFile::remove(partial);
-    const auto removePartial = qScopeGuard([&partial] { QFile::remove(partial); });
-    return appendToFile(partial, bytes)
-        .and_then([&] { return syncPath(partial); })
-        .and_then([&] { return renamePath(partial, path); })
-        .and_then([&] { return syncPath(QFileInfo(path).path()); });
-}
-
 Result<QByteArray> readRange(const QString &path, qint64 offset, qint64 size)
 {
     const FileDescriptor file = openPath(path, O_RDONLY);

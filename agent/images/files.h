@@ -38,8 +38,6 @@ Result<void> renamePath(const QString &from, const QString &to);
 Result<void> writeAll(int file, QByteArrayView bytes, const QString &path);
 /// Creates the file if needed, with mode 0600.
 Result<void> appendToFile(const QString &path, QByteArrayView bytes);
-/// Replaces the file atomically, and syncs it.
-Result<void> replaceFile(const QString &path, const QByteArray &bytes);
 /// At most `size` bytes.
 Result<QByteArray> readRange(const QString &path, qint64 offset, qint64 size);
 Result<void> syncPath(const QString &path);

@@ -6,6 +6,7 @@
 #include "agent/images/tool.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
+#include "shared/base/replace_file.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -253,7 +254,7 @@ ImageStore::commitLayers(const QString *scratch, const QStringList *ids, const V
             const std::lock_guard lock(file->mutex);
             auto written = syncPath(parent);
             for (auto it = files.cbegin(); written && it != files.cend(); ++it)
-                written = replaceFile(it.key(), it.value());
+                written = replaceFile(it.key(), it.value(), 0600);
             return written;
         });
     co_return co_await write;
@@ -262,20 +263,20 @@ ImageStore::commitLayers(const QString *scratch, const QStringList *ids, const V
 Task<> ImageStore::addContent(QString layout, QString manifest)
 {
     const QString blobs = layout + "/blobs/sha256";
-    auto sync = onWorker<void>([layout, blobs,
-                                known = contentDirectories()](const CancelFlag &cancelled) {
-        QStringList paths{
-            layout + "/oci-layout", layout + "/index.json", blobs, layout + "/blobs", layout};
-        for (const QString &name : namesIn(blobs)) {
-            const QString path = blobs + u'/' + name;
-            linkKnownBlob(known, {"sha256:" + name, QFileInfo(path).size()}, path, cancelled);
-            paths.prepend(path);
-        }
-        Result<void> synced;
-        for (const QString &path : std::as_const(paths))
-            synced = synced.and_then([&path] { return syncPath(path); });
-        return synced;
-    });
+    auto sync =
+        onWorker<void>([layout, blobs, known = contentDirectories()](const CancelFlag &cancelled) {
+            QStringList paths{
+                layout + "/oci-layout", layout + "/index.json", blobs, layout + "/blobs", layout};
+            for (const QString &name : namesIn(blobs)) {
+                const QString path = blobs + u'/' + name;
+                linkKnownBlob(known, {"sha256:" + name, QFileInfo(path).size()}, path, cancelled);
+                paths.prepend(path);
+            }
+            Result<void> synced;
+            for (const QString &path : std::as_const(paths))
+                synced = synced.and_then([&path] { return syncPath(path); });
+            return synced;
+        });
     if (const auto synced = co_await sync; !synced)
         co_return synced;
     if (!m_contents.contains(manifest)) {
@@ -331,7 +332,7 @@ Task<> ImageStore::saveRecord()
         const std::lock_guard lock(file->mutex);
         if (generation < file->generation)
             return Result<void>();
-        return replaceFile(path, bytes).map([&] { file->generation = generation; });
+        return replaceFile(path, bytes, 0600).map([&] { file->generation = generation; });
     });
 }
 

@@ -5,6 +5,11 @@
 #include "agent/localcluster/process.h"
 #include "agent/membership/setup.h"
 #include "agent/membership/worker_setup.h"
+#include "agent/network/engine/cluster_ranges.h"
+#include "agent/network/engine/flannel_options.h"
+#include "agent/network/engine/network_config.h"
+#include "agent/store/store_client.h"
+#include "shared/api/methods/store.h"
 #include "shared/base/host_port.h"
 #include "shared/base/text_file.h"
 
@@ -19,6 +24,7 @@
 namespace qd::install {
 namespace {
 
+constexpr int kEtcdKeyNotFound = 100;
 constexpr int kCommandTimeoutMs = 60'000;
 constexpr std::chrono::milliseconds kReadyPoll(100);
 /// How long after the store is ready the agent may take to learn that there is a pod network.
@@ -41,6 +47,32 @@ Task<QList<Node>> listNodes(node::Config config)
     const auto listing =
         answer.and_then([](const QCborMap &map) { return api::fromCbor<api::Listing<Node>>(map); });
     co_return listing.map([](const auto &nodes) { return nodes.items; });
+}
+
+/// Empty if the key does not exist.
+Task<QByteArray> readKey(node::Config config, QString key)
+{
+    const QCborMap request = api::toMap(api::StoreGet{.key = std::move(key), .after = {}});
+    const auto answer = co_await node::callOwnAgent(config, api::kStoreGet.name, request);
+    if (!answer && answer.error().code == store::etcdErrorCode(kEtcdKeyNotFound))
+        co_return QByteArray();
+    co_return answer
+        .and_then([](const QCborMap &map) { return api::fromCbor<api::StoreContents>(map); })
+        .map([](const api::StoreContents &contents) { return contents.entry.value; });
+}
+
+Task<QList<network::Subnet>> readClusterRanges(node::Config config)
+{
+    const auto pods = co_await readKey(config, network::kDefaultPrefix + "/config");
+    const auto services = co_await readKey(config, network::kServiceRangeKey);
+    if (!pods || !services)
+        co_return fail(pods ? services.error() : pods.error());
+    QList<network::Subnet> ranges;
+    if (const auto overlay = network::parseNetworkConfig(*pods))
+        ranges << overlay->network;
+    ranges << network::parseSubnet(QString::fromLatin1(*services))
+                  .value_or(network::kDefaultServiceRange);
+    co_return ranges;
 }
 
 /// Succeeds once the node takes part in the cluster and can run units.
@@ -175,6 +207,10 @@ Task<QString> makeJoinCommand(node::Config config, api::TokenRequest request)
         if (voter.isVoter() && voter.id != identity->self.machineId)
             invitation.peers << controlAddressOf(voter.address, identity->self.controlPort);
     }
+    const auto ranges = co_await readClusterRanges(config);
+    if (!ranges)
+        co_return fail(ranges.error());
+    invitation.ranges = *ranges;
     co_return invitation.joinCommand(asWorker);
 }
 

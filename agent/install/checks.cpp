@@ -79,6 +79,10 @@ QList<Finding> checkMachine(const MachineFacts &facts)
         if (port.isInUse)
             findings.append(portInUse(port));
     }
+    for (const auto &[range, use] : facts.rangeConflicts)
+        findings.append(
+            {true, QStringLiteral("the cluster's range %1 overlaps %2").arg(range, use),
+             "Renumber that network, or create the cluster with other ranges"});
     if (!facts.isClockSynchronized)
         findings.append(
             {false, "the clock is not synchronized, and certificates depend on it",

@@ -24,6 +24,8 @@ struct MachineFacts {
     QList<Port> ports;
     bool isClockSynchronized = true;
     QString firewallRules; ///< as `nft list ruleset` and `iptables -S` print them
+    /// Each range of the cluster that the machine uses for something else, and for what.
+    QList<std::pair<QString, QString>> rangeConflicts = {};
 };
 
 struct Finding {

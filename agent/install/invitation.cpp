@@ -18,10 +18,15 @@ Result<Invitation> Invitation::parse(const QString &text)
     if (!token)
         return fail(token.error());
     Invitation invitation{token->text(), {}};
-    if (text.contains(u'@'))
-        invitation.peers = text.trimmed().section(u'@', 1).split(u',');
-    for (const QString &peer : std::as_const(invitation.peers)) {
-        if (const auto address = parseHostPort(peer, 0); !address)
+    if (!text.contains(u'@'))
+        return invitation;
+    for (const QString &item : text.trimmed().section(u'@', 1).split(u',')) {
+        const auto range = item.contains(u'/') ? network::parseSubnet(item) : std::nullopt;
+        if (range && !invitation.peers.isEmpty())
+            invitation.ranges << *range;
+        else if (const auto address = parseHostPort(item, 0); address)
+            invitation.peers << item;
+        else
             return fail(address.error().during(QStringLiteral("invalid address in the token")));
     }
     return invitation;
@@ -29,12 +34,15 @@ Result<Invitation> Invitation::parse(const QString &text)
 
 QString Invitation::text() const
 {
-    return peers.isEmpty() ? token : token + u'@' + peers.join(u',');
+    QStringList items = peers;
+    for (const network::Subnet &range : ranges)
+        items << range.text();
+    return peers.isEmpty() ? token : token + u'@' + items.join(u',');
 }
 
 QString Invitation::joinCommand(bool asWorker) const
 {
-    static const QRegularExpression special(QStringLiteral("[^\\w.@,:-]"));
+    static const QRegularExpression special(QStringLiteral("[^\\w.@,:/-]"));
     QString word = text();
     if (word.contains(special))
         word = u'\'' + word.replace(u'\'', QStringLiteral("'\\''")) + u'\'';

@@ -6,6 +6,7 @@
 #include "agent/membership/network_setup.h"
 #include "agent/membership/setup.h"
 #include "agent/membership/worker_setup.h"
+#include "agent/network/driver/used_ranges.h"
 #include "shared/options/gnu_parser.h"
 #include "shared/security/pki_folder.h"
 #include "shared/security/verify.h"
@@ -70,10 +71,21 @@ Result<void> requireInstalledSystem()
     return {};
 }
 
-Result<void> runChecks(const node::Config &config, const QString &address, bool asWorker)
+Result<void> runChecks(
+    const node::Config &config, const QString &address, bool asWorker,
+    const QList<network::Subnet> &ranges = {})
 {
+    MachineFacts facts = gatherFacts(config, address, asWorker);
+    const auto used = network::readUsedRanges();
+    if (!used)
+        return fail(used.error());
+    for (const network::Subnet &range : ranges) {
+        if (const QString use = network::findConflict(range, *used);
+            config.containers && !use.isEmpty())
+            facts.rangeConflicts.append({range.text(), use});
+    }
     bool isFatal = false;
-    for (const Finding &finding : checkMachine(gatherFacts(config, address, asWorker))) {
+    for (const Finding &finding : checkMachine(facts)) {
         fprintf(
             stderr, "%s: %s\n    %s\n", finding.isFatal ? "error" : "warning",
             qPrintable(finding.problem), qPrintable(finding.remedy));
@@ -266,8 +278,9 @@ Task<> joinAndStart(node::Config config, StartOptions options, Invitation invita
             co_return fail(address.error());
         if (!asWorker) // a worker follows its address when it changes
             config.address = *address;
-        const auto checked =
-            options.skipsChecks ? Result<void>() : runChecks(config, *address, asWorker);
+        const auto checked = options.skipsChecks
+                                 ? Result<void>()
+                                 : runChecks(config, *address, asWorker, invitation.ranges);
         if (!checked)
             co_return checked;
         const auto cluster = co_await joinCluster(config, invitation, asWorker);

@@ -23,6 +23,7 @@
 #include "shared/base/log.h"
 #include "shared/base/open_files.h"
 #include "shared/base/stop_signals.h"
+#include "shared/base/text_file.h"
 #include "shared/options/gnu_parser.h"
 #include "shared/unitfile/time_span.h"
 
@@ -333,6 +334,12 @@ int joinCommand(const QStringList &words)
     const auto config = configOf(left, &rest);
     if (!config)
         return usage(config.error().text());
+    if (rest == QStringList{"-"}) {
+        const auto text = readStdinText(kMaxConfigFileBytes);
+        if (!text)
+            return complain(text.error());
+        rest = QStringList{QString::fromUtf8(*text).trimmed()};
+    }
     if (rest.size() != 1 || (!peer && !rest.first().contains(u'@')))
         return usage(QStringLiteral(
             "usage: quarterdeckd join TOKEN --peer ADDR [OPTIONS]\n"

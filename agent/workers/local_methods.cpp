@@ -8,8 +8,8 @@ namespace qd::workers {
 Result<void> checkServedByWorker(const QString &name)
 {
     static const QSet<QString> groups{
-        "agent", "cloudconfig", "container", "journal", "nodeunit",
-        "pod",   "rebootlock",  "trace",     "update",  "worker",
+        "agent", "cloudconfig", "container", "doctor", "journal", "nodeunit",
+        "pod",   "rebootlock",  "trace",     "update", "worker",
     };
     static const QSet<QString> clusterWide{
         "container.list", "rebootlock.queues", "update.history", "update.instances",

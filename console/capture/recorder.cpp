@@ -56,6 +56,23 @@ QCborValue redactValue(const QCborValue &value)
     return items;
 }
 
+QCborValue filterStrings(const QCborValue &value, Recorder::TextFilter filter)
+{
+    if (value.isArray()) {
+        QCborArray items;
+        for (const QCborValue &item : value.toArray())
+            items.append(filterStrings(item, filter));
+        return items;
+    }
+    if (!value.isMap())
+        return value.isString() ? filter(value.toString()) : value;
+    const QCborMap fields = value.toMap();
+    QCborMap filtered;
+    for (const auto &field : fields)
+        filtered.insert(QCborValue(field.first), filterStrings(field.second, filter));
+    return filtered;
+}
+
 Capture::Rows
 encodeRows(const QString &source, const QList<QCborMap> &rows, const QStringList &removed)
 {
@@ -91,9 +108,10 @@ QCborMap redact(QCborMap row)
     return kept;
 }
 
-Recorder::Recorder(session::Client &client, const Clock &clock)
+Recorder::Recorder(session::Client &client, const Clock &clock, TextFilter filter)
     : m_client(client)
     , m_clock(clock)
+    , m_filter(filter)
     , m_kube(kubeclient::sessionTransport(client))
 {
     m_worker.setMaxThreadCount(1);
@@ -115,6 +133,8 @@ void Recorder::record(
     m_worker.start([this, time = m_clock.wallUs() / 1000, source, kind, pending = rows,
                     removed]() mutable {
         const bool isLarge = pending.size() >= kLargeSnapshotRows;
+        for (qsizetype i = 0; m_filter && source != kRepliesSource && i < pending.size(); ++i)
+            pending[i] = filterStrings(pending[i], m_filter).toMap();
         m_capture.add(time, source, kind, encodeRows(source, std::exchange(pending, {}), removed));
         const bool isFull = m_capture.historyBytes() > kMaxHistoryBytes;
         if (isFull)

@@ -20,8 +20,9 @@ QCborMap redact(QCborMap row);
 /// Records a cluster's main collections. Encoding and trimming run on a worker thread.
 class Recorder : public QObject {
 public:
-    /// The client and the clock outlive the recorder.
-    Recorder(session::Client &client, const Clock &clock);
+    using TextFilter = QString (*)(QString);
+    /// The client and the clock outlive the recorder. `filter` is applied to every string.
+    Recorder(session::Client &client, const Clock &clock, TextFilter filter = nullptr);
     ~Recorder() override;
 
     /// Records another model's subscription instead of opening a second one. Call it before
@@ -47,6 +48,7 @@ private:
 
     session::Client &m_client;
     const Clock &m_clock;
+    const TextFilter m_filter;
     kubeclient::Client m_kube;
     bool m_started = false;
     /// The first request activates a cluster's Kubernetes API, so none is sent until it is in use.

@@ -136,7 +136,7 @@ Task<QStringList> writeBundle(session::Client &client, Report report, QString pa
     QStringList missing;
 
     const QScopedPointer<capture::Recorder, QScopedPointerDeleteLater> recorder(
-        new capture::Recorder(client, clock));
+        new capture::Recorder(client, clock, withoutSecrets));
     const auto capture = co_await recorder->snapshot();
     if (capture)
         tar += tarEntry("cluster.qdcapture", capture->encode());

@@ -163,7 +163,9 @@ class Doctor(KubeCase):
         api = self.client()
         api.create(manifest("Secret", "login", stringData={"password": password}))
         api.create(pod("marked", container(script=f"echo {password}", image="127.0.0.1:1/app",
-                                           env=[{"name": "PASSWORD", "value": password}]), nodeSelector={"no": "node"}))
+                                           env=[{"name": "PASSWORD", "value": password}],
+                                           readinessProbe={"httpGet": {"port": 80, "path": f"/?token={password}"}}),
+                       nodeSelector={"no": "node"}))
         path = pathlib.Path(self.cluster.dir, "bundle.tar")
         self.assertIn("Wrote", self.qdctl("doctor", "--bundle", str(path)).stderr)
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Join commands, the checks of `--start`, and `reset`, on a machine without systemd. tests/hosts has the rest."""
 import ctypes
+import json
 import os
 import shlex
 import socket
@@ -8,7 +9,8 @@ import subprocess
 from pathlib import Path
 
 from bare_agents import BareAgent, await_votes
-from qdtest import SOURCE, Case, main, proves
+from local_cluster import LocalCluster
+from qdtest import SOURCE, Case, main, program, proves
 from small_disk import own_mounts
 
 CLONE_NEWNET = 0x40000000
@@ -28,7 +30,7 @@ iptables -t nat -N QD-NATIVE
 iptables -t nat -A POSTROUTING -j QD-NATIVE
 iptables -t nat -N CNI-DN-1a
 iptables -t nat -A CNI-HOSTPORT-DNAT -m comment --comment 'dnat name: "quarterdeck" id: "1"' -j CNI-DN-1a
-mkdir -p '/var/lib/quarterdeck/kube/pods/a b' /run/quarterdeck/native /run/volume
+mkdir -p '/var/lib/quarterdeck/kube/pods/a b' /var/lib/quarterdeck/network /run/quarterdeck/native /run/volume
 echo precious >/run/volume/file
 mount --bind /run/volume '/var/lib/quarterdeck/kube/pods/a b'
 mount -t tmpfs none /run/quarterdeck/native
@@ -37,6 +39,8 @@ echo '{"removed": false}' >/var/lib/quarterdeck/identity.json
 FOREIGN = """
 ip link add podman0 type bridge
 nft add table inet filter
+nft add table inet quarterdeck-admin
+iptables -A INPUT -p tcp --dport 2380 -m comment --comment 'quarterdeck ports' -j DROP
 iptables -A FORWARD -i podman0 -j ACCEPT
 iptables -t nat -N CNI-HOSTPORT-DNAT
 iptables -t nat -N CNI-DN-2b
@@ -59,14 +63,32 @@ class JoinCommands(Case):
         first.init().start().await_health()
         *command, token = shlex.split(first.must("token", *first.places(), "--print-join-command"))
         self.assertEqual(command, ["quarterdeckd", "join", "--start"])
-        self.assertEqual(token.split("@")[1], first.address)
+        self.assertEqual(token.split("@")[1], f"{first.address},10.100.0.0/16")
         for agent in others:  # the first address refuses the connection
             agent.must("join", token.replace("@", "@127.0.0.229,"), *agent.setup())
             agent.start().await_health()
         await_votes(agents)
         command = first.must("token", *first.places(), "--print-join-command", "--kind", "worker")
         self.assertIn(" --worker ", command)
-        self.assertEqual(set(command.split("@")[1].split(",")), {agent.address for agent in agents})
+        self.assertEqual(set(command.split("@")[1].split(",")[:-1]), {agent.address for agent in agents})
+
+    @proves()
+    def test_a_voter_token_can_be_piped_and_revoked(self):
+        cluster = LocalCluster(1)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        first, second = (BareAgent(f"extra-{number}", f"127.0.0.{230 + number}") for number in (1, 2))
+        self.addCleanup(first.stop)
+        self.addCleanup(second.stop)
+        token = subprocess.check_output([program("quarterdeckd"), "token", "--print-join-command", "--state",
+                                         f"{cluster.dir}/node-1/state"], text=True).split()[-1]
+        subprocess.run([program("quarterdeckd"), "join", "-", *first.setup()], input=token + "\r\n", text=True,
+                       check=True)
+        cluster.ctl("cluster", "token")  # a single-use token is not listed
+        [listed] = json.loads(cluster.ctl("token", "list", "--json").stdout)["items"]
+        self.assertEqual((listed["name"], listed["valid"]), ("(admits voters)", True))
+        cluster.ctl("token", "revoke", listed["id"])
+        self.assertIn("Unknown token", second.command("join", token, *second.setup()).stderr)
 
 
 class Machine(Case):
@@ -91,6 +113,10 @@ class Machine(Case):
             run = agent.command(*start)
         self.assertEqual(run.returncode, 1)
         self.assertIn("error: port 2379/tcp is in use by python", run.stderr)
+        shell("ip link add vpn0 up type bridge; ip address add 10.244.3.1/24 dev vpn0")
+        self.addCleanup(shell, "ip link delete vpn0")
+        run = agent.command("join", "--start", f"qd1.{'a' * 32}.{'0' * 64}@127.0.0.2,10.244.0.0/16,10.100.0.0/16")
+        self.assertRegex(run.stderr, "error: the cluster's range 10.244.0.0/16 overlaps .*vpn0")
         self.assertFalse(os.path.exists("/var/lib/quarterdeck"))
 
     @proves()

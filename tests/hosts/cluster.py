@@ -284,7 +284,12 @@ class Cluster(HostCase):
 
     def test_41_purging_a_voter_leaves_a_blank_machine(self) -> None:
         host = self.cluster.voters[2]
+        unit = "[Service]\nExecStart=/bin/sleep 100000\n"
+        host.write("/etc/systemd/system/namesake.service", unit)
+        host.run("systemctl start namesake.service")
+        host.write("/run/quarterdeck/fleet/units/namesake.service", unit)  # as a crashed agent would leave it
         self.remove_and_purge(host, self.cluster.voters)
+        self.assertEqual(host.run("systemctl is-active namesake.service"), "active")
 
     def test_42_a_machine_joins_again_after_its_data_is_deleted(self) -> None:
         host = self.cluster.new_host(5)

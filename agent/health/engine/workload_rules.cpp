@@ -58,6 +58,19 @@ Replicas replicasOf(const Object &workload)
     return replicas;
 }
 
+/// Whether the pod has met an error, as opposed to merely being slow to start.
+bool hasFailedToStart(const QJsonObject &pod)
+{
+    if (stringAt(findCondition(pod, QStringLiteral("PodScheduled")), "reason") == u"Unschedulable")
+        return true;
+    const auto statuses =
+        objectsAt(pod, "status.initContainerStatuses") + objectsAt(pod, "status.containerStatuses");
+    return std::ranges::any_of(statuses, [](const QJsonObject &container) {
+        const QString reason = stringAt(container, "state.waiting.reason");
+        return !reason.isEmpty() && reason != u"ContainerCreating" && reason != u"PodInitializing";
+    });
+}
+
 class WorkloadChecks {
 public:
     WorkloadChecks(const State &state, qint64 nowMs)
@@ -100,12 +113,16 @@ private:
     bool isOverdue(const Object &pod) const
     {
         const QJsonObject ready = findCondition(pod.json, QStringLiteral("Ready"));
+        if (hasFailedToStart(pod.json))
+            return ageMs(pod.json, "metadata.creationTimestamp") >= kUnreadyGraceMs;
         if (stringAt(pod.json, "status.phase") != u"Running")
             return ageMs(pod.json, "metadata.creationTimestamp") >= kStartGraceMs;
         qint64 graceMs = 0;
         for (const QJsonObject &container : objectsAt(pod.json, "spec.containers")) {
             graceMs = std::max(
-                {graceMs, durationAt(container, "readinessProbe.initialDelaySeconds"),
+                {graceMs,
+                 durationAt(container, "readinessProbe.initialDelaySeconds") +
+                     durationAt(container, "readinessProbe.periodSeconds"),
                  container.contains(u"startupProbe") ? kStartGraceMs : 0});
         }
         return ageMs(ready, "lastTransitionTime") >= kUnreadyGraceMs &&

@@ -6,8 +6,8 @@
 
 namespace qd::health {
 
-/// How long a running pod may be unready beyond its probe's initial delay, and a new Service may
-/// have no endpoints.
+/// How long a running pod may be unready beyond its probe's initial delay and period, and a new
+/// Service may have no endpoints.
 inline constexpr qint64 kUnreadyGraceMs = 5'000;
 /// How long a pod may take to start, which includes pulling its images.
 inline constexpr qint64 kStartGraceMs = 60'000;

@@ -367,7 +367,7 @@ private:
     kv::AutoCompactor m_v3Compactor{m_options.v3Retention};
     std::map<raft::NodeId, PeerFormat> m_formats;
     std::map<raft::Index, qint64> m_v3Puts; // of the entries that this member has proposed
-    Reading m_sharedRead; // starts with the next pump
+    Reading m_sharedRead;                   // starts with the next pump
 
     qint64 m_lastClockMs = 0;
     quint64 m_proposals = 0;

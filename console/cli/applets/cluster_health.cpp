@@ -230,7 +230,7 @@ Applet clusterHealthApplet()
     applet.words = QStringList{"cluster", "health"};
     applet.summary = "Check whether the cluster is healthy.";
     applet.details =
-        "A cluster is healthy if every node is Ready, is a voter and reports the same leader,\n"
+        "A cluster is healthy if every node is Ready and responds, all voters report one leader,\n"
         "no alarm is active (see `qdctl raft alarms`), and a quorum read succeeds.\n"
         "Problems of the network, workloads, disks, certificates and rollouts are listed with\n"
         "their causes. They change the exit status only with --strict.";

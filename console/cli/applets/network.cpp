@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/api/methods/network.h"
 #include "console/cli/applets.h"
+#include "console/cli/confirm.h"
 #include "console/cli/workload_output.h"
 #include "shared/api/methods/network_policy.h"
 
@@ -64,8 +65,17 @@ void showOverlayStatus(Invocation &run)
         });
 }
 
+const QString kCostOfEnabling = QStringLiteral(
+    "Pods that started without the pod network lose their network until you replace them,\n"
+    "for example with kubectl rollout restart. A node with --overlay off becomes NotReady,\n"
+    "and its pods are evicted after 5 minutes.");
+
 void enableOverlay(Invocation &run)
 {
+    if (!confirmAtPrompt(run, kCostOfEnabling + "\nEnable the pod network?")) {
+        run.out().error("Cancelled");
+        return run.finish(exit_status::failed);
+    }
     const api::NetworkEnable request{run.values().text("pod-network")};
     run.then(
         session::call(run.client(), api::kNetworkEnable, request, kNetworkCall),
@@ -75,9 +85,7 @@ void enableOverlay(Invocation &run)
             else
                 printOverlayStatus(run.out(), status);
             printWarnings(run.out(), status.warnings);
-            run.out().note(
-                "Pods that started without the overlay keep their node-local addresses, which stop "
-                "working. Replace them, for example with kubectl rollout restart.");
+            run.out().note(kCostOfEnabling);
             const bool isReady = status.warnings.isEmpty() &&
                                  std::ranges::all_of(status.nodes, [](const OverlayNode &node) {
                                      return node.state == OverlayNode::State::Ready;
@@ -194,8 +202,11 @@ QList<Applet> networkApplets()
     Applet enable;
     enable.words = QStringList{"network", "enable"};
     enable.summary = "Start the pod network on all nodes, now and at every boot.";
-    enable.options = {singleOption(
-        "pod-network", "CIDR", "its range (default: the configured one, else 10.244.0.0/16)")};
+    enable.details = kCostOfEnabling + " Asks for confirmation at a shell prompt.";
+    enable.options = {
+        singleOption(
+            "pod-network", "CIDR", "its range (default: the configured one, else 10.244.0.0/16)"),
+        {"yes", {}, "do not ask for confirmation"}};
     enable.examples =
         QStringList{"qdctl network enable", "qdctl network enable --pod-network 10.32.0.0/16"};
     enable.exits = QStringList{"1 a node is not ready, or the request failed"};

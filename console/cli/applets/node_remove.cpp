@@ -30,10 +30,10 @@ Applet nodeRemoveApplet()
     applet.words = QStringList{"node", "remove"};
     applet.summary = "Permanently remove a node from the cluster.";
     applet.details =
-        "The node's agent stops its units and pods and exits. To add the node again, delete its\n"
-        "state directory and join with a new token. The request is rejected if the remaining\n"
-        "reachable members would not form a quorum. If the leader is removed, another member\n"
-        "takes over.";
+        "The node's agent stops its units and pods and exits. To add the node again, run\n"
+        "`quarterdeckd reset --delete-data` on it and join with a new token. The request is\n"
+        "rejected if the remaining reachable members would not form a quorum. If the leader is\n"
+        "removed, another member takes over.";
     applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl node remove node-3"};
     applet.exits =

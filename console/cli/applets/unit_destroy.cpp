@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/applets.h"
+#include "console/cli/confirm.h"
 #include "console/cli/invocation.h"
 #include "console/cli/unit_progress.h"
-
-#include <array>
-#include <unistd.h>
 
 namespace qd::cli {
 namespace {
@@ -25,27 +23,13 @@ void destroyNext(Invocation &run, QStringList names)
     });
 }
 
-/// An interactive shell makes each command the leader of the foreground process group. A command
-/// in a script shares the script's group, and must not wait for an answer.
-bool wasTypedAtPrompt()
-{
-    return tcgetpgrp(STDIN_FILENO) == getpid() && getsid(0) != getpid() &&
-           isatty(STDERR_FILENO) != 0;
-}
-
 bool confirmDestroy(Invocation &run, const QStringList &names)
 {
-    if (run.values().has(QStringLiteral("yes")) || run.json() || !wasTypedAtPrompt())
-        return true;
-    run.out().errorBytes(
+    return confirmAtPrompt(
+        run,
         QStringLiteral("The units stop, and the cluster's copies of their unit files are deleted.\n"
-                       "Destroy %1? [y/N] ")
-            .arg(names.join(QStringLiteral(", ")))
-            .toUtf8());
-    std::array<char, 64> line{};
-    const ssize_t size = ::read(STDIN_FILENO, line.data(), line.size());
-    const QByteArray answer = QByteArray(line.data(), qMax<ssize_t>(size, 0)).trimmed().toLower();
-    return answer == "y" || answer == "yes";
+                       "Destroy %1?")
+            .arg(names.join(QStringLiteral(", "))));
 }
 
 void destroy(Invocation &run)

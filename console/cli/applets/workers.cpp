@@ -88,7 +88,7 @@ QList<Applet> workerApplets()
 
     Applet list;
     list.words = QStringList{"token", "list"};
-    list.summary = "List the reusable worker tokens.";
+    list.summary = "List the reusable join tokens.";
     list.details = "Create one with `qdctl cluster token --kind worker`. Secrets are not stored.";
     list.examples = QStringList{"qdctl token list"};
     list.run = [](Invocation &run) {
@@ -103,8 +103,8 @@ QList<Applet> workerApplets()
 
     Applet revoke;
     revoke.words = QStringList{"token", "revoke"};
-    revoke.summary = "Revoke a worker token.";
-    revoke.details = "Workers that have joined with it stay in the cluster.";
+    revoke.summary = "Revoke a reusable join token.";
+    revoke.details = "Nodes that have joined with it stay in the cluster.";
     revoke.arguments = {{"ID", "token ID, as shown by `qdctl token list`"}};
     revoke.examples = QStringList{"qdctl token revoke 3f9a1c07b2d4"};
     revoke.run = [](Invocation &run) {

@@ -196,6 +196,30 @@ private Q_SLOTS:
         QCOMPARE(workloadProblems(state, 15'000).value(0).cause, "No ready pod matches app=shpo");
     }
 
+    void aSlowStartGetsTimeButAFailedOneDoesNot()
+    {
+        kube::State state = neverReady();
+        const auto isReportedAt = [&state](const QByteArray &pod, qint64 nowMs) {
+            put(state, kube::Kind::Pod, "pod",
+                "'metadata': {'ownerReferences': [{'uid': 'rs', 'controller': true}]}," + pod);
+            return linesOf(workloadProblems(state, nowMs)).join(u' ').contains("unavailable pods");
+        };
+        const QByteArray probed = "'spec': {'containers': [{'readinessProbe': {'periodSeconds': "
+                                  "10}}]}, 'status': {'phase': 'Running'}";
+        QVERIFY(!isReportedAt(probed, 14'999));
+        QVERIFY(isReportedAt(probed, 15'000));
+        const auto waiting = [](const QByteArray &reason) -> QByteArray {
+            return "'status': {'phase': 'Pending', 'containerStatuses': [{'state': {'waiting': "
+                   "{'reason': '" +
+                   reason + "'}}}]}";
+        };
+        QVERIFY(!isReportedAt(waiting("ContainerCreating"), kStartGraceMs - 1));
+        QVERIFY(isReportedAt(waiting("ImagePullBackOff"), kUnreadyGraceMs));
+        QVERIFY(isReportedAt(
+            "'status': {'conditions': [{'type': 'PodScheduled', 'reason': 'Unschedulable'}]}",
+            kUnreadyGraceMs));
+    }
+
     void aReportFitsOneFrameAndCountsEverything()
     {
         Problems problems;

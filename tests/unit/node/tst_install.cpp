@@ -31,9 +31,12 @@ private Q_SLOTS:
             Invitation invitation{token(), {}};
             for (int count = random.bounded(6); count > 0; --count)
                 invitation.peers << hosts.at(random.bounded(int(hosts.size())));
+            for (int count = random.bounded(3); count > 0 && !invitation.peers.isEmpty(); --count)
+                invitation.ranges << network::Subnet{random.generate() << 16, 16};
             QCOMPARE(Invitation::parse(' ' + invitation.text() + "\r\n").value(), invitation);
         }
-        for (const char *const tail : {"@", "@10.0.0.1,", "@a b", "@a@b", "x"})
+        for (const char *const tail :
+             {"@", "@10.0.0.1,", "@a b", "@a@b", "@10.0.0.0/8", "@a,10.0.0.0/33", "x"})
             QVERIFY2(!Invitation::parse(token() + tail), tail);
         QVERIFY(!Invitation::parse(token() + "@a" + QString(",a").repeated(kMaxInvitationChars)));
     }
