@@ -99,8 +99,15 @@ QStringList qdctlOfRoot(const QString &qdctl)
 {
     const passwd *const root = getpwuid(0);
     const QString home = root ? QFile::decodeName(root->pw_dir) : QStringLiteral("/root");
-    return {"env",          "-u", "XDG_CONFIG_HOME", "-u", "QD_CONFIG_DIR", "QD_KEYCHAIN=off",
-            "HOME=" + home, qdctl};
+    return {"env",
+            "-u",
+            "XDG_CONFIG_HOME",
+            "-u",
+            "QD_CONFIG_DIR",
+            "QD_KEYCHAIN=off",
+            "USER=root",
+            "HOME=" + home,
+            qdctl};
 }
 
 QString controlAddressOf(const QString &address, quint16 port)

@@ -5,7 +5,7 @@ import re
 import signal
 from pathlib import Path
 
-from kube_case import KubeCase, container, pod
+from kube_case import KubeCase, container, is_ready, pod, wait_for_api
 from qdtest import SOURCE, main, proves, wait_for
 
 EVERYWHERE = "[Service]\nExecStart=/bin/sleep 7001\n[X-Fleet]\nGlobal=true\n"
@@ -35,6 +35,13 @@ class Removal(KubeCase):
     def start_pod(self, number):
         self.api.create(pod(f"on-{number}", container(script=POD_SCRIPT), nodeName=f"node-{number}"))
         wait_for(lambda: all(self.workloads(number)), 60, f"the workloads of node-{number}")
+        self.wait_ready(f"on-{number}")
+
+    def await_withdrawal(self, number):
+        """Long before the node's presence expires, its pod gets no traffic."""
+        api = self.client(node=2)
+        wait_for_api(lambda: not any(map(is_ready, api.list("Pod", fieldSelector=f"spec.nodeName=node-{number}"))),
+                     5, "the pod to become unready")
 
     def await_stop(self, number):
         wait_for(lambda: not any(self.workloads(number)), 30, f"the workloads of node-{number} to stop")
@@ -43,6 +50,7 @@ class Removal(KubeCase):
     def test_1_a_worker(self):
         self.start_pod(5)
         self.cluster.ctl("node", "remove", "node-5")
+        self.await_withdrawal(5)
         self.await_stop(5)
 
     @proves()
@@ -62,6 +70,8 @@ class Removal(KubeCase):
         self.assertEqual([command.split()[1] for command in commands], ["remove", "promote", "rotate-ca"])
         for command, node in zip(commands, (["node-1"], ["node-3"], [])):
             self.cluster.ctl(*command.split()[:2], *node, timeout=120)
+            if node == ["node-1"]:
+                self.await_withdrawal(1)
         self.await_stop(1)
         self.assertEqual({name: node["worker"] for name, node in self.cluster.nodes().items()},
                          {"node-2": False, "node-3": False})

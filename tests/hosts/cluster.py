@@ -8,11 +8,12 @@ from collections.abc import Callable
 
 import packages
 from guide import Section
-from host_cluster import INSTALL_GUIDE, REPLICAS, HostCase, eventually
+from host_cluster import INSTALL_GUIDE, REPLICAS, HostCase, eventually, fetch_page
 from qdtest import main, time_bound
 from stock_host import Host, log, on_each
 
 DETECTION_SECONDS = 10
+PRESENCE_SECONDS = 30
 FAULT_TABLE = "inet test_fault"
 # Its pods are ready while /ready exists.
 SHOP = """
@@ -156,6 +157,7 @@ class Cluster(HostCase):
             self.assertEqual(self.first.output(f"curl --silent --max-time 2 http://{host.address}:8088/"), "published")
 
         eventually(check_port, 15, "the published port answers")
+        self.addCleanup(on_each, self.cluster.nodes, lambda node: node.attempt("nft delete table inet filter"))
         for command in ("nft flush ruleset", "systemctl restart nftables"):
             on_each(self.cluster.nodes, lambda node, command=command: node.run(command))
             self.cluster.await_working(10)
@@ -229,7 +231,7 @@ class Cluster(HostCase):
         """As with a firewall that lacks the rule for pods. The host's own queries still pass."""
         host = self.cluster.voters[1]
         self.move_a_replica_to(host)
-        self.check_dropped_packets_are_reported(rf"(?s)(?=.*{host.name})(?=.*DNS)", host,
+        self.check_dropped_packets_are_reported(rf"(?s)(?=.*{host.name})(?=.*resolve names)(?=.*port 753)", host,
                                                 'iifname != "lo" meta l4proto { tcp, udp } th dport { 53, 753 }')
 
     def test_32_a_broken_deployment_is_reported(self) -> None:
@@ -260,7 +262,7 @@ class Cluster(HostCase):
             worker.boot()
             self.assertNotIn(address, endpoints)
 
-        self.check_fault_is_reported(worker.name, inject, undo)
+        self.check_fault_is_reported(rf"{worker.name}(: No response| is not responding)", inject, undo)
 
     def remove_and_purge(self, host: Host, nodes: list[Host]) -> None:
         uninstall = Section(INSTALL_GUIDE, "Uninstall")
@@ -269,11 +271,13 @@ class Cluster(HostCase):
         nodes.remove(host)
         with self.subTest("removal"):
             eventually(lambda: self.assertEqual(processes(host, "httpd"), []), 15, "the removed node stops its pods")
-        log(host.run(uninstall.command("apt purge")))
+            for _ in range(20):
+                fetch_page(self.first)
+        host.run(uninstall.command("apt purge"))
         with self.subTest("purge"):
             self.assertEqual(machine_state(host), self.blank_state[host.name])
         self.assertTrue(list(host.root.glob("var/lib/quarterdeck/*")), "Purging deleted the data")
-        self.cluster.await_working()
+        self.cluster.await_working(PRESENCE_SECONDS + 10)
 
     def test_40_purging_the_worker_restores_its_docker(self) -> None:
         worker = self.worker()

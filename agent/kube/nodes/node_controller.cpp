@@ -13,6 +13,7 @@ namespace qd::kube::nodes {
 namespace {
 
 constexpr qint64 kPassRetryMs = 500;
+constexpr int kRemovalPollMs = 1'000;
 constexpr qint64 kMaxSleepMs = 3'600'000;
 const QString kNodeComponent = QStringLiteral("node-controller");
 const Key kApiService{Kind::Service, QStringLiteral("default"), QStringLiteral("kubernetes")};
@@ -104,8 +105,22 @@ void NodeController::followSilentWorkers(store::StoreClient &store)
     });
 }
 
+void NodeController::followRemovals(const control::Membership &membership)
+{
+    connect(&m_removalTimer, &QTimer::timeout, this, [this, &membership] {
+        QSet<QString> removed(m_machineIds.cbegin(), m_machineIds.cend());
+        const QList<control::Member> members = membership.members();
+        for (const control::Member &member : members)
+            removed.remove(member.nodeId);
+        if (!members.isEmpty() && std::exchange(m_removed, removed) != removed)
+            followFleet();
+    });
+}
+
 void NodeController::followLeadership()
 {
+    m_removalTimer.stop();
+    m_removed.clear();
     m_pass.cancel();
     m_timer.stop();
     m_members.clear();
@@ -186,7 +201,7 @@ Member NodeController::memberOf(const QString &machineId) const
         !m_recovery.isSettling(m_context.clock.monotonicMs()))
         member.presence =
             m_fleet.knows(machineId) ? Member::Presence::Lost : Member::Presence::Removed;
-    member.isSilent = m_silent && m_silent->contains(machineId);
+    member.isSilent = m_removed.contains(machineId) || (m_silent && m_silent->contains(machineId));
     if (cordon == qd::Node::Cordon::Draining) {
         const FleetTask drain = state.tasks().value(machineId);
         member.drainAtOnce = std::max(1, drain.atOnce);
@@ -211,6 +226,8 @@ void NodeController::markDirty(const QString &name)
 
 void NodeController::schedule()
 {
+    if (m_leadership.isLeader() && !m_machineIds.isEmpty() && !m_removalTimer.isActive())
+        m_removalTimer.start(kRemovalPollMs);
     if (m_pass.isRunning())
         return;
     const qint64 now = m_context.clock.monotonicMs();

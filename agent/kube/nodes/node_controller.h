@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/control/interfaces.h"
 #include "agent/fleet/service.h"
 #include "agent/fleet/silent_workers.h"
 #include "agent/kube/core/context.h"
@@ -21,6 +22,8 @@ public:
 
     /// Withdraws the endpoints of workers as soon as a voter marks them as silent.
     void followSilentWorkers(store::StoreClient &store);
+    /// Withdraws those of a removed node at once. Its pods are deleted when its presence expires.
+    void followRemovals(const control::Membership &membership);
 
 private:
     void followLeadership();
@@ -63,6 +66,8 @@ private:
     bool m_endpointsDirty = false;
     bool m_needsActivation = false; ///< an object that Api::activate() creates may be missing
     qint64 m_retryAtMs = 0;
+    QSet<QString> m_removed; ///< machine IDs that still have a Node
+    QTimer m_removalTimer;
     QTimer m_timer;
     TaskHandle m_pass;
 };

@@ -83,10 +83,13 @@ control::Feature start(
 {
     auto components = std::make_unique<NodeComponents>();
     components->registration.emplace(context, agent.workloads, fleet, apiPort);
-    if (agent.isWorker)
+    if (agent.isWorker) {
         components->workerPods.emplace(context, fleet);
-    else
-        components->controller.emplace(context, leadership, fleet).followSilentWorkers(agent.store);
+    } else {
+        NodeController &controller = components->controller.emplace(context, leadership, fleet);
+        controller.followSilentWorkers(agent.store);
+        controller.followRemovals(agent.membership);
+    }
     return components;
 }
 
