@@ -90,8 +90,9 @@ void CommandLog::write(Severity severity, const QString &message) const
 
 Result<void> CommandLog::setLevel(const QString &name)
 {
-    const qsizetype at =
-        kSeverityNames.indexOf(name.toUpper() == u"WARN" ? "WARNING" : name.toUpper());
+    static const QMap<QString, QString> aliases{
+        {"WARN", "WARNING"}, {"FATAL", "ERROR"}, {"PANIC", "ERROR"}};
+    const qsizetype at = kSeverityNames.indexOf(aliases.value(name.toUpper(), name.toUpper()));
     if (at < 0)
         return fail(
             code::badInput,

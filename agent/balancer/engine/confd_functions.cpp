@@ -28,11 +28,34 @@ QVariant listOfStrings(const QStringList &strings)
     return QVariantList(strings.begin(), strings.end());
 }
 
-/// The pairs whose key matches a shell pattern, in which "*" does not cross "/".
+/// The syntax of Go's path.Match: "*" and "?" do not match "/", only "^" negates a class, and a
+/// backslash quotes the next character.
+QRegularExpression keyMatcher(const QString &pattern)
+{
+    QString out;
+    bool isInClass = false;
+    for (qsizetype at = 0; at < pattern.size(); ++at) {
+        const QChar c = pattern[at];
+        if (c == u'\\' && at + 1 < pattern.size()) {
+            ++at;
+        } else if (c == (isInClass ? u']' : u'[')) {
+            isInClass = !isInClass;
+            out += c;
+            continue;
+        } else if (isInClass ? c == u'^' || c == u'-' : c == u'*' || c == u'?') {
+            out += isInClass ? QString(c) : QString(c == u'*' ? "[^/]*" : "[^/]");
+            continue;
+        }
+        const QChar literal = pattern[at];
+        out += literal.isSurrogate() ? literal : QRegularExpression::escape(QString(literal));
+    }
+    return QRegularExpression(QRegularExpression::anchoredPattern(out));
+}
+
 Result<QList<KeyValue>> matchingPairs(const KeyValues &store, const QString &pattern)
 {
-    static const QRegularExpression wildcard(R"([*?\[])");
-    const QRegularExpression matcher(QRegularExpression::wildcardToRegularExpression(pattern));
+    static const QRegularExpression wildcard(R"([*?\[\\])");
+    const QRegularExpression matcher = keyMatcher(pattern);
     if (!matcher.isValid())
         return fail(code::badInput, QStringLiteral("invalid pattern \"%1\"").arg(pattern));
     const QString prefix = pattern.left(pattern.indexOf(wildcard));

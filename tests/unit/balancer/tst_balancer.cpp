@@ -50,6 +50,10 @@ private Q_SLOTS:
             {"{{getv `/s/A`}} {{getv `/none` `x`}} {{exists `/none`}}", "banana x false"},
             {"{{range gets `/s/*`}}{{base .Key}}:{{.Value}} {{end}}", "A:banana B:apple "},
             {"{{join (getvs `/s/*`) `,`}}|{{getvs `/none/*`}}", "apple,banana|[]"},
+            {"{{getvs `/s/[^A]`}} {{getvs `/s/[!A]`}} {{getvs `/s/[A-B]`}} {{getvs `/s/\\A`}}",
+             "[apple] [banana] [apple banana] [banana]"},
+            {"{{getvs `/s/\\*`}} {{getvs `/s?A`}} {{getvs `/s/.`}} {{getvs `/?/*/C`}}",
+             "[] [] [] [cherry]"},
             {"{{ls `/s`}} {{lsdir `/s/`}} {{ls `/none`}}", "[A B deep] [deep] []"},
             {"{{$d := json (getv `/j`)}}{{$d.Id}}:{{$d.port}} {{$d.none}}", "one:8080 <no value>"},
             {"{{index (split (getv `/addr`) `:`) 1 | atoi | add 1}}", "81"},
@@ -75,6 +79,7 @@ private Q_SLOTS:
             {"{{if 1}}", "unexpected end of file"},
             {"{{getv", "unclosed action"},
             {"{{add 1 `2`}}", "argument 2 is a string"},
+            {"{{gets `/s/[A`}}", "invalid pattern"},
             {"{{div 1 0}}", "division by zero"},
             {"{{$x}}", "undefined variable $x"},
             {"{{" + QString(5'000, u'(') + "}}", "nested more than 100 levels"},
@@ -127,6 +132,15 @@ private Q_SLOTS:
         for (const auto &[text, expected] : cases) {
             const auto parsed = parseTemplateResource(text);
             QVERIFY2(!parsed && parsed.error().text().contains(expected), expected);
+        }
+    }
+
+    void confdsLogLevelsAreAccepted()
+    {
+        for (const char *name : {"fatal", "panic"}) {
+            CommandLog log;
+            QVERIFY(log.setLevel(name));
+            QCOMPARE(log.level(), "ERROR");
         }
     }
 

@@ -50,6 +50,7 @@ private Q_SLOTS:
     void describesErrorCodes()
     {
         QCOMPARE(describeEngineError(9), "the download failed (error code 9)");
+        QVERIFY(describeEngineError(43).contains("sent to PCR_POLICY_SERVER"));
         QCOMPARE(describeEngineError(2404), "HTTP status 404 (error code 2404)");
         QCOMPARE(describeEngineError(77), "error code 77");
     }

@@ -48,7 +48,7 @@ constexpr std::pair<int, const char *> kEngineErrors[] = {
     {40, "the machine is backing off after failures"},
     {41, "the reset after the installation failed"},
     {42, "the new PCR policy has the wrong hash"},
-    {43, "the new PCR policy could not be downloaded"},
+    {43, "the new PCR policy could not be sent to PCR_POLICY_SERVER"},
     {44, "the update was rolled back"}};
 
 constexpr qint64 kHttpErrorBase = 2000;
