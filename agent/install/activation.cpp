@@ -19,6 +19,7 @@
 #include <QJsonDocument>
 #include <QJsonObject>
 #include <QStandardPaths>
+#include <cstdio>
 #include <pwd.h>
 
 namespace qd::install {
@@ -144,8 +145,11 @@ Task<bool> awaitReady(node::Config config, QDeadlineTimer deadline)
             const auto file =
                 readTextFile(config.paths.run + "/overlay.status", kMaxConfigFileBytes);
             const QString status = QString::fromUtf8(file.value_or(QByteArray())).trimmed();
-            if (status.startsWith(u"ready"))
+            if (status.startsWith(u"ready")) { // "ready Subnet CIDR. WARNING"
+                if (const QString warning = status.section(". ", 1); !warning.isEmpty())
+                    fprintf(stderr, "warning: %s\n", qPrintable(warning));
                 co_return true;
+            }
             if (!notice)
                 notice.emplace(kPodNetworkNotice);
             const bool isExpected = QFile::exists(config.paths.state + "/network/autostart");

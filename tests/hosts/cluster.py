@@ -94,7 +94,7 @@ class Cluster(HostCase):
         shutil.copytree(packages.current(), host.root / "srv/quarterdeck")
         cls.cluster.run_step(host, Section(INSTALL_GUIDE, "The apt repository").step("apt update"))
         command = Section(INSTALL_GUIDE, "Add nodes later").command("quarterdeckd token --print-join-command --kind")
-        host.run(cls.cluster.first.run(command))
+        assert "warning: docker0 has" in host.run(cls.cluster.first.run(command))
         cls.cluster.workers.append(host)
         return host
 

@@ -349,7 +349,7 @@ private Q_SLOTS:
             {why(setChannel(c, {"beta", "9.0.0"}, 1)), "Unknown release"},
             {why(setChannel(c, {"a/b"}, 1)), "Invalid channel name"},
             {why(setChannel(c, {"beta", {}, "beta"}, 1)), "its own next"},
-            {why(promote(c, {"beta"}, 1)), "no version"},
+            {why(promote(c, {"beta"}, {}, 1)), "no version"},
             {why(removeChannel(c, "beta")), "built-in"},
             {why(removeChannel(c, "edge")), "the group lab follows it"},
             {why(setGroup(c, {"a\x1b"})), "Invalid group name"},
