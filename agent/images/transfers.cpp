@@ -60,7 +60,7 @@ void Transfer::report(const QString &message, qint64 doneBytes, qint64 totalByte
     constexpr int intervalMs = 200;
     const bool isDue = doneBytes != m_row.doneBytes &&
                        (doneBytes == totalBytes || m_sinceReport.hasExpired(intervalMs));
-    if (message == m_row.message && !isDue)
+    if (message == m_row.message && totalBytes == m_row.totalBytes && !isDue)
         return;
     m_sinceReport.start();
     m_row.message = message;

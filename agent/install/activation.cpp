@@ -215,7 +215,7 @@ Task<QString> makeJoinCommand(node::Config config, api::TokenRequest request)
     Invitation invitation{
         *token, {controlAddressOf(identity->self.address, identity->self.controlPort)}};
     for (const Node &voter : *nodes) {
-        if (voter.isVoter() && voter.id != identity->self.machineId)
+        if (!voter.worker && voter.id != identity->self.machineId)
             invitation.peers << controlAddressOf(voter.address, identity->self.controlPort);
     }
     const auto ranges = co_await readClusterRanges(config);

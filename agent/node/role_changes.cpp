@@ -73,7 +73,10 @@ Task<> RoleChanges::promote(QString nodeId)
         qCWarning(lcNode).noquote()
             << "cannot revoke the voter token of worker" << nodeId << "-" << revoked.error().text();
     }
-    if (!joined)
+    // The worker joins before it responds, so the members show the outcome of a lost response.
+    const QList<control::Member> members = m_control.membership().voters().members();
+    if (!joined && (joined.error().code != code::unknownOutcome ||
+                    std::ranges::count(members, nodeId, &control::Member::nodeId) == 0))
         co_return joined;
     qCInfo(lcNode).noquote() << "worker" << nodeId << "is becoming a voter";
     co_return co_await m_control.membership().erase(nodeId);

@@ -166,7 +166,9 @@ QList<HelpSection> helpSections(const QList<Applet> &applets)
           {"update", "Follow and control the rollout of releases."},
           {"locksmith", "Manage the reboot lock."}}},
         {"setup and tools",
-         {{"pair", {}}, {"profile", "List, select and remove cluster profiles."}}}};
+         {{"pair", {}},
+          {"profile", "List, select and remove cluster profiles."},
+          {"token", "List and revoke reusable join tokens."}}}};
     QSet<QString> listed;
     for (const HelpSection &section : std::as_const(sections)) {
         for (const Pair &command : section.commands)
@@ -274,11 +276,12 @@ QString helpOfGroup(const QList<Applet> &applets, const QStringList &group)
         rows.append({name, applet.summary});
     }
     const QString words = (QStringList{QStringLiteral("qdctl")} + group).join(QLatin1Char(' '));
-    QString out = QStringLiteral("usage: %1 COMMAND [OPTIONS]\n\n").arg(words);
+    QString out = QStringLiteral("usage: %1 COMMAND [OPTIONS]\n").arg(words);
     if (group.isEmpty())
         out += overviewOf(applets);
     else
-        out += QStringLiteral("commands (see qdctl COMMAND --help for details):\n") + columns(rows);
+        out +=
+            QStringLiteral("\ncommands (see qdctl COMMAND --help for details):\n") + columns(rows);
     out += QStringLiteral("\nglobal options (allowed in any position):\n") +
            columns(globalOptionRows());
     out += QStringLiteral("\nexit status:\n") + columns(exitsOf({}));

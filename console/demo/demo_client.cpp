@@ -594,10 +594,11 @@ void DemoClient::removeUnit(const QString &name)
 
 void DemoClient::setNode(const Node &node)
 {
-    for (Node &one : m_data.nodes) {
-        if (one.id == node.id)
-            one = node;
-    }
+    if (const auto known = std::ranges::find(m_data.nodes, node.id, &Node::id);
+        known != m_data.nodes.end())
+        *known = node;
+    else
+        m_data.nodes.append(node);
     publish(QStringLiteral("nodes"), {codec::toCbor(node)}, {});
 }
 

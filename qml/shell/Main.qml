@@ -13,6 +13,7 @@ Window {
     property bool dark: true
     // The name of a cluster that is shown instead of the current session's.
     property string foreignTitle
+    readonly property string shownTitle: window.foreignTitle || window.clusterTitle
     readonly property string clusterTitle: Clusters.current.recorded
                                            ? qsTr("%1 (recording)").arg(Clusters.current.profile)
                                            : Clusters.current.profile
@@ -27,7 +28,7 @@ Window {
     minimumHeight: 600
     visible: true
     color: Theme.ground
-    title: [window.foreignTitle || window.clusterTitle, "Quarterdeck"].filter(Boolean).join(" – ")
+    title: (window.shownTitle ? window.shownTitle + " – " : "") + "Quarterdeck"
     onDarkChanged: Theme.dark = window.dark
     Component.onCompleted: Theme.dark = window.dark
 

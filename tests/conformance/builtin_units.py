@@ -4,6 +4,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import control_groups
 from qdtest import Case, main, program, proves, wait_for
 from unit_machine import MachineCase
 
@@ -72,10 +73,13 @@ class PowerCommand(Case):
         script = directory / "record"
         script.write_text(f'#!/bin/sh\necho "$@" >{directory}/arguments\necho "no permission" >&2\nexit {status}\n')
         script.chmod(0o755)
+        groups = control_groups.new()
+        self.addCleanup(control_groups.remove, groups)
         engine = subprocess.run(
             [program("quarterdeck-unitd"), "--run", directory / "run", "--log", directory / "log", "--kernel-log", "",
              "--stamps", directory / "stamps", "--unit-path", directory, "--target", "a.service",
-             "--power-command", script], capture_output=True, text=True, timeout=60, check=False)
+             "--power-command", script], capture_output=True, text=True, timeout=60, check=False,
+            preexec_fn=lambda: control_groups.enter(groups))
         self.assertTrue((directory / "arguments").exists(), engine.stderr)
         return engine.returncode, engine.stderr, (directory / "arguments").read_text().split()[2:]
 

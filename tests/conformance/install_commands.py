@@ -84,7 +84,7 @@ class JoinCommands(Case):
                                          f"{cluster.dir}/node-1/state"], text=True).split()[-1]
         subprocess.run([program("quarterdeckd"), "join", "-", *first.setup()], input=token + "\r\n", text=True,
                        check=True)
-        cluster.ctl("cluster", "token")  # a single-use token is not listed
+        cluster.ctl("cluster", "token", "--kind", "node")  # a single-use token is not listed
         [listed] = json.loads(cluster.ctl("token", "list", "--json").stdout)["items"]
         self.assertEqual((listed["name"], listed["valid"]), ("(admits voters)", True))
         cluster.ctl("token", "revoke", listed["id"])

@@ -13,6 +13,7 @@ import time
 import urllib.request
 import uuid
 
+import control_groups
 from control_groups import UNIFIED
 from local_cluster import LocalCluster, get, put
 from qdtest import BUILD, Case, main, on_test_net, program, proves, wait_for
@@ -189,14 +190,15 @@ ExecStart=/bin/echo hello from a service
 class Service:
     """A program as a service manager starts it."""
 
-    def __init__(self, words, folder, name):
+    def __init__(self, words, folder, name, groups):
         path = os.path.join(folder, uuid.uuid4().hex)
         self.manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.manager.bind(path)
         self.manager.settimeout(30)
         with open(os.path.join(folder, f"{name}.log"), "ab") as log:
             self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-                words, stdout=log, stderr=log, env={**os.environ, "QD_DIR": folder, "NOTIFY_SOCKET": path})
+                words, stdout=log, stderr=log, env={**os.environ, "QD_DIR": folder, "NOTIFY_SOCKET": path},
+                preexec_fn=lambda: control_groups.enter(groups))
 
     def said(self):
         return self.manager.recv(100)
@@ -240,7 +242,9 @@ class AsService(Case):
         self.assertIn("Type=notify", lines)
         words = [line.split("=", 1)[1] for line in lines if line.startswith("ExecStart=")][0].split()
         self.assertEqual(words[0], os.path.join(self.prefix, "bin", name))
-        service = Service([*within, *words], self.folder, name)
+        groups = control_groups.new()
+        self.addCleanup(control_groups.remove, groups)
+        service = Service([*within, *words], self.folder, name, groups)
         self.addCleanup(service.stop)
         self.assertEqual(service.said(), b"READY=1")
         return service

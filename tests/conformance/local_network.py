@@ -113,6 +113,7 @@ def setUpModule():
 
 
 def tearDownModule():
+    output("umount", "--lazy", "/etc/passwd", "/etc/group", "/etc/resolv.conf")
     shutil.rmtree(setUpModule.scratch)
 
 

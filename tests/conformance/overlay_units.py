@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import control_groups
 from bare_agents import BareAgent
 from network_namespaces import NewNamespace
 from overlay_case import DOCKER_OPTIONS, PREFIX, SUBNET_FILE
@@ -33,11 +34,13 @@ class OverlayUnits(Case):
         self.agent.before = self.node.enter
         subprocess.run([*self.node.enter, program("quarterdeckd"), "init", *self.agent.setup()], check=True,
                        capture_output=True)
+        groups = control_groups.new()  # as systemd would, for the engine's service
+        self.addCleanup(control_groups.remove, groups)
         engine = subprocess.Popen(
             [*self.node.enter, program("quarterdeck-unitd"), "--run", "/run/quarterdeck", "--kernel-log", "",
              "--log", f"{self.agent.dir}/log", "--stamps", f"{self.agent.dir}/stamps",
              "--private-socket", "/run/systemd/private", "--unit-path", "/run/systemd/system"],
-            stderr=subprocess.DEVNULL)
+            stderr=subprocess.DEVNULL, preexec_fn=lambda: control_groups.enter(groups))
         self.addCleanup(engine.wait)
         self.addCleanup(engine.terminate)
         wait_for(lambda: self.node.attempt("systemctl is-active basic.target").returncode == 0, 30, "the unit engine")

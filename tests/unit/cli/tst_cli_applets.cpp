@@ -120,7 +120,7 @@ private Q_SLOTS:
         QCOMPARE(shell.lines().size(), 3);
         QVERIFY(shell.lines().at(1).startsWith(s("n1    Ready  10.0.0.1  Leader      0")));
         QVERIFY(shell.lines().at(2).startsWith(s("n2    Lost   10.0.0.1  -           0")));
-        QVERIFY(shell.lines().at(2).endsWith(s("01234567  zone=a")));
+        QVERIFY(shell.lines().at(2).endsWith(s("01234567  zone=a    -      -")));
         Shell json(m_client);
         QCOMPARE(json.run(words("node list --json")), 0);
         QCOMPARE(json.json().value(s("revision")).toInt(), 9);

@@ -254,6 +254,8 @@ private Q_SLOTS:
         };
         QCOMPARE(outcome(start(m_directory.filePath("missing.sock"))), code::unreachable);
         m_engine->errors["StartUnit"] = "org.freedesktop.systemd1.NoSuchUnit";
+        QCOMPARE(outcome(start(socket())), code::notFound);
+        m_engine->errors["StartUnit"] = "org.freedesktop.systemd1.UnitMasked";
         const auto rejected = start(socket());
         QCOMPARE(outcome(rejected), code::io);
         QCOMPARE(rejected.error().message, QStringLiteral("StartUnit: rejected"));

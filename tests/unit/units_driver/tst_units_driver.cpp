@@ -92,6 +92,7 @@ struct Machine {
         driver.signalGroup(kGroup, SIGKILL, {});
         (void)QTest::qWaitFor([this] { return driver.processes(kGroup).isEmpty(); }, 5000);
         driver.releaseGroup(kGroup);
+        driver.releaseGroup(QStringLiteral("/system.slice"));
     }
 
     static SpawnRequest request(const QString &command)

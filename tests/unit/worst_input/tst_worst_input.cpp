@@ -189,11 +189,11 @@ const kv::RequestOp kSortAll{
         .limit = 1,
         .sortOrder = kv::RangeRequest::SortOrder::Descend}};
 
-/// 16,000 operations, in transactions of 40.
+/// 14,400 operations, in transactions of 40. A request can hold twice as many.
 std::vector<kv::RequestOp> manyOperations(const std::function<kv::RequestOp(int)> &make)
 {
     std::vector<kv::RequestOp> ops;
-    for (int i = 0; i < 16'000; ++i)
+    for (int i = 0; i < 14'400; ++i)
         ops.push_back(make(i));
     while (ops.size() > 40) {
         std::vector<kv::RequestOp> groups;
