@@ -20,8 +20,8 @@ api::DiskProbe probeDisk(const QString &directory)
         disk.error = qt_error_string(errno);
         return disk;
     }
-    disk.availableBytes = qint64(usage.f_bavail * usage.f_frsize);
-    disk.totalBytes = qint64(usage.f_blocks * usage.f_frsize);
+    disk.availableBytes = qint64(usage.f_bavail) * qint64(usage.f_frsize);
+    disk.totalBytes = qint64(usage.f_blocks) * qint64(usage.f_frsize);
     disk.freeInodes = usage.f_files == 0 ? -1 : qint64(usage.f_favail);
 
     QElapsedTimer timer;

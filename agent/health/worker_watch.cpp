@@ -13,7 +13,7 @@ constexpr qsizetype kMaxProblemsPerWorker = 40;
 constexpr qsizetype kMaxSubnetLength = 18;
 constexpr qsizetype kMaxProbeErrorLength = 120;
 
-/// A worker may speak only of itself.
+/// Keeps only what a worker reports about its own node.
 api::NodeHealth ownPart(const api::NodeHealth &claimed, const QString &worker)
 {
     api::CheckedNode node = claimed.nodes.value(0);

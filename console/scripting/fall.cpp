@@ -6,6 +6,7 @@
 #include <cstring>
 #include <exception>
 #include <fcntl.h>
+#include <malloc.h>
 #include <new>
 #include <pthread.h>
 #include <sys/resource.h>
@@ -82,6 +83,9 @@ void handle(int number, siginfo_t *info, void *)
 
 Result<void> limitMemory(int memoryMiB)
 {
+    // A thread's own arena would reserve 64 MiB of the limit. If that fails, each of its
+    // allocations takes a page.
+    mallopt(M_ARENA_MAX, 1);
     const std::uint64_t now = used();
     if (now == 0)
         return fail(code::io, QStringLiteral("Cannot read /proc/self/statm"));

@@ -91,7 +91,7 @@ UiDialog {
         UiText {
             width: parent.width
             visible: dialog.issued
-            text: qsTr("Valid until %1. After joining, start the node with quarterdeckd run.")
+            text: qsTr("Valid until %1.")
                   .arg(Qt.formatDateTime(dialog.invitation.expires,
                                          dialog.forWorkers ? "yyyy-MM-dd HH:mm" : "HH:mm:ss"))
             color: Theme.textMuted

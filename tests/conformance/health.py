@@ -5,13 +5,14 @@ import contextlib
 import json
 import os
 import signal
+import subprocess
 import time
 from pathlib import Path
 
 from kube_case import KubeCase, container, is_ready, pod, service, workload
 from local_cluster import LocalCluster, call
 from network_namespaces import node_namespace
-from qdtest import Case, main, proves, time_bound, wait_for
+from qdtest import Case, main, program, proves, time_bound, wait_for
 
 DETECTION_SECONDS = 10
 WITHDRAWAL_SECONDS = 5
@@ -62,7 +63,16 @@ class Health(KubeCase):
         print(f"{rule} after {time.monotonic() - began:.1f} s")
         with time_bound():
             self.assertLess(time.monotonic() - began, DETECTION_SECONDS)
-        return {each["rule"]: each for each in found}
+        by_rule = {each["rule"]: each for each in found}
+        self.check_console_shows(by_rule[rule])
+        return by_rule
+
+    def check_console_shows(self, problem):
+        script = Path(self.cluster.dir, "health.drive")
+        script.write_text(f"await {problem['summary']}\nawait {problem['cause'].split(' · ')[0]}\n")
+        subprocess.run([program("quarterdeck"), "--drive", script, "--config", f"{self.cluster.dir}/console",
+                        "--profile", "local"], env={**os.environ, "QT_QPA_PLATFORM": "offscreen"}, check=True,
+                       timeout=90)
 
     @contextlib.contextmanager
     def dropping(self, node, match):

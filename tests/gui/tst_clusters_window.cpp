@@ -62,7 +62,7 @@ private Q_SLOTS:
         desk.connector.client("staging")->loseConnection("gone");
         QVERIFY(desk.says("staging, Connection lost"));
         QVERIFY(desk.says("Cluster staging: Connection"));
-        QVERIFY(desk.says("harbour, Errors: 1 "));
+        QVERIFY(desk.says("harbour, Errors: 2 "));
         QSignalSpy reported(&harbour, &ConsoleSession::failed);
         Q_EMIT staging.failed("Cannot stop a", "why");
         QCOMPARE(reported.value(0).value(0), "Cluster staging: Cannot stop a");

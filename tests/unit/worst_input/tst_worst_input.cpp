@@ -209,7 +209,8 @@ void putsAgainstDeletes(Meter &meter)
     const auto put = [](int i) { return kv::RequestOp{.put = kv::PutRequest{V3::key(i)}}; };
     const auto remove = [](int) { return kv::RequestOp{.deleteRange = {{"k", "l"}}}; };
     V3{meter}.run(kv::TxnRequest{
-        {}, {nested({{}, manyOperations(put), manyOperations(remove)}), put(-1'000'000)}});
+        {},
+        {nested({{}, manyOperations(put), manyOperations(remove)}), {.put = kv::PutRequest{"z"}}}});
 }
 
 void deleteUnderIdenticalWatches(Meter &meter)
