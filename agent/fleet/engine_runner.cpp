@@ -104,6 +104,15 @@ void EngineRunner::tick()
     round();
 }
 
+/// A removed node cannot release the lease. A holder that has never been a member may be a fleetd.
+bool EngineRunner::wasRemoved(const QString &holder)
+{
+    const QMap<QString, QString> members = m_names ? m_names() : QMap<QString, QString>();
+    if (members.contains(holder))
+        m_memberHolder = holder;
+    return holder == m_memberHolder && !members.isEmpty() && !members.contains(holder);
+}
+
 void EngineRunner::claim()
 {
     if (m_claiming || m_stopped || !m_mirror.isReady())
@@ -119,7 +128,7 @@ void EngineRunner::claim()
     if (held) {
         const LeaseDocument lease = readLease(held->node.value);
         // Our own of before a restart is ours; an older engine's is taken over.
-        if (lease.machineId != m_setup.machineId &&
+        if (lease.machineId != m_setup.machineId && !wasRemoved(lease.machineId) &&
             lease.version >= (outranks ? version : kVersion))
             return;
         request.prevIndex = held->node.modifiedIndex;

@@ -55,6 +55,7 @@ Q_SIGNALS:
 
 private:
     void tick();
+    bool wasRemoved(const QString &holder);
     void claim();
     void claimed(const Result<store::Event> &event, qint64 sentMs);
     void round();
@@ -104,7 +105,8 @@ private:
     quint64 m_leaseIndex = 0;
     bool m_wasStarting = true; ///< as of the last round
     bool m_claiming = false;
-    bool m_isNew = false; ///< it leads, and has not looked at the tasks yet
+    QString m_memberHolder; ///< the latest holder of the lease that was seen as a member
+    bool m_isNew = false;   ///< it leads, and has not looked at the tasks yet
     bool m_stopped = false;
     int m_inFlight = 0;
     bool m_failed = false;      ///< a write of the last round

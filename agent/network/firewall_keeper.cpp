@@ -29,7 +29,7 @@ Task<> FirewallKeeper::keep(QString name, Section section)
 {
     if (!m_monitor)
         m_monitor = KernelMonitor::openFirewall([this] { checkWithin(kFirewallSettleMs); });
-    m_sections.insert(name, std::move(section));
+    m_sections[name] = std::move(section);
     return shielded(this, run(std::move(name)));
 }
 

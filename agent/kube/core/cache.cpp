@@ -149,10 +149,12 @@ void Cache::publish(const Change &change, qsizetype bytes)
     m_historyBytes += bytes;
     if (change.before) {
         const ObjectPtr packed = m_history.back().before = packObject(*change.before);
-        for (Change &earlier :
-             std::ranges::equal_range(m_history, packed->resourceVersion, {}, &Change::revision)) {
-            if (earlier.after == change.before)
-                earlier.after = packed;
+        auto earlier =
+            std::ranges::lower_bound(m_history, packed->resourceVersion, {}, &Change::revision);
+        for (; earlier != m_history.end() && earlier->revision == packed->resourceVersion;
+             ++earlier) {
+            if (earlier->after == change.before)
+                earlier->after = packed;
         }
     }
     while (m_history.size() > kMaxHistory || m_historyBytes > kMaxHistoryBytes) {
