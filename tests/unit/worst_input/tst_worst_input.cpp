@@ -193,6 +193,7 @@ const kv::RequestOp kSortAll{
 std::vector<kv::RequestOp> manyOperations(const std::function<kv::RequestOp(int)> &make)
 {
     std::vector<kv::RequestOp> ops;
+    ops.reserve(14'400);
     for (int i = 0; i < 14'400; ++i)
         ops.push_back(make(i));
     while (ops.size() > 40) {
