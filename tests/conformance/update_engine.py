@@ -145,7 +145,8 @@ class OnANode(UpdateCase):
             self.omaha.cuts, self.omaha.offsets = [700_000], []
             self.assertEqual(self.client("-reset_status", "-update").returncode, 0)
             self.assertEqual(self.omaha.offsets[0], 0)
-            self.assertTrue(0 < self.omaha.offsets[1] <= 700_000, self.omaha.offsets)
+            # Qt may repeat a request by itself when its connection closes.
+            self.assertTrue(0 < self.omaha.offsets[-1] <= 700_000, self.omaha.offsets)
 
     @proves("U76", "A20")
     def test_wrong_checksum(self) -> None:
