@@ -132,15 +132,16 @@ Row {
         onClicked: strip.session.showObject("member", "", "")
     }
     HealthTile {
-        readonly property int notReady: strip.nodes.total - strip.nodes.readyCount
+        readonly property int ready: Math.max(0, strip.nodes.readyCount - (strip.summary.silentNodes ?? 0))
+        readonly property int notReady: strip.nodes.total - ready
 
         objectName: "nodesTile"
         width: strip.tileWidth
         height: strip.height
         text: qsTr("Nodes")
         figure: strip.nodes.total === 0
-                ? "–" : strip.ratio(strip.nodes.readyCount, strip.nodes.total)
-        counts: strip.upAndDown(strip.nodes.readyCount, strip.nodes.total)
+                ? "–" : strip.ratio(ready, strip.nodes.total)
+        counts: strip.upAndDown(ready, strip.nodes.total)
         note: strip.stale ? qsTr("Last known")
               : notReady > 0 ? qsTr("%1 not ready").arg(notReady)
               : strip.nodes.total > 0 ? qsTr("All ready") : ""

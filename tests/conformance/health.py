@@ -69,7 +69,10 @@ class Health(KubeCase):
 
     def check_console_shows(self, problem):
         script = Path(self.cluster.dir, "health.drive")
-        script.write_text(f"await {problem['summary']}\nawait {problem['cause'].split(' · ')[0]}\n")
+        texts = [problem["summary"], problem["cause"].split(" · ")[0]]
+        if problem["rule"] == "node.silent":
+            texts.append("1 not ready")  # the Nodes tile
+        script.write_text("".join(f"await {text}\n" for text in texts))
         subprocess.run([program("quarterdeck"), "--drive", script, "--config", f"{self.cluster.dir}/console",
                         "--profile", "local"], env={**os.environ, "QT_QPA_PLATFORM": "offscreen"}, check=True,
                        timeout=90)

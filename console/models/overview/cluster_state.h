@@ -36,6 +36,15 @@ struct ClusterState {
     std::optional<QList<HealthProblem>> reported;
 };
 
+/// Adds the silent workers to `staleness`. Only the health model knows them: they are not members.
+inline void noteSilentWorkers(ClusterState &state)
+{
+    for (const HealthProblem &problem : state.reported.value_or(QList<HealthProblem>())) {
+        if (problem.rule == u"node.silent" && !state.staleness.ageOf(problem.node))
+            state.staleness.status.silentNodes.append({problem.node});
+    }
+}
+
 /// False if what the node and its workloads have reported may be out of date.
 inline bool isReporting(const Node &node, const session::Staleness &staleness)
 {

@@ -85,6 +85,7 @@ ClusterState OverviewModel::collect() const
         .certificates = m_certificates.rows};
     if (m_health.error.isEmpty())
         state.reported = m_health.rows.values();
+    noteSilentWorkers(state);
     session()->nodes()->forEach([&state](const Node &node) { state.nodes.append(node); });
     std::ranges::sort(
         state.nodes, {}, [](const Node &node) { return std::tie(node.name, node.id); });
@@ -108,9 +109,12 @@ QVariantMap
 OverviewModel::summarize(const ClusterState &state, const QList<HealthProblem> &problems) const
 {
     QSet<QString> reporting;
+    int silentNodes = 0;
     for (const Node &node : state.nodes) {
         if (isReporting(node, state.staleness))
             reporting.insert(node.id);
+        else if (node.state == Node::State::Ready && !state.staleness.isTotal())
+            ++silentNodes;
     }
     const auto isStale = [&](const QString &node) {
         return node.isEmpty() ? state.staleness.isTotal() : !reporting.contains(node);
@@ -155,6 +159,7 @@ OverviewModel::summarize(const ClusterState &state, const QList<HealthProblem> &
         {"warnings", health::countOf(problems, health::Severity::Warning)},
         {"unknown", health::countOf(problems, health::Severity::Unknown)},
         {"reachableVoters", reachableVoters},
+        {"silentNodes", silentNodes},
         {"loading", isLoading},
         {"unchecked", unchecked.join(u'\n')}};
 }

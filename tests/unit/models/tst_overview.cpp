@@ -164,6 +164,17 @@ private Q_SLOTS:
         QCOMPARE(buildClusterMap(state, true).nodes[1].tone, Tone::Neutral);
     }
 
+    void silentWorkerIsNeverHealthy()
+    {
+        ClusterState state = healthyCluster();
+        state.reported = {health::problemOf(
+            "node.silent", health::Severity::Error, health::Subject::ofNode("a", "node-a"), "")};
+        noteSilentWorkers(state);
+        QVERIFY(!isReporting(state.nodes[0], state.staleness));
+        QVERIFY(isReporting(state.nodes[1], state.staleness));
+        QCOMPARE(buildClusterMap(state, true).nodes[0].tone, Tone::Bad);
+    }
+
     void unitCountsFollowEachChange()
     {
         demo::DemoClient client(QStringLiteral("normal"));
