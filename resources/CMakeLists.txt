@@ -48,6 +48,7 @@ install(FILES units/hello.service units/web@.service manifests/web.yaml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY cloud-configs DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY examples scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
+install(FILES scripts/quarterdeck.d.ts scripts/jsconfig.json DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)
 
 install(FILES desktop/quarterdeck.desktop DESTINATION ${CMAKE_INSTALL_DATADIR}/applications COMPONENT console)
 install(FILES desktop/quarterdeck.svg DESTINATION ${CMAKE_INSTALL_DATADIR}/icons/hicolor/scalable/apps

@@ -50,12 +50,13 @@ Applet raftAlarmsApplet()
     applet.words = QStringList{"raft", "alarms"};
     applet.summary = "List alarms: member faults that need attention.";
     applet.details =
-        "Alarms report conditions that do not clear on their own:\n"
+        "The alarms are:\n"
         "  NoSpace   The member's disk is nearly full. It rejects writes until space is freed.\n"
         "  Diverged  The member's state differs from the others' and it has stopped.\n"
         "            Remove the node and join it again.\n"
         "  Split     The members' states differ and no quorum agrees.\n"
-        "  Corrupt   One of the member's log files or snapshots is damaged.";
+        "  Corrupt   One of the member's log files or snapshots is damaged.\n"
+        "  Unavailable  The external etcd cannot be used.";
     applet.examples = QStringList{"qdctl raft alarms", "qdctl raft alarms --json"};
     applet.exits = QStringList{"0 no alarms are active", "1 at least one alarm is active"};
     applet.run = show;
