@@ -48,7 +48,7 @@ Applet unitDestroyApplet()
     Applet applet;
     applet.words = QStringList{"unit", "destroy"};
     applet.summary = "Stop units and remove them from the cluster.";
-    applet.arguments = {{"UNIT", "unit file, e.g. hello.service", Argument::Count::Many}};
+    applet.arguments = {{"UNIT", "unit name, e.g. hello.service", Argument::Count::Many}};
     applet.details = "Asks for confirmation when typed at a shell prompt, but never in a script.";
     applet.options = {{"yes", {}, "do not ask for confirmation"}};
     applet.examples = QStringList{"qdctl unit destroy hello.service"};

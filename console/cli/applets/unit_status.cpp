@@ -116,7 +116,7 @@ Applet unitStatusApplet()
     Applet applet;
     applet.words = QStringList{"unit", "status"};
     applet.summary = "Show a unit's state, node, placement reason and recent logs.";
-    applet.arguments = {{"UNIT", "unit file, e.g. hello.service"}};
+    applet.arguments = {{"UNIT", "unit name, e.g. hello.service"}};
     applet.examples =
         QStringList{"qdctl unit status hello.service", "qdctl unit status hello.service --json"};
     applet.run = show;

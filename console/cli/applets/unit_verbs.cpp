@@ -208,7 +208,7 @@ Applet verbApplet(const QString &verb, const QString &summary)
     applet.details =
         "Waits until each unit reaches the desired state and prints its node. With --json,\n"
         "prints one line of JSON per unit.";
-    applet.arguments = {{"UNIT", "unit file, e.g. hello.service", Argument::Count::Many}};
+    applet.arguments = {{"UNIT", "unit name, e.g. hello.service", Argument::Count::Many}};
     applet.options = {
         {"wait", "SECONDS", "maximum time to wait (default: 30)", {}, {}, true},
         {"no-wait", {}, "do not wait for the job to finish"}};
