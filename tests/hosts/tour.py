@@ -117,7 +117,7 @@ class Tour(Case):
     def test_8_stopping_leaves_the_host_as_it_was(self) -> None:
         self.as_user(self.tour.command("./qd stop"))
         self.assertEqual(self.host.output(HOST_STATE), self.state_before)
-        self.assertEqual(self.host.attempt("pgrep --list-name 'quarterdeck|dockerd|containerd|slirp'").stdout, "")
+        self.assertNotRegex(self.host.output("ps -e -o comm="), "quarterdeck|dockerd|containerd|slirp")
 
 
 if __name__ == "__main__":
