@@ -2,6 +2,10 @@ cmake_minimum_required(VERSION 3.25)
 project(Quarterdeck VERSION 0.1.0 LANGUAGES CXX
         DESCRIPTION "Runs and operates a CoreOS-style cluster")
 
+if(POLICY CMP0174)
+    cmake_policy(SET CMP0174 NEW) # an empty keyword argument is an empty string
+endif()
+
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(QdCompiler)

@@ -6,6 +6,7 @@
 #include "agent/node/allocator.h"
 #include "agent/node/commands.h"
 #include "shared/base/build_version.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
@@ -72,6 +73,7 @@ bool isCalledEtcd(const char *program)
 
 int main(int argc, char **argv)
 {
+    qd::ignoreLocaleWarning();
     const QByteArrayView first(argc > 1 ? argv[1] : "");
     const bool isDaemon = QByteArrayView(argv[0]).endsWith("quarterdeckd") &&
                           (first == "run" || first.startsWith('-'));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/balancer/commands.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
@@ -10,6 +11,7 @@
 
 int main(int argc, char *argv[])
 {
+    qd::ignoreLocaleWarning();
     qd::filterTerminalOutput();
     // Without a handler, the first process of a container ignores these signals.
     for (const int signal : {SIGTERM, SIGINT})

@@ -6,6 +6,7 @@
 #include "agent/cloudconfig/node_facts.h"
 #include "agent/cloudconfig/options.h"
 #include "agent/cloudconfig/preview.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/log.h"
 #include "shared/base/terminal_filter.h"
 
@@ -198,6 +199,7 @@ int usePassword(const CloudinitOptions &options)
 
 int main(int argc, char **argv)
 {
+    qd::ignoreLocaleWarning();
     filterTerminalOutput();
     umask(0022); // folders on the way are for everybody, whoever calls
     logOnOneLine();

@@ -3,6 +3,7 @@
 #include "console/cli/applets.h"
 #include "console/cli/interrupt.h"
 #include "console/cli/program.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
@@ -22,6 +23,7 @@ static QStringList wordsOf(const QStringList &arguments)
 
 int main(int argc, char **argv)
 {
+    qd::ignoreLocaleWarning();
     qd::filterTerminalOutput();
     QCoreApplication app(argc, argv);
     QCoreApplication::setApplicationName(QStringLiteral("qdctl"));

@@ -7,6 +7,7 @@
 #include "console/window/look.h"
 #include "console/window/options.h"
 #include "console/window/remote_connector.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QDir>
@@ -155,6 +156,7 @@ int showLocal(const window::Options &options)
 
 int main(int argc, char **argv)
 {
+    qd::ignoreLocaleWarning();
     qd::filterTerminalOutput();
     QCoreApplication::setApplicationName(QStringLiteral("quarterdeck"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));

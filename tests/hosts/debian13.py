@@ -52,7 +52,8 @@ class Debian13(HostCase):
     def test_2_the_local_cluster_runs_docker_and_pods(self) -> None:
         tour = Section("README.md", "A short tour")
         self.addCleanup(self.builder.attempt, checkout.as_user("[ ! -d .qd ] || ./qd stop"))
-        self.assertNotIn("could not", self.as_user("./qd run --headless --detach"))
+        self.assertNotRegex(self.as_user("./qd run --headless --detach"), "could not|CMake Warning")
+        self.assertNotIn("locale", self.as_user("LC_ALL=C ./qd ctl node list"))
         for pattern, page in (("web@1", "Hello from web-2"), ("kubectl apply", "Hello from web-")):
             *commands, fetch = tour.step(pattern).commands
             for command in commands:

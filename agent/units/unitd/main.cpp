@@ -6,6 +6,7 @@
 #include "agent/units/unitd/verify.h"
 #include "shared/base/build_version.h"
 #include "shared/base/crash_report.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/log.h"
 #include "shared/base/open_files.h"
 #include "shared/base/stop_signals.h"
@@ -46,6 +47,7 @@ int reexecute(const QString &runDirectory)
 
 int main(int argc, char **argv)
 {
+    qd::ignoreLocaleWarning();
     openStandardStreams();
     qd::filterTerminalOutput();
     // A process group of its own: the kernel's automounter lets its members through to the place.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/tools/commands.h"
+#include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QCoreApplication>
@@ -27,6 +28,7 @@ constexpr Command kCommands[] = {
 
 int main(int argc, char *argv[])
 {
+    qd::ignoreLocaleWarning();
     qd::filterTerminalOutput();
     const QCoreApplication application(argc, argv);
     const QStringList arguments = QCoreApplication::arguments();
