@@ -68,6 +68,11 @@ class Debian13(HostCase):
         self.cluster.reboot(self.cluster.first)
         self.cluster.await_working()
 
+    def test_4_no_json_value_is_compared_with_a_container(self) -> None:
+        """Qt 6.8 converts the value first, so 3 equals []. Qt 6.4 converts the container."""
+        symbols = self.as_user("nm --demangle build/dev/bin/q* | grep 'comparesEqual(QJson'")
+        self.assertNotRegex(symbols, r"comparesEqual\(QJson(Array|Object) const&, QJsonValue")
+
 
 if __name__ == "__main__":
     main()

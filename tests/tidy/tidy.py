@@ -39,6 +39,7 @@ BANS = {
     r"\bSIGNAL\(|\bSLOT\(": "connect to member functions",
     r"\b(if|while) \(!?co_await\b": "name the result first: GCC 12 can miscompile co_await in a condition",
     r"\bQSaveFile\b": "use replaceFile(): QSaveFile::commit() ignores a failed flush",
+    r"[!=]= QJson(Array|Object)\(": "wrap it in QJsonValue: in Qt 6.8, a value of any other type equals an empty one",
     r"\bqFatal\(": "errors are values; a broken invariant goes through its named check",
     r"\bFIXME\b|\bTODO\b|\bXXX\b": "do it now or write an issue",
 }

@@ -106,7 +106,8 @@ QJsonValue withoutEmptyFields(const QJsonValue &value)
         const QJsonValue field = fields.value(key);
         if (key == u"value")
             continue;
-        if (field == QString() || field == QJsonArray() || field == QJsonObject())
+        if (field == QString() || field == QJsonValue(QJsonArray()) ||
+            field == QJsonValue(QJsonObject()))
             fields.remove(key);
         else
             fields.insert(key, withoutEmptyFields(field));

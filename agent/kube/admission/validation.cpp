@@ -85,7 +85,8 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
     const Field spec = object["spec"];
     const QJsonObject previousSpec = objectAt(previous, "spec");
     // A change of metadata alone, such as removing a finalizer, is always possible.
-    if (kind != Kind::Namespace && !previousSpec.isEmpty() && spec.value() == previousSpec)
+    if (kind != Kind::Namespace && !previousSpec.isEmpty() &&
+        spec.value() == QJsonValue(previousSpec))
         return;
     switch (kind) {
     case Kind::Pod:

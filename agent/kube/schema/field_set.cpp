@@ -161,7 +161,7 @@ FieldSet claimChildren(const Place &place, const QJsonValue &value, QString &err
             addNode(result, it.key(), true, claimChildren(elementPlace(list), child, error));
         } else {
             const Place below = fieldPlace(place.field(it.key()));
-            const bool member = below.isAtomic() || child == QJsonObject();
+            const bool member = below.isAtomic() || child == QJsonValue(QJsonObject());
             addNode(result, "f:" + it.key(), member, claimChildren(below, child, error));
         }
     }

@@ -25,7 +25,8 @@ qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp)
 
 void setOrOmit(QJsonObject &object, std::string_view path, const QJsonValue &value)
 {
-    if (value == 0 || value == QString() || value == QJsonArray() || value == QJsonObject())
+    if (value == 0 || value == QString() || value == QJsonValue(QJsonArray()) ||
+        value == QJsonValue(QJsonObject()))
         removeAt(object, path);
     else
         setAt(object, path, value);
