@@ -370,7 +370,7 @@ class RktMore(RktCase):
         ran = self.rkt(INSECURE, "run", "--net=none", volume, url + ":latest")
         self.assertEqual(ran.stdout, "layer\nb\n")
         self.assertIn("found image in local store, skipping fetching from " + url, ran.stderr)
-        ran = self.rkt(INSECURE, "run", "--net=none", url + ":latest", "--", "cat /var/www/index")
+        ran = self.rkt(INSECURE, "run", "--net=none", url + ":latest", "--exec=/bin/cat", "--", "/var/www/index")
         self.assertIn('no volume specified for mount point "volume-var-www"', ran.stderr)
         self.assertIn("from the image", ran.stdout)
 
