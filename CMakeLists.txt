@@ -12,6 +12,9 @@ include(QdCompiler)
 include(QdTargets)
 
 find_package(Qt6 6.4 REQUIRED COMPONENTS Core Network DBus Qml Quick QuickControls2 Test QuickTest)
+if(Qt6_VERSION VERSION_GREATER_EQUAL 6.5)
+    add_compile_options(-Wno-deprecated-declarations) # Qt 6.4 lacks the replacements
+endif()
 # Qt gives each test target two folder definitions of its own (for QFINDTESTDATA, which we do not use);
 # they would make the shared precompiled header unfit.
 set_property(TARGET Qt6::Test PROPERTY INTERFACE_COMPILE_DEFINITIONS QT_TESTLIB_LIB)

@@ -10,11 +10,15 @@
 namespace qd::window {
 namespace {
 
-void describe(QCommandLineParser &parser)
+/// Returns the names of the options that take a value.
+QStringList describe(QCommandLineParser &parser)
 {
+    QStringList withValue;
     parser.setApplicationDescription(
         QStringLiteral("Graphical console for a Quarterdeck cluster."));
-    const auto add = [&parser](const char *name, const char *what, const char *value = "") {
+    const auto add = [&](const char *name, const char *what, const char *value = "") {
+        if (*value != 0)
+            withValue.append(QString::fromLatin1(name));
         parser.addOption(
             {QString::fromLatin1(name), QString::fromLatin1(what), QString::fromLatin1(value)});
     };
@@ -42,6 +46,7 @@ void describe(QCommandLineParser &parser)
         "FILE");
     parser.addHelpOption();
     parser.addVersionOption();
+    return withValue;
 }
 
 Result<QSize> sizeOf(const QString &text)
@@ -70,7 +75,7 @@ bool requestsHelpOrVersion(const QStringList &arguments)
 Result<Options> readOptions(const QStringList &arguments)
 {
     QCommandLineParser parser;
-    describe(parser);
+    const QStringList withValue = describe(parser);
     if (!parser.parse(arguments))
         return fail(code::badInput, parser.errorText());
     if (parser.isSet(QStringLiteral("help")))
@@ -81,7 +86,7 @@ Result<Options> readOptions(const QStringList &arguments)
         return fail(
             code::badInput, QStringLiteral("Unexpected argument \"%1\". See --help.")
                                 .arg(parser.positionalArguments().constFirst()));
-    for (const QString &name : parser.optionNames()) {
+    for (const QString &name : withValue) {
         if (parser.values(name).contains(QString()))
             return fail(code::badInput, QStringLiteral("--%1 cannot be empty.").arg(name));
     }
