@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Replaces the pods of a Deployment continuously, and fails if the voter's memory keeps growing. It needs root.
 
-The histories and the log are full after about 2,000 pods. From then on, memory rises and falls with each snapshot,
+The histories and the log are full after a few thousand pods. From then on, memory rises and falls with each snapshot,
 so the peak of the last third of the run is compared with the peak of the middle third.
 """
 import argparse
