@@ -44,8 +44,11 @@ def main():
     for name in sorted({name for name in names if names.count(name) > 1}):
         print(f"{name}: two files of this name; all stand side by side in the module")
         bad += 1
-    run = subprocess.run([lint_command(), "--json", "-", "-I", os.path.join(BUILD, "qml-modules"), *files],
-                         capture_output=True, text=True, check=False)
+    for _ in range(3):  # qmllint 6.4 occasionally crashes on files that it otherwise accepts
+        run = subprocess.run([lint_command(), "--json", "-", "-I", os.path.join(BUILD, "qml-modules"), *files],
+                             capture_output=True, text=True, check=False)
+        if run.returncode >= 0:
+            break
     try:
         report = json.loads(run.stdout)
     except ValueError:

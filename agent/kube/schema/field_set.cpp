@@ -68,6 +68,7 @@ struct Place {
 
     bool isAtomic() const { return !message && !collection; }
     bool isList() const { return collection && collection->shape == Shape::List; }
+    const Field *list() const { return isList() ? collection : nullptr; }
     const Field *field(const QString &name) const
     {
         return message ? message->find(name) : nullptr;
@@ -209,8 +210,8 @@ QJsonValue mergeValue(const Place &place, const QJsonValue &live, const QJsonVal
         return live;
     if (live.isUndefined() || place.isAtomic())
         return applied;
-    if (place.isList())
-        return mergeItems(*place.collection, live.toArray(), applied.toArray());
+    if (const Field *list = place.list())
+        return mergeItems(*list, live.toArray(), applied.toArray());
     QJsonObject result;
     zipObjects(
         live.toObject(), applied.toObject(),
@@ -226,10 +227,10 @@ QJsonValue pruneValue(
 {
     if (previous.isEmpty() || place.isAtomic())
         return value;
-    if (place.isList()) {
+    if (const Field *list = place.list()) {
         QJsonArray items;
         for (const QJsonValue item : value.toArray()) {
-            const QString step = stepOf(*place.collection, item);
+            const QString step = stepOf(*list, item);
             if (!isMember(previous[step]) || isMember(owned[step])) {
                 items.append(pruneValue(
                     elementPlace(place.collection), item, previous[step].toObject(),
