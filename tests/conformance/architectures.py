@@ -70,6 +70,8 @@ class Architectures(Case):
         machine.address = f"10.0.0.{host}"
         link = f"lan{machine.first}"
         ip("link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", str(machine.first))
+        # The namespace, and so the link, can outlive the machine's processes.
+        self.addCleanup(subprocess.run, ["ip", "link", "delete", link], capture_output=True)
         ip("link", "set", link, "master", BRIDGE, "up")
         self.must(machine, "sh", "-c", FIRST_BOOT, "sh", name)
         if not static:

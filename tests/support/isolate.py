@@ -19,8 +19,7 @@ import control_groups
 
 CGROUP_PREFIX = "qd-test-"
 REALTIME_BUDGET_US = 4 * control_groups.REALTIME_BUDGET_US
-# The kernel destroys a network namespace, and with it the peers of its links, after its last process has ended,
-# and one namespace at a time, which can take many seconds on a busy machine.
+# The kernel destroys a network namespace, and with it the peers of its links, a moment after its last process ends.
 SCRIPT = """
 [ -z "$own_network" ] || ip link set lo up || exit
 mount --make-rshared / || exit
@@ -31,7 +30,7 @@ state() {
 }
 before=$(state)
 "$@" || exit
-for attempt in $(seq 300); do
+for attempt in $(seq 50); do
     [ "$(state)" != "$before" ] || exit 0
     sleep 0.1
 done
