@@ -109,7 +109,10 @@ etcd::ClusterInfo::RaftFigures ClusterView::raftFigures() const
     out.alarms = status.alarms.size();
     for (const Alarm &alarm : status.alarms) {
         auto &members = alarm.kind == Alarm::Kind::NoSpace ? out.fullMembers : out.corruptMembers;
-        members.push_back(idFromText(alarm.member));
+        // etcd's alarms always name a member, so this one reports those of the whole cluster.
+        const quint64 id = alarm.member.isEmpty() ? m_self.id : idFromText(alarm.member);
+        if (std::count(members.begin(), members.end(), id) == 0)
+            members.push_back(id);
     }
     out.syncs = m_syncs.times();
     return out;

@@ -151,6 +151,7 @@ class KvState(Case):
         self.assertIn("database space exceeded", responses[-1]["error"])
         self.assertEqual(alarms(), ["NOSPACE"])
         wait_for(lambda: "v3 keyspace has reached its quota" in self.agent.log(), 10, "the alarm")
+        self.assertEqual(alarms(), ["NOSPACE"], "the replica's own alarm is the same one")
         self.assertTrue(put(self.agent.endpoint(), "/v2-is-not-affected", "1"))
         self.agent.stop(keep=True)
         self.agent.start(*FLAGS, "--auto-compaction-retention", "1s")
