@@ -3,6 +3,16 @@ include(${CMAKE_CURRENT_LIST_DIR}/layers.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/QdFastBuild.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/QdTests.cmake)
 
+# Adds every directory below `root` that has a CMakeLists.txt.
+function(qd_add_tree root)
+    file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${root}/CMakeLists.txt)
+    list(TRANSFORM files REPLACE "/CMakeLists.txt$" "")
+    list(SORT files)
+    foreach(directory ${files})
+        add_subdirectory(${directory})
+    endforeach()
+endfunction()
+
 # The sources of the current directory and of its subdirectories that have no CMakeLists.txt, except main.cpp.
 function(_qd_directory_sources out)
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp *.h)
@@ -17,8 +27,12 @@ endfunction()
 
 # qd_library(name LINKS library... [SOURCES generated...] [ONLY_SOURCES])
 # A static library of the sources in the current directory; with ONLY_SOURCES, of those named.
+# Every other library links qd_base, qd_async and qd_os without naming them.
 function(qd_library name)
     cmake_parse_arguments(A "ONLY_SOURCES" "" "SOURCES;LINKS" ${ARGN})
+    if(NOT name MATCHES "^qd_(base|async|os)$")
+        list(APPEND A_LINKS qd_os)
+    endif()
     set(sources "")
     if(NOT A_ONLY_SOURCES)
         _qd_directory_sources(sources)

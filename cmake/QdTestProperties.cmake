@@ -4,15 +4,18 @@ set(QD_TEST_LABELS unit gui conformance fuzz simulation bench tidy)
 # A timeout detects a hang. It must not expire because other tests or a compiler share the CPUs.
 set(QD_TIMEOUT_FACTOR 4)
 
-# The area of a test that names none follows from its directory. Directories that are not listed here are their own area.
-set(QD_AREA_DIRECTORIES_store etcd node peer raft replica simulation store wal membership config access)
-set(QD_AREA_DIRECTORIES_units nodeunits systemd unitfile units units_bus units_driver units_engine)
-set(QD_AREA_DIRECTORIES_journal journal logs)
-set(QD_AREA_DIRECTORIES_fleet fleet fleetctl scheduler)
-set(QD_AREA_DIRECTORIES_console charts gui health items metrics model models scripting session terminal window)
-set(QD_AREA_DIRECTORIES_containers appc containers docker images nativeruntime network)
-set(QD_AREA_DIRECTORIES_pods kube kube_schema kube_server kube_controllers kube_scheduling kubelet kube_streams kube_services)
-set(QD_AREA_DIRECTORIES_base api base codec control grpc http rpc security)
+# The area of a test that names none follows from its directory below tests/, tests/unit/ or tests/bench/. The longest
+# path listed here counts; any other directory is its own area.
+set(QD_AREA_DIRECTORIES_base shared cluster/control node/events)
+set(QD_AREA_DIRECTORIES_store cluster node simulation)
+set(QD_AREA_DIRECTORIES_units host shared/unitfile)
+set(QD_AREA_DIRECTORIES_journal host/journal console/logs)
+set(QD_AREA_DIRECTORIES_cloudconfig host/cloudconfig)
+set(QD_AREA_DIRECTORIES_fleet console/fleetctl)
+set(QD_AREA_DIRECTORIES_cli console/cli console/doctor)
+set(QD_AREA_DIRECTORIES_console gui node/health node/metrics shared/model)
+set(QD_AREA_DIRECTORIES_containers network)
+set(QD_AREA_DIRECTORIES_pods kube console/kube console/rolling_update)
 
 # qd_add_test(NAME name COMMAND program [argument...] [option...])
 #   TIMEOUT seconds   on an idle machine, default 60; CTest allows QD_TIMEOUT_FACTOR times as long
@@ -70,7 +73,7 @@ function(qd_python_test name)
     set(options ${A_UNPARSED_ARGUMENTS})
     # Everything after ARGS continues COMMAND, up to the next keyword.
     list(FIND options ARGS arguments)
-    set(command COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT})
+    set(command COMMAND python3 ${CMAKE_CURRENT_LIST_DIR}/${A_SCRIPT})
     if(arguments EQUAL -1)
         list(APPEND options ${command})
     else()
@@ -80,16 +83,18 @@ function(qd_python_test name)
     qd_add_test(NAME ${name} ${options})
 endfunction()
 
-# Sets `result` to the area of the current directory: tests/unit/raft and tests/simulation are both "store".
+# Sets `result` to the area of the current directory: tests/unit/store/raft and tests/simulation are both "store".
 function(_qd_directory_area result)
     file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
     string(REGEX REPLACE "^(unit|bench)/" "" path "${path}")
-    string(REGEX REPLACE "/.*" "" directory "${path}")
-    set(${result} ${directory} PARENT_SCOPE)
-    foreach(area store units journal fleet console containers pods base)
-        if(directory IN_LIST QD_AREA_DIRECTORIES_${area})
-            set(${result} ${area} PARENT_SCOPE)
-        endif()
+    string(REGEX MATCH "^[^/]+" group "${path}")
+    set(${result} ${group} PARENT_SCOPE)
+    foreach(directory ${group} ${path})
+        foreach(area base store units journal cloudconfig fleet cli console containers pods)
+            if(directory IN_LIST QD_AREA_DIRECTORIES_${area})
+                set(${result} ${area} PARENT_SCOPE)
+            endif()
+        endforeach()
     endforeach()
 endfunction()
 

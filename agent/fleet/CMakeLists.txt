@@ -1,7 +1,2 @@
 qd_library(qd_fleet
     LINKS qd_base qd_model qd_unitfile qd_store qd_fleet_engine qd_fleet_leases qd_systemd Qt6::Core Qt6::DBus)
-
-add_subdirectory(engine)
-add_subdirectory(http)
-add_subdirectory(leases)
-add_subdirectory(methods)

@@ -5,7 +5,7 @@
 #include "agent/fleet/lease_holder.h"
 #include "agent/fleet/state_publisher.h"
 #include "agent/fleet/store_mirror.h"
-#include "agent/systemd/unit_backend.h"
+#include "agent/host/systemd/unit_backend.h"
 #include "shared/base/clock.h"
 
 namespace qd::fleet {

@@ -3,7 +3,7 @@
 
 #include "agent/fleet/engine/documents.h"
 #include "agent/fleet/leases/lease_guard.h"
-#include "agent/store/store_client.h"
+#include "agent/store/client/store_client.h"
 #include "shared/base/clock.h"
 
 #include <QObject>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/documents.h"
-#include "agent/store/store_client.h"
+#include "agent/store/client/store_client.h"
 #include "shared/base/clock.h"
 
 #include <QJsonObject>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/fleet/engine/documents.h"
-#include "agent/store/store_client.h"
-#include "shared/base/task.h"
+#include "agent/store/client/store_client.h"
+#include "shared/async/task.h"
 
 #include <QObject>
 

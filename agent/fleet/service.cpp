@@ -2,9 +2,9 @@
 #include "agent/fleet/service.h"
 
 #include "agent/fleet/engine/explain.h"
-#include "shared/base/async.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/async/async.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -8,8 +8,8 @@
 #include "agent/fleet/restore_hold.h"
 #include "agent/fleet/task_registry.h"
 #include "agent/fleet/unit_registry.h"
-#include "shared/base/task.h"
-#include "shared/model/placement.h"
+#include "shared/async/task.h"
+#include "shared/protocol/model/placement.h"
 
 #include <memory>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/store/mirror.h"
-#include "shared/base/task.h"
+#include "agent/store/client/mirror.h"
+#include "shared/async/task.h"
 
 #include <QHash>
 

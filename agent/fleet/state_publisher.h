@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/store/store_client.h"
+#include "agent/store/client/store_client.h"
 #include "shared/base/clock.h"
 
 #include <QMap>

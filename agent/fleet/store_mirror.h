@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/cluster_state.h"
-#include "agent/store/mirror.h"
+#include "agent/store/client/mirror.h"
 
 #include <QObject>
 #include <QPointer>

@@ -2,7 +2,7 @@
 #include "agent/fleet/unit_registry.h"
 
 #include "agent/fleet/engine/diagnosis.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 namespace qd::fleet {
 

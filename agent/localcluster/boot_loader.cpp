@@ -5,7 +5,7 @@
 #include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/slot_image.h"
 #include "agent/update/settings/settings.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <QCoreApplication>
 #include <QCryptographicHash>

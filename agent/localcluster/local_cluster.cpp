@@ -12,8 +12,8 @@
 #include "agent/localcluster/unified_cgroup.h"
 #include "shared/base/clock.h"
 #include "shared/base/random.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QCoreApplication>
 #include <QDir>

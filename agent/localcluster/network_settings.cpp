@@ -2,8 +2,8 @@
 #include "agent/localcluster/network_settings.h"
 
 #include "agent/localcluster/ports.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QFile>
 #include <QJsonDocument>

@@ -4,8 +4,8 @@
 #include "agent/localcluster/core_user.h"
 #include "agent/localcluster/network_namespace.h"
 #include "agent/localcluster/user_data.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QCoreApplication>
 #include <QDir>

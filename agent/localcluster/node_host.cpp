@@ -6,9 +6,9 @@
 #include "agent/localcluster/node_relay.h"
 #include "agent/localcluster/process.h"
 #include "agent/localcluster/unified_cgroup.h"
-#include "shared/base/open_files.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/open_files.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

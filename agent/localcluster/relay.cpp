@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/relay.h"
 
-#include "shared/http/tcp_owner.h"
+#include "shared/net/http/tcp_owner.h"
 
 #include <QHostAddress>
 #include <cerrno>

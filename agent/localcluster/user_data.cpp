@@ -5,7 +5,7 @@
 #include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/process.h"
 #include "agent/localcluster/stand_in_units.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <QCoreApplication>
 #include <QDir>

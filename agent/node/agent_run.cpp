@@ -5,7 +5,7 @@
 #include "agent/node/worker_node.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <QFile>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/membership/bootstrap.h"
 #include "agent/node/external_node.h"
 #include "agent/node/node.h"
 #include "agent/node/proxy_node.h"
+#include "agent/node/setup/bootstrap.h"
 
 namespace qd::node {
 

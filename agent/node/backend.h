@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/interfaces.h"
-#include "agent/etcd/cluster_info.h"
+#include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/loss_watch.h"
-#include "agent/store/store_client.h"
+#include "agent/store/client/store_client.h"
+#include "agent/store/etcd_api/cluster_info.h"
 
 namespace qd::control {
 class ControlService;

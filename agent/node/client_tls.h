@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "agent/membership/member_info.h"
-#include "shared/http/tls_context.h"
-#include "shared/security/authority.h"
+#include "agent/cluster/config/config.h"
+#include "agent/cluster/membership/member_info.h"
+#include "shared/net/http/tls_context.h"
+#include "shared/net/security/authority.h"
 
 #include <optional>
 

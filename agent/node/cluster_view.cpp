@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/cluster_view.h"
 
-#include "agent/membership/member_rules.h"
-#include "agent/raft/membership.h"
+#include "agent/cluster/membership/member_rules.h"
+#include "agent/store/raft/membership.h"
 
 namespace qd::node {
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/etcd/cluster_info.h"
-#include "agent/membership/membership.h"
+#include "agent/cluster/membership/membership.h"
+#include "agent/store/etcd_api/cluster_info.h"
 #include "agent/store/replica/keyspace.h"
-#include "agent/wal/posix_disk.h"
+#include "agent/store/wal/posix_disk.h"
 
 namespace qd::node {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/diagnostics_feature.h"
 
-#include "agent/control/interfaces.h"
-#include "agent/diagnostics/service.h"
-#include "agent/network/engine/subnet.h"
+#include "agent/cluster/control/interfaces.h"
+#include "agent/network/overlay/engine/subnet.h"
+#include "agent/node/diagnostics/service.h"
 #include "agent/node/external_node.h"
 
 namespace qd::node {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/containers/native/native_runtime.h"
 #include "agent/kube/core/cache.h"
-#include "agent/nativeruntime/native_runtime.h"
 #include "agent/node/features.h"
 
 namespace qd::node {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/etcd_tunnel.h"
 
-#include "agent/etcd/event_json.h"
-#include "agent/etcd/service.h"
-#include "shared/api/methods/worker_membership.h"
-#include "shared/rpc/serve.h"
+#include "agent/store/etcd_api/event_json.h"
+#include "agent/store/etcd_api/service.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/worker_membership.h"
 
 #include <QNetworkProxy>
 #include <QTcpServer>

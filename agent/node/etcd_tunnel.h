@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
-#include "shared/http/server.h"
+#include "agent/cluster/control/feature.h"
+#include "shared/net/http/server.h"
 
 namespace qd::etcd {
 class Service;

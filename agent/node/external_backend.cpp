@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/external_backend.h"
 
-#include "agent/control/control_service.h"
-#include "agent/externalstore/migration.h"
-#include "shared/api/methods/worker_membership.h"
-#include "shared/rpc/serve.h"
+#include "agent/cluster/control/control_service.h"
+#include "agent/cluster/external_etcd/migration.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/worker_membership.h"
 
 namespace qd::node {
 namespace {

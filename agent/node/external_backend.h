@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/externalstore/etcd_monitor.h"
-#include "agent/externalstore/node_records.h"
+#include "agent/cluster/external_etcd/etcd_monitor.h"
+#include "agent/cluster/external_etcd/node_records.h"
 #include "agent/node/backend.h"
 
 namespace qd::node {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/external_node.h"
 
-#include "agent/membership/setup.h"
 #include "agent/node/client_tls.h"
+#include "agent/node/setup/setup.h"
 #include "shared/base/log.h"
-#include "shared/security/pki_folder.h"
+#include "shared/net/security/pki_folder.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/access/service.h"
-#include "agent/membership/state_lock.h"
+#include "agent/cluster/access/service.h"
+#include "agent/cluster/membership/state_lock.h"
 #include "agent/node/external_backend.h"
 #include "agent/node/services.h"
-#include "agent/peer/network.h"
+#include "agent/store/peer/network.h"
 
 namespace qd::node {
 

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/features.h"
 
-#include "agent/cloudconfig/methods/methods.h"
-#include "agent/control/collection_relay.h"
-#include "agent/control/node_links.h"
-#include "agent/enginelink/log_forwarder.h"
-#include "agent/enginelink/store_ready_file.h"
+#include "agent/cluster/control/collection_relay.h"
+#include "agent/cluster/control/node_links.h"
 #include "agent/fleet/http/control_methods.h"
 #include "agent/fleet/methods/task_methods.h"
 #include "agent/fleet/methods/unit_methods.h"
-#include "agent/journal/journal_methods.h"
+#include "agent/host/cloudconfig/methods/methods.h"
+#include "agent/host/enginelink/log_forwarder.h"
+#include "agent/host/enginelink/store_ready_file.h"
+#include "agent/host/journal/journal_methods.h"
+#include "agent/host/nodeunits/node_unit_methods.h"
+#include "agent/host/nodeunits/shell_method.h"
 #include "agent/node/update_features.h"
 #include "agent/node/versions.h"
 #include "agent/node/workload_features.h"
-#include "agent/nodeunits/node_unit_methods.h"
-#include "agent/nodeunits/shell_method.h"
-#include "agent/update/lock_methods.h"
+#include "agent/update/lock/lock_methods.h"
 
 namespace qd::node {
 namespace {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "agent/control/feature.h"
+#include "agent/cluster/config/config.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/fleet/http/api.h"
 #include "agent/fleet/service.h"
-#include "agent/update/rebooter.h"
-#include "shared/http/change.h"
+#include "agent/update/lock/rebooter.h"
+#include "shared/net/http/change.h"
 
 namespace qd::access {
 class Service;

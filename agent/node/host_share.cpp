@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/host_share.h"
 
-#include "agent/config/control_port.h"
-#include "agent/membership/identity.h"
-#include "shared/base/unix_address.h"
+#include "agent/cluster/config/control_port.h"
+#include "agent/cluster/membership/identity.h"
+#include "shared/os/unix_address.h"
 
 #include <QCryptographicHash>
 #include <QHostAddress>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "shared/base/file_descriptor.h"
+#include "agent/cluster/config/config.h"
+#include "shared/os/file_descriptor.h"
 
 #include <QString>
 #include <vector>

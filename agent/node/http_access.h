@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "shared/http/access.h"
+#include "agent/cluster/config/config.h"
+#include "shared/net/http/access.h"
 
 #include <QStringList>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/network/firewall_keeper.h"
+#include "agent/network/overlay/firewall_keeper.h"
 #include "agent/node/features.h"
 
 namespace qd::containers {

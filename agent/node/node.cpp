@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/node.h"
 
-#include "agent/access/service.h"
-#include "agent/externalstore/migration.h"
-#include "agent/membership/recovery.h"
-#include "agent/membership/worker_setup.h"
+#include "agent/cluster/access/service.h"
+#include "agent/cluster/external_etcd/migration.h"
+#include "agent/cluster/membership/recovery.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/heap.h"
 #include "agent/node/role_changes.h"
-#include "agent/raft/membership.h"
+#include "agent/node/setup/worker_setup.h"
+#include "agent/store/raft/membership.h"
 #include "shared/base/log.h"
-#include "shared/security/pki_folder.h"
+#include "shared/net/security/pki_folder.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/membership/state_lock.h"
+#include "agent/cluster/membership/state_lock.h"
 #include "agent/node/services.h"
 #include "agent/node/voter_backend.h"
-#include "agent/peer/network.h"
+#include "agent/store/peer/network.h"
 #include "agent/store/replica/local_store.h"
-#include "agent/wal/posix_disk.h"
+#include "agent/store/wal/posix_disk.h"
 #include "shared/base/random.h"
 
 #include <QTimer>

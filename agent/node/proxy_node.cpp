@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/proxy_node.h"
 
-#include "agent/membership/identity.h"
+#include "agent/cluster/membership/identity.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/http_access.h"
 #include "shared/base/log.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
-#include "shared/http/client_tls.h"
+#include "shared/net/http/client_tls.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "agent/etcd/proxy/proxy.h"
-#include "agent/membership/state_lock.h"
+#include "agent/cluster/config/config.h"
+#include "agent/cluster/membership/state_lock.h"
+#include "agent/store/etcd_api/proxy/proxy.h"
 
 namespace qd::node {
 

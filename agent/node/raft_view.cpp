@@ -2,7 +2,7 @@
 #include "agent/node/raft_view.h"
 
 #include "agent/node/store_figures.h"
-#include "agent/raft/membership.h"
+#include "agent/store/raft/membership.h"
 
 namespace qd::node {
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/interfaces.h"
-#include "agent/membership/membership.h"
-#include "agent/store/statistics.h"
-#include "agent/wal/posix_disk.h"
+#include "agent/cluster/control/interfaces.h"
+#include "agent/cluster/membership/membership.h"
+#include "agent/store/v2/statistics.h"
+#include "agent/store/wal/posix_disk.h"
 
 namespace qd::node {
 

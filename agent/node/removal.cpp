@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/removal.h"
 
+#include "agent/cluster/membership/identity.h"
+#include "agent/host/systemd/systemd1_backend.h"
 #include "agent/kube/kubelet/pod_files.h"
-#include "agent/membership/identity.h"
-#include "agent/membership/worker_setup.h"
 #include "agent/node/services.h"
-#include "agent/systemd/systemd1_backend.h"
-#include "shared/base/task.h"
+#include "agent/node/setup/worker_setup.h"
+#include "shared/async/task.h"
 
 #include <QCoreApplication>
 #include <QDeadlineTimer>

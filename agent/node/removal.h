@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
+#include "agent/cluster/config/config.h"
 
 namespace qd::node {
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/role_changes.h"
 
-#include "agent/control/control_service.h"
+#include "agent/cluster/control/control_service.h"
 #include "agent/fleet/service.h"
-#include "agent/membership/worker_setup.h"
-#include "agent/raft/membership.h"
+#include "agent/node/setup/worker_setup.h"
+#include "agent/store/raft/membership.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/access/worker_access.h"
-#include "agent/config/config.h"
-#include "agent/membership/member_info.h"
+#include "agent/cluster/access/worker_access.h"
+#include "agent/cluster/config/config.h"
+#include "agent/cluster/membership/member_info.h"
 
 namespace qd::fleet {
 class Service;

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/config/config.h"
-#include "agent/control/control_service.h"
-#include "agent/control/feature.h"
-#include "agent/etcd/discovery/token_pages.h"
-#include "agent/etcd/service.h"
-#include "agent/events/service.h"
+#include "agent/cluster/config/config.h"
+#include "agent/cluster/control/control_service.h"
+#include "agent/cluster/control/feature.h"
+#include "agent/cluster/membership/identity.h"
 #include "agent/fleet/http/api.h"
 #include "agent/fleet/http/server.h"
 #include "agent/fleet/leases/boot_clock.h"
 #include "agent/fleet/service.h"
-#include "agent/membership/identity.h"
 #include "agent/node/backend.h"
-#include "agent/store/public_store.h"
-#include "agent/update/rebooter.h"
+#include "agent/node/events/service.h"
+#include "agent/store/etcd_api/discovery/token_pages.h"
+#include "agent/store/etcd_api/service.h"
+#include "agent/store/v2/public_store.h"
+#include "agent/update/lock/rebooter.h"
 
 namespace qd::access {
 class Service;

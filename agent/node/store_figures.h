@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/store/statistics.h"
-#include "shared/model/raft_status.h"
+#include "agent/store/v2/statistics.h"
+#include "shared/protocol/model/raft_status.h"
 
 namespace qd::node {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/update_features.h"
 
-#include "agent/etcd/service.h"
 #include "agent/node/http_access.h"
+#include "agent/store/etcd_api/service.h"
 #include "agent/update/client/start.h"
 #include "shared/base/log.h"
 

@@ -2,11 +2,11 @@
 #include "agent/node/versions.h"
 
 #include "agent/fleet/service.h"
-#include "agent/systemd/client.h"
-#include "shared/api/methods/versions.h"
+#include "agent/host/systemd/client.h"
 #include "shared/base/build_version.h"
 #include "shared/base/log.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/versions.h"
 
 #include <QDBusVariant>
 #include <QJsonDocument>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/voter_backend.h"
 
-#include "agent/control/control_service.h"
-#include "agent/etcd/service.h"
+#include "agent/cluster/control/control_service.h"
+#include "agent/store/etcd_api/service.h"
 
 namespace qd::node {
 namespace {

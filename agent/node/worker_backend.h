@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/membership/worker_setup.h"
 #include "agent/node/backend.h"
+#include "agent/node/setup/worker_setup.h"
 
 namespace qd::node {
 

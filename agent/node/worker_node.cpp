@@ -3,8 +3,8 @@
 
 #include "agent/node/worker_backend.h"
 #include "shared/base/log.h"
-#include "shared/security/pki_folder.h"
-#include "shared/security/verify.h"
+#include "shared/net/security/pki_folder.h"
+#include "shared/net/security/verify.h"
 
 #include <QDir>
 #include <QUdpSocket>

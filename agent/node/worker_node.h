@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/membership/setup.h"
-#include "agent/membership/state_lock.h"
-#include "agent/membership/worker_setup.h"
+#include "agent/cluster/membership/state_lock.h"
 #include "agent/node/etcd_tunnel.h"
 #include "agent/node/services.h"
-#include "agent/workers/remote_store.h"
+#include "agent/node/setup/setup.h"
+#include "agent/node/setup/worker_setup.h"
+#include "agent/node/workers/remote_store.h"
 
 namespace qd::node {
 

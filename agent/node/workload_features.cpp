@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/workload_features.h"
 
-#include "agent/appc/rkt_runtime.h"
-#include "agent/containers/machines.h"
-#include "agent/containers/service.h"
-#include "agent/docker/engine.h"
-#include "agent/images/image_service.h"
-#include "agent/metrics/service.h"
-#include "agent/nativeruntime/bridge_firewall.h"
-#include "agent/nativeruntime/instance.h"
-#include "agent/nativeruntime/native_runtime.h"
-#include "agent/network/service.h"
+#include "agent/containers/docker/engine.h"
+#include "agent/containers/images/image_service.h"
+#include "agent/containers/native/bridge_firewall.h"
+#include "agent/containers/native/instance.h"
+#include "agent/containers/native/native_runtime.h"
+#include "agent/containers/rkt/rkt_runtime.h"
+#include "agent/containers/service/machines.h"
+#include "agent/containers/service/service.h"
+#include "agent/containers/tracing/service.h"
+#include "agent/network/overlay/service.h"
 #include "agent/node/kube_features.h"
+#include "agent/node/metrics/service.h"
 #include "agent/node/removal.h"
-#include "agent/tracing/service.h"
 
 #include <unistd.h>
 

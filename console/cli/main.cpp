@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // qdctl: the client without a window.
-#include "console/cli/applets.h"
-#include "console/cli/interrupt.h"
-#include "console/cli/program.h"
+#include "console/cli/core/applets.h"
+#include "console/cli/core/interrupt.h"
+#include "console/cli/core/program.h"
 #include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/session/client.h"
 #include "console/models/script/script_runner.h"
-#include "console/session/client.h"
 
 #include <functional>
 #include <memory>

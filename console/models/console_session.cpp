@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console_session.h"
 
-#include "console/capture/recorder.h"
-#include "console/capture/replay_client.h"
+#include "console/client/capture/recorder.h"
+#include "console/client/capture/replay_client.h"
+#include "console/client/session/renewal.h"
 #include "console/models/clusters/clusters.h"
 #include "console/models/clusters/guarded_client.h"
+#include "console/models/common/preferences.h"
 #include "console/models/common/while_alive.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"
-#include "console/models/shell/preferences.h"
-#include "console/session/renewal.h"
-#include "shared/api/methods/cluster.h"
-#include "shared/api/methods/units.h"
+#include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/api/methods/units.h"
 
 namespace qd::models {
 namespace {

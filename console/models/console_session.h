@@ -19,7 +19,7 @@
 #include "console/models/units/node_engine.h"
 #include "console/models/units/unit_draft.h"
 
-#include "console/api/rolling_restart.h"
+#include "console/client/api/rolling_restart.h"
 
 namespace qd::capture {
 class Recorder;

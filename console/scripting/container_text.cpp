@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/container_text.h"
 
-#include "console/api/workload_streams.h"
+#include "console/client/api/workload_streams.h"
 
 #include <QStringDecoder>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/kube_stream.h"
 
-#include "console/kube/exec.h"
-#include "console/kube/informer.h"
-#include "shared/kube/labels.h"
-#include "shared/kube/yaml.h"
+#include "console/client/kube/exec.h"
+#include "console/client/kube/informer.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/yaml.h"
 
 #include <QStringDecoder>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/line_reader.h"
 
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <array>
 #include <cerrno>

@@ -1,5 +1,5 @@
-# Conformance tests run real agents. Each area has a file of its own here, with its qd_python_test lines.
-file(GLOB areas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cmake)
-foreach(area ${areas})
-    include(${area})
+# Conformance tests run real agents. Each .cmake file declares the tests of the scripts beside it.
+file(GLOB_RECURSE files CONFIGURE_DEPENDS *.cmake)
+foreach(file ${files})
+    include(${file})
 endforeach()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/wal/disk.h"
+#include "agent/store/wal/disk.h"
 
 #include <QMap>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/demo/demo_connector.h"
-#include "console/models/shell/preferences.h"
-#include "console/window/automation/accessible_text.h"
-#include "console/window/stage.h"
+#include "console/models/common/preferences.h"
+#include "console/ui/window/automation/accessible_text.h"
+#include "console/ui/window/demo_connector.h"
+#include "console/ui/window/stage.h"
 #include "tests/support/proof.h"
 
 #include <QAccessible>

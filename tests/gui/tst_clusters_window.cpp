@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Several clusters in one window, read-only mode and recordings.
-#include "console/capture/recorder.h"
-#include "console/capture/replay_client.h"
+#include "console/client/capture/recorder.h"
+#include "console/client/capture/replay_client.h"
 #include "console/models/clusters/all_clusters.h"
+#include "console/models/common/preferences.h"
 #include "console/models/common/while_alive.h"
 #include "console/models/overview/usage_models.h"
-#include "console/models/shell/preferences.h"
-#include "console/window/look.h"
+#include "console/ui/window/look.h"
 #include "tests/gui/desk.h"
 
 #include <QMimeData>

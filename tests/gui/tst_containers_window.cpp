@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "desk.h"
-#include "shared/api/json_lines.h"
-#include "shared/api/methods/containers.h"
-#include "shared/api/methods/images.h"
+#include "shared/protocol/api/json_lines.h"
+#include "shared/protocol/api/methods/containers.h"
+#include "shared/protocol/api/methods/images.h"
 
 #include <QClipboard>
 #include <QSignalSpy>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/charts/event_timeline.h"
+#include "console/ui/charts/event_timeline.h"
 #include "desk.h"
 
 #include <QSignalSpy>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/charts/treemap.h"
 #include "console/models/overview/health_summary.h"
 #include "console/models/overview/usage_models.h"
+#include "console/ui/charts/treemap.h"
 #include "desk.h"
-#include "shared/health/problems.h"
+#include "shared/protocol/health/problems.h"
 
 #include <QRandomGenerator>
 #include <QSignalSpy>

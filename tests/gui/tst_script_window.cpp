@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/items/javascript_colors.h"
 #include "console/models/script/extension_view.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"
+#include "console/ui/items/javascript_colors.h"
 #include "desk.h"
 
 #include <QClipboard>

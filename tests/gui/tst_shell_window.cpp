@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/shell/fuzzy_match.h"
 #include "console/models/shell/object_index.h"
-#include "console/window/automation/driver.h"
+#include "console/ui/window/automation/driver.h"
 #include "desk.h"
 
 #include <QQmlEngine>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/terminal/shell_list.h"
+#include "console/ui/terminal/shell_list.h"
 #include "desk.h"
 #include "ssh_server.h"
 

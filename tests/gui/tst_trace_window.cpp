@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "desk.h"
-#include "shared/api/json_lines.h"
-#include "shared/api/methods/trace.h"
+#include "shared/protocol/api/json_lines.h"
+#include "shared/protocol/api/methods/trace.h"
 
 #include <QTemporaryDir>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/window/look.h"
+#include "console/ui/window/look.h"
 #include "desk.h"
 
 #include <QTemporaryDir>

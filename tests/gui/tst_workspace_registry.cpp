@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/common/feature_model.h"
-#include "console/window/automation/scenes.h"
+#include "console/ui/window/automation/scenes.h"
 #include "desk.h"
 
 #include <QQmlComponent>

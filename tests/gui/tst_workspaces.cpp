@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "desk.h"
-#include "shared/codec/codec.h"
+#include "shared/formats/codec/codec.h"
 
 #include <QClipboard>
 #include <QImage>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/cluster.h"
 
-#include "agent/peer/frame.h"
-#include "agent/raft/check.h"
+#include "agent/store/peer/frame.h"
+#include "agent/store/raft/check.h"
 
 #include <cmath>
 

@@ -12,7 +12,7 @@ using namespace raft;
 
 namespace {
 
-/// Of an encoded command (agent/store/command.cpp).
+/// Of an encoded command (agent/store/v2/command.cpp).
 quint64 requestOf(const Entry &entry)
 {
     constexpr qsizetype kAt = 4;

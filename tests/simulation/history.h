@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/raft.h"
-#include "agent/store/command.h"
+#include "agent/store/raft/raft.h"
+#include "agent/store/v2/command.h"
 #include "tests/simulation/counters.h"
 #include "tests/simulation/violation.h"
 

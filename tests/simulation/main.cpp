@@ -206,7 +206,8 @@ quint64 seedOfCode(const QString &tree)
 {
     QCryptographicHash hash(QCryptographicHash::Sha256);
     for (const char *part :
-         {"agent/raft", "agent/wal", "agent/store", "agent/kv", "tests/simulation"}) {
+         {"agent/store/raft", "agent/store/wal", "agent/store", "agent/store/v3",
+          "tests/simulation"}) {
         QStringList names;
         QDirIterator files(
             tree + QLatin1Char('/') + QLatin1String(part),

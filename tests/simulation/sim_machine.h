@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/store/client/state_sum.h"
 #include "agent/store/replica/keyspace.h"
-#include "agent/store/state_sum.h"
 #include "tests/simulation/history.h"
 
 namespace qd::sim {

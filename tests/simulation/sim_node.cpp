@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/sim_node.h"
 
-#include "agent/wal/segment_reader.h"
+#include "agent/store/wal/segment_reader.h"
 
 namespace qd::sim {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The log alone on a disk that is full for a while.
-#include "agent/wal/wal.h"
+#include "agent/store/wal/wal.h"
 #include "tests/simulation/sim_disk.h"
 #include "tests/support/proof.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/witness.h"
 
-#include "agent/wal/record.h"
+#include "agent/store/wal/record.h"
 #include "tests/simulation/violation.h"
 
 #include <QtEndian>

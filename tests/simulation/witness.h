@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/raft.h"
+#include "agent/store/raft/raft.h"
 #include "tests/simulation/sim_disk.h"
 
 #include <deque>

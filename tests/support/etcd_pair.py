@@ -112,7 +112,7 @@ class Pair:
                 if len(found) == most:
                     break
         if found:
-            again = f"tests/conformance/differential.py --seed {seed} --requests {count}"
+            again = f"tests/conformance/store/differential.py --seed {seed} --requests {count}"
             raise Difference("\n".join(found) + f"\nagain: {again}")
 
     def step(self, step):

@@ -17,6 +17,9 @@ from qdtest import SOURCE, wait_for
 sys.path.insert(0, os.path.join(SOURCE, "tools"))
 from sample_image import Entry, Image, busybox_layer, configuration, docker_archive, sha256, tar, with_tag  # noqa: E402
 
+# A login for a private registry.
+PASSWORD = "correct horse $HOME"
+HTPASSWD = "deploy:$2b$04$QLKmjvB79TSQTl3l.RFfHON0HOoetHLLY5N17kbrgw1Bz.4/DAg7u\n"
 TOOLS = os.path.join(SOURCE, "build", "node-tools")
 MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/etcd/cluster_info.h"
+#include "agent/store/etcd_api/cluster_info.h"
 #include "agent/store/replica/keyspace.h"
 #include "agent/store/replica/local_kv.h"
 #include "agent/store/replica/local_store.h"
-#include "agent/wal/posix_disk.h"
+#include "agent/store/wal/posix_disk.h"
 
 #include <QObject>
 #include <QTimer>

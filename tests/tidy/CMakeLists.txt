@@ -1,6 +1,7 @@
 qd_python_test(tidy SCRIPT tidy.py LABEL tidy)
 qd_python_test(tidy_wording SCRIPT test_wording.py LABEL tidy)
 qd_python_test(tidy_links SCRIPT links.py LABEL tidy)
+qd_python_test(tidy_layers SCRIPT layers.py LABEL tidy)
 qd_python_test(format SCRIPT format.py LABEL tidy)
 qd_python_test(qmllint SCRIPT qmllint.py LABEL tidy)
 qd_python_test(translations SCRIPT ../../tools/translations.py LABEL tidy ARGS --check)

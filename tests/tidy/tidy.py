@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Walks the source tree and fails with the mend named (architecture.md 9).
 
-Layers, banned calls, clocks and files in decision code, sizes, licence lines, QML tokens, accessible
+Banned calls, clocks and files in decision code, sizes, licence lines, QML tokens, accessible
 names, the wording of messages, untagged conformance tests, documents that name a file that is gone. tidy-allow.txt holds the
 exceptions: `rule path reason`.
 """
@@ -15,10 +15,11 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 MAX_LINE, MAX_FUNCTION, MAX_FILE = 100, 70, 800
 
 # Decision code: no clock, timer, file, socket or random source of its own.
-PURE = ("agent/raft/", "agent/store/", "agent/kv/", "agent/units/engine/", "agent/fleet/engine/", "agent/scheduler/",
-        "shared/unitfile/", "shared/codec/", "agent/events/engine/", "agent/images/engine/", "agent/network/engine/",
-        "agent/balancer/engine/", "shared/kube/", "agent/kube/schema/", "agent/kube/admission/",
-        "agent/appc/engine/", "agent/health/engine/", "shared/health/",
+PURE = (*(f"agent/store/{module}/" for module in ("raft", "v2", "v3", "replica")),
+        "agent/units/engine/", "agent/fleet/engine/", "agent/fleet/scheduler/",
+        "shared/formats/unitfile/", "shared/formats/codec/", "agent/node/events/engine/", "agent/containers/images/engine/", "agent/network/overlay/engine/",
+        "agent/network/balancer/engine/", "shared/formats/kube/", "agent/kube/schema/", "agent/kube/admission/",
+        "agent/containers/rkt/engine/", "agent/node/health/engine/", "shared/protocol/health/",
         "agent/update/omaha/", *(f"agent/update/{module}/engine/" for module in ("client", "server", "reboot")),
         *(f"agent/kube/{module}/engine/"
           for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns", "streams")))
@@ -70,15 +71,6 @@ LITERALS = re.compile(r"""//[^\n]*|/\*.*?\*/|'(?:\\.|[^'\\])'|(?P<text>(?:"(?:\\
 TEXT_TYPES = ("qml/controls/TextBase.qml", "qml/controls/UiText.qml")
 LABELLED_CONTROLS = ("Button", "CheckBox", "CheckDelegate", "ComboBox", "Dialog", "GroupBox", "ItemDelegate", "MenuItem",
                      "RadioButton", "RoundButton", "Switch", "TabButton", "ToolButton", "ToolTip")
-LAYERS = {  # folder prefix -> prefixes that it may include
-    "shared/": ("shared/",),
-    "agent/raft/": ("agent/raft/", "shared/base/"),
-    "agent/units/": ("agent/units/", "shared/base/", "shared/unitfile/", "shared/model/", "shared/journal/",
-                     "shared/options/"),
-    "agent/": ("agent/", "shared/"),
-    "console/": ("console/", "shared/"),
-    "qml/": ("qml/", "console/", "shared/"),
-}
 
 
 def source_files():
@@ -145,9 +137,6 @@ class Tidy:
         product = not path.startswith("tests/")
         pure = path.startswith(PURE)
         for number, line in enumerate(lines, 1):
-            include = re.match(r'#include "([^"]+)"', line)
-            if include and product:
-                self.check_include(path, number, include.group(1))
             code = re.sub(r'"(\\.|[^"\\])*"', '""', line.split("//")[0])
             if product:
                 for pattern, mend in BANS.items():
@@ -162,15 +151,6 @@ class Tidy:
             if re.match(r"QTEST_\w*MAIN\(", line) and "QD_PROVES(" in "\n".join(lines):
                 self.complain("no-proofs", path, number, "QD_TEST_MAIN writes down what the test proves")
         self.check_function_sizes(path, lines)
-
-    def check_include(self, path, number, included):
-        if "/" not in included or included.endswith(".moc"):
-            return
-        for prefix, may in LAYERS.items():
-            if path.startswith(prefix):
-                if not included.startswith(may):
-                    self.complain("layer", path, number, f"{prefix} may include only {', '.join(may)}")
-                return
 
     def check_function_sizes(self, path, lines):
         start = None

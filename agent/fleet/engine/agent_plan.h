@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/run_request.h"
-#include "shared/model/unit.h"
+#include "shared/protocol/model/unit.h"
 
 #include <QList>
 #include <QMap>

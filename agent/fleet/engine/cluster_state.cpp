@@ -3,7 +3,7 @@
 
 #include "agent/fleet/engine/tasks/failover_plan.h"
 #include "agent/fleet/engine/tasks/rollout_plan.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 #include "agent/fleet/engine/documents.h"
 #include "agent/fleet/engine/exit_record.h"
 #include "agent/fleet/engine/reconcile.h"
-#include "shared/model/node.h"
+#include "shared/protocol/model/node.h"
 
 #include <QSet>
 

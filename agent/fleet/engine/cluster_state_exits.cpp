@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The part of ClusterState that covers exit records and outdated instances.
 #include "agent/fleet/engine/cluster_state.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <utility>
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/diagnosis.h"
 
-#include "agent/scheduler/requirements.h"
-#include "shared/unitfile/check.h"
-#include "shared/unitfile/fleet_section.h"
-#include "shared/unitfile/legacy_docker.h"
-#include "shared/unitfile/unit_name.h"
+#include "agent/fleet/scheduler/requirements.h"
+#include "shared/formats/unitfile/check.h"
+#include "shared/formats/unitfile/fleet_section.h"
+#include "shared/formats/unitfile/legacy_docker.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 namespace qd::fleet {
 

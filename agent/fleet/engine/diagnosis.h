@@ -2,7 +2,7 @@
 #pragma once
 
 #include "shared/base/result.h"
-#include "shared/model/unit.h"
+#include "shared/protocol/model/unit.h"
 
 /// What is wrong with a unit file, as systemd and as fleet see it. Pure.
 namespace qd::fleet {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/documents.h"
 
-#include "shared/codec/codec.h"
+#include "shared/formats/codec/codec.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>

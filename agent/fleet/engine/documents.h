@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/scheduler/requirements.h"
-#include "shared/model/fleet_task.h"
+#include "agent/fleet/scheduler/requirements.h"
+#include "shared/protocol/model/fleet_task.h"
 
 #include <QByteArray>
 #include <QMap>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/scheduler/scheduler.h"
-#include "shared/model/placement.h"
+#include "agent/fleet/scheduler/scheduler.h"
+#include "shared/protocol/model/placement.h"
 
 namespace qd::fleet {
 

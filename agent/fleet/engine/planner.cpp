@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/planner.h"
 
-#include "shared/model/node.h"
+#include "shared/protocol/model/node.h"
 
 namespace qd::fleet {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/reconcile.h"
-#include "agent/scheduler/places.h"
+#include "agent/fleet/scheduler/places.h"
 
 #include <set>
 

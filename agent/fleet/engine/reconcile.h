@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/fleet/engine/documents.h"
-#include "agent/scheduler/scheduler.h"
-#include "shared/model/unit.h"
+#include "agent/fleet/scheduler/scheduler.h"
+#include "shared/protocol/model/unit.h"
 
 #include <set>
 
@@ -41,7 +41,7 @@ struct PlannedUnit {
     bool operator==(const PlannedUnit &) const = default;
 };
 
-/// The pods that a drain still has to remove from a machine (shared/model/pod_move.h).
+/// The pods that a drain still has to remove from a machine (shared/protocol/model/pod_move.h).
 struct DrainedPods {
     QList<UnitMove> moves;
     bool isFinal = true; ///< false: more pods may arrive, so the drain must not end

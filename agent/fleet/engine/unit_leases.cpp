@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/unit_leases.h"
 
-#include "shared/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_file.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>

@@ -6,12 +6,12 @@
 #include "agent/fleet/http/page.h"
 #include "agent/fleet/http/resources.h"
 #include "agent/fleet/http/unit_request.h"
-#include "agent/scheduler/requirements.h"
+#include "agent/fleet/scheduler/requirements.h"
 #include "shared/base/log.h"
-#include "shared/codec/codec.h"
-#include "shared/http/client.h"
-#include "shared/http/media_type.h"
-#include "shared/http/url.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/net/http/client.h"
+#include "shared/net/http/media_type.h"
+#include "shared/net/http/url.h"
 
 #include <QJsonDocument>
 #include <QUrlQuery>

@@ -3,7 +3,7 @@
 
 #include "agent/fleet/http/recent_stops.h"
 #include "agent/fleet/service.h"
-#include "shared/http/message.h"
+#include "shared/net/http/message.h"
 
 namespace qd::fleet::v1 {
 

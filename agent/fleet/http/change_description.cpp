@@ -3,8 +3,8 @@
 
 #include "agent/fleet/http/machine_patch.h"
 #include "agent/fleet/http/unit_request.h"
-#include "shared/http/access.h"
-#include "shared/http/url.h"
+#include "shared/net/http/access.h"
+#include "shared/net/http/url.h"
 
 #include <QStringList>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/http/change.h"
-#include "shared/http/message.h"
+#include "shared/net/http/change.h"
+#include "shared/net/http/message.h"
 
 #include <optional>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/http/control_methods.h"
 
-#include "shared/api/methods/fleet.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/fleet.h"
 
 namespace qd::fleet::v1 {
 

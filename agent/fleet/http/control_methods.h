@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/http/api.h"
-#include "shared/rpc/methods.h"
+#include "shared/net/rpc/methods.h"
 
 namespace qd::fleet::v1 {
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "agent/fleet/http/api.h"
-#include "shared/http/access.h"
-#include "shared/http/change_reporter.h"
-#include "shared/http/server.h"
-#include "shared/http/site_guard.h"
+#include "shared/net/http/access.h"
+#include "shared/net/http/change_reporter.h"
+#include "shared/net/http/server.h"
+#include "shared/net/http/site_guard.h"
 
 #include <QHostAddress>
 

@@ -2,7 +2,7 @@
 #include "agent/fleet/http/unit_request.h"
 
 #include "agent/fleet/http/json_member.h"
-#include "shared/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_file.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "shared/base/result.h"
-#include "shared/model/unit.h"
+#include "shared/protocol/model/unit.h"
 
 #include <QByteArray>
 #include <optional>

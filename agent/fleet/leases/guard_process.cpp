@@ -3,7 +3,7 @@
 
 #include "agent/fleet/leases/lease_file.h"
 #include "shared/base/log.h"
-#include "shared/base/replace_file.h"
+#include "shared/os/replace_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/unit_leases.h"
-#include "agent/systemd/unit_backend.h"
+#include "agent/host/systemd/unit_backend.h"
 #include "shared/base/clock.h"
 
 #include <QSet>

@@ -3,7 +3,7 @@
 
 #include "agent/fleet/engine/unit_leases.h"
 #include "agent/fleet/leases/kill_timer.h"
-#include "agent/systemd/unit_backend.h"
+#include "agent/host/systemd/unit_backend.h"
 #include "shared/base/clock.h"
 
 #include <QTimer>

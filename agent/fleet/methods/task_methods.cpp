@@ -3,7 +3,7 @@
 
 #include "agent/fleet/engine/diagnosis.h"
 #include "agent/fleet/engine/tasks/forecast.h"
-#include "shared/model/pod_move.h"
+#include "shared/protocol/model/pod_move.h"
 
 namespace qd::fleet {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/fleet/service.h"
-#include "shared/api/methods/fleet.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/fleet.h"
 
 namespace qd::fleet {
 

@@ -2,8 +2,8 @@
 #include "agent/fleet/methods/unit_methods.h"
 
 #include "agent/fleet/engine/diagnosis.h"
-#include "agent/journal/journal_reader.h"
-#include "agent/systemd/private_files.h"
+#include "agent/host/journal/journal_reader.h"
+#include "agent/host/systemd/private_files.h"
 
 namespace qd::fleet {
 

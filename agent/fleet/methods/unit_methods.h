@@ -2,9 +2,9 @@
 #pragma once
 
 #include "agent/fleet/service.h"
-#include "shared/api/methods/units.h"
-#include "shared/model/journal_line.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/units.h"
+#include "shared/protocol/model/journal_line.h"
 
 namespace qd::fleet {
 

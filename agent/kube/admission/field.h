@@ -3,7 +3,7 @@
 
 #include "agent/kube/admission/support.h"
 #include "agent/kube/admission/validation.h"
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 #include <QSet>
 

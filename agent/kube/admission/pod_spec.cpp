@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
-#include "shared/kube/labels.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
 
 #include <QRegularExpression>
 #include <limits>

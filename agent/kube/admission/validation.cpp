@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
-#include "shared/kube/labels.h"
+#include "shared/formats/kube/labels.h"
 
 namespace qd::kube::admission {
 namespace {

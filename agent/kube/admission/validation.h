@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 /// Decides whether an object may be stored. Pure.
 namespace qd::kube::admission {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/kube/core/object.h"
-#include "shared/base/task.h"
-#include "shared/kube/patch_type.h"
+#include "shared/async/task.h"
+#include "shared/formats/kube/patch_type.h"
 
 namespace qd::kube {
 
@@ -44,7 +44,7 @@ using Mutation = std::function<Result<void>(QJsonObject &object)>;
 /// Writes API objects, for the API server and the built-in components alike.
 ///
 /// When a write succeeds, this node's Cache already includes it. A write that changes nothing is
-/// not stored. Errors are those of shared/kube/status.h, or the store's (code::noLeader,
+/// not stored. Errors are those of shared/formats/kube/status.h, or the store's (code::noLeader,
 /// code::unknownOutcome, ...); after the latter, await Cache::sync() before deciding again.
 class Api {
 public:

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
-#include "agent/store/mirror.h"
-#include "shared/base/task.h"
+#include "agent/store/client/mirror.h"
+#include "shared/async/task.h"
 
 #include <deque>
 

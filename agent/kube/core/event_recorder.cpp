@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/core/event_recorder.h"
 
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <QCryptographicHash>
 #include <QLoggingCategory>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/containers/runtime.h"
+#include "agent/containers/service/runtime.h"
 
 namespace qd::kube {
 
@@ -20,7 +20,7 @@ struct ExecOptions {
 };
 
 /// The kubelet's pods, for logs, exec, port forwarding and metrics. Pods are named by UID. Errors
-/// are those of shared/kube/status.h, in the kubelet's wording.
+/// are those of shared/formats/kube/status.h, in the kubelet's wording.
 class LocalPods {
 public:
     using AttachmentPtr = std::unique_ptr<containers::Attachment>;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/kube/json.h"
-#include "shared/kube/resources.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/resources.h"
 
 #include <memory>
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/kube/core/object.h"
-#include "shared/base/task.h"
-#include "shared/http/answer.h"
+#include "shared/async/task.h"
+#include "shared/net/http/answer.h"
 
 namespace qd::kube {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/object.h"
-#include "shared/model/cluster_event.h"
+#include "shared/protocol/model/cluster_event.h"
 
 #include <optional>
 

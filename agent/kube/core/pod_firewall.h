@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/task.h"
+#include "shared/async/task.h"
 
 #include <QJsonObject>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/network/engine/subnet.h"
+#include "agent/network/overlay/engine/subnet.h"
 
 #include <QHostAddress>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/object.h"
-#include "agent/network/engine/cluster_ranges.h"
+#include "agent/network/overlay/engine/cluster_ranges.h"
 
 #include <QHash>
 #include <array>

@@ -2,7 +2,7 @@
 #include "agent/kube/core/storage.h"
 
 #include "agent/kube/core/settings.h"
-#include "shared/kube/labels.h"
+#include "shared/formats/kube/labels.h"
 
 namespace qd::kube::storage {
 namespace {

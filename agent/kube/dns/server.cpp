@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/dns/server.h"
 
-#include "agent/network/driver/socket_address.h"
-#include "shared/base/text_file.h"
+#include "agent/network/overlay/driver/socket_address.h"
+#include "shared/os/text_file.h"
 
 #include <QNetworkDatagram>
 #include <QNetworkProxy>

@@ -3,8 +3,8 @@
 
 #include "agent/kube/dns/engine/responder.h"
 #include "agent/kube/dns/engine/upstreams.h"
+#include "shared/async/task.h"
 #include "shared/base/clock.h"
-#include "shared/base/task.h"
 
 #include <QDeadlineTimer>
 #include <QTcpServer>

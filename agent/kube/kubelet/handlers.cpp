@@ -2,7 +2,7 @@
 #include "agent/kube/kubelet/handlers.h"
 
 #include "agent/kube/kubelet/engine/pod_inputs.h"
-#include "shared/http/exchange.h"
+#include "shared/net/http/exchange.h"
 
 #include <QNetworkProxy>
 #include <QUrl>

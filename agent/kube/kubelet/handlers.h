@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/containers/runtime.h"
+#include "agent/containers/service/runtime.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 
 namespace qd::kube::kubelet {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/pod_files.h"
 
-#include "agent/containers/syntax.h"
+#include "agent/containers/native/blocking.h"
+#include "agent/containers/native/network_sandbox.h"
+#include "agent/containers/native/root_directory.h"
+#include "agent/containers/service/syntax.h"
 #include "agent/kube/core/settings.h"
-#include "agent/nativeruntime/blocking.h"
-#include "agent/nativeruntime/network_sandbox.h"
-#include "agent/nativeruntime/root_directory.h"
-#include "shared/base/text_file.h"
-#include "shared/kube/labels.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
+#include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
 #include <QDir>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/containers/native/layout.h"
 #include "agent/kube/kubelet/engine/launch_plan.h"
-#include "agent/nativeruntime/layout.h"
 
 /// A pod's directories and mounts. These functions block.
 namespace qd::kube::kubelet {

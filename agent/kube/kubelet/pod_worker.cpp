@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/pod_worker.h"
 
-#include "agent/images/engine/reference.h"
+#include "agent/containers/images/engine/reference.h"
+#include "agent/containers/native/blocking.h"
+#include "agent/containers/native/log_reader.h"
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/handlers.h"
-#include "agent/nativeruntime/blocking.h"
-#include "agent/nativeruntime/log_reader.h"
-#include "shared/base/async.h"
+#include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
-#include "shared/kube/labels.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
 
 #include <QFileInfo>
 #include <QTimeZone>

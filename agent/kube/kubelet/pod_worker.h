@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/images/image_service.h"
+#include "agent/containers/images/image_service.h"
+#include "agent/containers/native/instance.h"
+#include "agent/containers/native/native_runtime.h"
 #include "agent/kube/core/context.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/pod_files.h"
-#include "agent/nativeruntime/instance.h"
-#include "agent/nativeruntime/native_runtime.h"
 
 namespace qd::kube::kubelet {
 

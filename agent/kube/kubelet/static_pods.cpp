@@ -4,7 +4,7 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/engine/static_manifest.h"
 #include "shared/base/log.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/event_sink.h"
-#include "agent/control/feature.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/kube/core/context.h"
 
 #include <QFileSystemWatcher>

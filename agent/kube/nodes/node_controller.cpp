@@ -4,8 +4,8 @@
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "shared/base/log.h"
-#include "shared/kube/status.h"
-#include "shared/model/pod_move.h"
+#include "shared/formats/kube/status.h"
+#include "shared/protocol/model/pod_move.h"
 
 #include <limits>
 

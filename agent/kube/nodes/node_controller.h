@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/interfaces.h"
+#include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/service.h"
 #include "agent/fleet/silent_workers.h"
 #include "agent/kube/core/context.h"

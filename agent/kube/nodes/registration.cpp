@@ -2,9 +2,9 @@
 #include "agent/kube/nodes/registration.h"
 
 #include "agent/kube/scheduling/engine/fit.h"
-#include "agent/network/node_status.h"
+#include "agent/network/overlay/node_status.h"
 #include "shared/base/log.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <QStorageInfo>
 #include <QSysInfo>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/proxy/range_guard.h"
 
-#include "agent/control/event_sink.h"
-#include "agent/control/interfaces.h"
-#include "agent/network/driver/used_ranges.h"
-#include "agent/network/node_status.h"
-#include "shared/base/async.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/interfaces.h"
+#include "agent/network/overlay/driver/used_ranges.h"
+#include "agent/network/overlay/node_status.h"
+#include "shared/async/async.h"
 #include "shared/base/log.h"
 
 namespace qd::kube::proxy {

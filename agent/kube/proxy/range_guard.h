@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/kube/core/context.h"
-#include "agent/network/driver/kernel_monitor.h"
+#include "agent/network/overlay/driver/kernel_monitor.h"
 
 #include <QThreadPool>
 #include <QTimer>

@@ -1,3 +1,1 @@
 qd_library(qd_kube_scheduling LINKS qd_kube_core qd_kube_scheduling_engine qd_fleet)
-
-add_subdirectory(engine)

@@ -2,8 +2,8 @@
 #include "agent/kube/schema/field_set.h"
 
 #include "agent/kube/schema/patch.h"
-#include "shared/kube/json.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
 
 #include <QSet>
 

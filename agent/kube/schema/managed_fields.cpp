@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/field_set.h"
 #include "agent/kube/schema/schema.h"
-#include "shared/kube/json.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/schema/table.h"
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 #include <QCryptographicHash>
 

@@ -2,7 +2,7 @@
 #include "agent/kube/schema/patch.h"
 
 #include "agent/kube/schema/schema.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <QJsonDocument>
 #include <QSet>

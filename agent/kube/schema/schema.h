@@ -2,13 +2,13 @@
 #pragma once
 
 #include "shared/base/result.h"
-#include "shared/kube/patch_type.h"
-#include "shared/kube/resources.h"
+#include "shared/formats/kube/patch_type.h"
+#include "shared/formats/kube/resources.h"
 
 #include <QJsonObject>
 
 /// Everything that follows from the table of API fields. Pure. Errors are those of
-/// shared/kube/status.h.
+/// shared/formats/kube/status.h.
 namespace qd::kube::schema {
 
 inline constexpr qsizetype kMaxListItems = 50'000;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "shared/base/result.h"
-#include "shared/kube/resources.h"
+#include "shared/formats/kube/resources.h"
 
 #include <QHash>
 #include <QJsonObject>

@@ -1,2 +1,1 @@
-add_subdirectory(engine)
 qd_library(qd_kube_server LINKS qd_kube_server_engine qd_kube_core qd_kube_schema qd_http qd_rpc qd_security)

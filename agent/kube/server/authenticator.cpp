@@ -3,8 +3,8 @@
 
 #include "agent/kube/core/settings.h"
 #include "agent/kube/server/engine/token.h"
-#include "shared/kube/status.h"
-#include "shared/security/access_id.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/security/access_id.h"
 
 #include <QMessageAuthenticationCode>
 

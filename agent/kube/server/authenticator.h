@@ -2,9 +2,9 @@
 #pragma once
 
 #include "agent/kube/server/call.h"
-#include "shared/http/tls_context.h"
-#include "shared/rpc/gate.h"
-#include "shared/security/authority.h"
+#include "shared/net/http/tls_context.h"
+#include "shared/net/rpc/gate.h"
+#include "shared/net/security/authority.h"
 
 namespace qd::kube::server {
 

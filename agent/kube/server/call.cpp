@@ -3,9 +3,9 @@
 
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/server/engine/view.h"
-#include "shared/http/media_type.h"
-#include "shared/kube/status.h"
-#include "shared/kube/yaml.h"
+#include "shared/formats/kube/status.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/net/http/media_type.h"
 
 namespace qd::kube::server {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "agent/kube/core/context.h"
 #include "agent/kube/server/engine/authorization.h"
-#include "shared/http/answer.h"
-#include "shared/http/url.h"
+#include "shared/net/http/answer.h"
+#include "shared/net/http/url.h"
 
 namespace qd::kube::server {
 

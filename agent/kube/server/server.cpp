@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/server.h"
 
-#include "agent/control/event_sink.h"
-#include "agent/control/interfaces.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/interfaces.h"
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/server/engine/discovery.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/handlers.h"
-#include "shared/api/methods/kube.h"
 #include "shared/base/log.h"
-#include "shared/http/client.h"
-#include "shared/http/site_guard.h"
-#include "shared/kube/status.h"
-#include "shared/rpc/serve.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/http/client.h"
+#include "shared/net/http/site_guard.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/kube.h"
 
 #include <QPointer>
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/kube/core/pod_access.h"
 #include "agent/kube/server/authenticator.h"
-#include "shared/http/access.h"
-#include "shared/http/change.h"
-#include "shared/http/server.h"
+#include "shared/net/http/access.h"
+#include "shared/net/http/change.h"
+#include "shared/net/http/server.h"
 
 namespace qd::kube::server {
 

@@ -2,7 +2,7 @@
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/local_pods.h"
-#include "shared/rpc/stream.h"
+#include "shared/net/rpc/stream.h"
 
 namespace qd::kube::streams {
 

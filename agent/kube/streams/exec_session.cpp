@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/containers/request_checks.h"
+#include "agent/containers/service/request_checks.h"
 #include "agent/kube/streams/engine/channels.h"
 #include "agent/kube/streams/responders.h"
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 namespace qd::kube::streams {
 namespace {

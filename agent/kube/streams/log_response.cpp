@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/streams/responders.h"
-#include "shared/kube/json.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
 
 #include <QPointer>
 

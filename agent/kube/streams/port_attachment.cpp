@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/streams/attachments.h"
-#include "shared/base/file_descriptor.h"
+#include "shared/os/file_descriptor.h"
 
 #include <QFile>
 #include <QSocketNotifier>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/containers/attachment_stream.h"
+#include "agent/containers/service/attachment_stream.h"
 #include "agent/kube/streams/attachments.h"
 
 namespace qd::kube::streams {

@@ -3,7 +3,7 @@
 
 #include "agent/kube/core/local_pods.h"
 #include "agent/kube/streams/engine/requests.h"
-#include "shared/http/answer.h"
+#include "shared/net/http/answer.h"
 
 #include <QSize>
 

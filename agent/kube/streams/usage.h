@@ -3,8 +3,8 @@
 
 #include "agent/kube/core/local_pods.h"
 #include "agent/kube/core/object.h"
-#include "shared/api/methods/pod_streams.h"
 #include "shared/base/clock.h"
+#include "shared/protocol/api/methods/pod_streams.h"
 
 namespace qd::kube::streams {
 

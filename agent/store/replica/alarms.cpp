@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/replica/alarms.h"
 
-#include "agent/raft/membership.h"
+#include "agent/store/raft/membership.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/types.h"
-#include "shared/model/alarm.h"
+#include "agent/store/raft/types.h"
+#include "shared/protocol/model/alarm.h"
 
 #include <QList>
 

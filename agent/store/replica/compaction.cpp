@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The part of Replica that keeps the store's files within the DiskQuota.
 #include "agent/store/replica/replica.h"
-#include "agent/store/watch_hub.h"
+#include "agent/store/v2/watch_hub.h"
 #include "shared/base/log.h"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 #include "agent/store/replica/disk_quota.h"
 
 #include "agent/store/replica/space_watch.h"
-#include "agent/store/watch_hub.h"
+#include "agent/store/v2/watch_hub.h"
 
 #include <algorithm>
 

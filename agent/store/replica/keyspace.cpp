@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/replica/keyspace.h"
 
-#include "agent/store/state_sum.h"
+#include "agent/store/client/state_sum.h"
 #include "shared/base/bytes.h"
 
 namespace qd::store {

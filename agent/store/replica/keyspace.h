@@ -2,9 +2,9 @@
 #pragma once
 
 #include "agent/store/replica/state_machine.h"
-#include "agent/store/statistics.h"
-#include "agent/store/tree.h"
-#include "agent/store/watch_hub.h"
+#include "agent/store/v2/statistics.h"
+#include "agent/store/v2/tree.h"
+#include "agent/store/v2/watch_hub.h"
 
 namespace qd::store {
 

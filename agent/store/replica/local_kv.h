@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kv/requests.h"
 #include "agent/store/replica/replica.h"
+#include "agent/store/v3/requests.h"
 
 namespace qd::store {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/message.h"
-#include "agent/store/statistics.h"
+#include "agent/store/raft/message.h"
+#include "agent/store/v2/statistics.h"
 
 #include <deque>
 #include <map>

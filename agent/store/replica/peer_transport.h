@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/message.h"
+#include "agent/store/raft/message.h"
 
 #include <functional>
 #include <map>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/replica/replica.h"
 
-#include "agent/store/state_sum.h"
+#include "agent/store/client/state_sum.h"
 #include "shared/base/bytes.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/log.h"

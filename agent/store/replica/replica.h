@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kv/auto_compactor.h"
-#include "agent/kv/keyspace.h"
-#include "agent/raft/raft.h"
+#include "agent/store/raft/raft.h"
 #include "agent/store/replica/alarms.h"
 #include "agent/store/replica/commit_times.h"
 #include "agent/store/replica/disk_quota.h"
@@ -16,8 +14,10 @@
 #include "agent/store/replica/state_check.h"
 #include "agent/store/replica/state_machine.h"
 #include "agent/store/replica/store_clock.h"
-#include "agent/wal/snapshotter.h"
-#include "agent/wal/wal.h"
+#include "agent/store/v3/auto_compactor.h"
+#include "agent/store/v3/keyspace.h"
+#include "agent/store/wal/snapshotter.h"
+#include "agent/store/wal/wal.h"
 #include "shared/base/clock.h"
 
 namespace qd::store {

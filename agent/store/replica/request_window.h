@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/store/state_sum.h"
+#include "agent/store/client/state_sum.h"
 
 #include <QByteArray>
 #include <QSet>

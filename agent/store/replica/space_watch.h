@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/membership.h"
-#include "agent/wal/disk.h"
+#include "agent/store/raft/membership.h"
+#include "agent/store/wal/disk.h"
 
 #include <map>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/types.h"
+#include "agent/store/raft/types.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/raft/types.h"
-#include "agent/store/command.h"
+#include "agent/store/raft/types.h"
+#include "agent/store/v2/command.h"
 #include "shared/base/bytes.h"
 
 namespace qd::store {

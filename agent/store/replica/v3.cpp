@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The part of Replica that drives the v3 keyspace, and decides when it may be switched on.
-#include "agent/kv/requests.h"
 #include "agent/store/replica/replica.h"
+#include "agent/store/v3/requests.h"
 #include "shared/base/log.h"
 
 namespace qd::store {

@@ -2,9 +2,9 @@
 #include "agent/units/bus/properties.h"
 #include "agent/units/driver/exec/plan.h"
 #include "agent/units/engine/options/process_setters.h"
-#include "shared/unitfile/cpu_bits.h"
-#include "shared/unitfile/process_flags.h"
-#include "shared/unitfile/time_span.h"
+#include "shared/formats/unitfile/cpu_bits.h"
+#include "shared/formats/unitfile/process_flags.h"
+#include "shared/formats/unitfile/time_span.h"
 
 #include <sched.h>
 

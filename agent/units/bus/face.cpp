@@ -7,8 +7,8 @@
 #include "agent/units/bus/properties.h"
 #include "agent/units/bus/transient.h"
 #include "agent/units/bus/wire_types.h"
-#include "shared/base/text_file.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
+#include "shared/os/text_file.h"
 
 namespace qd::units::bus {
 

@@ -2,9 +2,9 @@
 #include "agent/units/bus/install_section.h"
 
 #include "agent/units/bus/errors.h"
-#include "shared/unitfile/specifier.h"
-#include "shared/unitfile/unit_file.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/specifier.h"
+#include "shared/formats/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 namespace qd::units::bus {
 

@@ -3,7 +3,7 @@
 #include "agent/units/bus/methods.h"
 #include "agent/units/bus/name_patterns.h"
 #include "agent/units/bus/peer_pid.h"
-#include "shared/unitfile/environment.h"
+#include "shared/formats/unitfile/environment.h"
 
 #include <QDBusUnixFileDescriptor>
 #include <algorithm>

@@ -2,7 +2,7 @@
 #include "agent/units/bus/presets.h"
 
 #include "agent/units/driver/read_file.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QDir>
 #include <QMap>

@@ -5,9 +5,9 @@
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/resource_settings.h"
 #include "agent/units/engine/options/resource_options.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 

@@ -2,7 +2,7 @@
 // What a unit may use and what it uses (systemd1-dbus.md A.4).
 #include "agent/units/bus/properties.h"
 #include "agent/units/engine/options/resource_options.h"
-#include "shared/unitfile/cpu_bits.h"
+#include "shared/formats/unitfile/cpu_bits.h"
 
 namespace qd::units::bus {
 

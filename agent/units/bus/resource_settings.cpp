@@ -2,7 +2,7 @@
 #include "agent/units/bus/resource_settings.h"
 
 #include "agent/units/engine/options/resource_options.h"
-#include "shared/unitfile/cpu_bits.h"
+#include "shared/formats/unitfile/cpu_bits.h"
 
 #include <limits>
 

@@ -5,7 +5,7 @@
 #include "agent/units/bus/object_path.h"
 #include "agent/units/driver/activation/path_watch.h"
 #include "shared/base/log.h"
-#include "shared/base/unix_address.h"
+#include "shared/os/unix_address.h"
 
 #include <QDBusPendingCallWatcher>
 #include <QDBusPendingReply>

@@ -3,7 +3,7 @@
 
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/transient_options.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 namespace qd::units::bus {
 

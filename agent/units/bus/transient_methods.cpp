@@ -4,8 +4,8 @@
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/peer_pid.h"
 #include "agent/units/bus/transient.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -6,12 +6,12 @@
 #include "agent/units/engine/options/option_setters.h"
 #include "agent/units/engine/own_folders.h"
 #include "agent/units/engine/sandbox.h"
-#include "shared/unitfile/check.h"
-#include "shared/unitfile/cpu_bits.h"
-#include "shared/unitfile/known_keys.h"
-#include "shared/unitfile/process_flags.h"
-#include "shared/unitfile/resource_values.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/check.h"
+#include "shared/formats/unitfile/cpu_bits.h"
+#include "shared/formats/unitfile/known_keys.h"
+#include "shared/formats/unitfile/process_flags.h"
+#include "shared/formats/unitfile/resource_values.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QMap>
 #include <cstring>

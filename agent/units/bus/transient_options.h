@@ -3,7 +3,7 @@
 
 #include "agent/units/bus/wire_types.h"
 #include "shared/base/result.h"
-#include "shared/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_file.h"
 
 #include <QList>
 

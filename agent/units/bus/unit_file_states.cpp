@@ -3,7 +3,7 @@
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/links.h"
 #include "agent/units/bus/unit_files.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QDir>
 #include <QFileInfo>

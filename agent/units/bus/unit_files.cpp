@@ -4,7 +4,7 @@
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/links.h"
 #include "agent/units/driver/read_file.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QDir>
 #include <QDirIterator>

@@ -5,7 +5,7 @@
 #include "agent/units/bus/object_path.h"
 #include "agent/units/bus/wire_types.h"
 #include "agent/units/driver/proc.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <csignal>
 #include <unistd.h>

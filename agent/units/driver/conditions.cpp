@@ -3,7 +3,7 @@
 
 #include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/machine_conditions.h"
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/values.h"
 
 #include <QDateTime>
 #include <QDir>

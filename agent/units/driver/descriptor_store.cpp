@@ -3,7 +3,7 @@
 
 #include "agent/units/driver/keeper_protocol.h"
 #include "shared/base/log.h"
-#include "shared/base/unix_address.h"
+#include "shared/os/unix_address.h"
 
 #include <QFile>
 #include <array>

@@ -19,7 +19,7 @@
 #include "agent/units/driver/output_stream.h"
 #include "agent/units/driver/proc.h"
 #include "shared/base/log.h"
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/values.h"
 
 #include <QDir>
 #include <QFile>

@@ -3,10 +3,10 @@
 
 #include "agent/units/driver/comparison.h"
 #include "agent/units/engine/options/loader.h"
-#include "shared/unitfile/environment.h"
-#include "shared/unitfile/resource_values.h"
-#include "shared/unitfile/values.h"
-#include "shared/unitfile/words.h"
+#include "shared/formats/unitfile/environment.h"
+#include "shared/formats/unitfile/resource_values.h"
+#include "shared/formats/unitfile/values.h"
+#include "shared/formats/unitfile/words.h"
 
 #include <QDir>
 #include <QFile>

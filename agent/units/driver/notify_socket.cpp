@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/notify_socket.h"
 
-#include "shared/base/unix_address.h"
+#include "shared/os/unix_address.h"
 
 #include <QFile>
 #include <cerrno>

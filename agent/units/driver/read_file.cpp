@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/read_file.h"
 
-#include "shared/unitfile/text_limits.h"
+#include "shared/formats/unitfile/text_limits.h"
 
 #include <QFile>
 #include <QFileInfo>

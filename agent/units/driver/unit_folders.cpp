@@ -2,8 +2,8 @@
 #include "agent/units/driver/unit_folders.h"
 
 #include "agent/units/driver/read_file.h"
-#include "shared/unitfile/text_limits.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/text_limits.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QCryptographicHash>
 #include <QDateTime>

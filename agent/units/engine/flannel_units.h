@@ -3,8 +3,8 @@
 
 namespace qd::units {
 
-/// The agent runs the overlay network; agent/network/README.md describes the files that connect the
-/// two. resources/systemd/quarterdeck-generator has the same unit for systemd.
+/// The agent runs the overlay network; agent/network/overlay/README.md describes the files that
+/// connect the two. resources/systemd/quarterdeck-generator has the same unit for systemd.
 inline constexpr char kFlanneldService[] =
     R"unit(# The overlay network is part of the agent. This unit starts it and waits for the subnet.
 [Unit]

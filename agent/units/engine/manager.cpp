@@ -18,7 +18,7 @@
 #include "agent/units/engine/unit_types/socket_machine.h"
 #include "agent/units/engine/unit_types/swap_machine.h"
 #include "agent/units/engine/unit_types/timer_machine.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 #include "agent/units/engine/driver.h"
 #include "agent/units/engine/options/unit_defaults.h"
 #include "agent/units/engine/unit.h"
-#include "shared/unitfile/specifier.h"
+#include "shared/formats/unitfile/specifier.h"
 
 #include <QCborMap>
 #include <QObject>

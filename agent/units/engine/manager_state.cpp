@@ -7,7 +7,7 @@
 #include "agent/units/engine/saved_state.h"
 #include "agent/units/engine/unit_machine.h"
 #include "agent/units/engine/unit_types/timer_machine.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <algorithm>
 

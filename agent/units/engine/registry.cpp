@@ -4,7 +4,7 @@
 #include "agent/units/engine/builtin_units.h"
 #include "agent/units/engine/options/mount_setters.h"
 #include "agent/units/engine/saved_state.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 namespace qd::units {
 

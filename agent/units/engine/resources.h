@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/unitfile/resource_values.h"
-#include "shared/unitfile/time_span.h"
+#include "shared/formats/unitfile/resource_values.h"
+#include "shared/formats/unitfile/time_span.h"
 
 #include <optional>
 

@@ -4,11 +4,11 @@
 #include "agent/units/engine/process_traits.h"
 #include "agent/units/engine/sandbox.h"
 #include "agent/units/engine/types.h"
-#include "shared/unitfile/calendar.h"
-#include "shared/unitfile/command_line.h"
-#include "shared/unitfile/socket_address.h"
-#include "shared/unitfile/time_span.h"
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/calendar.h"
+#include "shared/formats/unitfile/command_line.h"
+#include "shared/formats/unitfile/socket_address.h"
+#include "shared/formats/unitfile/time_span.h"
+#include "shared/formats/unitfile/values.h"
 
 #include <QMap>
 #include <array>

@@ -5,7 +5,7 @@
 #include "agent/units/engine/resources.h"
 #include "agent/units/engine/settings.h"
 #include "shared/base/result.h"
-#include "shared/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_file.h"
 
 #include <QHash>
 

@@ -2,7 +2,7 @@
 #include "agent/units/journal/log_sockets.h"
 
 #include "shared/base/log.h"
-#include "shared/base/unix_address.h"
+#include "shared/os/unix_address.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/journal/settings.h"
 
-#include "shared/unitfile/time_span.h"
-#include "shared/unitfile/unit_file.h"
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/time_span.h"
+#include "shared/formats/unitfile/unit_file.h"
+#include "shared/formats/unitfile/values.h"
 
 #include <QDir>
 #include <QFile>

@@ -8,7 +8,7 @@
 #include "agent/units/unitd/host_service.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
-#include "shared/base/replace_file.h"
+#include "shared/os/replace_file.h"
 
 #include <QCoreApplication>
 #include <QDir>

@@ -3,7 +3,7 @@
 
 #include "agent/units/driver/conditions.h"
 #include "agent/units/driver/exec/users.h"
-#include "shared/unitfile/environment.h"
+#include "shared/formats/unitfile/environment.h"
 
 #include <QFile>
 #include <QSysInfo>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/unitfile/specifier.h"
+#include "shared/formats/unitfile/specifier.h"
 
 #include <QStringList>
 

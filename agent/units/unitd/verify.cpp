@@ -8,7 +8,7 @@
 #include "agent/units/engine/builtin_units.h"
 #include "agent/units/engine/options/loader.h"
 #include "agent/units/unitd/machine_facts.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QFileInfo>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The part of UpdateEngine that makes one attempt: report, check, download and activate.
 #include "agent/update/client/update_engine.h"
-#include "shared/base/async.h"
+#include "shared/async/async.h"
 
 #include <QCryptographicHash>
 

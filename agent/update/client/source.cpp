@@ -3,7 +3,7 @@
 
 #include "agent/update/client/engine/schedule.h"
 #include "agent/update/disk/release_file.h"
-#include "shared/base/async.h"
+#include "shared/async/async.h"
 
 #include <QNetworkAccessManager>
 #include <QNetworkProxy>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/client/start.h"
 
-#include "agent/control/cluster_collection.h"
+#include "agent/cluster/control/cluster_collection.h"
 #include "agent/update/client/update_engine.h"
-#include "shared/http/change_reporter.h"
+#include "shared/net/http/change_reporter.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/update/disk/boot_record.h"
 #include "agent/update/reboot/coordinator.h"
 #include "agent/update/server/update_server.h"
-#include "shared/http/access.h"
-#include "shared/http/change.h"
+#include "shared/net/http/access.h"
+#include "shared/net/http/change.h"
 
 namespace qd::update {
 
@@ -16,7 +16,7 @@ struct LocalAccess {
     std::function<void(const http::Change &)> audit;
 };
 
-/// Starts the update engine, and serves shared/api/methods/updates.h and the local socket.
+/// Starts the update engine, and serves shared/protocol/api/methods/updates.h and the local socket.
 /// `settings`, `server` and `coordinator` outlive it.
 control::Feature startUpdateClient(
     const control::FeatureContext &context, const BootRecord &boot, SettingsSource &settings,

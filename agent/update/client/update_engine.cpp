@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/client/update_engine.h"
 
-#include "shared/base/async.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/async/async.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/event_sink.h"
+#include "agent/cluster/control/event_sink.h"
 #include "agent/update/client/engine/schedule.h"
 #include "agent/update/client/engine/status.h"
 #include "agent/update/client/source.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/file_descriptor.h"
 #include "shared/base/result.h"
+#include "shared/os/file_descriptor.h"
 
 namespace qd::update {
 

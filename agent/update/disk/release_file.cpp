@@ -3,7 +3,7 @@
 
 #include "agent/update/disk/version.h"
 #include "shared/base/nesting_limits.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QJsonArray>

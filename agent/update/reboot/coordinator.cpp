@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/control/event_sink.h"
-#include "agent/control/node_lookup.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/node_lookup.h"
 #include "agent/fleet/service.h"
+#include "agent/update/lock/rebooter.h"
 #include "agent/update/reboot/procedure.h"
-#include "agent/update/rebooter.h"
 #include "agent/update/settings/window.h"
-#include "shared/api/methods/reboots.h"
-#include "shared/base/text_file.h"
-#include "shared/model/pod_move.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/reboots.h"
+#include "shared/protocol/model/pod_move.h"
 
 namespace qd::update {
 

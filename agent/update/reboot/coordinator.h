@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/update/settings/settings.h"
 
 namespace qd::fleet {
@@ -46,7 +46,7 @@ Q_SIGNALS:
     void changed();
 };
 
-/// Also serves the methods and collections of shared/api/methods/reboots.h.
+/// Also serves the methods and collections of shared/protocol/api/methods/reboots.h.
 std::unique_ptr<Coordinator> startCoordinator(
     const control::FeatureContext &context, SettingsSource &settings, Rebooter &rebooter,
     fleet::Service &fleet, control::Membership &membership);

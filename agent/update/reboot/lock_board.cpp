@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/reboot/lock_board.h"
 
-#include "agent/control/event_sink.h"
-#include "agent/control/interfaces.h"
-#include "agent/control/node_links.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/interfaces.h"
+#include "agent/cluster/control/node_links.h"
 #include "agent/fleet/service.h"
-#include "shared/api/methods/membership.h"
-#include "shared/api/methods/reboots.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/membership.h"
+#include "shared/protocol/api/methods/reboots.h"
 
 namespace qd::update {
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
-#include "agent/store/mirror.h"
+#include "agent/cluster/control/feature.h"
+#include "agent/store/client/mirror.h"
+#include "agent/update/lock/reboot_lock.h"
 #include "agent/update/reboot/engine/admission.h"
-#include "agent/update/reboot_lock.h"
-#include "shared/base/task.h"
+#include "shared/async/task.h"
 
 namespace qd::fleet {
 class Service;

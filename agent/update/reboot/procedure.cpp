@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/reboot/procedure.h"
 
-#include "agent/control/interfaces.h"
+#include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/service.h"
-#include "agent/update/rebooter.h"
+#include "agent/update/lock/rebooter.h"
 
 namespace qd::update {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/reboot/run_files.h"
 
-#include "shared/base/file_descriptor.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/file_descriptor.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/http_endpoint.h"
 
-#include "shared/http/client.h"
+#include "shared/net/http/client.h"
 
 #include <QRegularExpression>
 #include <QUuid>

@@ -3,7 +3,7 @@
 
 #include "agent/update/server/release_files.h"
 #include "agent/update/server/rollouts.h"
-#include "shared/http/answer.h"
+#include "shared/net/http/answer.h"
 
 namespace qd::update::server {
 

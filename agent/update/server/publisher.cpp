@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/publisher.h"
 
-#include "agent/images/files.h"
-#include "agent/images/peers.h"
+#include "agent/containers/images/files.h"
+#include "agent/containers/images/peers.h"
 #include "agent/update/disk/release_file.h"
 #include "agent/update/disk/version.h"
 #include "agent/update/server/engine/catalog.h"
 #include "agent/update/server/engine/payload.h"
-#include "shared/api/json_lines.h"
+#include "shared/protocol/api/json_lines.h"
 
 #include <QCryptographicHash>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/update/server/release_files.h"
-#include "shared/rpc/stream.h"
+#include "shared/net/rpc/stream.h"
 
 namespace qd::update::server {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/release_files.h"
 
-#include "agent/images/files.h"
-#include "agent/images/peers.h"
+#include "agent/containers/images/files.h"
+#include "agent/containers/images/peers.h"
 #include "agent/update/disk/release_file.h"
 #include "agent/update/server/engine/catalog.h"
 #include "shared/base/log.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/node_lookup.h"
-#include "agent/images/async.h"
+#include "agent/cluster/control/node_lookup.h"
+#include "agent/containers/images/async.h"
 #include "agent/update/server/stored_state.h"
-#include "shared/api/methods/releases.h"
+#include "shared/protocol/api/methods/releases.h"
 
 #include <QDeadlineTimer>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/rollouts.h"
 
-#include "agent/control/event_sink.h"
+#include "agent/cluster/control/event_sink.h"
 #include "agent/update/server/engine/views.h"
 
 namespace qd::update::server {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/node_lookup.h"
+#include "agent/cluster/control/node_lookup.h"
 #include "agent/update/server/engine/policy.h"
 #include "agent/update/server/stored_state.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/stored_state.h"
 
-#include "agent/images/catalog.h"
+#include "agent/containers/images/catalog.h"
 
 #include <QRandomGenerator>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/store/mirror.h"
+#include "agent/store/client/mirror.h"
 #include "agent/update/server/engine/records.h"
-#include "shared/base/task.h"
+#include "shared/async/task.h"
 
 namespace qd::update::server {
 

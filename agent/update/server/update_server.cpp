@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/update_server.h"
 
-#include "agent/control/event_sink.h"
-#include "agent/images/peers.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/containers/images/peers.h"
 #include "agent/update/server/engine/catalog.h"
 #include "agent/update/server/engine/views.h"
 #include "agent/update/server/http_endpoint.h"
 #include "agent/update/server/publisher.h"
-#include "shared/api/methods/worker_feed.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
-#include "shared/rpc/serve.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/worker_feed.h"
 
 #include <QRandomGenerator>
 

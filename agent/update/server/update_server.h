@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/update/omaha/omaha.h"
-#include "shared/base/task.h"
-#include "shared/http/server.h"
+#include "shared/async/task.h"
+#include "shared/net/http/server.h"
 
 namespace qd::update {
 
@@ -32,7 +32,7 @@ struct ServerSettings {
     QStringList keyDirectories; ///< a published release must be signed by one of these keys
 };
 
-/// Also serves the methods and collections of shared/api/methods/releases.h.
+/// Also serves the methods and collections of shared/protocol/api/methods/releases.h.
 std::unique_ptr<UpdateServer>
 startUpdateServer(const control::FeatureContext &context, const ServerSettings &settings);
 

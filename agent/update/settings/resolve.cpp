@@ -2,7 +2,7 @@
 #include "agent/update/settings/resolve.h"
 
 #include "agent/update/settings/window.h"
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/values.h"
 
 #include <QHostAddress>
 #include <QRegularExpression>

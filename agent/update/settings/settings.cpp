@@ -3,8 +3,8 @@
 
 #include "agent/update/settings/resolve.h"
 #include "shared/base/log.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

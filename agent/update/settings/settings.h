@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/control/feature.h"
+#include "agent/cluster/control/feature.h"
 #include "agent/update/disk/boot_record.h"
-#include "shared/api/methods/updates.h"
+#include "shared/protocol/api/methods/updates.h"
 
 #include <QObject>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/tools/agent_call.h"
 
-#include "shared/base/file_descriptor.h"
-#include "shared/base/unix_address.h"
+#include "shared/os/file_descriptor.h"
+#include "shared/os/unix_address.h"
 
 #include <QJsonDocument>
 #include <cerrno>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/tools/commands.h"
-#include "shared/base/file_descriptor.h"
-#include "shared/base/text_file.h"
-#include "shared/base/unix_address.h"
+#include "shared/os/file_descriptor.h"
+#include "shared/os/text_file.h"
+#include "shared/os/unix_address.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/update/reboot_lock.h"
+#include "agent/update/lock/reboot_lock.h"
 #include "agent/update/tools/agent_call.h"
 #include "agent/update/tools/commands.h"
-#include "shared/base/task.h"
-#include "shared/base/text_file.h"
-#include "shared/http/client_tls.h"
+#include "shared/async/task.h"
+#include "shared/net/http/client_tls.h"
 #include "shared/options/go_parser.h"
+#include "shared/os/text_file.h"
 
 #include <QCoreApplication>
 #include <QJsonDocument>

@@ -3,8 +3,8 @@
 #include "agent/update/disk/system_disk.h"
 #include "agent/update/tools/commands.h"
 #include "agent/update/tools/verb_table.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QFile>
 #include <QFileInfo>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/engine/rolling_update.h"
 
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 #include <QCryptographicHash>
 #include <algorithm>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/access/access_model.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
-#include "shared/api/methods/access.h"
-#include "shared/api/methods/cluster.h"
-#include "shared/security/access_id.h"
+#include "shared/net/security/access_id.h"
+#include "shared/protocol/api/methods/access.h"
+#include "shared/protocol/api/methods/cluster.h"
 
 namespace qd::models {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "console/models/common/feature_model.h"
 #include "console/models/common/live_table_model.h"
-#include "shared/model/access_entry.h"
+#include "shared/protocol/model/access_entry.h"
 
 namespace qd::models {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "cluster_models.h"
 
-#include "console/api/raft_alarms.h"
-#include "console/api/raft_progress.h"
+#include "console/client/api/raft_alarms.h"
+#include "console/client/api/raft_progress.h"
 
 namespace qd::models {
 namespace {

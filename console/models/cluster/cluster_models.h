@@ -2,10 +2,10 @@
 #pragma once
 
 #include "console/models/common/live_table_model.h"
-#include "shared/model/node.h"
-#include "shared/model/raft_status.h"
-#include "shared/model/unit.h"
-#include "shared/model/usage.h"
+#include "shared/protocol/model/node.h"
+#include "shared/protocol/model/raft_status.h"
+#include "shared/protocol/model/unit.h"
+#include "shared/protocol/model/usage.h"
 
 #include <QPointer>
 #include <set>

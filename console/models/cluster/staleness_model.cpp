@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/cluster/staleness_model.h"
 
-#include "console/api/quorum_watch.h"
+#include "console/client/api/quorum_watch.h"
 
 namespace qd::models {
 

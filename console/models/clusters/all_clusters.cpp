@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/all_clusters.h"
 
-#include "console/kube/informer.h"
+#include "console/client/kube/informer.h"
 #include "console/models/common/node_rows.h"
 #include "console/models/pods/object_summary.h"
-#include "shared/model/cluster_event.h"
+#include "shared/protocol/model/cluster_event.h"
 
 namespace qd::models {
 namespace {

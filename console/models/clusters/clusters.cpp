@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/clusters.h"
 
-#include "console/capture/recorder.h"
-#include "console/capture/replay_client.h"
+#include "console/client/capture/recorder.h"
+#include "console/client/capture/replay_client.h"
 #include "console/models/clusters/guarded_client.h"
-#include "console/models/shell/preferences.h"
+#include "console/models/common/preferences.h"
 
 #include <QFileInfo>
 #include <QQmlEngine>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/guarded_client.h"
 
-#include "console/session/refusal.h"
-#include "shared/api/catalog.h"
+#include "console/client/session/refusal.h"
+#include "shared/protocol/api/catalog.h"
 
 #include <QPointer>
 #include <QSet>

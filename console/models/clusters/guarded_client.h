@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/kube/transport.h"
-#include "console/session/client.h"
+#include "console/client/kube/transport.h"
+#include "console/client/session/client.h"
 
 namespace qd::models {
 
 /// Enforces read-only mode. Every model of a session reaches the cluster and its Kubernetes API
-/// through this client. A method that shared/api does not declare as a read counts as a change.
+/// through this client. A method that shared/protocol/api does not declare as a read counts as a
+/// change.
 class GuardedClient : public session::Client, public kubeclient::TransportProvider {
     Q_OBJECT
 public:

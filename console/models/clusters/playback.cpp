@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/playback.h"
 
-#include "console/capture/replay_client.h"
-#include "shared/api/methods/events.h"
+#include "console/client/capture/replay_client.h"
+#include "shared/protocol/api/methods/events.h"
 
 namespace qd::models {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "live_table.h"
 
-#include "console/models/shell/preferences.h"
-#include "console/session/remote_subscription.h"
+#include "console/client/session/remote_subscription.h"
+#include "console/models/common/preferences.h"
 
 #include <QDeadlineTimer>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/staleness.h"
-#include "console/session/client.h"
+#include "console/client/api/staleness.h"
+#include "console/client/session/client.h"
 #include "row_filter.h"
 #include "words.h"
 

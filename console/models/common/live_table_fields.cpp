@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The part of LiveTable that reads rows by field name, for filters and for QML.
 #include "live_table.h"
-#include "shared/codec/codec.h"
+#include "shared/formats/codec/codec.h"
 
 #include <QCoreApplication>
 #include <QFileInfo>

@@ -4,7 +4,7 @@
 #include "live_table.h"
 #include "search_texts.h"
 #include "shared/base/log.h"
-#include "shared/codec/row_decoder.h"
+#include "shared/formats/codec/row_decoder.h"
 
 #include <array>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "words.h"
 
-#include "shared/health/cluster_rules.h"
+#include "shared/protocol/health/cluster_rules.h"
 
 #include <QCoreApplication>
 #include <QMetaEnum>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/model/node.h"
-#include "shared/model/unit.h"
+#include "shared/protocol/model/node.h"
+#include "shared/protocol/model/unit.h"
 
 #include <QObject>
 #include <QVariantList>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/container_inspection.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
-#include "shared/api/methods/containers.h"
+#include "shared/protocol/api/methods/containers.h"
 
 namespace qd::models {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/workload_streams.h"
+#include "console/client/api/workload_streams.h"
 #include "console/models/containers/container_detail.h"
 
 #include <array>

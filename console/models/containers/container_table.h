@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/node_rows.h"
-#include "shared/model/container.h"
+#include "shared/protocol/model/container.h"
 
 namespace qd::models {
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/container_trace.h"
 
-#include "console/session/calls.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
-#include "shared/tracing/report.h"
+#include "console/client/session/calls.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/tracing/report.h"
 
 namespace qd::models {
 

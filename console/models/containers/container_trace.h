@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/models/containers/container_detail.h"
-#include "shared/api/json_lines.h"
-#include "shared/api/methods/trace.h"
+#include "shared/protocol/api/json_lines.h"
+#include "shared/protocol/api/methods/trace.h"
 
 #include <QUrl>
 

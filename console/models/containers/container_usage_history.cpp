@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/container_usage_history.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/node_rows.h"
 #include "console/models/units/unit_activity.h"
-#include "console/session/calls.h"
-#include "shared/api/methods/containers.h"
+#include "shared/protocol/api/methods/containers.h"
 
 namespace qd::models {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/containers/container_detail.h"
-#include "shared/model/container.h"
+#include "shared/protocol/model/container.h"
 
 namespace qd::models {
 

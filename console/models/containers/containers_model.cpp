@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/containers_model.h"
 
-#include "console/api/workload_streams.h"
+#include "console/client/api/workload_streams.h"
+#include "console/client/session/calls.h"
 #include "console/models/common/while_alive.h"
 #include "console/models/containers/run_form.h"
-#include "console/session/calls.h"
 
 namespace qd::models {
 namespace {

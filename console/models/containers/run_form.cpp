@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/run_form.h"
 
-#include "shared/unitfile/words.h"
+#include "shared/formats/unitfile/words.h"
 
 namespace qd::models {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/api/methods/containers.h"
+#include "shared/protocol/api/methods/containers.h"
 
 #include <QVariantMap>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/model/cluster_event.h"
+#include "shared/protocol/model/cluster_event.h"
 
 #include <span>
 #include <vector>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/models/common/words.h"
-#include "shared/model/audit_record.h"
-#include "shared/model/cluster_event.h"
+#include "shared/protocol/model/audit_record.h"
+#include "shared/protocol/model/cluster_event.h"
 
 #include <QJsonObject>
 

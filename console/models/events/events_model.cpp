@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/events/events_model.h"
 
-#include "console/api/log_rows.h"
-#include "console/logs/log_times.h"
+#include "console/client/api/log_rows.h"
+#include "console/client/logs/log_times.h"
 #include "console/models/events/event_rules.h"
-#include "shared/api/methods/events.h"
-#include "shared/base/replace_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/protocol/api/methods/events.h"
 
 #include <QJsonDocument>
 

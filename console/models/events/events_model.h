@@ -5,7 +5,7 @@
 #include "console/models/common/live_table_model.h"
 #include "console/models/events/event_lanes.h"
 #include "console/models/events/scoped_feed.h"
-#include "shared/model/audit_record.h"
+#include "shared/protocol/model/audit_record.h"
 
 #include <QUrl>
 

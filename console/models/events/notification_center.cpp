@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/events/notification_center.h"
 
-#include "console/models/shell/preferences.h"
-#include "console/session/keychain.h"
-#include "shared/api/methods/events.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "console/client/session/keychain.h"
+#include "console/models/common/preferences.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/events.h"
 
 #include <QDBusConnection>
 #include <QDBusMessage>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "engine_lease.h"
 
-#include "console/session/calls.h"
-#include "shared/api/methods/store.h"
-#include "shared/codec/codec.h"
-#include "shared/model/store_entry.h"
+#include "console/client/session/calls.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/model/store_entry.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/session/client.h"
+#include "console/client/session/client.h"
 #include "shared/base/clock.h"
 
 #include <QTimer>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "fleet_tasks.h"
 
-#include "console/api/cluster_api.h"
+#include "console/client/api/cluster_api.h"
 #include "console/models/common/while_alive.h"
-#include "shared/api/methods/fleet.h"
+#include "shared/protocol/api/methods/fleet.h"
 
 namespace qd::models {
 namespace {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "task_plan.h"
 
-#include "console/api/cluster_api.h"
+#include "console/client/api/cluster_api.h"
+#include "console/client/session/calls.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
-#include "shared/api/methods/fleet.h"
-#include "shared/model/pod_move.h"
+#include "shared/protocol/api/methods/fleet.h"
+#include "shared/protocol/model/pod_move.h"
 
 #include <QMetaEnum>
 

@@ -2,7 +2,7 @@
 #include "task_words.h"
 
 #include "fleet_tasks.h"
-#include "shared/model/pod_move.h"
+#include "shared/protocol/model/pod_move.h"
 
 namespace qd::models {
 namespace {

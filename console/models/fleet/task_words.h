@@ -3,7 +3,7 @@
 
 #include "console/models/cluster/cluster_models.h"
 
-#include "shared/model/fleet_task.h"
+#include "shared/protocol/model/fleet_task.h"
 
 /// What the fleet's tasks are called in every view.
 namespace qd::models {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_placement.h"
 
-#include "console/api/cluster_api.h"
+#include "console/client/api/cluster_api.h"
 #include "console/models/common/while_alive.h"
 
 namespace qd::models {

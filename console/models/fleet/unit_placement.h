@@ -3,7 +3,7 @@
 
 #include "console/models/cluster/cluster_models.h"
 
-#include "shared/model/placement.h"
+#include "shared/protocol/model/placement.h"
 
 namespace qd::models {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/node_rows.h"
-#include "shared/model/image.h"
+#include "shared/protocol/model/image.h"
 
 namespace qd::models {
 

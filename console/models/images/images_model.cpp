@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/images/images_model.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
 
 #include <QDir>
 #include <QFileInfo>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/workload_streams.h"
+#include "console/client/api/workload_streams.h"
 #include "console/models/common/cluster_view_model.h"
 #include "console/models/images/image_table.h"
 

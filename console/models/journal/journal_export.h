@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/logs/cluster_log.h"
-#include "console/logs/log_text.h"
-#include "shared/base/replace_file.h"
+#include "console/client/logs/cluster_log.h"
+#include "console/client/logs/log_text.h"
+#include "shared/os/replace_file.h"
 
 #include <QPointer>
 #include <qqmlregistration.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "journal_filter.h"
 
-#include "console/logs/log_times.h"
+#include "console/client/logs/log_times.h"
 #include "shared/base/clock.h"
 
 #include <QRegularExpression>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/model/journal_query.h"
+#include "shared/protocol/model/journal_query.h"
 
 #include <QTimer>
 #include <QVariantMap>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "journal_model.h"
 
-#include "console/logs/log_lines.h"
-#include "console/logs/log_times.h"
-#include "shared/api/methods/cluster.h"
-#include "shared/codec/codec.h"
-#include "shared/model/node.h"
+#include "console/client/logs/log_lines.h"
+#include "console/client/logs/log_times.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/model/node.h"
 
 #include <QDateTime>
 #include <algorithm>

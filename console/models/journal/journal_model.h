@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/logs/log_pages.h"
-#include "console/session/client.h"
+#include "console/client/logs/log_pages.h"
+#include "console/client/session/client.h"
 
 #include "journal_export.h"
 #include "journal_filter.h"

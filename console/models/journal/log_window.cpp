@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "log_window.h"
 
-#include "console/logs/log_lines.h"
+#include "console/client/logs/log_lines.h"
 
 namespace qd::models {
 namespace {

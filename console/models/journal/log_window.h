@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/logs/cluster_log.h"
-#include "shared/model/journal_line.h"
+#include "console/client/logs/cluster_log.h"
+#include "shared/protocol/model/journal_line.h"
 
 #include <QAbstractListModel>
 #include <QPointer>

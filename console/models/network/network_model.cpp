@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/network/network_model.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
-#include "shared/api/methods/network_policy.h"
+#include "shared/protocol/api/methods/network_policy.h"
 
 namespace qd::models {
 namespace {

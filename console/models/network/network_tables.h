@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/node_rows.h"
-#include "shared/model/overlay.h"
+#include "shared/protocol/model/overlay.h"
 
 namespace qd::models {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/node_rows.h"
-#include "shared/model/policy_endpoint.h"
+#include "shared/protocol/model/policy_endpoint.h"
 
 namespace qd::models {
 

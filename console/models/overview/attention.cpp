@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/overview/attention.h"
 
-#include "shared/health/cluster_rules.h"
+#include "shared/protocol/health/cluster_rules.h"
 
 namespace qd::models {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster_state.h"
-#include "shared/health/problems.h"
+#include "shared/protocol/health/problems.h"
 
 #include <QCoreApplication>
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/staleness.h"
+#include "console/client/api/staleness.h"
 #include "console/models/common/words.h"
-#include "shared/model/access_entry.h"
-#include "shared/model/alarm.h"
-#include "shared/model/fleet_task.h"
-#include "shared/model/health_problem.h"
-#include "shared/model/node_update.h"
-#include "shared/model/release.h"
-#include "shared/model/usage.h"
+#include "shared/protocol/model/access_entry.h"
+#include "shared/protocol/model/alarm.h"
+#include "shared/protocol/model/fleet_task.h"
+#include "shared/protocol/model/health_problem.h"
+#include "shared/protocol/model/node_update.h"
+#include "shared/protocol/model/release.h"
+#include "shared/protocol/model/usage.h"
 
 #include <array>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/session/calls.h"
-#include "shared/codec/codec.h"
+#include "console/client/session/calls.h"
+#include "shared/formats/codec/codec.h"
 
 namespace qd::models {
 

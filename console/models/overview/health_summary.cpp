@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/overview/health_summary.h"
 
-#include "shared/api/methods/health.h"
-#include "shared/health/problems.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/health/problems.h"
 
 namespace qd::models {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "collection_mirror.h"
-#include "shared/model/health_problem.h"
+#include "shared/protocol/model/health_problem.h"
 #include "visible_model.h"
 
 namespace qd::models {

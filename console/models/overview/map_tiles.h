@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster_state.h"
-#include "console/charts/map_data.h"
+#include "console/models/common/map_data.h"
 
 namespace qd::models {
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/overview/overview_model.h"
 
-#include "console/api/raft_alarms.h"
+#include "console/client/api/raft_alarms.h"
 #include "console/models/overview/attention.h"
 #include "console/models/overview/map_tiles.h"
-#include "shared/api/methods/access.h"
-#include "shared/api/methods/fleet.h"
-#include "shared/api/methods/health.h"
-#include "shared/api/methods/metrics.h"
-#include "shared/api/methods/releases.h"
-#include "shared/api/methods/updates.h"
+#include "shared/protocol/api/methods/access.h"
+#include "shared/protocol/api/methods/fleet.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/api/methods/metrics.h"
+#include "shared/protocol/api/methods/releases.h"
+#include "shared/protocol/api/methods/updates.h"
 
 namespace qd::models {
 namespace {

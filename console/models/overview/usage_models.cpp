@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/overview/usage_models.h"
 
-#include "console/capture/replay_client.h"
+#include "console/client/capture/replay_client.h"
 #include "console/models/events/event_rules.h"
 #include "console/models/overview/cluster_state.h"
-#include "shared/api/methods/events.h"
-#include "shared/api/methods/metrics.h"
-#include "shared/api/methods/reboots.h"
-#include "shared/api/methods/worker_membership.h"
-#include "shared/base/task.h"
+#include "shared/async/task.h"
+#include "shared/protocol/api/methods/events.h"
+#include "shared/protocol/api/methods/metrics.h"
+#include "shared/protocol/api/methods/reboots.h"
+#include "shared/protocol/api/methods/worker_membership.h"
 
 namespace qd::models {
 

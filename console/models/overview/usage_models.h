@@ -2,8 +2,8 @@
 #pragma once
 
 #include "collection_mirror.h"
-#include "shared/model/cluster_event.h"
-#include "shared/model/usage.h"
+#include "shared/protocol/model/cluster_event.h"
+#include "shared/protocol/model/usage.h"
 #include "visible_model.h"
 
 namespace qd::models {

@@ -2,9 +2,9 @@
 #include "console/models/pods/manifest_draft.h"
 
 #include "console/models/pods/manifest_text.h"
-#include "shared/base/text_file.h"
-#include "shared/kube/status.h"
-#include "shared/kube/yaml.h"
+#include "shared/formats/kube/status.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/os/text_file.h"
 
 #include <QRegularExpression>
 

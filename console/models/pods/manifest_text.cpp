@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/manifest_text.h"
 
-#include "shared/kube/yaml.h"
+#include "shared/formats/kube/yaml.h"
 
 #include <QRegularExpression>
 

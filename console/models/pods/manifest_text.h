@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/line_diff.h"
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 /// Manifests as the YAML editor shows them. Pure.
 namespace qd::models {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/object_details.h"
 
-#include "shared/kube/pod.h"
-#include "shared/kube/yaml.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/yaml.h"
 
 namespace qd::models {
 namespace {

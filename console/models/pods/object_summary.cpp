@@ -2,8 +2,8 @@
 #include "console/models/pods/object_summary.h"
 
 #include "console/models/common/value_text.h"
-#include "shared/kube/labels.h"
-#include "shared/kube/pod.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/pod.h"
 
 #include <QJsonDocument>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/words.h"
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 #include <QCoreApplication>
 #include <QDateTime>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/pod_diagnosis.h"
 
-#include "shared/kube/pod.h"
+#include "shared/formats/kube/pod.h"
 
 namespace qd::models {
 namespace {

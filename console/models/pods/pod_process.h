@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/kube/exec.h"
+#include "console/client/kube/exec.h"
 #include "console/models/pods/pods_model.h"
 
 namespace qd::models {

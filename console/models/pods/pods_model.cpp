@@ -2,7 +2,7 @@
 #include "console/models/pods/pods_model.h"
 
 #include "console/models/clusters/guarded_client.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <QDir>
 #include <QElapsedTimer>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/kube/informer.h"
-#include "console/kube/kubeconfig.h"
+#include "console/client/kube/informer.h"
+#include "console/client/kube/kubeconfig.h"
 #include "console/models/common/feature_model.h"
 #include "console/models/pods/object_table.h"
-#include "shared/kube/labels.h"
+#include "shared/formats/kube/labels.h"
 
 #include <map>
 #include <set>

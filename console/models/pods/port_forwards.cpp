@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/port_forwards.h"
 
-#include "console/kube/exec.h"
-#include "shared/kube/pod.h"
+#include "console/client/kube/exec.h"
+#include "shared/formats/kube/pod.h"
 
 #include <QTcpServer>
 #include <QTcpSocket>

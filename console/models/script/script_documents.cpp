@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "script_documents.h"
 
-#include "console/models/shell/preferences.h"
-#include "console/session/secret_store.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "console/client/session/secret_store.h"
+#include "console/models/common/preferences.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

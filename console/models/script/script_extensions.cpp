@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "script_extensions.h"
 
-#include "console/models/shell/preferences.h"
+#include "console/models/common/preferences.h"
 #include "script_console.h"
 #include "script_library.h"
 

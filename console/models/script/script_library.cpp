@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "script_library.h"
 
-#include "console/models/shell/preferences.h"
-#include "shared/base/text_file.h"
+#include "console/models/common/preferences.h"
+#include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
 #include <QDir>

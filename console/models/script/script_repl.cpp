@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "script_repl.h"
 
-#include "console/models/shell/preferences.h"
-#include "console/session/secret_store.h"
+#include "console/client/session/secret_store.h"
+#include "console/models/common/preferences.h"
 #include "script_console.h"
 #include "script_library.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/shell/object_index.h"
 
-#include "console/kube/client.h"
+#include "console/client/kube/client.h"
 #include "console/models/shell/fuzzy_match.h"
-#include "shared/api/methods/containers.h"
-#include "shared/api/methods/images.h"
-#include "shared/api/methods/releases.h"
+#include "shared/protocol/api/methods/containers.h"
+#include "shared/protocol/api/methods/images.h"
+#include "shared/protocol/api/methods/releases.h"
 
 namespace qd::models {
 namespace {

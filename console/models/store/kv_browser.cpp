@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/store/kv_browser.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/node_rows.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
-#include "shared/api/methods/kv.h"
+#include "shared/protocol/api/methods/kv.h"
 
 namespace qd::models {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "console/models/common/feature_model.h"
 #include "console/models/common/live_table_model.h"
-#include "shared/model/kv_entry.h"
+#include "shared/protocol/model/kv_entry.h"
 
 namespace qd::models {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/cluster_api.h"
+#include "console/client/api/cluster_api.h"
 #include "console/models/common/words.h"
 #include "registration.h"
 #include "shared/base/clock.h"

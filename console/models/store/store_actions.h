@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/feature_model.h"
-#include "shared/base/task.h"
+#include "shared/async/task.h"
 
 namespace qd::models {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/cluster_api.h"
+#include "console/client/api/cluster_api.h"
 
 #include <QPointer>
 #include <QVariantMap>

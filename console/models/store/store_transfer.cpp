@@ -3,8 +3,8 @@
 
 #include "console/models/common/while_alive.h"
 #include "console/models/common/words.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/store_import.h"
+#include "console/client/api/store_import.h"
 
 #include <QPointer>
 #include <QVariantList>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "store_tree.h"
 
-#include "console/api/store_event_lines.h"
+#include "console/client/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
 

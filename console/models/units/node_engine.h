@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/node_units_api.h"
+#include "console/client/api/node_units_api.h"
 #include "console/models/cluster/cluster_models.h"
 #include "console/models/journal/log_window.h"
 #include "node_unit_models.h"

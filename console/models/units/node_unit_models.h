@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/live_table_model.h"
-#include "shared/model/node_unit.h"
+#include "shared/protocol/model/node_unit.h"
 
 namespace qd::models {
 

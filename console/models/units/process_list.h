@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/process_tree.h"
+#include "console/client/api/process_tree.h"
 
 #include <QAbstractListModel>
 #include <QSet>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_actions.h"
 
-#include "console/api/cluster_api.h"
-#include "shared/codec/codec.h"
+#include "console/client/api/cluster_api.h"
+#include "shared/formats/codec/codec.h"
 
 namespace qd::models {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_activity.h"
 
-#include "shared/codec/codec.h"
+#include "shared/formats/codec/codec.h"
 
 namespace qd::models {
 namespace {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_completion.h"
 
-#include "shared/unitfile/known_keys.h"
-#include "shared/unitfile/unit_name.h"
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/known_keys.h"
+#include "shared/formats/unitfile/unit_name.h"
+#include "shared/formats/unitfile/values.h"
 
 #include <QCoreApplication>
 

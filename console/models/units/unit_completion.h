@@ -6,7 +6,7 @@
 #include <QVariantMap>
 
 /// What an editor of unit files offers at the cursor, and says of what stands there. Pure: all that
-/// is known of options comes from the catalogue in shared/unitfile.
+/// is known of options comes from the catalogue in shared/formats/unitfile.
 namespace qd::models {
 
 struct Suggestion {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_draft.h"
 
-#include "console/api/unit_names.h"
+#include "console/client/api/unit_names.h"
 #include "console/models/common/line_diff.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
-#include "shared/codec/codec.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 #include "unit_completion.h"
 
 namespace qd::models {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_home.h"
 
-#include "console/api/unit_edit.h"
+#include "console/client/api/unit_edit.h"
 #include "console/models/common/while_alive.h"
-#include "shared/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_file.h"
 
 namespace qd::models {
 namespace {

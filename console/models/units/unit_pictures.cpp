@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_pictures.h"
 
-#include "console/api/startup_plan.h"
+#include "console/client/api/startup_plan.h"
 #include "console/models/common/while_alive.h"
 #include "layered_layout.h"
 #include "node_unit_models.h"

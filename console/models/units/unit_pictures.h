@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/node_units_api.h"
-#include "console/api/unit_web.h"
+#include "console/client/api/node_units_api.h"
+#include "console/client/api/unit_web.h"
 
 #include <QPointer>
 #include <QSizeF>

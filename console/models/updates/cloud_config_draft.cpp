@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/updates/cloud_config_draft.h"
 
+#include "console/client/session/calls.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
-#include "console/session/calls.h"
-#include "shared/base/replace_file.h"
-#include "shared/base/text_file.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>

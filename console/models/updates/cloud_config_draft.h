@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/feature_model.h"
-#include "shared/api/methods/cloud_config.h"
+#include "shared/protocol/api/methods/cloud_config.h"
 
 #include <QTimer>
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/models/common/node_rows.h"
-#include "shared/model/node_update.h"
-#include "shared/model/release.h"
+#include "shared/protocol/model/node_update.h"
+#include "shared/protocol/model/release.h"
 
 namespace qd::models {
 

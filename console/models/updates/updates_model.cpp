@@ -2,8 +2,8 @@
 #include "console/models/updates/updates_model.h"
 
 #include "console/models/common/while_alive.h"
-#include "shared/api/methods/reboots.h"
-#include "shared/api/methods/releases.h"
+#include "shared/protocol/api/methods/reboots.h"
+#include "shared/protocol/api/methods/releases.h"
 
 #include <QDir>
 #include <QFileInfo>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/api/release_upload.h"
+#include "console/client/api/release_upload.h"
 #include "console/models/common/cluster_view_model.h"
 #include "console/models/updates/update_tables.h"
-#include "shared/model/reboot_queue.h"
+#include "shared/protocol/model/reboot_queue.h"
 
 #include <QUrl>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "fixture_agent.h"
 
-#include "console/session/remote_client.h"
+#include "console/client/session/remote_client.h"
 
 #include <QCoreApplication>
 #include <QTcpServer>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/session/pairing.h"
 #include "console/models/connector.h"
-#include "console/session/pairing.h"
 
 #include <QProcess>
 #include <QTemporaryDir>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/bench/fleet/at_rest.h"
 
-#include "agent/store/command.h"
+#include "agent/store/v2/command.h"
 #include "tests/unit/fleet/fleet_node.h"
 
 #include <QDeadlineTimer>

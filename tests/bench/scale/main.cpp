@@ -4,10 +4,10 @@
 //
 // Prints "WORKERS UNITS" whenever the number of present workers or of running units changes.
 #include "agent/fleet/service.h"
-#include "agent/workers/remote_store.h"
-#include "shared/api/methods/worker_membership.h"
-#include "shared/rpc/join_client.h"
-#include "shared/security/authority.h"
+#include "agent/node/workers/remote_store.h"
+#include "shared/net/rpc/join_client.h"
+#include "shared/net/security/authority.h"
+#include "shared/protocol/api/methods/worker_membership.h"
 #include "tests/unit/fleet/fake_machine.h"
 
 #include <QCoreApplication>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Sends etcd v3 requests over gRPC and prints their rate and latency as JSON.
-#include "agent/kv/wire.h"
-#include "shared/grpc/channel.h"
+#include "agent/store/v3/wire.h"
+#include "shared/net/grpc/channel.h"
 
 #include <QCoreApplication>
 #include <QElapsedTimer>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/appc/engine/discovery.h"
-#include "agent/appc/engine/openpgp.h"
-#include "agent/appc/engine/pod_plan.h"
+#include "agent/containers/rkt/engine/discovery.h"
+#include "agent/containers/rkt/engine/openpgp.h"
+#include "agent/containers/rkt/engine/pod_plan.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

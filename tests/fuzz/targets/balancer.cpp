@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/balancer/confd_files.h"
-#include "agent/balancer/engine/routing_table.h"
-#include "agent/balancer/engine/template_renderer.h"
+#include "agent/network/balancer/confd_files.h"
+#include "agent/network/balancer/engine/routing_table.h"
+#include "agent/network/balancer/engine/template_renderer.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

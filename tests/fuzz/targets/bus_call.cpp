@@ -2,7 +2,7 @@
 #include "agent/units/bus/face.h"
 #include "agent/units/driver/unit_folders.h"
 #include "tests/fuzz/target.h"
-#include "tests/unit/units_engine/world.h"
+#include "tests/unit/units/engine/world.h"
 
 #include <QCoreApplication>
 #include <QDBusServer>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/capture/capture.h"
+#include "console/client/capture/capture.h"
 #include "tests/fuzz/target.h"
 
 #include <QtEndian>

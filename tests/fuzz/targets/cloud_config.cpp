@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/cloudconfig/accounts.h"
-#include "agent/cloudconfig/preview.h"
+#include "agent/host/cloudconfig/accounts.h"
+#include "agent/host/cloudconfig/preview.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/containers/request_checks.h"
-#include "agent/containers/syntax.h"
-#include "shared/api/json_lines.h"
+#include "agent/containers/service/request_checks.h"
+#include "agent/containers/service/syntax.h"
+#include "shared/protocol/api/json_lines.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

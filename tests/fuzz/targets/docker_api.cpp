@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/docker/owners.h"
-#include "agent/docker/wire.h"
+#include "agent/containers/docker/owners.h"
+#include "agent/containers/docker/wire.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/etcd/v3/permissions.h"
-#include "agent/kv/wire.h"
-#include "shared/grpc/session.h"
+#include "agent/store/etcd_api/v3/permissions.h"
+#include "agent/store/v3/wire.h"
+#include "shared/net/grpc/session.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

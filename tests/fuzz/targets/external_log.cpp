@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/externalstore/log_state.h"
+#include "agent/cluster/external_etcd/log_state.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/etcd/key_request.h"
-#include "shared/http/parser.h"
-#include "shared/http/url.h"
+#include "agent/store/etcd_api/key_request.h"
+#include "shared/net/http/parser.h"
+#include "shared/net/http/url.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

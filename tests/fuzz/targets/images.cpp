@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/images/engine/documents.h"
-#include "agent/images/engine/records.h"
-#include "agent/images/engine/reference.h"
-#include "agent/images/engine/registries.h"
+#include "agent/containers/images/engine/documents.h"
+#include "agent/containers/images/engine/records.h"
+#include "agent/containers/images/engine/reference.h"
+#include "agent/containers/images/engine/registries.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

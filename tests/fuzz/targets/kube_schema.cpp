@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
-#include "shared/kube/json.h"
-#include "shared/kube/yaml.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/yaml.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/core/storage.h"
 #include "agent/kube/registry/engine/decision.h"
-#include "shared/kube/labels.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

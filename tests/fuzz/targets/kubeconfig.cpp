@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/kube/kubeconfig.h"
+#include "console/client/kube/kubeconfig.h"
 
 #include "tests/fuzz/target.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kv/keyspace.h"
-#include "agent/kv/requests.h"
-#include "agent/store/command.h"
+#include "agent/store/v2/command.h"
+#include "agent/store/v3/keyspace.h"
+#include "agent/store/v3/requests.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

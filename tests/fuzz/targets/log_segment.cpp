@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/events/engine/segment.h"
 #include "agent/fleet/engine/exit_record.h"
+#include "agent/node/events/engine/segment.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/nativeruntime/network_config.h"
-#include "agent/nativeruntime/record.h"
-#include "agent/nativeruntime/users.h"
+#include "agent/containers/native/network_config.h"
+#include "agent/containers/native/record.h"
+#include "agent/containers/native/users.h"
 #include "shared/base/nesting_limits.h"
 #include "tests/fuzz/target.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/policy/engine/calicoctl.h"
-#include "agent/policy/engine/script.h"
+#include "agent/kube/policy/engine/calicoctl.h"
+#include "agent/kube/policy/engine/script.h"
 #include "tests/fuzz/target.h"
 
 #include <QRegularExpression>

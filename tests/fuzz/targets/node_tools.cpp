@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/tracing/activity.h"
 #include "agent/kube/kubelet/engine/static_manifest.h"
-#include "agent/tracing/activity.h"
-#include "shared/api/json_lines.h"
-#include "shared/tracing/report.h"
+#include "shared/protocol/api/json_lines.h"
+#include "shared/protocol/tracing/report.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

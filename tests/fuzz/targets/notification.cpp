@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/fuzz/target.h"
-#include "tests/unit/units_engine/world.h"
+#include "tests/unit/units/engine/world.h"
 
 namespace qd::fuzz {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/network/engine/allocation.h"
-#include "agent/network/engine/cluster_ranges.h"
-#include "agent/network/engine/flannel_options.h"
-#include "agent/network/engine/packets.h"
+#include "agent/network/overlay/engine/allocation.h"
+#include "agent/network/overlay/engine/cluster_ranges.h"
+#include "agent/network/overlay/engine/flannel_options.h"
+#include "agent/network/overlay/engine/packets.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/peer/frame.h"
-#include "agent/peer/snapshot_frames.h"
-#include "agent/peer/snapshot_inbox.h"
-#include "agent/raft/message.h"
+#include "agent/store/peer/frame.h"
+#include "agent/store/peer/snapshot_frames.h"
+#include "agent/store/peer/snapshot_inbox.h"
+#include "agent/store/raft/message.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

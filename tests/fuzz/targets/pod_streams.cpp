@@ -2,10 +2,10 @@
 #include "agent/kube/streams/engine/channels.h"
 #include "agent/kube/streams/engine/requests.h"
 #include "agent/kube/streams/engine/spdy_server.h"
-#include "shared/kube/json.h"
-#include "shared/websocket/handshake.h"
+#include "shared/formats/kube/json.h"
+#include "shared/net/websocket/handshake.h"
 #include "tests/fuzz/target.h"
-#include "tests/unit/kube_streams/spdy_client.h"
+#include "tests/unit/kube/streams/spdy_client.h"
 
 namespace qd::fuzz {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "shared/rpc/frame.h"
+#include "shared/net/rpc/frame.h"
 #include "tests/fuzz/target.h"
 
 #include <QCborArray>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/ssh/client_config.h"
-#include "console/ssh/known_hosts.h"
+#include "console/client/ssh/client_config.h"
+#include "console/client/ssh/known_hosts.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

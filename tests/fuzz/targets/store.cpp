@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/store/command.h"
 #include "agent/store/replica/keyspace.h"
+#include "agent/store/v2/command.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

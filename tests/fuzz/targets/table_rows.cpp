@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/common/row_filter.h"
-#include "shared/codec/row_decoder.h"
-#include "shared/model/unit.h"
+#include "shared/formats/codec/row_decoder.h"
+#include "shared/protocol/model/unit.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "shared/unitfile/unit_file.h"
-#include "shared/unitfile/legacy_docker.h"
+#include "shared/formats/unitfile/unit_file.h"
+#include "shared/formats/unitfile/legacy_docker.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/install/invitation.h"
+#include "agent/node/install/invitation.h"
 #include "shared/base/host_port.h"
 #include "shared/base/nesting_limits.h"
 #include "shared/base/terminal_filter.h"
-#include "shared/base/text_file.h"
+#include "shared/os/text_file.h"
 #include "tests/fuzz/target.h"
 
 #include <algorithm>

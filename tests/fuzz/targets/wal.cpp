@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/wal/wal.h"
+#include "agent/store/wal/wal.h"
 
-#include "agent/wal/snapshotter.h"
+#include "agent/store/wal/snapshotter.h"
 #include "tests/fuzz/memory_disk.h"
 #include "tests/fuzz/target.h"
 

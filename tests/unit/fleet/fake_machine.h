@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/systemd/unit_backend.h"
+#include "agent/host/systemd/unit_backend.h"
 
 #include <QTimer>
 

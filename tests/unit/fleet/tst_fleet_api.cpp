@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // unit.* and journal.read as a console calls them: over TLS, on any node.
-#include "agent/control/interfaces.h"
-#include "agent/control/node_links.h"
+#include "agent/cluster/control/interfaces.h"
+#include "agent/cluster/control/node_links.h"
 #include "agent/fleet/methods/task_methods.h"
 #include "agent/fleet/methods/unit_methods.h"
-#include "agent/journal/journal_methods.h"
+#include "agent/host/journal/journal_methods.h"
 #include "agent/units/journal/journal_writer.h"
-#include "shared/codec/codec.h"
-#include "shared/journal/export_format.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/formats/journal/export_format.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/fleet_node.h"
-#include "tests/unit/rpc/small_cluster.h"
+#include "tests/unit/shared/rpc/small_cluster.h"
 
 #include <QJsonDocument>
 #include <QSignalSpy>

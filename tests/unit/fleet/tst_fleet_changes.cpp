@@ -2,7 +2,7 @@
 #include "agent/fleet/http/machine_patch.h"
 #include "agent/fleet/http/server.h"
 #include "agent/fleet/http/unit_request.h"
-#include "shared/unitfile/unit_file.h"
+#include "shared/formats/unitfile/unit_file.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/fleet_node.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // How instances, and the copies of a global unit, get another text, as the engine decides on it.
-#include "shared/codec/codec.h"
+#include "shared/formats/codec/codec.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/tasked_fleet.h"
 

@@ -5,7 +5,7 @@
 #include "agent/fleet/http/resources.h"
 #include "agent/fleet/http/server.h"
 #include "agent/fleet/http/unit_request.h"
-#include "shared/http/client.h"
+#include "shared/net/http/client.h"
 #include "tests/support/proof.h"
 #include "tests/unit/fleet/fleet_node.h"
 

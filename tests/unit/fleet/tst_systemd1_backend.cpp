@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The driver of the unit engine against a scripted one on a private socket: same bus, same wire
 // types as the real one.
-#include "agent/systemd/systemd1_backend.h"
-#include "agent/systemd/systemd1_wire.h"
+#include "agent/host/systemd/systemd1_backend.h"
+#include "agent/host/systemd/systemd1_wire.h"
 #include "agent/units/bus/call.h"
 #include "agent/units/bus/errors.h"
 #include "agent/units/bus/object_path.h"

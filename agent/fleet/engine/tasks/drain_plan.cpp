@@ -2,8 +2,8 @@
 #include "agent/fleet/engine/tasks/drain_plan.h"
 
 #include "agent/fleet/engine/tasks/relocation.h"
-#include "shared/model/pod_move.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
+#include "shared/protocol/model/pod_move.h"
 
 #include <QSet>
 

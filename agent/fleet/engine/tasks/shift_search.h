@@ -2,8 +2,8 @@
 #pragma once
 
 #include "agent/fleet/engine/tasks/relocation.h"
-#include "agent/scheduler/places.h"
-#include "shared/model/fleet_task.h"
+#include "agent/fleet/scheduler/places.h"
+#include "shared/protocol/model/fleet_task.h"
 
 namespace qd::fleet {
 

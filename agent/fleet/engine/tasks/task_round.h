@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/fleet/engine/reconcile.h"
-#include "shared/model/fleet_task.h"
+#include "shared/protocol/model/fleet_task.h"
 
 namespace qd::fleet {
 

@@ -3,7 +3,7 @@
 
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/reconcile.h"
-#include "shared/kube/pod.h"
+#include "shared/formats/kube/pod.h"
 
 #include <QJsonDocument>
 #include <QSet>

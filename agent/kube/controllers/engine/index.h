@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
-#include "shared/kube/labels.h"
+#include "shared/formats/kube/labels.h"
 
 #include <set>
 

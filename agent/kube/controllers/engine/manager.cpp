@@ -2,7 +2,7 @@
 #include "agent/kube/controllers/engine/manager.h"
 
 #include "agent/kube/controllers/engine/objects.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 namespace qd::kube::controllers {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/kube/resources.h"
+#include "shared/formats/kube/resources.h"
 
 #include <array>
 #include <map>

@@ -2,7 +2,7 @@
 #include "agent/kube/controllers/engine/workload.h"
 
 #include "agent/kube/controllers/engine/objects.h"
-#include "shared/kube/pod.h"
+#include "shared/formats/kube/pod.h"
 
 namespace qd::kube::controllers {
 namespace {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/launch_plan.h"
 
-#include "agent/containers/syntax.h"
+#include "agent/containers/service/syntax.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/quantity.h"
 
 #include <algorithm>
 

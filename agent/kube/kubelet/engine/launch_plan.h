@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/containers/native/launch.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
-#include "agent/nativeruntime/launch.h"
 
 /// Translates a pod's spec for the native runtime.
 namespace qd::kube::kubelet {

@@ -2,7 +2,7 @@
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 
 #include "agent/kube/kubelet/engine/pod_machine.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/quantity.h"
 
 namespace qd::kube::kubelet {
 namespace {

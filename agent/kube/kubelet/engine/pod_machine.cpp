@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/pod_machine.h"
 
-#include "shared/kube/pod.h"
+#include "shared/formats/kube/pod.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 #include <QSet>
 #include <array>
@@ -231,7 +231,7 @@ QJsonObject findContainerStatus(const QJsonObject &status, const QString &name);
 /// "NAME_NAMESPACE(UID)", as in the kubelet's messages.
 QString describePod(const QJsonObject &pod);
 
-/// The ID of the run whose log a request means. Errors are those of shared/kube/status.h.
+/// The ID of the run whose log a request means. Errors are those of shared/formats/kube/status.h.
 Result<QString> runForLog(
     const QJsonObject &pod, const QJsonObject &status, const QString &container, bool previous);
 

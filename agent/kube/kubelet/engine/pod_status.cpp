@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/pod_machine.h"
-#include "shared/kube/pod.h"
-#include "shared/kube/quantity.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/quantity.h"
+#include "shared/formats/kube/status.h"
 
 #include <algorithm>
 

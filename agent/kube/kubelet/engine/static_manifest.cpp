@@ -5,8 +5,8 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/schema/schema.h"
-#include "shared/base/text_file.h"
-#include "shared/kube/yaml.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
 

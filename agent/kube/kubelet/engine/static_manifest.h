@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 namespace qd::kube::kubelet {
 

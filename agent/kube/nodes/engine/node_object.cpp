@@ -2,7 +2,7 @@
 #include "agent/kube/nodes/engine/node_object.h"
 
 #include "agent/kube/scheduling/engine/fit.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/quantity.h"
 
 namespace qd::kube::nodes {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/scheduler/requirements.h"
 #include "agent/kube/core/state.h"
-#include "agent/scheduler/requirements.h"
 
 /// The content of a member's Node. Each function leaves a Node that is up to date unchanged.
 namespace qd::kube::nodes {

@@ -4,8 +4,8 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
-#include "shared/kube/pod.h"
-#include "shared/model/pod_move.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/protocol/model/pod_move.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 
 #include "agent/kube/core/api.h"
 #include "agent/kube/core/state.h"
-#include "shared/model/fleet_task.h"
+#include "shared/protocol/model/fleet_task.h"
 
 /// What the leader does about one node and its pods.
 namespace qd::kube::nodes {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
-#include "agent/network/engine/subnet.h"
+#include "agent/network/overlay/engine/subnet.h"
 
 #include <set>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/core/settings.h"
 #include "agent/kube/registry/engine/generated_fields.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <QHostAddress>
 #include <QSet>

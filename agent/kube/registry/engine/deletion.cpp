@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/registry/engine/decision.h"
-#include "shared/kube/pod.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/status.h"
 
 #include <limits>
 

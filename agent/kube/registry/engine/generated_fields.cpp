@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/registry/engine/generated_fields.h"
 
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/quantity.h"
 
 #include <QUuid>
 

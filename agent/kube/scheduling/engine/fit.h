@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/kube/labels.h"
+#include "shared/formats/kube/labels.h"
 
 /// Whether a pod spec matches a Node, regardless of what else runs there.
 namespace qd::kube::scheduling {

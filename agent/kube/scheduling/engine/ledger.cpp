@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/ledger.h"
 
-#include "shared/kube/pod.h"
-#include "shared/kube/quantity.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/quantity.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/scheduler/scheduler.h"
 #include "agent/kube/scheduling/engine/pod_needs.h"
-#include "agent/scheduler/scheduler.h"
 
 #include <QHash>
 #include <QSet>

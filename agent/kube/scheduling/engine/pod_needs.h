@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/fleet/scheduler/requirements.h"
 #include "agent/kube/core/object.h"
 #include "agent/kube/scheduling/engine/fit.h"
-#include "agent/scheduler/requirements.h"
 
 /// The parts of a pod's spec that scheduling depends on.
 namespace qd::kube::scheduling {

@@ -2,7 +2,7 @@
 #include "agent/kube/server/engine/listing.h"
 
 #include "agent/kube/core/packed_object.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <algorithm>
 

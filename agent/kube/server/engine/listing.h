@@ -3,7 +3,7 @@
 
 #include "agent/kube/core/state.h"
 #include "agent/kube/server/engine/route.h"
-#include "shared/kube/labels.h"
+#include "shared/formats/kube/labels.h"
 
 #include <deque>
 

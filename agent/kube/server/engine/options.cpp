@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/options.h"
 
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "agent/kube/core/api.h"
 #include "agent/kube/server/engine/listing.h"
-#include "shared/http/url.h"
+#include "shared/net/http/url.h"
 
 /// The options of a request, from its query and body.
 namespace qd::kube::server {

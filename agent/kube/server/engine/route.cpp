@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/route.h"
 
-#include "shared/http/url.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/http/url.h"
 
 #include <algorithm>
 #include <array>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "shared/base/result.h"
-#include "shared/http/message.h"
-#include "shared/kube/resources.h"
+#include "shared/formats/kube/resources.h"
+#include "shared/net/http/message.h"
 
 /// The table of served resources, from which routing and discovery follow.
 namespace qd::kube::server {

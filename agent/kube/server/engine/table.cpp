@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/table.h"
 
-#include "shared/kube/labels.h"
-#include "shared/kube/pod.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/pod.h"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 #include "agent/kube/server/engine/token.h"
 
 #include "agent/kube/server/engine/authorization.h"
-#include "shared/kube/json.h"
+#include "shared/formats/kube/json.h"
 
 #include <QMessageAuthenticationCode>
 

@@ -2,7 +2,7 @@
 #include "agent/kube/server/engine/view.h"
 
 #include "agent/kube/server/engine/table.h"
-#include "shared/kube/status.h"
+#include "shared/formats/kube/status.h"
 
 #include <QJsonDocument>
 

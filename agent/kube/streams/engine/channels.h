@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/streams/engine/multiplexer.h"
-#include "shared/websocket/framer.h"
+#include "shared/net/websocket/framer.h"
 
 #include <QSize>
 #include <set>

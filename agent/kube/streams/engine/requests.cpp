@@ -3,11 +3,11 @@
 
 #include "agent/kube/streams/engine/channels.h"
 #include "agent/kube/streams/engine/spdy_server.h"
-#include "shared/http/site_guard.h"
-#include "shared/http/url.h"
-#include "shared/kube/json.h"
-#include "shared/kube/status.h"
-#include "shared/websocket/handshake.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/http/site_guard.h"
+#include "shared/net/http/url.h"
+#include "shared/net/websocket/handshake.h"
 
 namespace qd::kube::streams {
 namespace {

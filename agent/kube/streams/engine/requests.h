@@ -2,12 +2,12 @@
 #pragma once
 
 #include "agent/kube/streams/engine/multiplexer.h"
-#include "shared/api/methods/pod_streams.h"
-#include "shared/http/message.h"
+#include "shared/net/http/message.h"
+#include "shared/protocol/api/methods/pod_streams.h"
 
 #include <QJsonObject>
 
-/// Validates requests for a pod's streams. Errors are those of shared/kube/status.h.
+/// Validates requests for a pod's streams. Errors are those of shared/formats/kube/status.h.
 namespace qd::kube::streams {
 
 /// Each port of the channel protocol takes two of its 255 channels.

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/streams/engine/spdy_frames.h"
-#include "shared/websocket/framer.h"
+#include "shared/net/websocket/framer.h"
 
 #include <set>
 

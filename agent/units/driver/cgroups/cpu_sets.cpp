@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/cgroups/cpu_sets.h"
 
-#include "shared/unitfile/resource_values.h"
+#include "shared/formats/unitfile/resource_values.h"
 
 #include <QDir>
 #include <QFile>

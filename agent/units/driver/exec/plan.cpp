@@ -3,8 +3,8 @@
 
 #include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/exit_status.h"
-#include "shared/unitfile/environment.h"
-#include "shared/unitfile/resource_values.h"
+#include "shared/formats/unitfile/environment.h"
+#include "shared/formats/unitfile/resource_values.h"
 
 #include <QFile>
 #include <algorithm>

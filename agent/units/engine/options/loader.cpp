@@ -9,9 +9,9 @@
 #include "agent/units/engine/options/resource_options.h"
 #include "agent/units/engine/options/socket_setters.h"
 #include "agent/units/engine/own_folders.h"
-#include "shared/unitfile/check.h"
-#include "shared/unitfile/known_keys.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/check.h"
+#include "shared/formats/unitfile/known_keys.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <algorithm>
 

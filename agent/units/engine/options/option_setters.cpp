@@ -10,9 +10,9 @@
 #include "agent/units/engine/options/setter_kinds.h"
 #include "agent/units/engine/options/socket_setters.h"
 #include "agent/units/engine/own_folders.h"
-#include "shared/unitfile/environment.h"
-#include "shared/unitfile/unit_name.h"
-#include "shared/unitfile/words.h"
+#include "shared/formats/unitfile/environment.h"
+#include "shared/formats/unitfile/unit_name.h"
+#include "shared/formats/unitfile/words.h"
 
 namespace qd::units {
 

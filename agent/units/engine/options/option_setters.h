@@ -21,7 +21,7 @@ struct Loading {
 void applyOption(Loading &loading, const unitfile::Option &option);
 
 /// Whether applyOption() does something with such an option. Those of which it does not are marked
-/// in shared/unitfile/directives.txt.
+/// in shared/formats/unitfile/directives.txt.
 bool isActedOn(const QString &section, const QString &name);
 
 /// "1024", "1024:4096", "1h": what LimitNOFILE= or its kin says; `name` is "NOFILE".

@@ -2,7 +2,7 @@
 #include "agent/units/engine/options/place_setters.h"
 
 #include "agent/units/engine/options/mount_setters.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QDir>
 

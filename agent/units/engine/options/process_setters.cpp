@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/options/process_setters.h"
 
-#include "shared/unitfile/process_flags.h"
-#include "shared/unitfile/resource_values.h"
-#include "shared/unitfile/words.h"
+#include "shared/formats/unitfile/process_flags.h"
+#include "shared/formats/unitfile/resource_values.h"
+#include "shared/formats/unitfile/words.h"
 
 #include <QCryptographicHash>
 #include <algorithm>

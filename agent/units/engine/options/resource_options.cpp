@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/options/resource_options.h"
 
-#include "shared/unitfile/values.h"
+#include "shared/formats/unitfile/values.h"
 
 namespace qd::units {
 

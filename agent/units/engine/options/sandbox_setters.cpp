@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/options/sandbox_setters.h"
 
-#include "shared/unitfile/process_flags.h"
+#include "shared/formats/unitfile/process_flags.h"
 
 #include <QDir>
 

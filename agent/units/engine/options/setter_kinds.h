@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/units/engine/options/option_setters.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <QHash>
 #include <functional>

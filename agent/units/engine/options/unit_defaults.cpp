@@ -3,9 +3,9 @@
 
 #include "agent/units/engine/options/option_setters.h"
 #include "agent/units/engine/options/resource_options.h"
-#include "shared/unitfile/environment.h"
-#include "shared/unitfile/unit_file.h"
-#include "shared/unitfile/words.h"
+#include "shared/formats/unitfile/environment.h"
+#include "shared/formats/unitfile/unit_file.h"
+#include "shared/formats/unitfile/words.h"
 
 #include <QHash>
 

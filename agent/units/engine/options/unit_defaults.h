@@ -3,7 +3,7 @@
 
 #include "agent/units/engine/resources.h"
 #include "agent/units/engine/settings.h"
-#include "shared/unitfile/specifier.h"
+#include "shared/formats/unitfile/specifier.h"
 
 #include <QByteArrayList>
 

@@ -3,7 +3,7 @@
 // file with the main process.
 #include "agent/units/engine/unit_types/service_machine.h"
 #include "agent/units/engine/unit_types/service_rules.h"
-#include "shared/unitfile/time_span.h"
+#include "shared/formats/unitfile/time_span.h"
 
 #include <algorithm>
 

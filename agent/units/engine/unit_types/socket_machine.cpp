@@ -2,7 +2,7 @@
 #include "agent/units/engine/unit_types/socket_machine.h"
 
 #include "agent/units/engine/triggering.h"
-#include "shared/unitfile/unit_name.h"
+#include "shared/formats/unitfile/unit_name.h"
 
 #include <algorithm>
 

@@ -3,8 +3,8 @@
 
 #include "agent/units/engine/messages.h"
 #include "agent/units/engine/own_folders.h"
-#include "shared/unitfile/environment.h"
-#include "shared/unitfile/text_limits.h"
+#include "shared/formats/unitfile/environment.h"
+#include "shared/formats/unitfile/text_limits.h"
 
 namespace qd::units {
 

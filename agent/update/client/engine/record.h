@@ -3,7 +3,7 @@
 
 #include "agent/update/disk/system_disk.h"
 #include "agent/update/omaha/omaha.h"
-#include "shared/model/cluster_event.h"
+#include "shared/protocol/model/cluster_event.h"
 
 namespace qd::update::client {
 

@@ -3,7 +3,7 @@
 
 #include "agent/update/client/engine/record.h"
 #include "agent/update/reboot/coordinator.h"
-#include "shared/model/node_update.h"
+#include "shared/protocol/model/node_update.h"
 
 namespace qd::update::client {
 

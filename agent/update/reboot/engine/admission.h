@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/update/lock/semaphore.h"
 #include "agent/update/reboot/engine/ticket.h"
-#include "agent/update/semaphore.h"
-#include "shared/model/fleet_task.h"
-#include "shared/model/reboot_queue.h"
+#include "shared/protocol/model/fleet_task.h"
+#include "shared/protocol/model/reboot_queue.h"
 
 #include <QMap>
 #include <QSet>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/update/server/engine/records.h"
-#include "shared/api/methods/releases.h"
+#include "shared/protocol/api/methods/releases.h"
 
 /// The operators' changes to the catalog. After an error, the catalog must be discarded.
 namespace qd::update::server {

@@ -3,7 +3,7 @@
 
 #include "agent/update/omaha/omaha.h"
 #include "agent/update/server/engine/records.h"
-#include "shared/model/cluster_event.h"
+#include "shared/protocol/model/cluster_event.h"
 
 /// The rollout policy: functions from a ledger to its successor. The caller stores the successor
 /// with compare-and-swap before it responds, so concurrent agents never exceed a quota.

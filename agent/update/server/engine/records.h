@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/api/wire.h"
-#include "shared/model/release.h"
+#include "shared/protocol/api/wire.h"
+#include "shared/protocol/model/release.h"
 
 /// What the update server keeps in the store. Times are milliseconds since 1970.
 namespace qd::update::server {

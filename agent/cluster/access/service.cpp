@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cluster/access/service.h"
+
+#include "agent/cluster/control/control_service.h"
+#include "agent/store/peer/network.h"
+
+namespace qd::access {
+namespace {
+
+/// The replica reports a membership change when it is appended, but not when it is committed.
+constexpr int kRosterPollMs = 500;
+constexpr int kSeenPollMs = 30'000;
+constexpr int kPublishDelayMs = 100;
+constexpr int kWorkerPublishDelayMs = 1'000;
+
+} // namespace
+
+Service::Service(LocalCa::Setup setup, const Cluster &cluster)
+    : m_network(cluster.network)
+    , m_usesPeerPort(cluster.usesPeerPort)
+    , m_store(cluster.store)
+    , m_clock(cluster.clock)
+    , m_machineId(setup.subject.identity.nodeId)
+    , m_registry(cluster.store, cluster.roster)
+    , m_gate(m_registry, cluster.clock, cluster.leader)
+    , m_ca(std::move(setup), m_registry, cluster.clock)
+    , m_rows(&AccessEntry::id)
+{
+    m_publishTimer.setSingleShot(true);
+    const auto publishSoon = [this] {
+        if (!m_publishTimer.isActive())
+            m_publishTimer.start(kPublishDelayMs);
+    };
+    connect(&m_publishTimer, &QTimer::timeout, this, &Service::publish);
+    connect(&m_rosterTimer, &QTimer::timeout, &m_registry, &Registry::refreshRoster);
+    connect(&m_seenTimer, &QTimer::timeout, this, [this] {
+        noteConnections();
+        publish();
+    });
+    connect(&m_gate, &Gatekeeper::admitted, this, publishSoon);
+    connect(&m_registry, &Registry::changed, this, publishSoon);
+    connect(&m_registry, &Registry::changed, this, &Service::enforce);
+    connect(&m_ca, &LocalCa::loaded, this, &Service::useCredentials);
+}
+
+Result<void> Service::start(control::ControlService &control)
+{
+    m_control = &control;
+    if (auto loaded = m_ca.load(); !loaded)
+        return loaded;
+    m_network.setGate(m_gate);
+    control.server().setGate(m_gate);
+    m_workers = std::make_unique<WorkerAccess>(m_registry, m_ca, m_store, control);
+    m_gate.setWorkers(&control.membership());
+    connect(&control.membership(), &control::WorkerDirectory::revoked, this, &Service::enforce);
+    connect(&control.membership(), &control::WorkerDirectory::changed, this, [this] {
+        if (!m_publishTimer.isActive())
+            m_publishTimer.start(kWorkerPublishDelayMs);
+    });
+    control.admission().setHooks(
+        {[this] { return m_ca.issuer().map([](const auto &) {}); },
+         [this](const QByteArray &certificatePem, const auto &done) {
+             recordPairing(certificatePem).spawn(&m_calls, done);
+         },
+         [this](const auto &call) {
+             m_workers->createToken(call.request()).spawn(m_workers.get(), call);
+         }});
+    addMethods(control.methods());
+    m_registry.refreshRoster();
+    m_registry.start();
+    m_gate.start();
+    m_ca.start(control.links());
+    m_rosterTimer.start(kRosterPollMs);
+    m_seenTimer.start(kSeenPollMs);
+    return {};
+}
+
+void Service::stop()
+{
+    m_gate.setWorkers(nullptr);
+    m_workers.reset();
+    m_ca.stop();
+    m_rosterTimer.stop();
+    m_seenTimer.stop();
+    m_control = nullptr;
+}
+
+void Service::useCredentials()
+{
+    if (!m_control)
+        return;
+    security::Credentials credentials = m_ca.credentials();
+    credentials.checkServer = [this](const QList<QSslCertificate> &chain) {
+        return m_gate.checkServer(chain);
+    };
+    m_network.setCredentials(credentials);
+    m_control->setCredentials(credentials);
+    if (const auto authority = m_ca.find(security::keyId(credentials.authority)))
+        m_control->admission().setAuthority(*authority, !credentials.history.isEmpty());
+}
+
+void Service::enforce()
+{
+    m_network.recheck();
+    if (m_control)
+        m_control->server().recheck();
+    Q_EMIT rulesChanged();
+}
+
+void Service::noteConnections()
+{
+    if (!m_control)
+        return;
+    for (const security::Peer &peer : m_network.peers() + m_control->server().peers())
+        m_gate.noteSeen(peer);
+}
+
+void Service::publish()
+{
+    QHash<QString, qint64> seen = m_gate.seen();
+    seen.insert(m_registry.state().ownKey, now());
+    QList<AccessEntry> entries = accessEntries(m_registry.state(), seen, now());
+    if (m_workers)
+        entries += m_workers->entries(seen, now());
+    m_rows.assign(entries);
+}
+
+api::CaRotation Service::progress() const
+{
+    QSet<QString> reachable{m_machineId};
+    for (const security::Peer &peer :
+         m_usesPeerPort || !m_control ? m_network.peers() : m_control->server().peers())
+        reachable.insert(peer.identity.nodeId);
+    api::CaRotation rotation = rotationProgress(m_registry.state(), reachable, now());
+    if (m_workers)
+        m_workers->addProgress(rotation);
+    return rotation;
+}
+
+} // namespace qd::access

@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cluster/access/worker_access.h"
+
+#include "agent/cluster/control/control_service.h"
+#include "shared/base/log.h"
+#include "shared/net/security/join_token.h"
+#include "shared/net/security/verify.h"
+
+#include <QJsonDocument>
+#include <QJsonObject>
+#include <QRegularExpression>
+
+namespace qd::access {
+namespace {
+
+constexpr int kVoterSetPollMs = 500;
+constexpr qsizetype kTokenIdDigits = 12;
+constexpr qsizetype kMaxTokenNameChars = 64;
+constexpr qint64 kMaxWorkerTokenSeconds = qint64(security::kAuthorityDays) * 86'400;
+
+QString tokenIdOf(const store::Node &node)
+{
+    return node.key.section(u'/', -1).left(kTokenIdDigits);
+}
+
+api::WorkerToken tokenOf(const store::Node &node, const QString &currentCa)
+{
+    const QJsonObject json = QJsonDocument::fromJson(node.value).object();
+    api::WorkerToken token;
+    token.id = tokenIdOf(node);
+    token.name = json[u"name"].toString();
+    token.created = QDateTime::fromSecsSinceEpoch(json[u"created"].toInteger(), Qt::UTC);
+    if (node.expirationUs)
+        token.expires = QDateTime::fromMSecsSinceEpoch(*node.expirationUs / 1'000, Qt::UTC);
+    const bool isForVoters = json[u"reusable"].toBool();
+    if (isForVoters)
+        token.name = QStringLiteral("(admits voters)");
+    token.valid =
+        (isForVoters || json[u"version"].toInt() == kRecordVersion) && json[u"ca"] == currentCa;
+    return token;
+}
+
+bool isUnknownKey(const Result<store::Event> &event)
+{
+    return !event && event.error().code == store::etcdErrorCode(100);
+}
+
+/// These values end up in certificates, keys, logs and other nodes' host files.
+Result<void>
+validateWorker(const QString &machineId, const QString &name, const QString &address, qint64 port)
+{
+    static const QRegularExpression id(QStringLiteral("\\A[0-9a-f]{32}\\z"));
+    static const QRegularExpression host(QStringLiteral("\\A[0-9A-Za-z][0-9A-Za-z._-]{0,252}\\z"));
+    const QHostAddress ip(address.size() <= 64 ? address : QString());
+    // The canonical form only, or a second spelling would pass as a different address.
+    if (id.match(machineId).hasMatch() && host.match(name).hasMatch() && !ip.isNull() &&
+        ip.toString() == address && port > 0 && port <= 65'535)
+        return {};
+    return fail(
+        code::badInput, QStringLiteral("A worker needs a machine ID of 32 hex digits, a host name "
+                                       "as its name, an IP address and a control port."));
+}
+
+/// Without host names: a worker must not be able to pose as a server to other software.
+security::Subject workerSubject(const QString &machineId, const QString &name)
+{
+    return {{security::Identity::Kind::Worker, machineId, security::Role::None, name}, {}};
+}
+
+} // namespace
+
+WorkerAccess::WorkerAccess(
+    Registry &registry, const LocalCa &ca, store::StoreClient &store,
+    control::ControlService &control)
+    : m_registry(registry)
+    , m_ca(ca)
+    , m_store(store)
+    , m_control(control)
+    , m_directory(control.membership())
+{
+    rpc::Methods &methods = control.methods();
+    rpc::serve(methods, api::kWorkerJoin, [this](const auto &call) {
+        join(call.request()).spawn(this, [call](const Result<api::WorkerJoinReply> &joined) {
+            if (!joined)
+                qCWarning(lcControl).noquote() << "refused worker.join:" << joined.error().text();
+            call.reply(joined);
+        });
+    });
+    rpc::serve(methods, api::kWorkerFollow, this, &WorkerAccess::follow);
+    rpc::serve(
+        methods, api::kWorkerRenew, [this](const auto &call) { call.reply(renew(call.caller())); });
+    rpc::serve(
+        methods, api::kTokenList, [this](const auto &call) { listTokens().spawn(this, call); });
+    rpc::serve(methods, api::kTokenRevoke, [this](const auto &call) {
+        revokeToken(call->id).spawn(this, call);
+    });
+    const auto noteCa = [this] { m_caId = security::keyId(m_ca.credentials().authority); };
+    noteCa();
+    connect(&m_ca, &LocalCa::loaded, this, noteCa);
+    m_followTimer.setInterval(kVoterSetPollMs);
+    connect(&m_followTimer, &QTimer::timeout, this, &WorkerAccess::answerFollowers);
+}
+
+Task<store::Event> WorkerAccess::read(QString key)
+{
+    const store::GetRequest request{.key = std::move(key), .quorum = true};
+    return fromCallback<store::Event>([this, request](auto done) { m_store.get(request, done); });
+}
+
+Task<store::Event> WorkerAccess::write(store::WriteRequest request)
+{
+    return fromCallback<store::Event>(
+        [this, request = std::move(request)](auto done) { m_store.write(request, done); });
+}
+
+Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
+{
+    const qint64 ttl = request.ttl.value_or(kDefaultWorkerTokenSeconds);
+    const QString name = request.name.value_or(QString());
+    if (ttl < 0 || ttl > kMaxWorkerTokenSeconds || name.size() > kMaxTokenNameChars)
+        co_return fail(
+            code::badInput, QStringLiteral("A token's TTL must be from 0 to 10 years, and its name "
+                                           "at most 64 characters."));
+    const auto existing = co_await listTokens();
+    if (!existing)
+        co_return fail(existing.error());
+    if (existing->items.size() >= kMaxWorkerTokens)
+        co_return fail(
+            code::limit, QStringLiteral("There are %1 reusable tokens. Revoke one first.")
+                             .arg(kMaxWorkerTokens));
+    const auto issuer = m_ca.issuer();
+    if (!issuer)
+        co_return fail(issuer.error());
+    const QSslCertificate root(issuer->certificatePem());
+    const auto token = security::JoinToken::make(security::keyFingerprint(root));
+    const QDateTime now = QDateTime::currentDateTimeUtc();
+    const QJsonObject record{
+        {"version", kRecordVersion},
+        {"name", name},
+        {"ca", security::keyId(root)},
+        {"created", now.toSecsSinceEpoch()}};
+    store::WriteRequest put;
+    put.key = control::kWorkerTokens + u'/' + security::JoinToken::secretName(token.secret);
+    put.value = QJsonDocument(record).toJson(QJsonDocument::Compact);
+    put.ttlGiven = ttl > 0;
+    if (ttl > 0)
+        put.ttl = ttl;
+    if (const auto stored = co_await write(put); !stored)
+        co_return fail(stored.error().during(QStringLiteral("Cannot store the token")));
+    const api::IssuedToken issued{token.text(), ttl > 0 ? now.addSecs(ttl) : QDateTime()};
+    co_return issued;
+}
+
+Task<QList<store::Node>> WorkerAccess::readReusableTokens()
+{
+    QList<store::Node> tokens;
+    const QStringList directories{control::kWorkerTokens, control::kTokens};
+    for (const QString &directory : directories) {
+        const auto stored = co_await read(directory);
+        if (isUnknownKey(stored))
+            continue;
+        if (!stored)
+            co_return fail(stored.error());
+        for (const store::Node &node : stored->node.children) {
+            if (directory == control::kWorkerTokens ||
+                QJsonDocument::fromJson(node.value)[u"reusable"].toBool())
+                tokens.append(node);
+        }
+    }
+    co_return tokens;
+}
+
+Task<api::Items<api::WorkerToken>> WorkerAccess::listTokens()
+{
+    const auto stored = co_await readReusableTokens();
+    if (!stored)
+        co_return fail(stored.error());
+    api::Items<api::WorkerToken> tokens;
+    for (const store::Node &node : *stored)
+        tokens.items.append(tokenOf(node, m_registry.state().currentCa));
+    std::ranges::sort(tokens.items, {}, &api::WorkerToken::created);
+    co_return tokens;
+}
+
+Task<> WorkerAccess::revokeToken(QString id)
+{
+    const auto stored = co_await readReusableTokens();
+    if (!stored)
+        co_return fail(stored.error());
+    store::WriteRequest removal;
+    removal.kind = store::WriteRequest::Kind::Delete;
+    for (const store::Node &node : *stored) {
+        if (tokenIdOf(node) == id)
+            removal.key = node.key;
+    }
+    if (removal.key.isEmpty())
+        co_return fail(
+            code::notFound,
+            QStringLiteral("No reusable token has this ID. `qdctl token list` shows the IDs."));
+    if (const auto removed = co_await write(removal); !removed)
+        co_return fail(removed.error());
+    co_return {};
+}
+
+Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
+{
+    const QString name =
+        security::JoinToken::secretName(QByteArray::fromHex(request.secret.toLatin1()));
+    const QString key = control::kWorkerTokens + u'/' + name;
+    const auto stored = co_await read(key);
+    if (!stored && !isUnknownKey(stored))
+        co_return fail(stored.error());
+    if (!stored || !tokenOf(stored->node, m_registry.state().currentCa).valid)
+        co_return fail(
+            code::denied,
+            QStringLiteral("Unknown worker token: it has expired, was revoked, or is of another "
+                           "kind. Create one with `qdctl cluster token --kind worker`."));
+    for (const control::Member &voter : m_directory.voters().members()) {
+        if (voter.nodeId == request.machineId)
+            co_return fail(
+                code::badInput,
+                QStringLiteral("The machine %1 is already a member.").arg(request.machineId));
+    }
+    co_return co_await enroll(request);
+}
+
+Task<api::WorkerJoinReply> WorkerAccess::enroll(api::WorkerJoinRequest request)
+{
+    const qint64 port = request.controlPort == 0 ? rpc::kControlPort : request.controlPort;
+    if (const auto valid = validateWorker(request.machineId, request.name, request.address, port);
+        !valid)
+        co_return fail(valid.error());
+    m_registry.refreshRoster();
+    if (const auto supported = requireWorkerSupport(m_registry.state()); !supported)
+        co_return fail(supported.error());
+    if (m_directory.records().size() >= kMaxWorkers)
+        co_return fail(
+            code::limit, QStringLiteral("The cluster has %1 workers, which is the maximum. Remove "
+                                        "those that are gone.")
+                             .arg(kMaxWorkers));
+    const auto issuer = m_ca.issuer();
+    const auto issued = issuer.and_then([&request](const security::Authority &authority) {
+        return authority.issueForRequest(
+            request.csr.toLatin1(), workerSubject(request.machineId, request.name));
+    });
+    if (!issued)
+        co_return fail(issued.error());
+    const QSslCertificate certificate(*issued);
+    const control::WorkerRecord record{
+        .name = request.name,
+        .address = request.address,
+        .controlPort = int(port),
+        .key = security::keyId(certificate),
+        .ca = m_registry.state().currentCa,
+        .expiry = certificate.expiryDate().toSecsSinceEpoch()};
+    if (const auto saved = co_await m_directory.save(request.machineId, record, false); !saved)
+        co_return fail(saved.error());
+    qCInfo(lcControl).noquote() << "worker" << request.machineId << request.name << "joined from"
+                                << request.address;
+    const rpc::Server::About &about = m_control.setup().about;
+    const api::WorkerJoinReply reply{
+        QString::fromLatin1(*issued), QString::fromLatin1(issuer->certificatePem()),
+        about.clusterId, about.clusterName, voterSet().voters};
+    co_return reply;
+}
+
+api::VoterSet WorkerAccess::voterSet() const
+{
+    api::VoterSet set;
+    for (const control::Member &voter : m_directory.voters().members())
+        set.voters.append({voter.nodeId, voter.name, voter.address, voter.controlPort});
+    set.ca = m_caId;
+    return set;
+}
+
+void WorkerAccess::follow(const FollowCall &call)
+{
+    const QString machineId = call.caller().identity.nodeId;
+    const control::WorkerRecord stored = m_directory.records().value(machineId);
+    const auto valid = validateWorker(machineId, stored.name, call->address, call->controlPort);
+    if (!valid)
+        return call.reply(fail(valid.error()));
+    control::WorkerRecord record = stored;
+    record.address = call->address;
+    record.controlPort = int(call->controlPort);
+    record.ca = call->known.ca.left(stored.key.size());
+    record.expiry = call->expiry;
+    const auto wait = [this, call, machineId](const Result<void> &saved) {
+        // The worker still learns the voters from a failure: it calls again with none known.
+        if (!saved && !call->known.voters.isEmpty())
+            return call.reply(fail(saved.error()));
+        answerFollowers();
+        if (call->known != m_announced)
+            return call.reply(m_announced);
+        m_followers.insert_or_assign(machineId, call);
+        if (!m_followTimer.isActive())
+            m_followTimer.start();
+    };
+    if (record == stored)
+        wait({});
+    else
+        m_directory.save(machineId, record, true).spawn(this, wait);
+}
+
+void WorkerAccess::answerFollowers()
+{
+    if (const api::VoterSet current = voterSet(); current != m_announced) {
+        m_announced = current;
+        m_followTimer.stop();
+        for (const auto &follower : std::exchange(m_followers, {}))
+            follower.second.reply(current);
+    }
+}
+
+Result<api::WorkerCertificate> WorkerAccess::renew(const rpc::Caller &caller) const
+{
+    const QString &machineId = caller.identity.nodeId;
+    const auto issuer = m_ca.issuer();
+    if (!issuer)
+        return fail(issuer.error());
+    const auto subject = workerSubject(machineId, m_directory.records().value(machineId).name);
+    return issuer->reissue(caller.certificatePem, subject).map([&](const QByteArray &issued) {
+        return api::WorkerCertificate{
+            QString::fromLatin1(issued), QString::fromLatin1(issuer->certificatePem())};
+    });
+}
+
+QList<AccessEntry> WorkerAccess::entries(const QHash<QString, qint64> &seen, qint64 now) const
+{
+    QList<AccessEntry> entries;
+    for (const control::WorkerRecord &worker : m_directory.records()) {
+        KeyRecord record;
+        record.kind = kNodeKind;
+        record.name = worker.name;
+        record.role = QStringLiteral("worker");
+        record.expiry = worker.expiry;
+        record.lastSeen = seen.value(worker.key);
+        entries.append(entryOf(m_registry.state(), worker.key, record, now));
+    }
+    return entries;
+}
+
+void WorkerAccess::addProgress(api::CaRotation &rotation) const
+{
+    if (m_directory.records().isEmpty())
+        return;
+    for (const control::Member &member : m_directory.members()) {
+        if (!member.worker)
+            continue;
+        const bool done = m_directory.records().value(member.nodeId).ca == rotation.fingerprint;
+        // A worker is connected to one voter only, so its presence key shows whether it is up.
+        const store::GetRequest presence{
+            .key = QStringLiteral("/_coreos.com/fleet/machines/%1/object").arg(member.nodeId)};
+        rotation.nodes.append(
+            {member.name, QLatin1String(done ? "done" : "waiting"),
+             m_store.getLocal(presence).has_value()});
+        if (!done && rotation.phase == u"complete")
+            rotation.phase = QStringLiteral("reissuing");
+    }
+}
+
+} // namespace qd::access

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/docker/connection.h"
+
+#include "agent/containers/docker/wire.h"
+#include "shared/os/unix_address.h"
+
+#include <QFile>
+#include <QJsonDocument>
+#include <QScopeGuard>
+#include <QSocketNotifier>
+#include <QUrl>
+#include <cerrno>
+
+namespace qd::docker {
+namespace {
+
+constexpr qsizetype kReadBytes = 64 * 1024;
+
+tl::unexpected<Error> connectionLost()
+{
+    return fail(code::unreachable, QStringLiteral("The connection to Docker was lost"));
+}
+
+/// Always returns to the event loop, so that a fast stream cannot starve it.
+Task<> waitUntilReady(int fd, QSocketNotifier::Type type, std::chrono::milliseconds timeout)
+{
+    // The task resumes inside the notifier's signal, so the notifier is deleted later.
+    auto *notifier = new QSocketNotifier(fd, type);
+    const auto release = qScopeGuard([notifier] {
+        notifier->setEnabled(false);
+        notifier->deleteLater();
+    });
+    auto ready = fromCallback<void>([&](const auto &done) {
+        QObject::connect(notifier, &QSocketNotifier::activated, [done] { done(Result<void>()); });
+        if (timeout == Connection::kNoTimeout)
+            return;
+        auto *timer = new QTimer(notifier);
+        timer->callOnTimeout([done, seconds = timeout.count() / 1000] {
+            done(fail(
+                code::deadline, QStringLiteral("Docker did not respond within %1 s").arg(seconds)));
+        });
+        timer->start(timeout);
+    });
+    co_return co_await ready;
+}
+
+} // namespace
+
+Request::Request(const char *method, const QString &target, const QJsonValue &json)
+    : line(method + (' ' + target.toLatin1()) + " HTTP/1.1\r\n")
+{
+    if (!json.isObject())
+        return;
+    headers = "Content-Type: application/json\r\n";
+    body = QJsonDocument(json.toObject()).toJson(QJsonDocument::Compact);
+    contentLength = body.size();
+}
+
+QString encoded(const QString &name)
+{
+    return QString::fromLatin1(QUrl::toPercentEncoding(name, "/:@"));
+}
+
+Connection::Connection(FileDescriptor socket)
+    : m_socket(std::move(socket))
+{
+}
+
+Result<Connection> Connection::open(const QString &socketPath)
+{
+    const auto address = unixAddress(QFile::encodeName(socketPath));
+    FileDescriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (address && socket.isValid() &&
+        ::connect(socket.get(), reinterpret_cast<const sockaddr *>(&*address), sizeof *address) ==
+            0)
+        return Connection(std::move(socket));
+    const QString reason = qt_error_string(address ? errno : ENAMETOOLONG);
+    return fail(
+        code::unreachable,
+        QStringLiteral("Cannot connect to Docker at %1: %2").arg(socketPath, reason));
+}
+
+Task<QJsonValue> Connection::call(Request request)
+{
+    auto begun = begin(std::move(request));
+    if (const auto head = co_await begun; !head)
+        co_return fail(head.error());
+    const auto body = co_await readAll();
+    if (!body)
+        co_return fail(body.error());
+    if (body->isEmpty())
+        co_return QJsonValue();
+    co_return parseJson(*body);
+}
+
+Task<> Connection::begin(Request request)
+{
+    auto sending = send(std::move(request));
+    if (const auto sent = co_await sending; !sent)
+        co_return sent;
+    co_return co_await receiveHead();
+}
+
+Task<> Connection::send(Request request)
+{
+    m_reader = http::AnswerReader(false);
+    m_body.clear();
+    m_hasResponseBegun = false;
+    return write(
+        request.line + "Host: docker\r\n" + request.headers +
+        "Content-Length: " + QByteArray::number(request.contentLength) + "\r\n\r\n" + request.body);
+}
+
+Task<> Connection::receiveHead()
+{
+    while (!m_reader.hasHead()) {
+        if (const auto received = co_await receive(); !received)
+            co_return received;
+    }
+    const int status = m_reader.head().status;
+    if (status / 100 == 2 || status == 304) // 304: already started or stopped
+        co_return {};
+    const auto body = co_await readAll();
+    co_return fail(body ? responseError(status, *body) : body.error());
+}
+
+Task<> Connection::receive()
+{
+    const auto ready = co_await waitUntilReady(m_socket.get(), QSocketNotifier::Read, m_timeout);
+    if (!ready)
+        co_return ready;
+    QByteArray bytes(kReadBytes, Qt::Uninitialized);
+    const ssize_t size = ::read(m_socket.get(), bytes.data(), size_t(bytes.size()));
+    if (size < 0 && (errno == EAGAIN || errno == EINTR))
+        co_return {};
+    if (size <= 0) { // also ECONNRESET, if a command left input unread
+        m_isClosed = true;
+        if (!m_reader.ended())
+            co_return connectionLost();
+        co_return {};
+    }
+    QByteArrayView rest(bytes.constData(), size);
+    // The reader does not wait for the empty line that ends the previous chunked response.
+    while (!m_hasResponseBegun && (rest.startsWith('\r') || rest.startsWith('\n')))
+        rest = rest.sliced(1);
+    m_hasResponseBegun = m_hasResponseBegun || !rest.isEmpty();
+    const auto part = m_reader.feed(rest);
+    if (!part)
+        co_return fail(code::corrupt, QStringLiteral("Docker sent an invalid HTTP response"));
+    m_body.append(*part);
+    co_return {};
+}
+
+Task<QByteArray> Connection::read()
+{
+    while (m_body.isEmpty() && !m_reader.isComplete() && !m_isClosed) {
+        if (const auto received = co_await receive(); !received)
+            co_return fail(received.error());
+    }
+    co_return std::exchange(m_body, {});
+}
+
+Task<QByteArray> Connection::readAll()
+{
+    QByteArray body;
+    for (;;) {
+        const auto part = co_await read();
+        if (!part)
+            co_return part;
+        if (part->isEmpty())
+            co_return body;
+        if (body.size() + part->size() > kMaxResponseBytes)
+            co_return fail(
+                code::limit, QStringLiteral("Docker sent a response of more than 16 MiB"));
+        body.append(*part);
+    }
+}
+
+Task<> Connection::write(QByteArray bytes)
+{
+    while (!bytes.isEmpty()) {
+        const auto ready =
+            co_await waitUntilReady(m_socket.get(), QSocketNotifier::Write, m_timeout);
+        if (!ready)
+            co_return ready;
+        const ssize_t size =
+            ::send(m_socket.get(), bytes.constData(), size_t(bytes.size()), MSG_NOSIGNAL);
+        if (size > 0)
+            bytes.remove(0, size);
+        else if (errno != EAGAIN && errno != EINTR)
+            co_return connectionLost();
+    }
+    co_return {};
+}
+
+void Connection::closeWrite() const
+{
+    ::shutdown(m_socket.get(), SHUT_WR);
+}
+
+void Connection::abort() const
+{
+    ::shutdown(m_socket.get(), SHUT_RDWR);
+}
+
+} // namespace qd::docker

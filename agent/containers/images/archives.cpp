@@ -1,0 +1,433 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/images/archives.h"
+
+#include "agent/containers/images/engine/limits.h"
+#include "agent/containers/images/engine/reference.h"
+
+#include <QDir>
+#include <QFileInfo>
+#include <QJsonArray>
+#include <archive.h>
+#include <archive_entry.h>
+
+namespace qd::images {
+namespace {
+
+using ArchivePtr = std::unique_ptr<archive, int (*)(archive *)>;
+using ByteSink = std::function<Result<void>(QByteArrayView)>;
+
+Error tarError(archive *handle)
+{
+    const char *const cause = archive_error_string(handle);
+    return {
+        code::badInput,
+        QStringLiteral("it is not a valid tar archive (%1)")
+            .arg(QString::fromUtf8(cause ? cause : "unexpected end")),
+        {},
+        nullptr};
+}
+
+/// Walks a tar file that may be compressed. One libarchive reader decompresses and feeds a second,
+/// so that every uncompressed byte is counted, including those between and after the entries.
+class TarWalk {
+public:
+    using Visitor = std::function<Result<void>(archive_entry *, const QByteArray &path)>;
+
+    TarWalk(UnpackBudget &budget, const CancelFlag &cancelled)
+        : m_budget(budget)
+        , m_cancelled(cancelled)
+    {
+        archive_read_support_filter_gzip(m_stream.get());
+        archive_read_support_filter_zstd(m_stream.get());
+        archive_read_support_format_raw(m_stream.get());
+        archive_read_support_format_empty(m_stream.get());
+        archive_read_support_format_tar(m_tar.get());
+        archive_read_support_format_empty(m_tar.get());
+    }
+
+    Result<void> open(const QString &path)
+    {
+        archive_entry *entry = nullptr;
+        if (archive_read_open_filename(m_stream.get(), QFile::encodeName(path), kMebibyte) < 0)
+            return fail(tarError(m_stream.get()));
+        const int status = archive_read_next_header(m_stream.get(), &entry);
+        m_isAtEnd = status == ARCHIVE_EOF;
+        return status < 0 ? fail(tarError(m_stream.get())) : Result<void>();
+    }
+
+    bool isCompressed() const { return archive_filter_count(m_stream.get()) > 1; }
+    bool isZstd() const { return archive_filter_code(m_stream.get(), 0) == ARCHIVE_FILTER_ZSTD; }
+    /// Accepts a stream that ends right after the data of its last entry, as Go's reader does.
+    void allowMissingPadding() { m_allowsMissingPadding = true; }
+
+    /// `sink` gets the uncompressed stream.
+    Result<void> run(ByteSink sink, const Visitor &visit)
+    {
+        m_sink = std::move(sink);
+        if (archive_read_open(m_tar.get(), this, nullptr, &TarWalk::feed, nullptr) < 0)
+            return fail(cause());
+        archive_entry *entry = nullptr;
+        // A warning is about the character set of a name.
+        for (int status = 0;
+             (status = archive_read_next_header(m_tar.get(), &entry)) != ARCHIVE_EOF;) {
+            if (status != ARCHIVE_OK && status != ARCHIVE_WARN)
+                return fail(cause());
+            m_entryEnd = archive_filter_bytes(m_tar.get(), 0) +
+                         std::min<qint64>(archive_entry_size(entry), kMaxUnpackedBytes);
+            const QByteArray path(archive_entry_pathname(entry));
+            const auto accepted =
+                m_budget.addEntry(path, archive_entry_hardlink(entry), archive_entry_size(entry))
+                    .and_then([&] { return visit(entry, path); });
+            if (!accepted)
+                return accepted;
+        }
+        while (refill() > 0) {
+        }
+        return m_state;
+    }
+
+    /// For a visitor: passes the entry's data to `sink`.
+    Result<void> readData(const std::function<void(QByteArrayView)> &sink)
+    {
+        QByteArray buffer(kBufferBytes, Qt::Uninitialized);
+        for (;;) {
+            const la_ssize_t count = archive_read_data(m_tar.get(), buffer.data(), kBufferBytes);
+            if (count <= 0)
+                return count == 0 ? Result<void>() : fail(cause());
+            sink(QByteArrayView(buffer).first(count));
+        }
+    }
+
+private:
+    static constexpr qsizetype kBufferBytes = 256 * 1024;
+
+    static la_ssize_t feed(archive *, void *self, const void **bytes)
+    {
+        auto *const walk = static_cast<TarWalk *>(self);
+        *bytes = walk->m_buffer.constData();
+        const la_ssize_t count = walk->refill();
+        walk->m_fedBytes += count;
+        return count == 0 ? walk->pad() : count;
+    }
+
+    la_ssize_t pad()
+    {
+        constexpr qint64 blockBytes = 512;
+        const qint64 missing = (m_entryEnd + blockBytes - 1) / blockBytes * blockBytes - m_fedBytes;
+        if (!m_allowsMissingPadding || m_fedBytes < m_entryEnd || missing <= 0)
+            return 0;
+        std::fill_n(m_buffer.data(), missing, '\0');
+        m_fedBytes += missing;
+        return missing;
+    }
+
+    la_ssize_t refill()
+    {
+        if (m_isAtEnd || !m_state)
+            return m_state ? 0 : -1;
+        const la_ssize_t count = archive_read_data(m_stream.get(), m_buffer.data(), kBufferBytes);
+        m_isAtEnd = count == 0;
+        if (count < 0 || m_cancelled)
+            m_state = fail(count < 0 ? tarError(m_stream.get()) : cancelledError());
+        else
+            m_state = m_budget.addStreamBytes(count).and_then(
+                [&] { return m_sink(QByteArrayView(m_buffer).first(count)); });
+        return m_state ? count : -1;
+    }
+
+    Error cause() const { return m_state ? tarError(m_tar.get()) : m_state.error(); }
+
+    UnpackBudget &m_budget;
+    const CancelFlag &m_cancelled;
+    ByteSink m_sink;
+    Result<void> m_state;
+    bool m_isAtEnd = false;
+    bool m_allowsMissingPadding = false;
+    qint64 m_fedBytes = 0; ///< to the tar reader
+    qint64 m_entryEnd = 0; ///< the offset after the current entry's data
+    QByteArray m_buffer{kBufferBytes, Qt::Uninitialized};
+    ArchivePtr m_stream{archive_read_new(), &archive_read_free};
+    ArchivePtr m_tar{archive_read_new(), &archive_read_free};
+};
+
+/// What the entries of an uploaded archive have shown.
+struct UploadedEntries {
+    QMap<QByteArray, QByteArray> indexes; ///< manifest.json and index.json
+    QMap<QString, qint64> blobSizes;      ///< by digest
+    bool hasLinks = false;
+
+    Result<void> add(TarWalk &walk, archive_entry *entry, const QByteArray &rawPath)
+    {
+        const QString path = QDir::cleanPath(u'/' + QString::fromUtf8(rawPath)).mid(1);
+        const auto type = archive_entry_filetype(entry);
+        if (type == AE_IFLNK || archive_entry_hardlink(entry)) {
+            hasLinks = true;
+            return {};
+        }
+        if (type != AE_IFREG && type != AE_IFDIR)
+            return fail(code::badInput, QStringLiteral("%1 is a special file").arg(quoted(path)));
+        const qint64 size = archive_entry_size(entry);
+        if (path == u"manifest.json" || path == u"index.json")
+            return addIndex(walk, path, size);
+        const QString digest = "sha256:" + path.section(u'/', 2);
+        if (!path.startsWith(u"blobs/sha256/") || !isDigest(digest))
+            return {};
+        Sha256 hash;
+        const auto read = walk.readData([&hash](QByteArrayView bytes) { hash.add(bytes); });
+        if (read && hash.finish() != digest)
+            return fail(
+                code::corrupt, QStringLiteral("the blob %1 does not match its digest").arg(digest));
+        blobSizes.insert(digest, size);
+        return read;
+    }
+
+    Result<void> addIndex(TarWalk &walk, const QString &path, qint64 size)
+    {
+        if (size > kMaxDocumentBytes)
+            return fail(code::limit, QStringLiteral("%1 is larger than 4 MiB").arg(path));
+        if (indexes.contains(path.toUtf8()))
+            return fail(code::badInput, QStringLiteral("it contains %1 twice").arg(path));
+        QByteArray &text = indexes[path.toUtf8()];
+        return walk.readData([&text](QByteArrayView bytes) { text.append(bytes); });
+    }
+
+    Result<QList<ArchivedImage>> ociImages() const
+    {
+        if (!indexes.contains("index.json"))
+            return fail(
+                code::badInput,
+                "it has neither manifest.json nor index.json; expected the output of docker save "
+                "or an OCI archive");
+        if (hasLinks) // skopeo extracts an OCI archive
+            return fail(code::badInput, "an OCI archive must not contain links");
+        const auto images = parseOciArchiveIndex(indexes["index.json"]);
+        for (const ArchivedImage &image : images.value_or(QList<ArchivedImage>())) {
+            if (blobSizes.value(image.manifest.digest, -1) != image.manifest.size)
+                return fail(
+                    code::corrupt,
+                    QStringLiteral("the manifest %1 is missing, or its declared size is wrong")
+                        .arg(image.manifest.digest));
+        }
+        return images;
+    }
+};
+
+/// Gives the blob to unpack. Media types do not report its compression reliably.
+Result<Blob> verifyLayer(
+    const QString &layout, const Blob &layer, const QString &diffId, UnpackBudget &budget,
+    const CancelFlag &cancelled)
+{
+    const QString path = blobPath(layout, layer.digest);
+    const QString plain = layout + "/plain";
+    if (QFileInfo(path).size() != layer.size)
+        return fail(code::corrupt, "its declared size is wrong");
+    Sha256 hash;
+    TarWalk walk(budget, cancelled);
+    walk.allowMissingPadding();
+    const auto add = [&](QByteArrayView bytes) {
+        hash.add(bytes);
+        if (!walk.isZstd())
+            return Result<void>();
+        return checkFreeSpace(layout, bytes.size()).and_then([&] {
+            return appendToFile(plain, bytes);
+        });
+    };
+    const auto walked = walk.open(path).and_then([&] {
+        return walk.run(add, [](archive_entry *, const QByteArray &) { return Result<void>(); });
+    });
+    if (!walked)
+        return fail(walked.error());
+    if (hash.finish() != diffId)
+        return fail(code::corrupt, "it does not match its digest in the image configuration");
+    if (!walk.isZstd())
+        return Blob{layer.digest, layer.size, walk.isCompressed()};
+    const Blob decompressed{diffId, QFileInfo(plain).size()};
+    return appendToFile(plain, {})
+        .and_then([&] { return renamePath(plain, blobPath(layout, diffId)); })
+        .map([&] { return decompressed; });
+}
+
+/// Replaces the manifest's layers with the blobs to unpack.
+Result<QList<LayerRecord>> verifyLayers(
+    const QString &layout, Manifest &manifest, const QStringList &diffIds,
+    const SkippedLayers &skipped, UnpackBudget &budget, const CancelFlag &cancelled)
+{
+    QList<LayerRecord> records;
+    QStringList replaced;
+    for (qsizetype i = 0; i < manifest.layers.size(); ++i) {
+        const Blob source = manifest.layers[i];
+        const UnpackBudget before = budget;
+        const auto blob = skipped.contains(i)
+                              ? budget.addLayer(skipped[i].entries, skipped[i].fileBytes).map([&] {
+                                    return source;
+                                })
+                              : verifyLayer(layout, source, diffIds[i], budget, cancelled);
+        if (!blob)
+            return fail(blob.error().during(QStringLiteral("layer %1 is refused").arg(i + 1)));
+        manifest.layers[i] = *blob;
+        if (blob->digest != source.digest)
+            replaced.append(source.digest);
+        records.append(
+            {kRecordVersion,
+             budget.entries() - before.entries(),
+             budget.fileBytes() - before.fileBytes(),
+             {{source.digest, QString::number(source.size)}}});
+    }
+    for (const QString &digest : std::as_const(replaced))
+        QFile::remove(blobPath(layout, digest));
+    return records;
+}
+
+Result<void> moveVerifiedBlobs(
+    const QString &directory, Manifest manifest, const SkippedLayers &skipped,
+    const CancelFlag &cancelled)
+{
+    for (auto it = skipped.cend(); it != skipped.cbegin();)
+        manifest.layers.removeAt((--it).key());
+    auto done = makeDirectory(directory + "/blobs").and_then([&] {
+        return makeDirectory(directory + "/blobs/sha256");
+    });
+    for (const Blob &blob : manifest.blobs()) {
+        const QString path = blobPath(directory, blob.digest);
+        done = done.and_then(
+                       [&] { return renamePath(directory + u'/' + digestHex(blob.digest), path); })
+                   .and_then([&] { return verifyBlob(path, blob, cancelled); });
+    }
+    return done;
+}
+
+Result<void> writeTarHeader(archive *tar, const QString &name, qint64 size, const QString &path)
+{
+    const std::unique_ptr<archive_entry, void (*)(archive_entry *)> entry(
+        archive_entry_new(), &archive_entry_free);
+    archive_entry_set_pathname(entry.get(), name.toLatin1());
+    archive_entry_set_mode(entry.get(), AE_IFREG | 0644);
+    archive_entry_set_size(entry.get(), size);
+    return archive_write_header(tar, entry.get()) < 0 ? fail(fileError("write", path))
+                                                      : Result<void>();
+}
+
+Result<void> writeTarData(archive *tar, const QByteArray &bytes, const QString &path)
+{
+    return archive_write_data(tar, bytes.constData(), size_t(bytes.size())) < 0
+               ? fail(fileError("write", path))
+               : Result<void>();
+}
+
+} // namespace
+
+Result<ArchiveContents> inspectArchive(const QString &path, const CancelFlag &cancelled)
+{
+    const QString plain = path + ".plain";
+    UnpackBudget budget(QFileInfo(path).size());
+    TarWalk walk(budget, cancelled);
+    UploadedEntries entries;
+    const auto store = [&](QByteArrayView bytes) {
+        if (!walk.isCompressed())
+            return Result<void>();
+        return checkFreeSpace(path, bytes.size()).and_then([&] {
+            return appendToFile(plain, bytes);
+        });
+    };
+    const auto visit = [&](archive_entry *entry, const QByteArray &name) {
+        return entries.add(walk, entry, name);
+    };
+    const auto walked =
+        walk.open(path).and_then([&] { return walk.run(store, visit); }).and_then([&] {
+            return walk.isCompressed() ? renamePath(plain, path) : Result<void>();
+        });
+    if (!walked)
+        return fail(walked.error());
+    const bool isDocker = entries.indexes.contains("manifest.json");
+    const auto images =
+        isDocker ? parseDockerArchiveIndex(entries.indexes["manifest.json"]) : entries.ociImages();
+    if (!images)
+        return fail(images.error());
+    return ArchiveContents{
+        isDocker ? "docker-archive" : "oci-archive", *images,
+        std::max(QFileInfo(path).size(), budget.diskBytes())};
+}
+
+Result<VerifiedImage> verifyCopiedImage(
+    const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled,
+    const SkippedLayers &skipped)
+{
+    auto manifest =
+        readRange(directory + "/manifest.json", 0, kMaxDocumentBytes + 1).and_then(parseManifest);
+    if (!manifest)
+        return fail(manifest.error());
+    const auto configuration =
+        moveVerifiedBlobs(directory, *manifest, skipped, cancelled)
+            .and_then([&] {
+                return readRange(
+                    blobPath(directory, manifest->config.digest), 0, kMaxDocumentBytes);
+            })
+            .and_then(parseConfiguration);
+    if (!configuration)
+        return fail(configuration.error());
+    if (configuration->diffIds.size() != manifest->layers.size())
+        return fail(code::corrupt, "the manifest and the configuration list different layers");
+    UnpackBudget budget(std::min(manifest->totalBytes(), sourceBytes));
+    const auto layers =
+        verifyLayers(directory, *manifest, configuration->diffIds, skipped, budget, cancelled);
+    if (!layers)
+        return fail(layers.error());
+    const QByteArray text = ociManifest(*manifest);
+    const Blob stored{Sha256::of(text), text.size()};
+    const auto written = appendToFile(blobPath(directory, stored.digest), text).and_then([&] {
+        return writeLayoutIndex(directory, stored);
+    });
+    if (!written)
+        return fail(written.error());
+    return VerifiedImage{
+        directory,
+        stored.digest,
+        manifest->config.digest,
+        budget.fileBytes(),
+        budget.diskBytes(),
+        configuration->createdSeconds,
+        *layers};
+}
+
+Result<void> writeDockerArchive(
+    const QString &layout, const ImportedImage &image, const QString &path,
+    const CancelFlag &cancelled)
+{
+    const auto manifest = readManifest(layout, image.manifest);
+    if (!manifest)
+        return fail(manifest.error());
+    QJsonArray layers;
+    for (const Blob &layer : manifest->layers)
+        layers.append(digestHex(layer.digest));
+    const QJsonObject entry{
+        {"Config", digestHex(manifest->config.digest)},
+        {"RepoTags", QJsonArray{image.name}},
+        {"Layers", layers}};
+    const QByteArray index = QJsonDocument(QJsonArray{entry}).toJson();
+
+    // Docker needs space for its own copy, usually on the same file system.
+    if (const auto space = checkFreeSpace(layout, 2 * manifest->totalBytes() + image.sizeBytes);
+        !space)
+        return space;
+    const ArchivePtr tar(archive_write_new(), &archive_write_free);
+    archive_write_set_format_pax_restricted(tar.get());
+    if (archive_write_open_filename(tar.get(), QFile::encodeName(path)) < 0)
+        return fail(fileError("write", path));
+    const auto write = [&](const QByteArray &bytes) {
+        return cancelled ? fail(cancelledError()) : writeTarData(tar.get(), bytes, path);
+    };
+    auto done = writeTarHeader(tar.get(), "manifest.json", index.size(), path).and_then([&] {
+        return write(index);
+    });
+    for (const Blob &blob : manifest->blobs()) {
+        if (done)
+            done = writeTarHeader(tar.get(), digestHex(blob.digest), blob.size, path);
+        for (qint64 offset = 0; done && offset < blob.size; offset += kMebibyte)
+            done = readRange(blobPath(layout, blob.digest), offset, kMebibyte).and_then(write);
+    }
+    if (done && archive_write_close(tar.get()) < 0)
+        return fail(fileError("write", path));
+    return done;
+}
+
+} // namespace qd::images

@@ -1,0 +1,508 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/images/image_service.h"
+
+#include "agent/cluster/control/cluster_collection.h"
+#include "agent/containers/images/docker_mirror.h"
+#include "agent/containers/images/docker_sync.h"
+#include "agent/containers/images/engine/limits.h"
+#include "agent/containers/images/importer.h"
+#include "agent/containers/images/native_images.h"
+#include "agent/containers/images/peers.h"
+#include "agent/containers/images/skopeo.h"
+
+#include <QDir>
+#include <QStandardPaths>
+
+namespace qd::images {
+namespace {
+
+using ImageListing = api::ClusterListing<Image>;
+
+Result<void> checkRuntimeName(const QString &runtime)
+{
+    if (runtime.isEmpty() || runtime == kNativeRuntime || runtime == kDockerRuntime)
+        return {};
+    return fail(
+        code::badInput,
+        QStringLiteral("Unknown runtime %1. Available: docker, native").arg(quoted(runtime)));
+}
+
+bool isDockerInstalled()
+{
+    const QStringList directories{"/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin"};
+    return !QStandardPaths::findExecutable("dockerd", directories).isEmpty();
+}
+
+} // namespace
+
+class ImageService::Private {
+public:
+    Private(const control::FeatureContext &context, DockerImages *docker);
+
+    NativeLibrary &native() { return m_native; }
+    void addRktImages(RktImages &rkt);
+
+private:
+    void start(const control::FeatureContext &context);
+    void serveMethods(rpc::Methods &methods);
+    template <class Request, class Reply, class Run>
+    void serveTask(rpc::Methods &methods, const api::Method<Request, Reply> &method, Run run);
+    void publishRows();
+
+    void startPull(const rpc::CallOf<api::kImagePull> &call);
+    void startImport(const rpc::CallOf<api::kImageImport> &call);
+    Task<api::ImageProgress> pull(api::ImagePull request, ProgressStream *stream);
+    Task<> pullWithDocker(QString name);
+    Task<> syncHere(api::ImageNames request);
+
+    Result<QStringList> selectNodes(const QString &word) const;
+    Task<ImageListing> remove(api::ImageRemove request);
+    Task<ImageListing> removeFromRkt(api::ImageRemove request);
+    Task<QString> removeFromCatalog(api::ImageRemove request);
+    Task<api::ImageDeleted> deleteHere(api::ImageDelete request);
+    Task<ImageListing> prune(api::ImagePrune request);
+
+    QString m_unavailable;
+    store::StoreClient &m_clusterStore;
+    DockerImages *m_docker;
+    RktImages *m_rkt = nullptr;
+    control::NodeLookup m_nodes;
+    control::ClusterCollection<Image> m_rows;
+    Transfers m_transfers;
+    ImageStore m_store;
+    Catalog m_catalog;
+    Replicator m_replicator;
+    NativeLibrary m_native;
+    std::optional<DockerSync> m_dockerSync;
+    std::optional<DockerMirror> m_dockerMirror;
+    SharedTasks<void> m_dockerPulls;
+    Importer m_importer;
+    QObject m_tasks; ///< last, so that its tasks and connections end first
+};
+
+ImageService::Private::Private(const control::FeatureContext &context, DockerImages *docker)
+    : m_unavailable(context.workloads.unavailable)
+    , m_clusterStore(context.store)
+    , m_docker(docker)
+    , m_nodes(context)
+    , m_rows(context.methods, m_nodes, api::kImages, api::kNodeImages, &Image::id, m_unavailable)
+    , m_transfers(context.events)
+    , m_store(QDir(context.workloads.stateDirectory).absoluteFilePath("images"))
+    , m_catalog(context.store)
+    , m_replicator(m_store, m_catalog, m_transfers, m_nodes)
+    , m_native(context, m_store, m_catalog, m_replicator, m_transfers)
+    , m_importer(m_store, m_catalog, m_transfers, m_nodes, [this](const api::ImageNames &names) {
+        return syncHere(names);
+    })
+{
+    serveMethods(context.methods);
+    if (m_unavailable.isEmpty())
+        start(context);
+}
+
+void ImageService::Private::start(const control::FeatureContext &context)
+{
+    const auto warn = [&events = context.events](const Error &error) {
+        ClusterEvent event;
+        event.severity = ClusterEvent::Severity::Warning;
+        event.kind = QStringLiteral("image.failed");
+        event.message = error.text();
+        events.record(event);
+    };
+    if (const auto loaded = m_store.load(); !loaded)
+        warn(loaded.error().during("Pulled images will be downloaded again"));
+    const auto publish = [this] { publishRows(); };
+    const QString runDirectory = context.workloads.runDirectory + "/images";
+    const bool hasDocker = isDockerInstalled();
+    if (hasDocker) {
+        m_dockerMirror.emplace(m_store, m_catalog, m_replicator);
+        if (const auto started = m_dockerMirror->start(runDirectory); !started)
+            warn(started.error().during("docker pull will not find imported images"));
+    }
+    if (m_docker) {
+        m_dockerSync.emplace(
+            *m_docker, m_store, m_catalog, m_replicator, m_transfers,
+            hasDocker ? runDirectory + "/docker.pending" : QString());
+        connect(m_docker, &DockerImages::changed, &m_tasks, publish);
+    }
+    connect(&m_transfers, &Transfers::changed, &m_tasks, publish);
+    connect(&m_store, &ImageStore::changed, &m_tasks, publish);
+    connect(&m_catalog, &Catalog::changed, &m_tasks, publish);
+    connect(&m_native, &NativeLibrary::changed, &m_tasks, publish);
+    connect(&m_catalog, &Catalog::unreadable, &m_tasks, [warn](const Error &error) {
+        warn(error.during("Images are unavailable on this node"));
+    });
+    m_catalog.start();
+}
+
+template <class Request, class Reply, class Run>
+void ImageService::Private::serveTask(
+    rpc::Methods &methods, const api::Method<Request, Reply> &method, Run run)
+{
+    rpc::serve(methods, method, [this, run](const rpc::TypedCall<Request, Reply> &call) {
+        if (m_unavailable.isEmpty())
+            run(call.request()).spawn(&m_tasks, call);
+        else
+            call.reply(fail(code::unsupported, m_unavailable));
+    });
+}
+
+void ImageService::Private::serveMethods(rpc::Methods &methods)
+{
+    m_rows.serveListing(methods, api::kImageList);
+    rpc::serve(methods, api::kImagePull, this, &Private::startPull);
+    rpc::serve(methods, api::kImageImport, this, &Private::startImport);
+    serveTask(methods, api::kImageRemove, [this](const auto &request) { return remove(request); });
+    serveTask(methods, api::kImagePrune, [this](const auto &request) { return prune(request); });
+    serveTask(methods, api::kImageLogin, [this](const auto &request) {
+        return setCredentials(&m_clusterStore, request);
+    });
+    serveTask(methods, api::kImageFetch, [this](const auto &request) {
+        return m_replicator.prefetch(request);
+    });
+    serveTask(methods, api::kImageReadBlob, [this](const auto &request) {
+        return m_replicator.read(request);
+    });
+    serveTask(methods, api::kImageSync, [this](const auto &request) { return syncHere(request); });
+    serveTask(
+        methods, api::kImageDelete, [this](const auto &request) { return deleteHere(request); });
+    serveTask(methods, api::kImageCollect, [this](const auto &) { return m_native.prune(); });
+}
+
+void ImageService::Private::addRktImages(RktImages &rkt)
+{
+    m_rkt = &rkt;
+    rkt.onImagesChanged(&m_tasks, [this] { publishRows(); });
+}
+
+void ImageService::Private::publishRows()
+{
+    QMap<QString, Image> rows;
+    const auto idOf = [this](const Image &row) {
+        return m_nodes.self() + u'/' + row.runtime + u'/' + row.name;
+    };
+    for (const Image &row :
+         m_native.rows() + (m_dockerSync ? m_dockerSync->rows() : QList<Image>()))
+        rows.insert(idOf(row), row);
+    for (const Image &row : m_rkt ? m_rkt->images() : QList<Image>())
+        rows.insert(idOf(row), row);
+    for (const Image &transfer : m_transfers.failed() + m_transfers.active()) {
+        const QString id = idOf(transfer);
+        const bool isUsable = rows.contains(id) && rows[id].state == Image::State::Ready;
+        Image &row = rows.contains(id) ? rows[id] : *rows.insert(id, transfer);
+        // A failed update leaves the previous image usable.
+        if (transfer.state != Image::State::Failed || !isUsable)
+            row.state = transfer.state;
+        row.message = transfer.message;
+        row.doneBytes = transfer.doneBytes;
+        row.totalBytes = transfer.totalBytes;
+    }
+    for (auto it = rows.begin(); it != rows.end(); ++it)
+        it->id = it.key();
+    m_rows.assignLocal(rows.values());
+}
+
+void ImageService::Private::startPull(const rpc::CallOf<api::kImagePull> &call)
+{
+    if (!m_nodes.runsHere(call.raw(), call->node))
+        return;
+    if (!m_unavailable.isEmpty())
+        return call.reply(fail(code::unsupported, m_unavailable));
+    const auto name =
+        checkRuntimeName(call->runtime).and_then([&] { return normalizeName(call->name); });
+    if (!name)
+        return call.reply(fail(name.error()));
+    if (auto raw = call.raw()->stream()) {
+        auto *const stream = new ProgressStream(std::move(raw), &m_tasks);
+        const QString runtime = call->runtime.isEmpty() ? kNativeRuntime : call->runtime;
+        stream->run(pull({*name, {}, runtime}, stream));
+    }
+}
+
+Task<api::ImageProgress> ImageService::Private::pull(api::ImagePull request, ProgressStream *stream)
+{
+    const QString name = std::move(request.name);
+    const QString runtime = std::move(request.runtime);
+    connect(
+        &m_transfers, &Transfers::progressed, stream, [name, runtime, stream](const Image &row) {
+            if (row.name == name && row.runtime == runtime)
+                stream->report({row.message, row.doneBytes, row.totalBytes, {}, {}});
+        });
+    if (runtime == kDockerRuntime) {
+        auto shared = m_dockerPulls.run(name, pullWithDocker(name));
+        if (const auto pulled = co_await shared; !pulled)
+            co_return fail(pulled.error());
+    } else if (const auto digest = co_await m_native.obtain(name, PullPolicy::Always); !digest) {
+        co_return fail(digest.error());
+    }
+    const QString message =
+        m_catalog.find(name) ? name + " is imported; no registry was contacted" : "Pulled " + name;
+    co_return api::ImageProgress{message, 0, 0, {name}, {}};
+}
+
+Task<> ImageService::Private::pullWithDocker(QString name)
+{
+    if (!m_dockerSync)
+        co_return fail(code::unsupported, "This node has no Docker");
+    co_await m_catalog.refresh();
+    if (const auto imported = m_catalog.find(name))
+        co_return co_await m_dockerSync->load(*imported);
+    const auto transfer =
+        std::make_shared<Transfer>(m_transfers, kDockerRuntime, name, Image::State::Pulling);
+    transfer->report("Contacting Docker");
+    auto pull =
+        m_docker->pull(name, [weak = std::weak_ptr(transfer)](const api::ImageProgress &line) {
+            if (const auto target = weak.lock())
+                target->report(line.message, line.doneBytes, line.totalBytes);
+        });
+    const auto pulled = co_await pull;
+    co_return transfer->finish(pulled, "Cannot pull " + name);
+}
+
+void ImageService::Private::startImport(const rpc::CallOf<api::kImageImport> &call)
+{
+    if (!m_unavailable.isEmpty())
+        return call.reply(fail(code::unsupported, m_unavailable));
+    const auto request = m_importer.check(call.request());
+    if (!request)
+        return call.reply(fail(request.error()));
+    if (auto raw = call.raw()->stream()) {
+        auto *const stream = new ProgressStream(std::move(raw), &m_tasks);
+        stream->run(m_importer.run(*request, stream));
+    }
+}
+
+Task<> ImageService::Private::syncHere(api::ImageNames request)
+{
+    const QStringList names = std::move(request.names);
+    if (const auto refreshed = co_await m_catalog.refresh(); !refreshed)
+        co_return refreshed;
+    m_replicator.release(names);
+    for (const QString &name : names) {
+        const auto image = m_catalog.find(name);
+        if (!image)
+            continue;
+        auto ready = co_await m_replicator.ensure(*image);
+        if (ready && m_dockerSync)
+            ready = co_await m_dockerSync->load(*image);
+        if (!ready)
+            co_return ready;
+        m_transfers.forgetFailure(kNativeRuntime, name);
+    }
+    co_return {};
+}
+
+Result<QStringList> ImageService::Private::selectNodes(const QString &word) const
+{
+    if (word.isEmpty())
+        return QStringList{m_nodes.self()} + peersOf(m_nodes);
+    return m_nodes.find(word).map([](const QString &node) { return QStringList{node}; });
+}
+
+/// Gives the digest that the name had; empty if it was not imported.
+Task<QString> ImageService::Private::removeFromCatalog(api::ImageRemove request)
+{
+    const api::ImageRemove wanted = std::move(request);
+    const bool isPartial = !wanted.node.isEmpty() || !wanted.runtime.isEmpty();
+    const auto refreshed = co_await m_catalog.refresh();
+    if (!refreshed && !isPartial)
+        co_return fail(refreshed.error());
+    const auto imported = m_catalog.find(wanted.name);
+    if (!imported)
+        co_return QString();
+    if (isPartial)
+        co_return fail(
+            code::conflict,
+            "it is imported, so it can only be removed from all nodes and both runtimes");
+    auto edit = m_catalog.edit([&wanted](CatalogRecord &catalog) {
+        catalog.remove(wanted.name);
+        return Result<void>();
+    });
+    if (const auto written = co_await edit; !written)
+        co_return fail(written.error());
+    co_return imported->digest;
+}
+
+/// Calls only the nodes that list the image: an older agent would remove its own of that name.
+Task<ImageListing> ImageService::Private::removeFromRkt(api::ImageRemove request)
+{
+    const api::ImageDelete deletion{request.name, kRktRuntime, {}};
+    const auto nodes = selectNodes(request.node);
+    if (!nodes)
+        co_return fail(nodes.error());
+    const auto before = co_await m_rows.gather();
+    ImageListing listing;
+    for (const control::NodeFailure &failure : before->failures) {
+        if (request.node.isEmpty() && failure.error.code != code::unsupported)
+            listing.warnings.append(failure.nodeName + ": not checked: " + failure.error.text());
+    }
+    for (const Image &row : before->rows) {
+        if (row.runtime != kRktRuntime || row.name != request.name || !nodes->contains(row.node))
+            continue;
+        auto call = row.node == m_nodes.self()
+                        ? deleteHere(deletion)
+                        : callPeer(m_nodes, row.node, api::kImageDelete, deletion, kPeerDeadlineMs);
+        const auto deleted = co_await call;
+        if (deleted)
+            listing.items.append(row);
+        else
+            listing.warnings.append(row.nodeName + ": " + deleted.error().text());
+    }
+    if (!listing.items.isEmpty())
+        co_return listing;
+    if (listing.warnings.isEmpty())
+        co_return fail(code::notFound, "No such image: " + request.name);
+    co_return fail(
+        code::conflict, "Cannot remove " + request.name + ": " + listing.warnings.join("; "));
+}
+
+Task<ImageListing> ImageService::Private::remove(api::ImageRemove request)
+{
+    if (request.runtime == kRktRuntime)
+        co_return co_await removeFromRkt(request);
+    const auto nodes =
+        checkRuntimeName(request.runtime).and_then([&] { return selectNodes(request.node); });
+    const auto name = isDigest(request.name) ? request.name : normalizeName(request.name);
+    if (!nodes || !name)
+        co_return fail(nodes ? name.error() : nodes.error());
+    request.name = *name;
+    const auto before = co_await m_rows.gather();
+    const auto digest = co_await removeFromCatalog(request);
+    if (!digest)
+        co_return fail(digest.error().during("Cannot remove " + *name));
+    const api::ImageDelete deletion{*name, request.runtime, *digest};
+    std::vector<Task<api::ImageDeleted>> calls;
+    for (const QString &node : *nodes) {
+        calls.push_back(
+            node == m_nodes.self()
+                ? deleteHere(deletion)
+                : callPeer(m_nodes, node, api::kImageDelete, deletion, kPeerDeadlineMs));
+    }
+    const auto results = co_await allOf(std::move(calls));
+    ImageListing listing;
+    for (qsizetype i = 0; i < nodes->size(); ++i) {
+        const QString prefix = m_nodes.nameOf(nodes->at(i)) + ": ";
+        const auto &deleted = results->at(size_t(i));
+        if (!deleted) {
+            const bool isDeferred = !digest->isEmpty() && deleted.error().code != code::unsupported;
+            listing.warnings.append(
+                prefix + (isDeferred ? "it will remove its copy later: " : "not checked: ") +
+                deleted.error().text());
+            continue;
+        }
+        for (const QString &warning : deleted->warnings)
+            listing.warnings.append(prefix + warning);
+        for (const Image &row : before->rows) {
+            const bool isSelected = request.runtime.isEmpty() ? row.runtime != kRktRuntime
+                                                              : request.runtime == row.runtime;
+            if (row.node == nodes->at(i) && row.name == *name && isSelected &&
+                !deleted->keptRuntimes.contains(row.runtime))
+                listing.items.append(row);
+        }
+    }
+    if (!listing.items.isEmpty() || !digest->isEmpty())
+        co_return listing;
+    if (listing.warnings.isEmpty())
+        co_return fail(code::notFound, "No such image: " + *name);
+    co_return fail(code::conflict, "Cannot remove " + *name + ": " + listing.warnings.join("; "));
+}
+
+Task<api::ImageDeleted> ImageService::Private::deleteHere(api::ImageDelete request)
+{
+    const api::ImageDelete wanted = std::move(request);
+    api::ImageDeleted outcome;
+    if (wanted.runtime == kRktRuntime) {
+        if (!m_rkt)
+            co_return fail(code::unsupported, "This node has no rkt");
+        const auto removed = co_await m_rkt->removeImage(wanted.name);
+        co_return removed.map([&outcome] { return outcome; });
+    }
+    const auto keep = [&outcome](const QString &runtime, const QString &why) {
+        outcome.keptRuntimes.append(runtime);
+        outcome.warnings.append(QStringLiteral("the %1 image stays: %2").arg(runtime, why));
+    };
+    if (!wanted.digest.isEmpty()) {
+        if (const auto refreshed = co_await m_catalog.refresh(); !refreshed)
+            co_return fail(refreshed.error());
+    }
+    if (wanted.runtime != kDockerRuntime) {
+        const auto warning = co_await m_native.remove(wanted.name, wanted.digest);
+        if (!warning)
+            keep(kNativeRuntime, warning.error().text());
+        else if (!warning->isEmpty())
+            outcome.warnings.append(*warning);
+    }
+    if (wanted.runtime == kDockerRuntime && !(m_docker && m_docker->isRunning())) {
+        outcome.keptRuntimes.append(kDockerRuntime);
+        outcome.warnings.append("Docker is not running");
+    } else if (wanted.runtime != kNativeRuntime && m_dockerSync) {
+        if (const auto removed = co_await m_dockerSync->remove(wanted.name); !removed)
+            keep(kDockerRuntime, removed.error().text());
+    }
+    co_return outcome;
+}
+
+Task<ImageListing> ImageService::Private::prune(api::ImagePrune request)
+{
+    const auto nodes = selectNodes(std::exchange(request.node, {}));
+    if (!nodes)
+        co_return fail(nodes.error());
+    const auto before = co_await m_rows.gather();
+    std::vector<Task<api::ImageNames>> calls;
+    for (const QString &node : *nodes) {
+        calls.push_back(
+            node == m_nodes.self()
+                ? m_native.prune()
+                : callPeer(
+                      m_nodes, node, api::kImageCollect, api::NoParameters(), kPeerDeadlineMs));
+    }
+    const auto results = co_await allOf(std::move(calls));
+    ImageListing listing;
+    for (qsizetype i = 0; i < nodes->size(); ++i) {
+        const auto &removed = results->at(size_t(i));
+        if (!removed) {
+            listing.warnings.append(m_nodes.nameOf(nodes->at(i)) + ": " + removed.error().text());
+            continue;
+        }
+        for (const Image &row : before->rows) {
+            if (row.node == nodes->at(i) && row.runtime == kNativeRuntime &&
+                removed->names.contains(row.name))
+                listing.items.append(row);
+        }
+    }
+    co_return listing;
+}
+
+ImageService::ImageService(const control::FeatureContext &context, DockerImages *docker)
+    : d(std::make_unique<Private>(context, docker))
+{
+}
+
+ImageService::~ImageService() = default;
+
+Task<UnpackedImage> ImageService::prepare(QString name, PullPolicy policy)
+{
+    return d->native().prepare(std::move(name), policy);
+}
+
+Task<UnpackedImage> ImageService::prepareWith(QString name, PullPolicy policy, RegistryAuths auths)
+{
+    return d->native().prepareWith(std::move(name), policy, std::move(auths));
+}
+
+void ImageService::setUsage(std::function<QMap<QString, int>()> usage)
+{
+    d->native().setUsage(std::move(usage));
+}
+
+void ImageService::addRktImages(RktImages &rkt)
+{
+    d->addRktImages(rkt);
+}
+
+void ImageService::usageChanged()
+{
+    d->native().usageChanged();
+}
+
+} // namespace qd::images

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/containers/images/interfaces.h"
+
+namespace qd::images {
+
+/// The image store of a node. Serves the image methods and collections for both runtimes.
+class ImageService : public QObject, public NativeImages {
+    Q_OBJECT
+public:
+    /// `docker` may be null; otherwise it must outlive this object.
+    ImageService(const control::FeatureContext &context, DockerImages *docker);
+    ~ImageService() override;
+
+    Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
+    /// A pull tries the matching `auths` in turn, and then the cluster's credentials.
+    Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
+    void setUsage(std::function<QMap<QString, int>()> usage) override;
+    void usageChanged() override;
+    /// Also lists and removes these images. They must outlive this object.
+    void addRktImages(RktImages &rkt);
+
+private:
+    class Private;
+    std::unique_ptr<Private> d;
+};
+
+} // namespace qd::images

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/images/layers.h"
+
+#include "agent/containers/images/engine/limits.h"
+#include "agent/containers/images/tool.h"
+#include "shared/base/layer_stack.h"
+
+#include <QFile>
+#include <QJsonArray>
+
+namespace qd::images {
+namespace {
+
+/// An OCI layout with an image of only this layer.
+Result<void> writeLayerLayout(const QString &layout, const LayerJob &job)
+{
+    const QJsonObject rootfs{{"type", "layers"}, {"diff_ids", QJsonArray{job.diffId}}};
+    const QByteArray config = QJsonDocument(QJsonObject{{"rootfs", rootfs}}).toJson();
+    const QByteArray manifest = ociManifest({{Sha256::of(config), config.size()}, {job.blob}});
+    return appendToFile(blobPath(layout, Sha256::of(config)), config)
+        .and_then([&] { return appendToFile(blobPath(layout, Sha256::of(manifest)), manifest); })
+        .and_then([&] { return makeSymbolicLink(job.blobFile, blobPath(layout, job.blob.digest)); })
+        .and_then([&] {
+            return writeLayoutIndex(layout, {Sha256::of(manifest), manifest.size()});
+        });
+}
+
+} // namespace
+
+QStringList layerIds(const QStringList &diffIds)
+{
+    QStringList ids;
+    for (const QString &diffId : diffIds)
+        ids.append(Sha256::of((ids.value(ids.size() - 1) + u' ' + diffId).toUtf8()));
+    return ids;
+}
+
+Result<ImageParts> readImageParts(const QString &layout, const QString &manifest)
+{
+    const auto listed = readManifest(layout, manifest);
+    if (!listed)
+        return fail(listed.error());
+    const auto text = readRange(blobPath(layout, listed->config.digest), 0, kMaxDocumentBytes);
+    const auto configuration = text.and_then(parseConfiguration);
+    if (!configuration)
+        return fail(configuration.error());
+    if (configuration->diffIds.size() != listed->layers.size())
+        return fail(code::corrupt, "the manifest and the configuration list different layers");
+    return ImageParts{listed->layers, configuration->diffIds, *text};
+}
+
+Task<> unpackLayer(const LayerJob *job)
+{
+    const QString upper = job->name + "/fs";
+    const QString work = job->name + "-work";
+    const QString layout = job->name + "-layout";
+    const QString base = job->scratch + u'/';
+    const QStringList directories{
+        job->name, upper, work, "merged", layout, layout + "/blobs", layout + "/blobs/sha256"};
+    Result<void> ready;
+    for (const QString &each : directories)
+        ready = ready.and_then([&] { return makeDirectory(base + each); });
+    ready = ready.and_then([&] { return writeLayerLayout(base + layout, *job); });
+    const bool isLowest = job->position == 0;
+    if (ready && !isLowest)
+        ready =
+            copyOwnerAndMode(base + "layers/" + QString::number(job->position - 1), base + upper);
+    if (ready && isLowest && chmod(QFile::encodeName(base + upper).constData(), 0755) != 0)
+        ready = fail(fileError("change the mode of", base + upper));
+    if (!ready)
+        co_return ready;
+    ToolCall call{
+        "umoci",
+        {"raw", "unpack", "--image", layout + u':' + kLayoutTag,
+         base + (isLowest ? upper : QStringLiteral("merged"))},
+        job->scratch};
+    call.check = [job] { return checkFreeSpace(job->scratch, 0); };
+    // The upper directory must be complete in itself. The store syncs it later.
+    if (!isLowest)
+        call.overlay =
+            QByteArray::fromStdString(lowerLayersOption(QFile::encodeName(base).toStdString())) +
+            ",upperdir=" + upper.toLatin1() + ",workdir=" + work.toLatin1() +
+            ",index=off,metacopy=off,redirect_dir=off,volatile";
+    const auto unpacked = co_await runTool(call);
+    co_return unpacked.map([](const QByteArray &) {});
+}
+
+Result<void> copyOwnerAndMode(const QString &from, const QString &to)
+{
+    const QByteArray path = QFile::encodeName(to);
+    struct stat about {};
+    if (stat(QFile::encodeName(from).constData(), &about) != 0 ||
+        chown(path.constData(), about.st_uid, about.st_gid) != 0 ||
+        chmod(path.constData(), about.st_mode & ALLPERMS) != 0)
+        return fail(fileError("change the mode of", to));
+    return {};
+}
+
+} // namespace qd::images

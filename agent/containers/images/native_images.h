@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/containers/images/engine/reference.h"
+#include "agent/containers/images/puller.h"
+#include "agent/containers/images/replicator.h"
+
+namespace qd::images {
+
+/// Resolves the native runtime's image names, pulls images, and collects unused ones.
+class NativeLibrary : public QObject, public NativeImages {
+    Q_OBJECT
+public:
+    NativeLibrary(
+        const control::FeatureContext &context, ImageStore &store, Catalog &catalog,
+        Replicator &replicator, Transfers &transfers);
+
+    Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
+    Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
+    void setUsage(std::function<QMap<QString, int>()> usage) override;
+    void usageChanged() override;
+
+    /// As prepare(), for a caller that starts no container. Gives the image's digest.
+    Task<QString> obtain(QString name, PullPolicy policy, RegistryAuths auths = RegistryAuths());
+    /// `name` is normalized, or a digest. Gives a warning if files have to stay; code::conflict if
+    /// the name does.
+    Task<QString> remove(QString name, QString importedDigest);
+    /// Gives the names that it removed.
+    Task<api::ImageNames> prune();
+    QList<Image> rows() const;
+
+Q_SIGNALS:
+    void changed();
+
+private:
+    struct Reservation {
+        QString digest;
+        qint64 untilMs = 0;
+    };
+
+    Task<QString> unpackImported(ImportedImage image);
+    Task<QString> pull(Reference reference, RegistryAuths auths);
+    std::optional<PulledImage> findPulled(const QString &name) const;
+    QMap<QString, int> usage() const;
+    QSet<QString> usedDigests() const;
+    QSet<QString> namedDigests() const;
+    QList<PulledImage> unusedPulled() const;
+    qint64 nowSeconds() const;
+    void touch(const QString &digest);
+    Task<> forget(QStringList names);
+    Task<> evict();
+    void scheduleSweep();
+    Task<> sweep();
+
+    const Clock &m_clock;
+    control::EventSink &m_events;
+    QString m_unavailable;
+    ImageStore &m_store;
+    Catalog &m_catalog;
+    Replicator &m_replicator;
+    Transfers &m_transfers;
+    Puller m_puller;
+    std::function<QMap<QString, int>()> m_usage;
+    QMap<QString, int> m_lastUsage;
+    QList<Reservation> m_reservations; ///< of prepare(), until a container uses the image
+    bool m_isRecordDirty = false;
+    SharedTasks<QString> m_pulls;
+    QTimer m_sweepTimer;
+    QTimer m_evictionTimer;
+    TaskHandle m_sweep;
+    QObject m_tasks;
+};
+
+} // namespace qd::images

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/node_links.h"
+#include "agent/cluster/control/node_lookup.h"
+#include "shared/async/task.h"
+#include "shared/protocol/api/method.h"
+
+namespace qd::images {
+
+/// For calls that take as long as a transfer. The link's pings detect a lost node.
+inline constexpr int kNoDeadline = 0;
+inline constexpr int kPeerDeadlineMs = 60'000;
+
+Task<QCborMap> callPeer(
+    control::NodeLinks *links, const QString &node, const char *method, const QCborMap &params,
+    int deadlineMs);
+
+template <class Reply>
+Task<Reply> decodeReply(Task<QCborMap> call)
+{
+    const auto reply = co_await call;
+    if (!reply)
+        co_return fail(reply.error());
+    co_return api::fromCbor<Reply>(*reply);
+}
+
+/// Fails with code::unsupported if that node runs no containers.
+template <class Request, class Reply>
+Task<Reply> callPeer(
+    const control::NodeLookup &nodes, const QString &node,
+    const api::Method<Request, Reply> &method, const Request &request, int deadlineMs)
+{
+    return decodeReply<Reply>(
+        callPeer(&nodes.links(), node, method.name, api::toMap(request), deadlineMs));
+}
+
+/// The machine IDs of the other members.
+QStringList peersOf(const control::NodeLookup &nodes);
+/// The same without the workers.
+QStringList votingPeersOf(const control::NodeLookup &nodes);
+
+} // namespace qd::images

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/images/registry_probe.h"
+
+#include "agent/containers/images/engine/documents.h"
+#include "shared/os/home_directory.h"
+#include "shared/os/text_file.h"
+
+#include <QDir>
+#include <QNetworkAccessManager>
+#include <QNetworkProxy>
+#include <QNetworkReply>
+#include <QSslConfiguration>
+#include <QUrlQuery>
+
+namespace qd::images {
+namespace {
+
+struct ProbeResponse {
+    int status = 0;                       ///< 0: there was none
+    QMap<QByteArray, QByteArray> headers; ///< by lowercase name
+    QByteArray body;
+};
+
+QStringList filesIn(const QString &directory, const QString &pattern)
+{
+    QStringList paths;
+    for (const QFileInfo &file : QDir(directory).entryInfoList({pattern}, QDir::Files, QDir::Name))
+        paths.append(file.filePath());
+    return paths;
+}
+
+Result<QByteArrayList> readRegistrySettings()
+{
+    const QString own = homeDirectory() + "/.config/containers/registries.conf";
+    const QString system = QStringLiteral("/etc/containers/registries.conf");
+    const QStringList first = QFileInfo::exists(own)
+                                  ? QStringList{own}
+                                  : QStringList{system} + filesIn(system + ".d", "*.conf");
+    QByteArrayList texts;
+    for (const QString &path : first + filesIn(own + ".d", "*.conf")) {
+        const auto text = readFileBytes(path, kMaxConfigFileBytes);
+        if (!text && text.error().code != code::notFound)
+            return fail(text.error());
+        texts.append(text.value_or(QByteArray()));
+    }
+    return texts;
+}
+
+QByteArray basicAuthorization(const QJsonObject &authFile, const Reference &reference)
+{
+    const QString home = homeDirectory();
+    QString auth = authInFile(authFile, reference);
+    for (const QString &path :
+         {qEnvironmentVariable("XDG_CONFIG_HOME", home + "/.config") + "/containers/auth.json",
+          qEnvironmentVariable("DOCKER_CONFIG", home + "/.docker") + "/config.json"}) {
+        if (!auth.isEmpty())
+            break;
+        const auto file = readTextFile(path, kMaxConfigFileBytes).and_then([&](const auto &text) {
+            return parseDocument(text, path);
+        });
+        auth = file ? authInFile(file->object(), reference) : QString();
+    }
+    // Encoded again, so that the header cannot contain a line break.
+    return auth.isEmpty() ? QByteArray()
+                          : "Basic " + QByteArray::fromBase64(auth.toLatin1()).toBase64();
+}
+
+QNetworkRequest probeRequest(const PullSource &source)
+{
+    constexpr int timeoutMs = 10'000;
+    const Reference &name = source.reference;
+    const QString host = name.registry == kDockerHub ? "registry-1.docker.io" : name.registry;
+    QNetworkRequest request(QUrl(
+        "https://" + host + "/v2/" + name.repository + "/manifests/" + name.tag + name.digest));
+    request.setTransferTimeout(timeoutMs);
+    request.setAttribute(
+        QNetworkRequest::RedirectPolicyAttribute, QNetworkRequest::SameOriginRedirectPolicy);
+    QSslConfiguration tls = QSslConfiguration::defaultConfiguration();
+    for (const QString &parent :
+         QStringList{homeDirectory() + "/.config/containers", "/etc/containers", "/etc/docker"}) {
+        for (const QString &path : filesIn(parent + "/certs.d/" + name.registry, "*.crt"))
+            tls.addCaCertificates(path);
+    }
+    if (source.isInsecure)
+        tls.setPeerVerifyMode(QSslSocket::VerifyNone);
+    request.setSslConfiguration(tls);
+    return request;
+}
+
+/// A GET, or with `isHead` a HEAD of a manifest.
+Task<ProbeResponse> sendProbe(QNetworkAccessManager *network, QNetworkRequest request, bool isHead)
+{
+    if (isHead)
+        request.setRawHeader(
+            "Accept", "application/vnd.oci.image.manifest.v1+json, "
+                      "application/vnd.oci.image.index.v1+json, "
+                      "application/vnd.docker.distribution.manifest.v2+json, "
+                      "application/vnd.docker.distribution.manifest.list.v2+json");
+    QNetworkReply *const reply = isHead ? network->head(request) : network->get(request);
+    QObject::connect(reply, &QNetworkReply::readyRead, reply, [reply] {
+        if (reply->bytesAvailable() > kMaxConfigFileBytes)
+            reply->abort();
+    });
+    QObject context;
+    auto finished = fromCallback<void>([&](const auto &done) {
+        QObject::connect(reply, &QNetworkReply::finished, &context, [done] {
+            QTimer::singleShot(0, [done] { done(Result<void>()); });
+        });
+    });
+    co_await finished;
+    ProbeResponse response;
+    response.status = reply->attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
+    for (const auto &header : reply->rawHeaderPairs())
+        response.headers.insert(header.first.toLower(), header.second);
+    if (reply->error() == QNetworkReply::NoError)
+        response.body = reply->readAll();
+    co_return response;
+}
+
+/// The Authorization header that a challenge asks for; empty if there is none to give.
+Task<QByteArray> authorize(
+    QNetworkAccessManager *network, const PullSource *source, QByteArray header, QByteArray basic)
+{
+    const QMap<QString, QString> challenge = parseChallenge(std::exchange(header, {}));
+    if (challenge.value("") != u"bearer")
+        co_return std::move(basic);
+    QUrl realm(challenge.value("realm"));
+    if (realm.scheme() != u"https" && (realm.scheme() != u"http" || !source->isInsecure))
+        co_return QByteArray();
+    QUrlQuery query(realm);
+    if (challenge.contains("service"))
+        query.addQueryItem("service", challenge.value("service"));
+    query.addQueryItem("scope", "repository:" + source->reference.repository + ":pull");
+    realm.setQuery(query);
+    QNetworkRequest request = probeRequest(*source);
+    request.setUrl(realm);
+    if (!basic.isEmpty())
+        request.setRawHeader("Authorization", basic);
+    const auto response = co_await sendProbe(network, request, false);
+    const QJsonDocument grant = parseDocument(response->body, {}).value_or(QJsonDocument());
+    const QString token = grant[u"token"].toString(grant[u"access_token"].toString());
+    co_return token.isEmpty() ? QByteArray() : "Bearer " + token.toLatin1().simplified();
+}
+
+Task<ProbeResponse>
+probeSource(QNetworkAccessManager *network, const PullSource *source, const QJsonObject *authFile)
+{
+    QNetworkRequest request = probeRequest(*source);
+    auto response = co_await sendProbe(network, request, true);
+    if (response->status == 0 && source->isInsecure) {
+        QUrl plain = request.url();
+        plain.setScheme("http");
+        request.setUrl(plain);
+        response = co_await sendProbe(network, request, true);
+    }
+    if (response->status != 401)
+        co_return response;
+    const QByteArray challenge = response->headers.value("www-authenticate");
+    const QByteArray basic = basicAuthorization(*authFile, source->reference);
+    const auto authorization = co_await authorize(network, source, challenge, basic);
+    if (authorization->isEmpty())
+        co_return response;
+    request.setRawHeader("Authorization", *authorization);
+    co_return co_await sendProbe(network, request, true);
+}
+
+} // namespace
+
+Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile)
+{
+    const Reference wanted = std::move(reference);
+    const QJsonObject credentials = std::move(authFile);
+    const auto sources = readRegistrySettings().and_then(
+        [&wanted](const QByteArrayList &texts) { return pullSources(texts, wanted); });
+    if (!sources)
+        co_return fail(sources.error());
+    const std::unique_ptr<QNetworkAccessManager, QScopedPointerDeleteLater> network(
+        new QNetworkAccessManager);
+    if (qEnvironmentVariableIsEmpty("HTTPS_PROXY") && qEnvironmentVariableIsEmpty("https_proxy"))
+        network->setProxy(QNetworkProxy::NoProxy);
+    for (const PullSource &source : *sources) {
+        const auto response = co_await probeSource(network.get(), &source, &credentials);
+        const QString digest = response->headers.value("docker-content-digest");
+        if (response->status == 200 && isDigest(digest))
+            co_return ManifestHead{
+                digest, source.reference.registry == kDockerHub ||
+                            response->headers.contains("ratelimit-limit")};
+        if (response->status != 404) // skopeo might still use this source
+            break;
+    }
+    co_return fail(code::io, "the registry did not report the digest of the manifest");
+}
+
+} // namespace qd::images

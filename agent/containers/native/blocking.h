@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/containers/native/monitor/process.h"
+#include "shared/base/result.h"
+
+#include <QStringList>
+
+/// File and process operations that may block. The agent calls them through inWorker().
+namespace qd::nativeruntime {
+
+/// "ACTION SUBJECT: REASON" for the current errno, with code::noSpace, code::notFound or code::io.
+tl::unexpected<Error> systemError(QStringView action, const QString &subject);
+
+/// Creates a directory with exactly this mode, unless it exists. Missing parents get mode 0700.
+Result<void> makeDirectory(const QString &path, mode_t mode = 0700);
+/// Replaces a file atomically, without fsync.
+Result<void> writeFile(const QString &path, const QByteArray &bytes, mode_t mode = 0600);
+/// Does not follow symbolic links or enter other file systems. A missing path is no error.
+Result<void> removeTree(const QString &path);
+
+struct Program {
+    QStringList arguments; ///< the first is the program
+    QByteArray input;
+    QStringList environment; ///< in addition to PATH
+    int directory = -1;      ///< a descriptor of the working directory
+};
+
+/// Runs a program for at most five minutes and returns its output. If it fails, the error's
+/// message is what it printed.
+Result<QByteArray> runProgram(const Program &program);
+
+std::vector<std::string> toStdStrings(const QStringList &strings);
+
+} // namespace qd::nativeruntime

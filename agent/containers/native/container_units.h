@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/host/systemd/client.h"
+#include "shared/async/task.h"
+
+namespace qd::nativeruntime {
+
+struct TransientService {
+    QString unit;
+    QString description;
+    QString slice;
+    QStringList command; ///< passed as it is: specifiers and variables are not expanded
+};
+
+/// Starts and stops the containers' units. It connects to the unit engine on first use.
+class ContainerUnits {
+public:
+    /// `engineSocket` is empty for the system bus.
+    explicit ContainerUnits(const QString &engineSocket);
+
+    /// Ends once the command has been executed.
+    Task<> start(TransientService service);
+    /// Ends once the unit has no processes. An unknown unit is no error.
+    Task<> stop(QString unit);
+
+private:
+    Task<> runJob(QString method, QVariantList arguments);
+    Task<> tryJob(QString method, QVariantList arguments);
+
+    systemd::Client m_client;
+};
+
+} // namespace qd::nativeruntime

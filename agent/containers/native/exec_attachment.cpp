@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/native/exec_attachment.h"
+
+#include "agent/containers/native/blocking.h"
+#include "agent/containers/native/container_files.h"
+#include "agent/containers/native/monitor/descriptor_passing.h"
+#include "agent/containers/native/root_directory.h"
+#include "shared/async/async.h"
+#include "shared/base/random.h"
+
+#include <QJsonDocument>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+
+namespace qd::nativeruntime {
+namespace {
+
+constexpr std::chrono::seconds kExecStartTimeout{60};
+constexpr qsizetype kExecReadBytes = 64 * 1024;
+/// Two pipes of the largest size that an unprivileged process can set.
+constexpr qint64 kMaxDrainBytes = 2 << 20;
+constexpr char kEndOfTransmission = 4;
+
+/// The agent's ends of the monitor's descriptors. Those that the request does not need are invalid.
+struct ExecDescriptors {
+    FileDescriptor channel;
+    FileDescriptor input;
+    FileDescriptor output;
+    FileDescriptor errors;
+};
+
+Result<QByteArray> execProcessJson(const Record &record, int pid, const api::ContainerExec &request)
+{
+    const Process process = planExec(record.launch.process, request);
+    const auto user =
+        RootDirectory::open(QStringLiteral("/proc/%1/root").arg(pid))
+            .and_then([&](const auto &root) { return root.lookUpUser(process.user); });
+    if (!user)
+        return fail(user.error());
+    QJsonObject json = ociProcess(process, *user);
+    if (request.terminal) {
+        json.insert(u"terminal", true);
+        json.insert(
+            u"consoleSize", QJsonObject{{"width", request.columns}, {"height", request.rows}});
+    }
+    return QJsonDocument(json).toJson(QJsonDocument::Compact);
+}
+
+Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
+    const Layout &layout, const Record &record, int pid, const api::ContainerExec &request)
+{
+    const auto json = execProcessJson(record, pid, request);
+    const auto runc = findRunc();
+    if (!json || !runc)
+        return fail(json ? runc.error() : json.error());
+    // Not with makeDirectory(), which would create the bundle of a container that has just exited.
+    const QString directory =
+        layout.bundle(record.id) + "/exec-" + QString::fromLatin1(SystemRandom::bytes(8).toHex());
+    if (mkdir(directory.toStdString().c_str(), 0700) != 0)
+        return systemError(u"Cannot create", directory);
+    if (const auto written = writeFile(directory + "/process.json", *json); !written)
+        return fail(written.error());
+    int ends[2] = {-1, -1};
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+        return systemError(u"Cannot connect to", layout.monitorProgram);
+    FileDescriptor channel(ends[0]);
+    const FileDescriptor monitorChannel(ends[1]);
+    auto input = request.input && !request.terminal ? monitor::makePipe() : monitor::Pipe();
+    auto output = request.terminal ? monitor::Pipe() : monitor::makePipe();
+    auto errors = monitor::makePipe();
+    monitor::Spawn spawn;
+    spawn.arguments = toStdStrings(
+        {layout.monitorProgram, QStringLiteral("exec"), *runc, layout.runcState(), record.id,
+         directory, request.terminal ? QStringLiteral("terminal") : QStringLiteral("pipes")});
+    spawn.descriptors = {
+        input.reader.get(), output.writer.get(), errors.writer.get(), monitorChannel.get()};
+    const pid_t child = monitor::spawnProcess(std::move(spawn));
+    if (child < 0)
+        return systemError(u"Cannot run", layout.monitorProgram);
+    monitor::waitForExit(child); // it continues in the background
+    return std::make_shared<ExecDescriptors>(ExecDescriptors{
+        std::move(channel), std::move(input.writer), std::move(output.reader),
+        std::move(errors.reader)});
+}
+
+Error execError(const FileDescriptor &errors)
+{
+    QString text =
+        QString::fromStdString(monitor::readAvailable(errors.get(), kExecReadBytes)).trimmed();
+    text.remove(QStringLiteral("exec failed: "));
+    text.remove(QStringLiteral("unable to start container process: "));
+    if (text.isEmpty())
+        text = QStringLiteral("runc failed");
+    return {text.startsWith(u"exec: ") ? code::badInput : code::io, text, {}, nullptr};
+}
+
+} // namespace
+
+void ExecAttachment::Stream::open(FileDescriptor descriptor)
+{
+    close();
+    file = std::move(descriptor);
+    if (!file.isValid())
+        return;
+    monitor::setNonBlocking(file);
+    notifier.setSocket(file.get());
+}
+
+void ExecAttachment::Stream::watch(bool enabled)
+{
+    notifier.setEnabled(enabled && file.isValid());
+}
+
+void ExecAttachment::Stream::close()
+{
+    notifier.setEnabled(false);
+    file.reset();
+}
+
+ExecAttachment::ExecAttachment()
+{
+    std::signal(SIGPIPE, SIG_IGN); // the command may close its input
+    connect(&m_channel.notifier, &QSocketNotifier::activated, this, &ExecAttachment::readChannel);
+    connect(&m_input.notifier, &QSocketNotifier::activated, this, &ExecAttachment::flushInput);
+    for (size_t i = 0; i < m_outputs.size(); ++i)
+        connect(&m_outputs[i].notifier, &QSocketNotifier::activated, this, [this, i] {
+            readOutput(i);
+        });
+}
+
+Task<std::unique_ptr<containers::Attachment>> ExecAttachment::start(
+    QThreadPool &workers, Layout layout, Record record, int pid, api::ContainerExec request)
+{
+    const bool hasTerminal = request.terminal;
+    const auto spawned = co_await inWorker(
+        workers, spawnExecMonitor, std::move(layout), std::move(record), pid, std::move(request));
+    if (!spawned)
+        co_return fail(spawned.error());
+    ExecDescriptors &descriptors = **spawned;
+    std::unique_ptr<ExecAttachment> self(new ExecAttachment);
+    self->m_channel.open(std::move(descriptors.channel));
+    self->m_input.open(std::move(descriptors.input));
+    self->m_outputs[0].open(std::move(descriptors.output));
+    self->m_outputs[1].open(std::move(descriptors.errors));
+    self->m_channel.watch(true);
+    const auto hasAnswered = [exec = self.get()] { return exec->m_hasAnswered; };
+    const QDeadlineTimer deadline(kExecStartTimeout);
+    const auto waited =
+        co_await waitUntil(self.get(), &ExecAttachment::answered, hasAnswered, deadline);
+    if (!waited)
+        co_return fail(waited.error());
+    if (!self->m_hasStarted || (hasTerminal && !self->m_terminal.isValid()))
+        co_return fail(execError(self->m_outputs[1].file));
+    if (hasTerminal) {
+        self->m_input.open(FileDescriptor(fcntl(self->m_terminal.get(), F_DUPFD_CLOEXEC, 0)));
+        self->m_outputs[0].open(FileDescriptor(fcntl(self->m_terminal.get(), F_DUPFD_CLOEXEC, 0)));
+    }
+    self->m_isAttached = true;
+    self->updateReading();
+    co_return std::move(self);
+}
+
+void ExecAttachment::write(const QByteArray &bytes)
+{
+    m_pendingInput += bytes;
+    QMetaObject::invokeMethod(this, &ExecAttachment::flushInput, Qt::QueuedConnection);
+}
+
+void ExecAttachment::closeInput()
+{
+    m_isInputClosing = true;
+    write({});
+}
+
+void ExecAttachment::resize(int columns, int rows)
+{
+    winsize size{};
+    size.ws_col = quint16(columns);
+    size.ws_row = quint16(rows);
+    if (m_terminal.isValid())
+        ioctl(m_terminal.get(), TIOCSWINSZ, &size);
+}
+
+void ExecAttachment::setPaused(bool paused)
+{
+    m_isPaused = paused;
+    updateReading();
+}
+
+void ExecAttachment::readChannel()
+{
+    monitor::SocketMessage message = monitor::receiveMessage(m_channel.file.get());
+    if (!std::exchange(m_hasAnswered, true)) {
+        m_hasStarted = message.text == monitor::kExecStarted;
+        m_terminal = std::move(message.descriptor);
+        Q_EMIT answered();
+        return;
+    }
+    m_channel.close();
+    if (message.text.empty())
+        m_outcome = fail(code::io, QStringLiteral("The command's monitor was killed."));
+    else
+        m_outcome = std::optional(QByteArray::fromStdString(message.text).toInt());
+    m_bytesToDrain = kMaxDrainBytes;
+    updateReading();
+}
+
+void ExecAttachment::readOutput(size_t index)
+{
+    Stream &stream = m_outputs[index];
+    if (m_isPaused || !stream.file.isValid())
+        return;
+    QByteArray bytes(kExecReadBytes, Qt::Uninitialized);
+    const ssize_t size = read(stream.file.get(), bytes.data(), size_t(bytes.size()));
+    const bool isEmptyForNow = size < 0 && errno == EAGAIN;
+    m_bytesToDrain -= std::max<qint64>(size, 0);
+    if (m_outcome ? size <= 0 || m_bytesToDrain < 0 : size <= 0 && !isEmptyForNow)
+        stream.close();
+    updateReading();
+    if (size > 0)
+        Q_EMIT output(bytes.left(size), index == 1);
+}
+
+void ExecAttachment::flushInput()
+{
+    qint64 written = m_pendingInput.size(); // input that the command no longer reads is dropped
+    if (m_input.file.isValid() && written > 0) {
+        const ssize_t size =
+            ::write(m_input.file.get(), m_pendingInput.constData(), size_t(written));
+        if (size >= 0 || errno == EAGAIN)
+            written = std::max<qint64>(size, 0);
+        else
+            m_input.close();
+    }
+    m_pendingInput.remove(0, written);
+    if (m_isInputClosing && m_pendingInput.isEmpty() && m_input.file.isValid()) {
+        if (m_terminal.isValid())
+            monitor::writeFully(m_terminal.get(), {&kEndOfTransmission, 1});
+        m_input.close();
+    }
+    m_input.watch(!m_pendingInput.isEmpty());
+    if (written > 0)
+        Q_EMIT inputWritten(written);
+}
+
+/// Until the exit, the notifiers drive the reading. Then each stream is read until it is empty.
+void ExecAttachment::updateReading()
+{
+    for (Stream &stream : m_outputs)
+        stream.watch(m_isAttached && !m_isPaused && !m_outcome);
+    if (!m_isAttached || m_isPaused || !m_outcome)
+        return;
+    const auto drain = [this] {
+        for (size_t i = 0; i < m_outputs.size(); ++i) {
+            if (m_outputs[i].file.isValid())
+                return readOutput(i);
+        }
+        if (std::exchange(m_isAttached, false) && m_outcome)
+            Q_EMIT finished(*m_outcome);
+    };
+    QMetaObject::invokeMethod(this, drain, Qt::QueuedConnection);
+}
+
+} // namespace qd::nativeruntime

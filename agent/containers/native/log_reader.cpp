@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/native/log_reader.h"
+
+#include "agent/containers/native/monitor/protocol.h"
+
+#include <QDateTime>
+#include <QTimeZone>
+
+namespace qd::nativeruntime {
+namespace {
+
+constexpr qsizetype kLogBatchBytes = 64 * 1024;
+
+/// The entries that the monitor wrote with one of these priorities.
+JournalQuery monitorQuery(const QString &unit, std::initializer_list<int> priorities)
+{
+    JournalQuery query;
+    query.matches =
+        QStringList{QStringLiteral("_SYSTEMD_UNIT=") + unit, QStringLiteral("_TRANSPORT=stdout")};
+    for (const int priority : priorities)
+        query.matches.append(QStringLiteral("PRIORITY=%1").arg(priority));
+    return query;
+}
+
+QByteArray logTimestamp(qint64 us)
+{
+    const QDateTime time = QDateTime::fromSecsSinceEpoch(us / 1'000'000, QTimeZone::utc());
+    return time.toString(u"yyyy-MM-ddTHH:mm:ss.").toLatin1() +
+           QByteArray::number(us % 1'000'000).rightJustified(6, '0') + "000Z ";
+}
+
+} // namespace
+
+QByteArray unframeLine(QByteArray message, bool hasLineEnd)
+{
+    const QByteArrayView guard(monitor::kLineGuard.data(), qsizetype(monitor::kLineGuard.size()));
+    if (message.endsWith(guard))
+        message.chop(guard.size());
+    if (hasLineEnd)
+        message.append('\n');
+    return message;
+}
+
+LogReader::LogReader(QString journalDirectory, QString unit, const LogSelection &selection)
+    : m_journalDirectory(std::move(journalDirectory))
+    , m_unit(std::move(unit))
+    , m_selection(selection)
+{
+    m_patience.setSingleShot(true);
+    connect(&m_patience, &QTimer::timeout, this, &LogReader::advance);
+}
+
+void LogReader::expectEnd(const QString &exitMessage, int patienceMs)
+{
+    m_hasExited = true;
+    JournalQuery query = monitorQuery(m_unit, {monitor::kMonitorPriority});
+    query.matches.append(QStringLiteral("MESSAGE=") + exitMessage);
+    query.follow = true;
+    if (patienceMs > 0 && open(m_exitEntry, query))
+        m_patience.start(patienceMs);
+    advance();
+}
+
+void LogReader::readMore()
+{
+    m_isRequested = true;
+    advance();
+}
+
+Result<void> LogReader::open(Cursor &cursor, const JournalQuery &query)
+{
+    auto reader = JournalReader::open(m_journalDirectory, query);
+    if (!reader)
+        return fail(reader.error());
+    cursor.reader = std::move(*reader);
+    cursor.changes =
+        std::make_unique<QSocketNotifier>(cursor.reader->descriptor(), QSocketNotifier::Read);
+    connect(cursor.changes.get(), &QSocketNotifier::activated, this, [this, &cursor] {
+        cursor.reader->changed();
+        advance();
+    });
+    return {};
+}
+
+Result<JournalQuery> LogReader::outputQuery() const
+{
+    JournalQuery query =
+        monitorQuery(m_unit, {monitor::kStandardOutputPriority, monitor::kStandardErrorPriority});
+    query.sinceUs = m_selection.sinceUs;
+    JournalQuery backwards = query;
+    query.follow = m_selection.follow;
+    if (m_selection.tail < 0)
+        return query;
+    // The output starts after the newest entry that is not part of the tail.
+    backwards.newestFirst = true;
+    const auto reader = JournalReader::open(m_journalDirectory, backwards);
+    if (!reader)
+        return fail(reader.error());
+    for (qint64 seen = 0; seen <= m_selection.tail;) {
+        const JournalReader::Step step = (*reader)->next();
+        if (step == JournalReader::Step::End)
+            return query;
+        seen += step == JournalReader::Step::Entry ? 1 : 0;
+    }
+    query.cursor = (*reader)->line().cursor;
+    query.afterCursor = true;
+    query.sinceUs = 0;
+    return query;
+}
+
+bool LogReader::isJournalComplete()
+{
+    if (m_patience.isActive() && m_exitEntry.reader->next() == JournalReader::Step::Entry)
+        m_patience.stop();
+    return m_hasExited && !m_patience.isActive();
+}
+
+void LogReader::advance()
+{
+    const bool isComplete = isJournalComplete();
+    if (!m_isRequested || (m_hasExited && !isComplete && !m_output.reader))
+        return;
+    if (!m_output.reader) {
+        const auto opened =
+            outputQuery().and_then([this](const auto &query) { return open(m_output, query); });
+        if (!opened) {
+            m_isRequested = false;
+            Q_EMIT failed(opened.error());
+            return;
+        }
+    }
+    JournalReader &reader = *m_output.reader;
+    if (isComplete)
+        reader.changed(); // the last entries may be in a new file
+    QList<LogChunk> chunks;
+    auto step = JournalReader::Step::Busy;
+    for (qsizetype size = 0; size < kLogBatchBytes && step != JournalReader::Step::End;) {
+        step = reader.next();
+        if (step != JournalReader::Step::Entry)
+            continue;
+        const bool isError = reader.field("PRIORITY").toInt() == monitor::kStandardErrorPriority;
+        if (chunks.isEmpty() || chunks.last().isStandardError != isError)
+            chunks.append({{}, isError});
+        const QByteArray line =
+            unframeLine(reader.field("MESSAGE"), reader.field("_LINE_BREAK").isEmpty());
+        if (m_selection.timestamps && !std::exchange(m_isInLine, !line.endsWith('\n')))
+            chunks.last().bytes += logTimestamp(reader.seenUs());
+        chunks.last().bytes += line;
+        size += line.size();
+    }
+    const bool isLast =
+        step == JournalReader::Step::End && (m_hasExited ? isComplete : !m_selection.follow);
+    if (isLast || !chunks.isEmpty()) {
+        m_isRequested = false;
+        Q_EMIT chunksRead(chunks, isLast);
+    }
+}
+
+} // namespace qd::nativeruntime

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/native/monitor/commands.h"
+#include "agent/containers/native/monitor/descriptor_passing.h"
+#include "agent/containers/native/monitor/kill_session.h"
+#include "agent/containers/native/monitor/process.h"
+#include "agent/containers/native/monitor/protocol.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <poll.h>
+#include <sys/prctl.h>
+
+namespace qd::monitor {
+namespace {
+
+/// Returns the child's exit code. Kills its session if the agent disconnects first.
+int waitOrKill(pid_t pid)
+{
+    const FileDescriptor process = openProcess(pid);
+    pollfd watched[] = {{process.get(), POLLIN, 0}, {kExecChannel, POLLIN, 0}};
+    while (poll(watched, 2, -1) < 0 && errno == EINTR) {
+    }
+    if (watched[0].revents == 0)
+        killSession(pid);
+    return waitForExit(pid);
+}
+
+/// Returns the command's PID, or 0 after printing an error.
+pid_t startCommand(const RuncContainer &container, bool hasTerminal)
+{
+    Spawn runc;
+    runc.arguments = {container.program, "--root", container.stateDirectory, "--log", "/dev/null"};
+    runc.arguments.insert(runc.arguments.end(), {"exec", "--detach"});
+    runc.arguments.insert(runc.arguments.end(), {"--process", "process.json", "--pid-file", "pid"});
+    FileDescriptor listener;
+    if (hasTerminal) {
+        listener = listenForTerminal();
+        runc.arguments.insert(runc.arguments.end(), {"--console-socket", kConsoleSocket});
+    }
+    runc.arguments.push_back(container.id);
+    runc.descriptors = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
+    const pid_t runcPid = spawnProcess(std::move(runc));
+    if (runcPid < 0)
+        perror(container.program.c_str());
+    // Not interrupted by a disconnect: only runc's PID file says which process to kill.
+    if (waitForExit(runcPid) != 0)
+        return 0;
+    const pid_t pid = atoi(readSmallFile("pid").c_str());
+    SocketMessage started{kExecStarted, {}};
+    if (hasTerminal)
+        started.descriptor = acceptTerminal(listener);
+    if (pid > 0)
+        sendMessage(kExecChannel, std::move(started));
+    return pid;
+}
+
+} // namespace
+
+int execute(const RuncContainer &container, const std::string &directory, bool hasTerminal)
+{
+    const pid_t background = chdir(directory.c_str()) == 0 ? fork() : -1;
+    if (background < 0)
+        perror(directory.c_str());
+    if (background != 0)
+        return background < 0 ? 1 : 0;
+    setsid();
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t pid = startCommand(container, hasTerminal);
+    for (const char *name : {"process.json", "pid", kConsoleSocket})
+        unlink(name);
+    rmdir(directory.c_str());
+    if (pid <= 0)
+        return 1;
+    for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+        close(stream);
+    sendMessage(kExecChannel, {std::to_string(waitOrKill(pid)), {}});
+    return 0;
+}
+
+} // namespace qd::monitor

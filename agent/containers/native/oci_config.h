@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/containers/native/launch.h"
+#include "agent/containers/native/users.h"
+
+#include <QJsonArray>
+
+/// Builds the OCI runtime configuration. Pure.
+namespace qd::nativeruntime {
+
+/// The "process" object, which is also the input of `runc exec`. Adds HOME if it is missing.
+QJsonObject ociProcess(const Process &process, const Credentials &user);
+
+struct NodeFeatures {
+    bool canLimitSwap = false; ///< runc refuses a swap limit that the kernel cannot enforce
+    QJsonArray devices = {};   ///< added to the standard ones in a privileged container
+};
+
+/// config.json for a bundle whose root is `rootfs`. The sources of the mounts must be paths.
+/// `cgroup` is a name that is unique on the node.
+QJsonObject ociConfig(
+    const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
+    const QString &cgroup, const NodeFeatures &node = {});
+
+} // namespace qd::nativeruntime

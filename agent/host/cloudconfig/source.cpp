@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/host/cloudconfig/source.h"
+
+#include "agent/host/cloudconfig/node_facts.h"
+#include "shared/os/text_file.h"
+
+#include <QElapsedTimer>
+#include <QFileInfo>
+#include <QNetworkProxy>
+#include <QNetworkReply>
+#include <algorithm>
+#include <utility>
+
+namespace qd::cloudconfig {
+
+namespace {
+
+constexpr int kTransferMs = 30'000;
+constexpr int kTokenRequestMs = 5'000;
+constexpr qint64 kLongestPauseMs = 30'000;
+constexpr qsizetype kMaxMetadataValueBytes = 64 << 10;
+
+QString failureOf(const QNetworkReply &reply)
+{
+    const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
+    if (status >= 300)
+        return QStringLiteral("HTTP %1 %2")
+            .arg(status)
+            .arg(reply.attribute(QNetworkRequest::HttpReasonPhraseAttribute).toString());
+    if (reply.error() == QNetworkReply::OperationCanceledError)
+        return QStringLiteral("timed out after %1 s without data").arg(kTransferMs / 1000);
+    return reply.errorString();
+}
+
+using BodyHandler = std::function<void(const Result<QByteArray> &)>;
+
+/// code::notFound for HTTP 404, code::limit above `maxBytes`, otherwise code::unreachable.
+void readBody(QNetworkReply *reply, qsizetype maxBytes, const BodyHandler &done)
+{
+    const QString action = QStringLiteral("Cannot download %1").arg(reply->url().toDisplayString());
+    reply->setReadBufferSize(maxBytes);
+    const auto body = std::make_shared<QByteArray>();
+    const auto receive = [reply, body, maxBytes] {
+        if (reply->isOpen())
+            *body +=
+                reply->read(std::min<qint64>(reply->bytesAvailable(), maxBytes + 1 - body->size()));
+        const qint64 announced = reply->header(QNetworkRequest::ContentLengthHeader).toLongLong();
+        return std::max<qint64>(body->size(), announced) <= maxBytes;
+    };
+    QObject::connect(reply, &QNetworkReply::readyRead, reply, [reply, receive] {
+        if (!receive())
+            reply->abort();
+    });
+    const auto finish = [reply, body, maxBytes, action, receive, done] {
+        reply->deleteLater();
+        if (!receive())
+            return done(fail(sizeLimitError(maxBytes).during(action)));
+        const int status = reply->attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
+        if (reply->error() == QNetworkReply::NoError && status < 300)
+            return done(*body);
+        const QString errorCode = status == 404 ? code::notFound : code::unreachable;
+        done(fail(Error{errorCode, failureOf(*reply), {}, nullptr}.during(action)));
+    };
+    // Queued, because the task may destroy the reply when it resumes.
+    QObject::connect(reply, &QNetworkReply::finished, reply, finish, Qt::QueuedConnection);
+}
+
+Task<QByteArray> bodyOf(QNetworkReply *reply, qsizetype maxBytes)
+{
+    return fromCallback<QByteArray>(
+        [reply, maxBytes](const auto &done) { readBody(reply, maxBytes, done); });
+}
+
+Result<QNetworkRequest> requestFor(const QString &text)
+{
+    const QUrl url(text);
+    if (!url.isValid() || !QNetworkAccessManager().supportedSchemes().contains(url.scheme()))
+        return fail(
+            code::badInput,
+            QStringLiteral("Invalid URL \"%1\"; expected http://HOST/PATH or https://HOST/PATH")
+                .arg(text));
+    QNetworkRequest request(url);
+    request.setTransferTimeout(kTransferMs);
+    return request;
+}
+
+Result<Fetched> withoutMetadata(const Result<QByteArray> &userData)
+{
+    return userData ? Result<Fetched>(Fetched{*userData}) : fail(userData.error());
+}
+
+Task<Fetched> fetchUrl(QNetworkAccessManager *network, QString url)
+{
+    if (QUrl(url).isLocalFile())
+        co_return withoutMetadata(readFileBytes(QUrl(url).toLocalFile(), kMaxUserDataBytes));
+    const auto request = requestFor(url);
+    if (!request)
+        co_return fail(request.error());
+    const auto body = co_await bodyOf(network->get(*request), kMaxUserDataBytes);
+    co_return withoutMetadata(body);
+}
+
+Result<QByteArray> emptyIfMissing(const Result<QByteArray> &bytes)
+{
+    return !bytes && bytes.error().code == code::notFound ? QByteArray() : bytes;
+}
+
+Result<Fetched> readConfigDrive(const QString &mountPoint)
+{
+    const QString directory = mountPoint + QStringLiteral("/openstack/latest/");
+    if (!QFileInfo(directory).isDir())
+        return fail(code::notFound, QStringLiteral("Directory %1 does not exist").arg(directory));
+    auto out =
+        withoutMetadata(emptyIfMissing(readFileBytes(directory + "user_data", kMaxUserDataBytes)));
+    const QString path = directory + QStringLiteral("meta_data.json");
+    const auto json = emptyIfMissing(readFileBytes(path, kMaxConfigFileBytes));
+    if (!json)
+        return fail(json.error());
+    if (!out || json->isEmpty())
+        return out;
+    const auto metadata = parseConfigDriveMetadata(*json);
+    if (!metadata)
+        return fail(metadata.error().during(path));
+    out->metadata = *metadata;
+    return out;
+}
+
+/// One attempt to read an EC2-style metadata service.
+class Ec2Reader {
+public:
+    explicit Ec2Reader(QNetworkAccessManager &network)
+        : m_network(network)
+    {
+    }
+    Task<Fetched> read(QString url);
+
+private:
+    QNetworkRequest request(const QString &path) const;
+    Task<QByteArray> get(QString path, qsizetype maxBytes = kMaxMetadataValueBytes);
+
+    QNetworkAccessManager &m_network;
+    QNetworkRequest m_base;
+};
+
+QNetworkRequest Ec2Reader::request(const QString &path) const
+{
+    QNetworkRequest out = m_base;
+    out.setUrl(m_base.url().resolved(QUrl(path)));
+    return out;
+}
+
+Task<QByteArray> Ec2Reader::get(QString path, qsizetype maxBytes)
+{
+    QNetworkReply *const reply = m_network.get(request(QStringLiteral("2009-04-04/") + path));
+    co_return co_await bodyOf(reply, maxBytes);
+}
+
+Task<Fetched> Ec2Reader::read(QString url)
+{
+    const auto base = requestFor(url.endsWith(u'/') ? url : url + u'/');
+    if (!base)
+        co_return fail(base.error());
+    m_network.setProxy(QNetworkProxy::NoProxy);
+    m_network.setRedirectPolicy(QNetworkRequest::ManualRedirectPolicy);
+    m_base = *base;
+    // IMDSv2 requires a session token. Other services refuse this request and need none.
+    QNetworkRequest tokenRequest = request(QStringLiteral("latest/api/token"));
+    tokenRequest.setRawHeader("X-aws-ec2-metadata-token-ttl-seconds", "300");
+    tokenRequest.setTransferTimeout(kTokenRequestMs);
+    QNetworkReply *const reply = m_network.put(tokenRequest, QByteArray());
+    const auto token = co_await bodyOf(reply, kMaxMetadataValueBytes);
+    if (token)
+        m_base.setRawHeader("X-aws-ec2-metadata-token", token->simplified());
+
+    // Only the index must exist: it tells a service without values from a wrong URL.
+    QByteArrayList values;
+    QStringList paths{"", "hostname", "local-ipv4", "public-ipv4", "public-keys"};
+    const qsizetype firstKey = paths.size();
+    for (qsizetype i = 0; i < paths.size(); ++i) {
+        const QString path = QStringLiteral("meta-data/") + paths[i];
+        const auto response = co_await get(path);
+        const auto value = i == 0 ? response : emptyIfMissing(response);
+        if (!value)
+            co_return fail(value.error());
+        values.append(*value);
+        const auto numbers = parseKeyListing(i == firstKey - 1 ? *value : QByteArray());
+        if (!numbers)
+            co_return fail(numbers.error());
+        for (const uint number : *numbers)
+            paths.append(QStringLiteral("public-keys/%1/openssh-key").arg(number));
+    }
+    const auto metadata = checkedMetadata(
+        {QString::fromUtf8(values[1]), {values[2], values[3], {}, {}}, values.mid(firstKey)});
+    if (!metadata)
+        co_return fail(metadata.error());
+    const QString path = QStringLiteral("user-data");
+    const auto userData = co_await get(path, kMaxUserDataBytes);
+    auto out = withoutMetadata(emptyIfMissing(userData));
+    if (out)
+        out->metadata = *metadata;
+    co_return out;
+}
+
+QString urlOnCommandLine(const QString &path)
+{
+    return cloudConfigUrlIn(readFileBytes(path, kMaxConfigFileBytes).value_or(QByteArray()));
+}
+
+Task<Fetched> fetchOnce(Source source)
+{
+    if (source.kind == Source::Kind::File)
+        co_return withoutMetadata(readFileBytes(source.location, kMaxUserDataBytes));
+    if (source.kind == Source::Kind::ConfigDrive)
+        co_return readConfigDrive(source.location);
+    QNetworkAccessManager network;
+    if (source.kind == Source::Kind::Ec2Metadata) {
+        Ec2Reader reader(network);
+        co_return co_await reader.read(source.location);
+    }
+    const bool isUrl = source.kind == Source::Kind::Url;
+    const QString url = isUrl ? source.location : urlOnCommandLine(source.location);
+    if (url.isEmpty())
+        co_return fail(
+            code::badInput, QStringLiteral("The kernel command line has no cloud-config-url"));
+    co_return co_await fetchUrl(&network, url);
+}
+
+} // namespace
+
+QString Source::type() const
+{
+    static const char *const names[] = {
+        "local-file", "url", "cloud-drive", "ec2-metadata-service", "proc-cmdline"};
+    return QString::fromLatin1(names[int(kind)]);
+}
+
+QList<Source> bootSources(const QString &root)
+{
+    QList<Source> out;
+    if (const QString oem = root + "/usr/share/oem/cloud-config.yml"; QFileInfo::exists(oem))
+        out.append({Source::Kind::File, oem, "-oem"});
+    if (const QString drive = root + "/media/configdrive"; QFileInfo::exists(drive + "/openstack"))
+        out.append({Source::Kind::ConfigDrive, drive, "-configdrive"});
+    if (const QString path = root + "/proc/cmdline"; !urlOnCommandLine(path).isEmpty())
+        out.append({Source::Kind::KernelCommandLine, path, "-cmdline"});
+    if (QFileInfo::exists(root + kUserDataPath))
+        out.append({Source::Kind::File, root + kUserDataPath});
+    return out;
+}
+
+Task<Fetched> fetch(Source source, qint64 patienceMs, FetchProgress progress)
+{
+    QElapsedTimer clock;
+    clock.start();
+    QString lastReason;
+    for (qint64 pauseMs = 100;; pauseMs = std::min(2 * pauseMs, kLongestPauseMs)) {
+        progress.step(QStringLiteral("Checking availability of \"%1\"").arg(source.type()));
+        const auto fetched = co_await fetchOnce(source);
+        const QString errorCode = fetched ? QString() : fetched.error().code;
+        if (errorCode != code::notFound && errorCode != code::unreachable) {
+            progress.step(QStringLiteral("Fetching user-data from datasource of type \"%1\"")
+                              .arg(source.type()));
+            co_return fetched;
+        }
+        if (std::exchange(lastReason, fetched.error().text()) != fetched.error().text())
+            progress.unavailable(lastReason);
+        if (clock.elapsed() + pauseMs > patienceMs)
+            co_return fail(code::deadline, QStringLiteral("No datasources available in time"));
+        const std::chrono::milliseconds pause(pauseMs);
+        co_await sleepFor(pause);
+    }
+}
+
+} // namespace qd::cloudconfig

@@ -1,3 +1,0 @@
-# Setting up an installed machine: `init --start`, `join --start` and `reset`.
-qd_library(qd_install
-    LINKS qd_base qd_config qd_localcluster qd_membership qd_network qd_options qd_security qd_unitfile Qt6::Core Qt6::Network)

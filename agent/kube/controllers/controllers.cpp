@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/controllers.h"
+
+#include "agent/kube/controllers/engine/manager.h"
+#include "shared/formats/kube/status.h"
+
+#include <QTimer>
+
+namespace qd::kube::controllers {
+namespace {
+
+/// Deadlines are in wall-clock time and may be years away; a timer's interval is an int.
+constexpr qint64 kMaxWakeIntervalMs = 3'600'000;
+
+Task<ObjectPtr> perform(Context context, Action action)
+{
+    if (action.type == Action::Type::Sync) {
+        const auto synced = co_await context.cache.sync();
+        co_return synced.map([] { return ObjectPtr(); });
+    }
+    if (action.type == Action::Type::Create) {
+        auto creation = context.api.create(action.kind, action.json, WriteOptions());
+        const auto written = co_await creation;
+        co_return written.map([](const Written &result) { return result.object; });
+    }
+    const ObjectPtr target = action.target;
+    if (action.type == Action::Type::Remove) {
+        DeleteOptions options;
+        options.propagation = action.propagation;
+        options.uid = target->uid;
+        options.resourceVersion = target->resourceVersion;
+        auto removal = context.api.remove(target->key, options);
+        const auto removed = co_await removal;
+        co_return removed.map([](const Removed &result) { return result.object; });
+    }
+    const Mutation replace = [target, json = action.json](QJsonObject &object) -> Result<void> {
+        if (stringAt(object, "metadata.resourceVersion").toULongLong() != target->resourceVersion)
+            return fail(conflictError(target->key, "the object has been modified"));
+        object = json;
+        return {};
+    };
+    auto mutation = context.api.mutate(target->key, target->uid, replace);
+    co_return co_await mutation;
+}
+
+/// One term of leadership. Destroying it abandons the plans in progress.
+class ControllerTerm : public QObject {
+public:
+    explicit ControllerTerm(const Context &context)
+        : m_context(context)
+    {
+        m_timer.setSingleShot(true);
+        m_timer.setTimerType(Qt::PreciseTimer);
+        connect(&m_timer, &QTimer::timeout, this, &ControllerTerm::advance);
+        takeOver().spawn(this, [](const Result<void> &) {});
+    }
+
+private:
+    Task<> takeOver()
+    {
+        // The constructor runs in a signal of the cache, in which nothing may be started.
+        for (qint64 delayMs = 0;; delayMs = 500) {
+            co_await sleepFor(std::chrono::milliseconds(delayMs));
+            const auto synced = co_await m_context.cache.sync();
+            if (synced)
+                break;
+        }
+        m_manager.emplace(m_context.state(), m_context.clock);
+        connect(&m_context.cache, &Cache::changed, this, [this](const Change &change) {
+            m_manager->observe(change);
+            advanceSoon();
+        });
+        advanceSoon();
+        co_return {};
+    }
+
+    void advanceSoon()
+    {
+        if (!m_timer.isActive() || m_timer.interval() > 0)
+            m_timer.start(0);
+    }
+
+    void advance()
+    {
+        const Manager::Output output = m_manager->advance();
+        if (output.wakeMs) {
+            const qint64 delayMs = *output.wakeMs - m_context.clock.monotonicMs();
+            m_timer.start(int(std::clamp<qint64>(delayMs, 0, kMaxWakeIntervalMs)));
+        }
+        for (const auto &[subject, component, notice] : output.events)
+            m_context.events.record(
+                *subject, component, notice.type, notice.reason, notice.message);
+        for (const Manager::Request &request : output.requests) {
+            perform(m_context, request.action)
+                .spawn(this, [this, id = request.id](const Result<ObjectPtr> &result) {
+                    m_manager->complete(id, result);
+                    advanceSoon();
+                });
+        }
+    }
+
+    Context m_context;
+    std::optional<Manager> m_manager;
+    QTimer m_timer;
+};
+
+class ControllerDriver : public QObject {
+public:
+    ControllerDriver(const Context &context, Leadership &leadership)
+        : m_context(context)
+        , m_leadership(leadership)
+    {
+        // Queued, because a term must not be destroyed from inside one of its own writes.
+        connect(
+            &leadership, &Leadership::changed, this,
+            [this] {
+                m_term.reset();
+                update();
+            },
+            Qt::QueuedConnection);
+        connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
+            if (change.kind() == Kind::Namespace)
+                update();
+        });
+        update();
+    }
+
+private:
+    void update()
+    {
+        if (!m_term && m_leadership.isLeader() && m_context.cache.isActive())
+            m_term = std::make_unique<ControllerTerm>(m_context);
+    }
+
+    Context m_context;
+    Leadership &m_leadership;
+    std::unique_ptr<ControllerTerm> m_term;
+};
+
+} // namespace
+
+control::Feature start(const Context &context, Leadership &leadership)
+{
+    return std::make_unique<ControllerDriver>(context, leadership);
+}
+
+} // namespace qd::kube::controllers

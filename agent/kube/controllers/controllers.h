@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/kube/core/context.h"
+#include "agent/kube/core/leadership.h"
+
+namespace qd::kube::controllers {
+
+control::Feature start(const Context &context, Leadership &leadership);
+
+} // namespace qd::kube::controllers

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/dns/cluster_dns.h"
+
+#include "agent/cluster/control/event_sink.h"
+#include "agent/kube/dns/server.h"
+#include "agent/kube/proxy/engine/rules.h"
+#include "agent/network/overlay/node_status.h"
+#include "shared/base/log.h"
+
+namespace qd::kube::dns {
+namespace {
+
+constexpr int kListenRetryMs = 2000;
+
+/// Feeds the zone from the cache and the store, and serves it once the cluster is active.
+class ClusterDns : public QObject {
+public:
+    ClusterDns(const Context &context, const control::FeatureContext &agent)
+        : m_context(context)
+        , m_events(agent.events)
+        , m_skyMirror(agent.store, {.key = kSkyDirectory}, skyCallbacks())
+    {
+        connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
+            m_tracker.note(change);
+            // Only to bound what the tracker holds for a node whose DNS is never used.
+            if (change.kind() == Kind::Service && !change.after)
+                QTimer::singleShot(0, this, &ClusterDns::updateZone);
+            activate();
+        });
+        m_tracker.noteAll(context.state());
+        activate();
+    }
+
+private:
+    void activate()
+    {
+        if (m_server || !m_context.cache.isActive())
+            return;
+        const network::Subnet services = m_context.state().serviceRange();
+        m_zone.setServiceRange(services);
+        m_server = std::make_unique<Server>(
+            [this](const Request &request, const std::optional<QByteArray> &upstream) {
+                updateZone();
+                return respond(m_zone, m_context.clock.wallUs(), request, upstream);
+            },
+            m_context.clock, services);
+        QTimer::singleShot(0, this, [this] {
+            m_skyMirror.start();
+            listen();
+        });
+    }
+
+    void listen()
+    {
+        const auto listening = m_server->listen(proxy::kDnsListenPort);
+        constexpr auto part = network::NodeStatus::Part::Dns;
+        if (listening) {
+            m_context.networkStatus->setProblem(part, {});
+            return;
+        }
+        QTimer::singleShot(kListenRetryMs, this, &ClusterDns::listen);
+        const QString message = QStringLiteral("Cluster DNS cannot listen on port %1: %2")
+                                    .arg(proxy::kDnsListenPort)
+                                    .arg(listening.error().text());
+        if (!m_context.networkStatus->setProblem(part, message))
+            return;
+        qCWarning(lcNode).noquote() << message;
+        m_events.record(
+            {.severity = ClusterEvent::Severity::Error,
+             .kind = "services.failed",
+             .subject = "dns",
+             .message = message});
+    }
+
+    void updateZone()
+    {
+        for (const proxy::Service &service : m_tracker.takeChanges(m_context.state()))
+            m_zone.set(service);
+    }
+
+    store::Mirror::Callbacks skyCallbacks()
+    {
+        const auto reset = [this](const store::Node *root) {
+            m_zone.sky() = {};
+            if (root)
+                putSkyKeys(*root);
+        };
+        const auto changed = [this](const store::Event &event) {
+            if (store::isRemoval(event))
+                m_zone.sky().remove(event.node.key);
+            else
+                putSkyKeys(event.node);
+        };
+        return {reset, changed, {}};
+    }
+
+    void putSkyKeys(const store::Node &node)
+    {
+        m_zone.sky().put(node.key, node.value, node.expirationUs);
+        for (const store::Node &child : node.children)
+            putSkyKeys(child);
+    }
+
+    Context m_context;
+    control::EventSink &m_events;
+    proxy::ServiceTracker m_tracker;
+    Zone m_zone;
+    store::Mirror m_skyMirror;
+    std::unique_ptr<Server> m_server;
+};
+
+} // namespace
+
+control::Feature start(const Context &context, const control::FeatureContext &agent)
+{
+    if (!agent.workloads.unavailable.isEmpty())
+        return nullptr;
+    return std::make_unique<ClusterDns>(context, agent);
+}
+
+} // namespace qd::kube::dns

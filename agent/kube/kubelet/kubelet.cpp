@@ -1,0 +1,366 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/kubelet.h"
+
+#include "agent/containers/native/log_reader.h"
+#include "agent/kube/core/static_pod.h"
+#include "agent/kube/kubelet/pod_worker.h"
+#include "agent/kube/kubelet/static_pods.h"
+#include "shared/base/log.h"
+#include "shared/formats/kube/status.h"
+
+#include <QDir>
+#include <set>
+
+namespace qd::kube::kubelet {
+namespace {
+
+constexpr std::chrono::seconds kSyncRetryDelay{1};
+
+/// Keeps one PodWorker for each pod that is bound to this node or has left something on it.
+class Kubelet : public QObject, public LocalPods {
+public:
+    Kubelet(
+        const NodeServices &node, const control::FeatureContext &agent,
+        const QString &manifestDirectory);
+
+    Task<AttachmentPtr> logs(QString uid, QString container, LogOptions options) override;
+    Task<AttachmentPtr> exec(QString uid, QString container, ExecOptions options) override;
+    Result<QString> networkNamespace(const QString &uid) const override;
+    Task<QMap<QString, containers::Counters>> counters(QString uid) override;
+    void followHold();
+
+private:
+    void recover();
+    void handle(const Change &change);
+    void accept(const Object &pod);
+    void add(const QJsonObject &pod);
+    void runStaticPods();
+    void requestSync();
+    Task<> synchronize();
+    void reconcile();
+    Task<> refuse(ObjectPtr pod);
+    Result<const PodWorker *> find(const QString &uid) const;
+    /// The IDs of the pod's running containers, by name.
+    StringMap runningContainers(const QString &uid) const;
+
+    NodeServices m_node;
+    const QString m_unavailable;
+    std::map<QString, std::unique_ptr<PodWorker>> m_workers; ///< by UID
+    std::multimap<Key, QString> m_readers; ///< the UIDs of the pods that refer to an object
+    std::set<QString> m_unreadable;        ///< UIDs that have remains but no stored pod
+    StaticPods m_static;
+    bool m_isHeld = !m_node.hold().isEmpty();
+    bool m_needsSync = false;
+    TaskHandle m_syncing;
+};
+
+Kubelet::Kubelet(
+    const NodeServices &node, const control::FeatureContext &agent,
+    const QString &manifestDirectory)
+    : m_node(node)
+    , m_unavailable(agent.workloads.unavailable)
+    , m_static(node.context, agent, manifestDirectory, [this] { runStaticPods(); })
+{
+    connect(&m_node.context.cache, &Cache::changed, this, &Kubelet::handle);
+    connect(
+        &m_node.runtime, &nativeruntime::NativeRuntime::podChanged, this,
+        [this](const QString &uid) {
+            if (const auto worker = m_workers.find(uid); worker != m_workers.end())
+                worker->second->schedule();
+        });
+    if (m_node.runtime.services())
+        recover();
+    if (!m_workers.empty() || !m_unreadable.empty() ||
+        !m_node.context.state().podsOnNode(m_node.context.nodeName).empty())
+        requestSync();
+}
+
+/// The stored pods go on at once, because a quorum may be a long time coming.
+void Kubelet::recover()
+{
+    const nativeruntime::Layout &layout = m_node.runtime.services()->layout;
+    QStringList uids = QDir(PodPaths::parent(layout)).entryList(QDir::Dirs | QDir::NoDotAndDotDot) +
+                       m_node.runtime.podUids();
+    uids.removeDuplicates();
+    for (const QString &uid : std::as_const(uids)) {
+        if (!isPodUid(uid))
+            continue;
+        if (const auto pod = loadPod(PodPaths(layout, uid))) {
+            add(*pod);
+        } else {
+            qCWarning(lcNode).noquote() << "Cannot load pod" << uid << pod.error().text();
+            m_unreadable.insert(uid);
+        }
+    }
+    StaticPods::Pods running;
+    for (const auto &[uid, worker] : m_workers) {
+        if (isStaticPodUid(uid))
+            running.insert(uid, worker->machine().pod());
+    }
+    m_static.start(running);
+}
+
+/// The new version of a static pod starts when the old one is gone, whose ports it may need.
+void Kubelet::runStaticPods()
+{
+    const StaticPods::Pods &wanted = m_static.pods();
+    std::set<Key> present;
+    for (const auto &[uid, worker] : m_workers) {
+        if (!isStaticPodUid(uid))
+            continue;
+        present.insert(worker->key());
+        if (!wanted.contains(uid))
+            worker->orphan();
+    }
+    for (auto pod = wanted.begin(); pod != wanted.end(); ++pod) {
+        if (!m_workers.contains(pod.key()) && !present.contains(keyOf(Kind::Pod, *pod))) {
+            add(*pod);
+            requestSync();
+        }
+    }
+}
+
+void Kubelet::handle(const Change &change)
+{
+    const QString &nodeName = m_node.context.nodeName;
+    const Key &key = change.object().key;
+    const auto isMirror = [&nodeName](const ObjectPtr &pod) {
+        return pod && pod->nodeName == nodeName && isStaticPodUid(pod->uid);
+    };
+    const bool mayUnblockMirror =
+        key.kind == Kind::Namespace || (!change.before && key.kind == Kind::Node) ||
+        (!change.after && key.kind == Kind::Pod && key.name.endsWith(nodeName));
+    if (mayUnblockMirror || isMirror(change.before) || isMirror(change.after))
+        m_static.requestMirroring();
+    if (key.kind == Kind::Pod) {
+        const bool isOurs = change.after && change.after->nodeName == nodeName;
+        const bool isGone = change.before && change.before->nodeName == nodeName &&
+                            (!isOurs || change.after->uid != change.before->uid);
+        if (isOurs && m_node.isSynced)
+            accept(*change.after);
+        // A removal may come from a listing that is behind. Only a finished pod has nothing to
+        // lose.
+        const auto worker = isGone ? m_workers.find(change.before->uid) : m_workers.end();
+        if (worker != m_workers.end() && change.before->deleting &&
+            worker->second->machine().isFinished() && !isMirror(change.before))
+            worker->second->orphan();
+        else if (worker != m_workers.end() || (isOurs && !m_node.isSynced))
+            requestSync();
+    } else if (key.kind == Kind::Node && key.name == nodeName) {
+        for (const auto &[uid, worker] : m_workers)
+            worker->schedule();
+    } else {
+        const auto [first, last] = m_readers.equal_range(key);
+        for (auto reader = first; reader != last; ++reader)
+            m_workers.at(reader->second)->noteInputChange();
+    }
+}
+
+void Kubelet::followHold()
+{
+    if (std::exchange(m_isHeld, !m_node.hold().isEmpty()) && !m_isHeld) {
+        for (const auto &[uid, worker] : m_workers)
+            worker->noteInputChange();
+    }
+}
+
+void Kubelet::accept(const Object &pod)
+{
+    const auto worker = m_workers.find(pod.uid);
+    if (isStaticPodUid(pod.uid) && m_node.runtime.services()) {
+        if (worker != m_workers.end()) // a mirror only receives the status
+            worker->second->schedule();
+    } else if (worker != m_workers.end()) {
+        worker->second->update(pod.json);
+    } else if (m_node.runtime.services() && isPodUid(pod.uid)) {
+        add(pod.json);
+    } else {
+        refuse(std::make_shared<Object>(pod)).spawn(this, [](const Result<void> &) {});
+    }
+}
+
+void Kubelet::add(const QJsonObject &pod)
+{
+    const QString uid = stringAt(pod, "metadata.uid");
+    const QList<Key> inputs = referencedObjects(pod);
+    for (const Key &key : inputs)
+        m_readers.emplace(key, uid);
+    const auto &worker = m_workers[uid] = std::make_unique<PodWorker>(m_node, pod);
+    const auto forget = [this, uid] {
+        std::erase_if(m_readers, [&uid](const auto &reader) { return reader.second == uid; });
+        m_workers.erase(uid);
+        if (isStaticPodUid(uid))
+            runStaticPods();
+    };
+    connect(worker.get(), &PodWorker::removed, this, forget, Qt::QueuedConnection);
+}
+
+void Kubelet::requestSync()
+{
+    m_needsSync = true;
+    if (!m_syncing.isRunning())
+        m_syncing = synchronize().spawn(this, [](const Result<void> &) {});
+}
+
+Task<> Kubelet::synchronize()
+{
+    co_await sleepFor(std::chrono::milliseconds(0)); // leaves the cache's signal
+    while (std::exchange(m_needsSync, false)) {
+        const auto synced = co_await m_node.context.cache.sync();
+        if (synced) {
+            reconcile();
+        } else {
+            m_needsSync = true;
+            co_await sleepFor(kSyncRetryDelay);
+        }
+    }
+    co_return {};
+}
+
+/// The cache is current, so a pod that is not in it is gone.
+void Kubelet::reconcile()
+{
+    const bool isFirst = !std::exchange(m_node.isSynced, true);
+    std::set<QString> bound;
+    for (const ObjectPtr &pod : m_node.context.state().podsOnNode(m_node.context.nodeName)) {
+        bound.insert(pod->uid);
+        if (isFirst)
+            accept(*pod);
+    }
+    for (const QString &uid : std::exchange(m_unreadable, {})) {
+        if (m_workers.contains(uid))
+            continue;
+        QJsonArray specs; // enough to stop its containers
+        for (const QString &name : runningContainers(uid).keys())
+            specs.append(QJsonObject{{"name", name}});
+        add(
+            {{"metadata", QJsonObject{{"uid", uid}}},
+             {"spec", QJsonObject{{"containers", specs}}}});
+        if (isStaticPodUid(uid)) // its manifest is gone, or it would have a worker
+            m_workers.at(uid)->orphan();
+    }
+    for (const auto &[uid, worker] : m_workers) {
+        if (!bound.contains(uid) && !isStaticPodUid(uid))
+            worker->orphan();
+    }
+}
+
+/// A node that cannot run containers leaves its pods pending, but lets them be deleted.
+Task<> Kubelet::refuse(ObjectPtr pod)
+{
+    co_await sleepFor(std::chrono::milliseconds(0)); // leaves the cache's signal
+    if (!pod->deleting) {
+        if (stringAt(pod->json, "status.phase") == u"Pending")
+            m_node.context.events.record(
+                *pod, "kubelet", EventType::Warning, "FailedCreatePodSandBox", m_unavailable);
+        co_return {};
+    }
+    DeleteOptions options;
+    options.gracePeriodSeconds = 0;
+    options.uid = pod->uid;
+    for (;;) {
+        const ObjectPtr current = m_node.context.state().find(pod->key);
+        if (!current || current->uid != pod->uid ||
+            integerAt(current->json, "metadata.deletionGracePeriodSeconds") == 0)
+            co_return {};
+        if (const auto removed = co_await m_node.context.api.remove(pod->key, options); removed)
+            co_return {};
+        co_await sleepFor(kSyncRetryDelay);
+    }
+}
+
+Result<const PodWorker *> Kubelet::find(const QString &uid) const
+{
+    if (const auto worker = m_workers.find(uid); worker != m_workers.end())
+        return worker->second.get();
+    return fail(badRequestError(
+        m_unavailable.isEmpty()
+            ? QStringLiteral("the pod has not started on node \"%1\"").arg(m_node.context.nodeName)
+            : m_unavailable));
+}
+
+StringMap Kubelet::runningContainers(const QString &uid) const
+{
+    StringMap ids;
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(uid)) {
+        if (const nativeruntime::Record &record = instance->record();
+            record.pod && instance->status().pid != 0)
+            ids.insert(record.pod->container, record.id);
+    }
+    return ids;
+}
+
+Task<LocalPods::AttachmentPtr> Kubelet::logs(QString uid, QString container, LogOptions options)
+{
+    const auto id = find(uid).and_then([&](const PodWorker *worker) {
+        return runForLog(
+            worker->machine().pod(), worker->machine().status(), container, options.previous);
+    });
+    if (!id)
+        co_return fail(id.error());
+    constexpr qint64 kMaxSinceMs = std::numeric_limits<qint64>::max() / 1000;
+    const nativeruntime::LogSelection selection{
+        int(std::min<qint64>(options.tailLines.value_or(-1), std::numeric_limits<int>::max())),
+        options.follow, std::clamp<qint64>(options.sinceMs.value_or(0), 0, kMaxSinceMs) * 1000,
+        options.timestamps};
+    auto log = m_node.runtime.readLog(*id, selection);
+    if (!log)
+        co_return fail(
+            badRequestError("unable to retrieve container logs for " + kContainerIdPrefix + *id));
+    co_return std::move(log);
+}
+
+Task<LocalPods::AttachmentPtr> Kubelet::exec(QString uid, QString container, ExecOptions options)
+{
+    const QString id = runningContainers(uid).value(container);
+    if (id.isEmpty())
+        co_return fail(
+            badRequestError(QStringLiteral("container not found (\"%1\")").arg(container)));
+    api::ContainerExec request;
+    request.command = options.command;
+    request.input = options.input;
+    request.terminal = options.terminal;
+    auto opening = options.command.isEmpty() ? m_node.runtime.attach(id, options.input)
+                                             : m_node.runtime.exec(id, request);
+    auto attachment = co_await opening;
+    if (!attachment)
+        co_return fail(statusError(500, "InternalError", attachment.error().text()));
+    co_return std::move(attachment);
+}
+
+Result<QString> Kubelet::networkNamespace(const QString &uid) const
+{
+    return find(uid).and_then([](const PodWorker *worker) -> Result<QString> {
+        if (!worker->sandbox())
+            return fail(badRequestError(
+                QStringLiteral("pod \"%1\" is not running").arg(worker->key().name)));
+        return worker->sandbox()->access().namespacePath;
+    });
+}
+
+Task<QMap<QString, containers::Counters>> Kubelet::counters(QString uid)
+{
+    QMap<QString, containers::Counters> all;
+    const StringMap ids = runningContainers(uid);
+    for (auto id = ids.begin(); id != ids.end(); ++id) {
+        if (const auto one = co_await m_node.runtime.counters(id.value()))
+            all.insert(id.key(), *one);
+    }
+    co_return all;
+}
+
+} // namespace
+
+std::unique_ptr<LocalPods> start(
+    const Context &context, const control::FeatureContext &agent,
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
+    const QString &manifestDirectory)
+{
+    auto kubelet = std::make_unique<Kubelet>(
+        NodeServices{context, runtime, images, [&fleet] { return fleet.podHold(); }}, agent,
+        manifestDirectory);
+    QObject::connect(&fleet, &fleet::Service::stateChanged, kubelet.get(), &Kubelet::followHold);
+    return kubelet;
+}
+
+} // namespace qd::kube::kubelet

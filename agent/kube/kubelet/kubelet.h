@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/containers/images/image_service.h"
+#include "agent/containers/native/native_runtime.h"
+#include "agent/fleet/service.h"
+#include "agent/kube/core/context.h"
+#include "agent/kube/core/local_pods.h"
+
+namespace qd::kube::kubelet {
+
+/// Runs the pods of this node until the result is destroyed, which leaves their containers running.
+/// An empty `manifestDirectory` means no static pods.
+std::unique_ptr<LocalPods> start(
+    const Context &context, const control::FeatureContext &agent,
+    nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
+    const QString &manifestDirectory);
+
+} // namespace qd::kube::kubelet

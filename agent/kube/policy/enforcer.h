@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/kube/core/pod_firewall.h"
+#include "agent/kube/policy/sources.h"
+#include "agent/network/firewall/nftables.h"
+#include "agent/network/overlay/firewall_keeper.h"
+#include "shared/protocol/model/cluster_event.h"
+#include "shared/protocol/model/policy_endpoint.h"
+
+#include <QThreadPool>
+
+namespace qd::policy {
+
+/// Keeps this node's nftables table and Calico routes equal to the model.
+class Enforcer : public QObject, public kube::PodFirewall {
+    Q_OBJECT
+public:
+    using Publish = std::function<void(const QList<PolicyEndpoint> &)>;
+
+    Enforcer(
+        const control::FeatureContext &agent, Sources &sources, network::FirewallKeeper &firewall,
+        QString nodeName, Publish publish);
+
+    void attach(const QJsonObject &pod, const QString &address) override;
+    Task<> admit(QString uid) override;
+    void detach(const QString &uid) override;
+
+    /// Ends after a pass that includes this change of Calico's keys, with that pass's outcome.
+    Task<> settle(quint64 calicoIndex);
+    Inputs inputs() const { return m_sources.inputs(m_localPods); }
+    QList<Ipv4> nodeAddresses() const;
+    QThreadPool &worker() { return m_worker; }
+
+Q_SIGNALS:
+    void progressed();
+
+private:
+    void schedule();
+    bool hasPolicy() const;
+    Task<> run();
+    Task<> install(Model model, bool isCalicoHost);
+    Task<> route(bool isCalicoHost);
+    void publish(const Model &model, const Result<void> &routed);
+    void report(ClusterEvent::Severity severity, const char *kind, const QString &message);
+
+    Sources &m_sources;
+    network::FirewallKeeper &m_firewall;
+    control::EventSink &m_events;
+    const control::Membership &m_membership;
+    const QString m_nodeName;
+    const QString m_markerPath; ///< exists while the node has policy, also across reboots
+    const bool m_isAvailable;
+    Publish m_publish;
+    QMap<QString, Pod> m_localPods; ///< those with a sandbox, by UID
+    QList<Ipv4> m_filtered;         ///< the addresses that the last pass had to filter
+    QStringList m_reported;         ///< the problems of the last pass
+    QByteArray m_installed;         ///< the script of the kernel's table; empty: unknown
+    std::optional<bool> m_forwards; ///< for Calico's interfaces
+    bool m_isMarked;
+    bool m_filtersBridge = false;
+    quint64 m_requested = 0; ///< counts the changes
+    quint64 m_completed = 0; ///< the count at the start of the last finished pass
+    Result<void> m_outcome;  ///< of installing the rules in that pass
+    kube::proxy::Nftables m_nftables;
+    std::unique_ptr<network::KernelMonitor> m_monitor; ///< on a Calico host
+    QTimer m_timer;
+    QTimer m_retryTimer;
+    QThreadPool m_worker;
+    TaskHandle m_running;
+};
+
+} // namespace qd::policy

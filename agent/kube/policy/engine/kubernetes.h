@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/policy/engine/range_set.h"
+#include "shared/formats/kube/labels.h"
+
+/// What the policy model needs of pods and NetworkPolicies.
+namespace qd::policy {
+
+inline const QString kPolicyKeys = QStringLiteral("/registry/networkpolicies");
+inline const QString kPolicyAnnotation = QStringLiteral("projectcalico.org/policy");
+
+struct Pod {
+    QString ns;
+    QString name;
+    QString uid;
+    QString node;
+    Ipv4 address = 0; ///< 0: it has none, has finished, or uses the node's network
+    kube::StringMap labels;
+    QMap<QString, int> ports; ///< by PROTOCOL/NAME, such as "tcp/http"
+    std::optional<QString> annotation;
+    std::optional<QString> legacyAnnotation; ///< under the key "policy"
+
+    bool operator==(const Pod &) const = default;
+};
+
+Pod readPod(const QJsonObject &json);
+
+struct NetworkPolicy {
+    struct Peer {
+        std::optional<RangeSet> block;
+        std::optional<kube::Selector> namespaces; ///< none: the policy's namespace
+        kube::Selector pods;
+    };
+    struct Port {
+        QString protocol; ///< in lower case
+        QString name;
+        RangeSet numbers = RangeSet::all();
+    };
+    /// An empty list matches everything.
+    struct Rule {
+        QList<Peer> peers;
+        QList<Port> ports;
+    };
+
+    QString ns;
+    QString name;
+    kube::Selector pods;
+    std::optional<QList<Rule>> ingress; ///< none: the policy does not isolate this direction
+    std::optional<QList<Rule>> egress;
+    QString problem;
+};
+
+/// From a key below kPolicyKeys. A value that cannot be read gives a policy with a `problem`, which
+/// isolates all pods of its namespace in both directions.
+NetworkPolicy readNetworkPolicy(const QString &key, const QByteArray &value);
+
+} // namespace qd::policy

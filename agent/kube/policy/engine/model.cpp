@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/policy/engine/model.h"
+
+#include <QHash>
+#include <set>
+
+namespace qd::policy {
+namespace {
+
+bool hasGeneratedTag(const Pod &pod, const QString &tag)
+{
+    if (tag == "namespace_" + pod.ns || tag == pod.ns + u'_' + pod.name)
+        return true;
+    for (auto label = pod.labels.begin(); label != pod.labels.end(); ++label) {
+        if (tag == pod.ns + u'_' + label.key() + u'_' + label.value())
+            return true;
+    }
+    return false;
+}
+
+class Compiler {
+public:
+    explicit Compiler(const Inputs &inputs)
+        : m_inputs(inputs)
+    {
+    }
+
+    void addPod(const Pod &pod, Endpoint endpoint)
+    {
+        for (const NetworkPolicy &policy : m_inputs.policies) {
+            if (policy.ns != pod.ns || !policy.pods.matches(pod.labels))
+                continue;
+            const QString name = "NetworkPolicy " + policy.ns + u'/' + policy.name;
+            if (!policy.problem.isEmpty())
+                endpoint.problems.append("Cannot read " + name + ": " + policy.problem);
+            if (policy.ingress)
+                use(endpoint.ingress, name, "<", [&] { return policyRules(policy, name, true); });
+            if (policy.egress)
+                use(endpoint.egress, name, ">", [&] { return policyRules(policy, name, false); });
+        }
+        const bool isolates = m_inputs.calico.hosts.value(pod.node).isolatesNamespaces;
+        if (const auto text = pod.annotation || !isolates ? pod.annotation : pod.legacyAnnotation) {
+            addAnnotation(endpoint, pod.ns, *text);
+        } else if (isolates && !endpoint.ingress.isIsolated() && pod.ns != u"kube-system") {
+            use(endpoint.ingress, "namespace " + pod.ns, {}, [&] {
+                Rule rule;
+                rule.origin = "namespace " + pod.ns + ": allow from the same namespace";
+                rule.sources = podAddresses([&pod](const Pod &each) { return each.ns == pod.ns; });
+                return QList<Rule>{rule};
+            });
+        }
+        m_model.endpoints.append(endpoint);
+    }
+
+    void addWorkload(const Workload &workload, Endpoint endpoint)
+    {
+        if (!workload.problem.isEmpty())
+            endpoint.problems.append("Cannot read " + workload.key + ": " + workload.problem);
+        for (const QString &name : workload.profiles) {
+            const QString problem = m_inputs.calico.profiles.value(name).problem;
+            if (!problem.isEmpty())
+                endpoint.problems.append("Cannot read profile " + name + ": " + problem);
+        }
+        // A profile that cannot be read may have a deny rule, so the others do not apply either.
+        if (!endpoint.problems.isEmpty() || !workload.isActive || workload.profiles.isEmpty()) {
+            const char *reason = !endpoint.problems.isEmpty() ? "unreadable policy"
+                                 : workload.isActive          ? "no profile"
+                                                              : "inactive endpoint";
+            endpoint.ingress.sources = endpoint.egress.sources = QStringList{reason};
+            m_model.endpoints.append(endpoint);
+            return;
+        }
+        for (const QString &name : workload.profiles) {
+            const Profile profile = m_inputs.calico.profiles.value(name);
+            const QString source = "profile " + name;
+            use(endpoint.ingress, source, "<",
+                [&] { return profileRules(profile.inbound, source + ", inbound", {}); });
+            use(endpoint.egress, source, ">",
+                [&] { return profileRules(profile.outbound, source + ", outbound", {}); });
+        }
+        m_model.endpoints.append(endpoint);
+    }
+
+    Model take() { return std::move(m_model); }
+
+private:
+    /// Endpoints share a list, which `source` and `variant` identify.
+    void
+    use(Filter &filter, const QString &source, const QString &variant,
+        const std::function<QList<Rule>()> &resolve)
+    {
+        const QString key = source + u'\n' + variant;
+        if (!m_listIndexes.contains(key)) {
+            m_listIndexes.insert(key, m_model.lists.size());
+            m_model.lists.append(resolve());
+        }
+        filter.sources.append(source);
+        filter.lists.append(m_listIndexes.value(key));
+    }
+
+    void addAnnotation(Endpoint &endpoint, const QString &ns, const QString &text)
+    {
+        const auto rules = parseAnnotation(text);
+        if (!rules)
+            endpoint.problems.append("Cannot read the policy annotation: " + rules.error().text());
+        use(endpoint.ingress, "annotation", ns + u'\n' + text,
+            [&] { return profileRules(rules.value_or(QList<ProfileRule>()), "annotation,", ns); });
+    }
+
+    RangeSet podAddresses(const std::function<bool(const Pod &)> &matches) const
+    {
+        QList<RangeSet::Range> addresses;
+        for (const Pod &pod : m_inputs.pods) {
+            if (pod.address != 0 && matches(pod))
+                addresses.append({pod.address, pod.address});
+        }
+        return RangeSet(addresses);
+    }
+
+    RangeSet taggedAddresses(const QString &tag)
+    {
+        if (m_tags.contains(tag))
+            return m_tags.value(tag);
+        QList<RangeSet::Range> addresses =
+            podAddresses([&tag](const Pod &pod) { return hasGeneratedTag(pod, tag); }).ranges();
+        const auto hasTag = [&](const QString &profile) {
+            return m_inputs.calico.profiles.value(profile).tags.contains(tag);
+        };
+        for (const Workload &workload : m_inputs.calico.workloads) {
+            if (!std::ranges::any_of(workload.profiles, hasTag))
+                continue;
+            for (const Ipv4 address : workload.addresses)
+                addresses.append({address, address});
+        }
+        return m_tags[tag] = RangeSet(addresses);
+    }
+
+    RangeSet sideAddresses(const ProfileRule::Side &side, const QString &ns)
+    {
+        RangeSet addresses =
+            side.net.isEmpty() ? RangeSet::all() : parseCidr(side.net).value_or(RangeSet());
+        if (!side.tag.isEmpty())
+            addresses = addresses & taggedAddresses(side.tag);
+        if (side.label.isEmpty())
+            return addresses;
+        const auto selector = kube::Selector::fromMap(
+            {{side.label.section(u'=', 0, 0), side.label.section(u'=', 1)}});
+        return addresses & podAddresses([&](const Pod &pod) {
+                   return pod.ns == ns && selector.matches(pod.labels);
+               });
+    }
+
+    QList<Rule> profileRules(const QList<ProfileRule> &list, const QString &name, const QString &ns)
+    {
+        const auto ports = [](const ProfileRule::Side &side) {
+            return side.ports.isEmpty() ? RangeSet::all() : RangeSet(side.ports);
+        };
+        QList<Rule> rules;
+        for (const ProfileRule &rule : list) {
+            rules.append(
+                {name + " rule " + QString::number(rules.size() + 1) + ": " + rule.text(),
+                 rule.allows, protocolNumber(rule.protocol), rule.icmpType, rule.icmpCode,
+                 sideAddresses(rule.source, ns), sideAddresses(rule.destination, ns),
+                 ports(rule.source), ports(rule.destination)});
+        }
+        return rules;
+    }
+
+    RangeSet peerAddresses(const NetworkPolicy::Peer &peer, const QString &ns) const
+    {
+        if (peer.block)
+            return *peer.block;
+        return podAddresses([&](const Pod &pod) {
+            const auto labels = m_inputs.namespaceLabels.find(pod.ns);
+            const bool isInScope = peer.namespaces ? labels != m_inputs.namespaceLabels.end() &&
+                                                         peer.namespaces->matches(*labels)
+                                                   : pod.ns == ns;
+            return isInScope && peer.pods.matches(pod.labels);
+        });
+    }
+
+    /// A port's name stands for a number on each destination pod, in both directions.
+    void addPort(QList<Rule> &rules, Rule rule, const NetworkPolicy::Port &port) const
+    {
+        rule.protocol = protocolNumber(port.protocol);
+        rule.destinationPorts = port.numbers;
+        if (port.name.isEmpty())
+            return rules.append(rule);
+        QMap<quint32, QList<RangeSet::Range>> podsByNumber;
+        const QString key = port.protocol + u'/' + port.name;
+        for (const Pod &pod : m_inputs.pods) {
+            if (pod.address != 0 && pod.ports.contains(key))
+                podsByNumber[pod.ports.value(key)].append({pod.address, pod.address});
+        }
+        for (auto pods = podsByNumber.cbegin(); pods != podsByNumber.cend(); ++pods) {
+            Rule &named = rules.emplace_back(rule);
+            named.destinations = rule.destinations & RangeSet(pods.value());
+            named.destinationPorts = RangeSet(QList<RangeSet::Range>{{pods.key(), pods.key()}});
+        }
+    }
+
+    QList<Rule> policyRules(const NetworkPolicy &policy, const QString &name, bool isIngress) const
+    {
+        QList<Rule> rules;
+        int number = 0;
+        for (const NetworkPolicy::Rule &each : isIngress ? *policy.ingress : *policy.egress) {
+            Rule rule;
+            rule.origin = name + (isIngress ? ", ingress rule " : ", egress rule ") +
+                          QString::number(++number);
+            QList<RangeSet::Range> peers;
+            for (const NetworkPolicy::Peer &peer : each.peers)
+                peers += peerAddresses(peer, policy.ns).ranges();
+            if (!each.peers.isEmpty())
+                (isIngress ? rule.sources : rule.destinations) = RangeSet(peers);
+            if (each.ports.isEmpty())
+                rules.append(rule);
+            for (const NetworkPolicy::Port &port : each.ports)
+                addPort(rules, rule, port);
+        }
+        return rules;
+    }
+
+    const Inputs &m_inputs;
+    Model m_model;
+    QHash<QString, qsizetype> m_listIndexes;
+    QHash<QString, RangeSet> m_tags;
+};
+
+} // namespace
+
+Model compile(const Inputs &inputs, const std::function<bool(const Endpoint &)> &isWanted)
+{
+    Compiler compiler(inputs);
+    std::set<std::pair<QString, Ipv4>> taken;
+    for (const Pod &pod : inputs.pods) {
+        Endpoint endpoint;
+        endpoint.type = Endpoint::Type::Pod;
+        endpoint.name = "pod/" + pod.ns + u'/' + pod.name;
+        endpoint.node = pod.node;
+        endpoint.addresses = {pod.address};
+        if (pod.address != 0 && taken.emplace(pod.node, pod.address).second && isWanted(endpoint))
+            compiler.addPod(pod, endpoint);
+    }
+    for (const Workload &workload : inputs.calico.workloads) {
+        Endpoint endpoint;
+        endpoint.type = Endpoint::Type::Container;
+        endpoint.name = "container/" + workload.name;
+        endpoint.node = workload.host;
+        endpoint.interface = workload.interface;
+        endpoint.mac = workload.mac;
+        for (const Ipv4 address : workload.addresses) {
+            if (taken.emplace(workload.host, address).second)
+                endpoint.addresses.append(address);
+            else
+                endpoint.problems.append(network::formatIpv4(address) + " is assigned twice.");
+        }
+        if (isWanted(endpoint))
+            compiler.addWorkload(workload, endpoint);
+    }
+    return compiler.take();
+}
+
+} // namespace qd::policy

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/policy/host.h"
+
+#include "agent/containers/native/blocking.h"
+#include "agent/containers/native/network_config.h"
+#include "agent/network/overlay/driver/netlink.h"
+
+#include <QFile>
+#include <net/if.h>
+
+namespace qd::policy {
+namespace {
+
+/// Marks this module's routes. The overlay uses 113.
+constexpr quint8 kCalicoRouteProtocol = 114;
+
+Result<void> runLine(const QString &line)
+{
+    return runPrograms({line.split(u' ')});
+}
+
+/// The kernel chooses the link of a route with a gateway.
+QMap<Ipv4, network::Route>
+plannedCalicoRoutes(const Calico &calico, const QString &host, const QList<Ipv4> &nodes)
+{
+    QMap<Ipv4, network::Route> routes;
+    for (const Workload &workload :
+         calico.hosts.contains(host) ? calico.workloads : QList<Workload>()) {
+        const bool isLocal = workload.host == host;
+        const Ipv4 gateway = isLocal ? 0 : calico.hosts.value(workload.host).address;
+        const int link = isLocal ? int(if_nametoindex(qPrintable(workload.interface))) : 0;
+        for (const Ipv4 address : workload.addresses) {
+            if ((gateway != 0 || link != 0) && calico.poolOf(address) && !nodes.contains(address) &&
+                (isLocal || !routes.contains(address)))
+                routes[address] = {{address, 32}, gateway, link, false, kCalicoRouteProtocol};
+        }
+    }
+    return routes;
+}
+
+} // namespace
+
+Result<void> runPrograms(const QList<QStringList> &programs)
+{
+    for (const QStringList &arguments : programs) {
+        if (const auto output = nativeruntime::runProgram({arguments, {}, {}}); !output)
+            return fail(output.error().during(arguments.join(u' ')));
+    }
+    return {};
+}
+
+Result<void> removeInterfaces(const QStringList &names)
+{
+    for (const QString &name : names) {
+        auto removed = runLine("ip link delete " + name);
+        if (!removed && if_nametoindex(qPrintable(name)) != 0)
+            return removed;
+    }
+    return {};
+}
+
+Result<QList<network::Subnet>> readLocalSubnets()
+{
+    const auto netlink = network::Netlink::open();
+    const auto addresses = netlink.and_then([](const auto &open) { return open->addresses(); });
+    if (!addresses)
+        return fail(addresses.error().during("Cannot read this node's addresses"));
+    QList<network::Subnet> subnets;
+    for (const network::Address &each : *addresses)
+        subnets.append(each.address);
+    return subnets;
+}
+
+Result<bool> filterBridge()
+{
+    const QString bridge = QLatin1String(nativeruntime::kBridgeName);
+    if (if_nametoindex(qPrintable(bridge)) == 0)
+        return false;
+    if (!QFile::exists("/proc/sys/net/bridge")) {
+        if (auto loaded = runLine("modprobe br_netfilter"); !loaded)
+            return fail(loaded.error());
+    }
+    return runLine("ip link set " + bridge + " type bridge nf_call_iptables 1 nf_call_ip6tables 1")
+        .map([] { return true; });
+}
+
+Result<void> setCalicoForwarding(bool isOn)
+{
+    for (const char *direction : {"-i", "-o"}) {
+        const auto rule = [direction](const char *verb) {
+            return runLine(QStringLiteral("iptables --wait %1 FORWARD %2 cali+ -m comment "
+                                          "--comment quarterdeck-policy -j ACCEPT")
+                               .arg(verb, direction));
+        };
+        if (rule("-C").has_value() == isOn)
+            continue;
+        if (auto changed = rule(isOn ? "-A" : "-D"); !changed)
+            return changed;
+    }
+    QFile setting(QStringLiteral("/proc/sys/net/ipv4/ip_forward"));
+    if (isOn &&
+        (!setting.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || setting.write("1") < 0))
+        return fail(code::io, "Cannot enable IP forwarding: " + setting.errorString());
+    return {};
+}
+
+Result<void> syncCalicoRoutes(const Calico &calico, const QString &host, const QList<Ipv4> &nodes)
+{
+    const auto netlink = network::Netlink::open();
+    const auto present = netlink.and_then([](const auto &open) { return open->routes(); });
+    if (!present)
+        return fail(present.error());
+    QMap<Ipv4, network::Route> missing = plannedCalicoRoutes(calico, host, nodes);
+    Result<void> outcome;
+    const auto note = [&outcome](const network::Route &route, const Result<void> &changed) {
+        if (!changed)
+            outcome = fail(changed.error().during("Cannot route " + route.destination.text()));
+    };
+    for (const network::Route &route : *present) {
+        if (route.protocol != kCalicoRouteProtocol)
+            continue;
+        const auto planned = missing.find(route.destination.address);
+        if (planned == missing.end())
+            note(route, (*netlink)->remove(route));
+        else if (
+            planned->gateway == route.gateway && (route.gateway || planned->link == route.link))
+            missing.erase(planned);
+    }
+    for (const network::Route &route : std::as_const(missing))
+        note(route, (*netlink)->add(route));
+    return outcome;
+}
+
+} // namespace qd::policy

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/cache.h"
+#include "agent/kube/policy/engine/model.h"
+
+namespace qd::policy {
+
+/// Adds the values at and below `node`.
+void collectKeys(const store::Node &node, Keys &keys);
+/// A recursive read through a quorum. Awaiting it gives the store's response.
+Task<store::Event> readCurrent(store::StoreClient &store, const QString &key);
+bool isMissingKey(const Error &error);
+
+/// The inputs of the model, kept current. NetworkPolicies are read from their keys, because the
+/// cache omits an object that it cannot decode.
+class Sources : public QObject {
+    Q_OBJECT
+public:
+    Sources(store::StoreClient &store, kube::Cache &cache);
+
+    /// Everything has been read through a quorum once. Until then, the inputs may be old or empty.
+    bool isCurrent() const { return m_isCurrent; }
+    /// As far as is known, also before isCurrent().
+    bool hasNetworkPolicies() const;
+    const Calico &calico() const;
+    quint64 calicoIndex() const { return m_calicoMirror.index(); }
+    /// The same pod in the API; null if there is none.
+    const Pod *find(const Pod &pod) const;
+    /// `local` replaces the API's versions of these pods.
+    Inputs inputs(const QMap<QString, Pod> &local) const;
+
+Q_SIGNALS:
+    void changed();
+
+private:
+    Task<> load();
+    void noteChange(const kube::Change &change);
+    store::Mirror::Callbacks callbacksFor(const QString &root);
+    void put(const store::Node &node);
+    void removeBelow(const QString &key);
+
+    store::StoreClient &m_store;
+    kube::Cache &m_cache;
+    bool m_isCurrent = false;
+    QMap<kube::Key, Pod> m_pods;
+    QMap<QString, NetworkPolicy> m_policies; ///< by store key
+    Keys m_calicoKeys;
+    mutable std::optional<Calico> m_calico; ///< parsed on demand
+    store::Mirror m_policyMirror;
+    store::Mirror m_calicoMirror;
+};
+
+} // namespace qd::policy

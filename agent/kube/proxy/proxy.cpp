@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/proxy/proxy.h"
+
+#include "agent/cluster/control/event_sink.h"
+#include "agent/kube/proxy/conntrack.h"
+#include "agent/kube/proxy/engine/table.h"
+#include "agent/kube/proxy/range_guard.h"
+#include "agent/network/firewall/nftables.h"
+#include "agent/network/overlay/driver/firewall.h"
+#include "agent/network/overlay/driver/socket_address.h"
+#include "agent/network/overlay/engine/firewall_rules.h"
+#include "agent/network/overlay/firewall_keeper.h"
+#include "shared/async/async.h"
+#include "shared/base/log.h"
+
+namespace qd::kube::proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Changes that arrive during this pause share the next transaction.
+constexpr auto kPauseBetweenUpdates = 30ms;
+constexpr std::chrono::milliseconds kMinRepairDelay = 50ms;
+constexpr std::chrono::milliseconds kMaxRepairDelay = 10s;
+/// After this long without a repair, the delay starts at its minimum again.
+constexpr qint64 kRepairMemoryMs = 60'000;
+constexpr auto kSyncRetryDelay = 500ms;
+constexpr auto kReserveRetryDelay = 5s;
+
+/// Keeps other programs from taking a port whose traffic they would never receive. The relay of a
+/// local cluster also finds NodePorts by these sockets.
+Result<FileDescriptor> reserveNodePort(NodePort port, Ipv4 nodeIp)
+{
+    const bool isTcp = port.first == Protocol::Tcp;
+    FileDescriptor holder(socket(AF_INET, (isTcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_CLOEXEC, 0));
+    const int on = 1;
+    setsockopt(holder.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
+    if (isTcp)
+        setsockopt(holder.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    const network::SocketAddress address(nodeIp, port.second);
+    if (!holder.isValid() || bind(holder.get(), address.get(), address.size()) != 0 ||
+        (isTcp && listen(holder.get(), 0) != 0))
+        return fail(code::io, qt_error_string(errno));
+    return holder;
+}
+
+/// Lets containers past a host firewall's INPUT policy to the Services that this node itself
+/// serves, such as DNS and the Kubernetes API.
+Result<void> admitLocalServices()
+{
+    network::Chain chain{"filter", "INPUT", "QD-SERVICES", {}};
+    for (const QByteArray bridge : {"qd0", "docker0"})
+        chain.rules.append("-i " + bridge + " -m conntrack --ctstate DNAT -j ACCEPT");
+    return network::updateFirewall(
+        [&chain](const QByteArray &saved) { return network::chainChanges(saved, chain); });
+}
+
+class Proxy : public QObject {
+public:
+    Proxy(const Context &context, const control::FeatureContext &agent)
+        : m_context(context)
+        , m_events(agent.events)
+        , m_nodeIp(network::parseIpv4(context.nodeIp).value_or(0))
+        , m_nftables([this] { repair(); }, kTableName)
+        , m_guard(context, agent, [this] {
+            m_tracker.noteAll(m_context.state());
+            m_timer.start(0);
+        })
+    {
+        m_conntrackWorker.setMaxThreadCount(1);
+        m_timer.setSingleShot(true);
+        connect(&m_timer, &QTimer::timeout, this, &Proxy::wake);
+        connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
+            if (m_tracker.note(change) || (!m_hasStarted && change.kind() == Kind::Namespace))
+                m_timer.start(0);
+        });
+        m_tracker.noteAll(context.state());
+        if (context.cache.isActive())
+            m_timer.start(0);
+    }
+
+private:
+    void wake()
+    {
+        if (!m_context.cache.isActive())
+            return;
+        if (!std::exchange(m_hasStarted, true)) {
+            m_guard.start();
+            m_context.hostFirewall->add(QStringLiteral("services"), admitLocalServices);
+            catchUp().spawn(this, [](const auto &) {});
+        }
+        if (!m_updating.isRunning())
+            m_updating = update().spawn(this, [](const auto &) {});
+    }
+
+    Task<> catchUp()
+    {
+        for (;;) {
+            if (const auto synced = co_await m_context.cache.sync())
+                break;
+            co_await sleepFor(kSyncRetryDelay);
+        }
+        m_isCurrent = true;
+        m_needsAll = m_needsAll || !m_ownsTable;
+        m_timer.start(0);
+        co_return {};
+    }
+
+    void repair()
+    {
+        if (m_ownsTable && !m_needsAll)
+            report(
+                Severity::Warning, "services.repaired",
+                "Another program changed the nftables table of Services; restoring it");
+        m_needsAll = true;
+        m_mustBackOff = true;
+        m_timer.start(0);
+    }
+
+    /// Two programs that undo each other's changes must not keep the CPU busy.
+    std::chrono::milliseconds nextRepairDelay()
+    {
+        const qint64 nowMs = m_context.clock.monotonicMs();
+        const bool isRepeated = nowMs - std::exchange(m_lastRepairMs, nowMs) < kRepairMemoryMs;
+        m_repairDelay =
+            std::clamp(m_repairDelay * (isRepeated ? 2 : 0), kMinRepairDelay, kMaxRepairDelay);
+        return m_repairDelay;
+    }
+
+    Task<> update()
+    {
+        while (m_needsAll || m_tracker.hasChanges()) {
+            if (std::exchange(m_mustBackOff, false))
+                co_await sleepFor(nextRepairDelay());
+            for (const Service &service : m_tracker.takeChanges(m_context.state())) {
+                const bool isServed = !m_guard.isNodeAddress(service.clusterIp);
+                m_table.set(
+                    service.key, isServed ? rulesFor(service, m_context.nodeName) : ServiceRules());
+            }
+            // An earlier agent's table may be newer than a cache that has not caught up.
+            const bool mayChange = m_isCurrent || m_ownsTable;
+            const bool isAll = std::exchange(m_needsAll, false);
+            if (!isAll && !m_ownsTable)
+                continue;
+            const QByteArray script =
+                isAll ? m_table.takeAll(mayChange, m_context.state().serviceRange())
+                      : m_table.takeChanges();
+            if (script.isEmpty())
+                continue;
+            const auto applied = co_await m_nftables.apply(script);
+            if (applied) {
+                finishUpdate();
+            } else if (mayChange) {
+                reportFailure(applied.error());
+                m_needsAll = m_mustBackOff = true;
+            }
+            co_await sleepFor(kPauseBetweenUpdates);
+        }
+        if (m_ownsTable)
+            reserveNodePorts();
+        co_return {};
+    }
+
+    void finishUpdate()
+    {
+        m_ownsTable = true;
+        if (m_context.networkStatus->setProblem(Part::Services, {}))
+            report(Severity::Info, "services.recovered", "The rules of Services are current again");
+        reserveNodePorts();
+        const UdpRoutes routes = m_table.takeUdpChanges();
+        if (routes.empty())
+            return;
+        inWorker(
+            m_conntrackWorker, deleteStaleFlows, routes, m_nodeIp, m_context.state().serviceRange())
+            .spawn(this, [this](const Result<void> &deleted) {
+                if (!deleted)
+                    report(Severity::Warning, "services.failed", deleted.error().text());
+            });
+    }
+
+    void reserveNodePorts()
+    {
+        const auto &desired = m_table.nodePorts();
+        std::erase_if(m_reserved, [&](const auto &held) { return !desired.contains(held.first); });
+        if (m_nodeIp == 0 || network::Subnet{0x7f000000, 8}.contains(m_nodeIp))
+            return;
+        for (const auto &[port, key] : desired) {
+            const auto [held, isNew] = m_reserved.try_emplace(port);
+            if (held->second.isValid())
+                continue;
+            auto holder = reserveNodePort(port, m_nodeIp);
+            if (holder) {
+                held->second = std::move(*holder);
+                continue;
+            }
+            if (!m_timer.isActive())
+                m_timer.start(kReserveRetryDelay);
+            if (const ObjectPtr service = m_context.state().find(key); service && isNew) {
+                m_context.events.record(
+                    *service, QStringLiteral("kube-proxy"), EventType::Warning,
+                    QStringLiteral("PortInUse"),
+                    QStringLiteral(
+                        "Cannot reserve port %1 on %2: %3. The Service gets its traffic.")
+                        .arg(port.second)
+                        .arg(m_context.nodeName, holder.error().text()));
+            }
+        }
+    }
+
+    using Part = network::NodeStatus::Part;
+    using Severity = ClusterEvent::Severity;
+
+    void reportFailure(const Error &error)
+    {
+        const QString message = error.during("Cannot update the rules of Services").text();
+        if (m_context.networkStatus->setProblem(Part::Services, message))
+            report(Severity::Error, "services.failed", message);
+    }
+
+    void report(Severity severity, const char *kind, const QString &message)
+    {
+        qCWarning(lcNode).noquote() << message;
+        m_events.record(
+            {.severity = severity, .kind = kind, .subject = "proxy", .message = message});
+    }
+
+    Context m_context;
+    control::EventSink &m_events;
+    Ipv4 m_nodeIp;
+    ServiceTracker m_tracker;
+    Table m_table;
+    Nftables m_nftables;
+    RangeGuard m_guard;
+    std::map<NodePort, FileDescriptor> m_reserved; ///< invalid while the port is taken
+    QThreadPool m_conntrackWorker;
+    QTimer m_timer;
+    TaskHandle m_updating;
+    bool m_hasStarted = false;
+    bool m_isCurrent = false; ///< the cache has caught up since the agent started
+    bool m_ownsTable = false; ///< this process has written the kernel's table
+    bool m_needsAll = true;
+    bool m_mustBackOff = false;
+    std::chrono::milliseconds m_repairDelay{0};
+    qint64 m_lastRepairMs = 0;
+};
+
+} // namespace
+
+control::Feature start(const Context &context, const control::FeatureContext &agent)
+{
+    if (!agent.workloads.unavailable.isEmpty())
+        return nullptr;
+    return std::make_unique<Proxy>(context, agent);
+}
+
+} // namespace qd::kube::proxy

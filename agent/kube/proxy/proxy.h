@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/kube/core/context.h"
+
+namespace qd::kube::proxy {
+
+control::Feature start(const Context &context, const control::FeatureContext &agent);
+
+} // namespace qd::kube::proxy

@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/registry/registry.h"
+
+#include "agent/kube/core/settings.h"
+#include "agent/kube/core/storage.h"
+#include "agent/kube/registry/engine/decision.h"
+#include "shared/formats/kube/status.h"
+
+namespace qd::kube::registry {
+namespace {
+
+using Action = Decision::Action;
+using DecideWrite = std::function<Result<Decision>(const Inputs &)>;
+
+constexpr int kMaxWriteAttempts = 32;
+constexpr qint64 kEventTtlSeconds = 3600;
+/// Well above the time for which a write can be in flight.
+constexpr qint64 kAllocationLockSeconds = 20;
+const QString kAllocationLock = storage::kRoot + "/ranges/lock";
+
+/// The key was not in the state that a conditional write expected.
+bool isLostRace(const Error &error)
+{
+    return error.code == store::etcdErrorCode(100) || error.code == store::etcdErrorCode(101) ||
+           error.code == store::etcdErrorCode(105);
+}
+
+struct Committed {
+    Written written;
+    bool gone = false;
+};
+
+class Registry final : public Api {
+public:
+    Registry(
+        store::StoreClient &store, Cache &cache, const Clock &clock,
+        std::function<Task<>()> prepare)
+        : m_store(store)
+        , m_cache(cache)
+        , m_clock(clock)
+        , m_prepare(std::move(prepare))
+    {
+        for (const auto &service : cache.state().all(Kind::Service))
+            m_taken.add(service.second->json);
+        QObject::connect(&cache, &Cache::changed, &m_receiver, [this](const Change &change) {
+            m_taken.note(change);
+        });
+    }
+
+    Task<Written> create(Kind kind, QJsonObject object, WriteOptions options) override
+    {
+        const QString prefix = stringAt(object, "metadata.generateName");
+        const bool isGenerated = stringAt(object, "metadata.name").isEmpty() && !prefix.isEmpty();
+        const DecideWrite decide = [&](const Inputs &in) {
+            return decideCreate(in, object, options);
+        };
+        for (int attempt = 1;; ++attempt) {
+            if (isGenerated)
+                setAt(object, "metadata.name", generateName(prefix, m_random));
+            const Key key = keyOf(kind, object);
+            const auto done = co_await commit(key, decide, options.dryRun, true);
+            if (done || !isGenerated || !hasReason(done.error(), "AlreadyExists") ||
+                attempt == kMaxWriteAttempts)
+                co_return done.map(&Committed::written);
+        }
+    }
+
+    Task<Written> update(Kind kind, QJsonObject object, WriteOptions options) override
+    {
+        const DecideWrite decide = [&](const Inputs &in) {
+            return decideUpdate(in, object, options);
+        };
+        const Key key = keyOf(kind, object);
+        const auto done = co_await commit(key, decide, options.dryRun, true);
+        co_return done.map(&Committed::written);
+    }
+
+    Task<Written> patch(Key key, PatchType type, QJsonValue patch, WriteOptions options) override
+    {
+        const DecideWrite decide = [&](const Inputs &in) {
+            return decidePatch(in, type, patch, options);
+        };
+        const auto done = co_await commit(key, decide, options.dryRun, true);
+        co_return done.map(&Committed::written);
+    }
+
+    Task<Removed> remove(Key key, DeleteOptions options) override
+    {
+        const DecideWrite decide = [&](const Inputs &in) { return decideDelete(in, options); };
+        const auto done = co_await commit(key, decide, options.dryRun, true);
+        co_return done.map([](const Committed &c) { return Removed{c.written.object, c.gone}; });
+    }
+
+    Task<ObjectPtr> mutate(Key key, QString uid, Mutation mutation) override
+    {
+        const DecideWrite decide = [&](const Inputs &in) {
+            return decideMutation(in, uid, mutation);
+        };
+        const auto done = co_await commit(key, decide, false, false);
+        co_return done.map([](const Committed &c) { return c.written.object; });
+    }
+
+    Task<> activate() override
+    {
+        if (m_prepare) {
+            if (const auto prepared = co_await m_prepare(); !prepared)
+                co_return prepared;
+        }
+        std::vector<std::pair<Kind, QJsonObject>> objects;
+        for (const char *name : {"default", "kube-node-lease", "kube-public", "kube-system"})
+            objects.emplace_back(
+                Kind::Namespace, QJsonObject{{"metadata", QJsonObject{{"name", name}}}});
+        objects.emplace_back(Kind::Service, apiService());
+        const WriteOptions options;
+        for (auto &entry : objects) {
+            // By now the cache has the namespaces, and so the range, which was stored before them.
+            if (entry.first == Kind::Service)
+                setAt(entry.second, "spec.clusterIP", apiAddress(m_cache.state().serviceRange()));
+            if (m_cache.state().find(keyOf(entry.first, entry.second)))
+                continue;
+            const auto created = co_await create(entry.first, entry.second, options);
+            if (!created && !hasReason(created.error(), "AlreadyExists"))
+                co_return fail(created.error());
+        }
+        co_return {};
+    }
+
+private:
+    /// Held while a Service takes addresses, so that two nodes cannot assign the same one.
+    struct AllocationLock {
+        store::StoreClient &store;
+        quint64 index = 0;
+
+        ~AllocationLock()
+        {
+            if (index != 0)
+                store.write(
+                    {.kind = store::WriteRequest::Kind::Delete,
+                     .key = kAllocationLock,
+                     .prevIndex = index},
+                    [](const Result<store::Event> &) {});
+        }
+    };
+
+    static QJsonObject apiService()
+    {
+        const QJsonObject labels{{"component", "apiserver"}, {"provider", "kubernetes"}};
+        const QJsonObject port{{"name", "https"}, {"port", 443}, {"targetPort", kDefaultApiPort}};
+        return {
+            {"metadata",
+             QJsonObject{{"namespace", "default"}, {"name", "kubernetes"}, {"labels", labels}}},
+            {"spec", QJsonObject{{"ports", QJsonArray{port}}}}};
+    }
+
+    /// The store index of the write, once the cache has reached it.
+    Task<quint64> send(store::WriteRequest request)
+    {
+        auto write =
+            fromCallback<store::Event>([&](const auto &done) { m_store.write(request, done); });
+        const auto event = co_await write;
+        if (!event)
+            co_return fail(event.error());
+        co_await m_cache.reach(event->node.modifiedIndex);
+        co_return event->node.modifiedIndex;
+    }
+
+    Task<quint64> lockAllocations()
+    {
+        const store::WriteRequest request{
+            .key = kAllocationLock,
+            .ttl = kAllocationLockSeconds,
+            .ttlGiven = true,
+            .prevExist = false};
+        const qint64 deadlineMs = m_clock.monotonicMs() + 2000 * kAllocationLockSeconds;
+        for (quint64 pauseMs = 4;; pauseMs = std::min<quint64>(2 * pauseMs, 250)) {
+            const auto index = co_await send(request);
+            if (index || !isLostRace(index.error()))
+                co_return index;
+            if (m_clock.monotonicMs() > deadlineMs)
+                co_return fail(code::deadline, "Timed out waiting to allocate a Service address");
+            co_await sleepFor(std::chrono::milliseconds(1 + m_random.below(pauseMs)));
+        }
+    }
+
+    static Result<store::WriteRequest> requestFor(const Inputs &in, const Decision &decision)
+    {
+        store::WriteRequest request{.key = storage::pathOf(in.key)};
+        if (in.current)
+            request.prevIndex = in.current->resourceVersion;
+        else
+            request.prevExist = false;
+        if (decision.action == Action::Delete) {
+            request.kind = store::WriteRequest::Kind::Delete;
+            return request;
+        }
+        request.value = storage::encode(decision.object);
+        if (request.value.size() > kMaxObjectBytes)
+            return fail(
+                code::limit,
+                QStringLiteral("The object is larger than %1 bytes").arg(kMaxObjectBytes));
+        if (in.key.kind == Kind::Event) {
+            request.ttl = kEventTtlSeconds;
+            request.ttlGiven = true;
+        }
+        return request;
+    }
+
+    Committed resultOf(const Inputs &in, const Decision &decision, quint64 index) const
+    {
+        ObjectPtr object =
+            decision.action == Action::None ? in.current : m_cache.state().find(in.key);
+        if (decision.action != Action::None && (!object || object->resourceVersion != index))
+            object = makeObject(in.key.kind, decision.object, index);
+        return {{object, !in.current, decision.warnings}, decision.action == Action::Delete};
+    }
+
+    /// Decides from the cache and writes conditionally, so the usual write needs no read. An
+    /// outcome that no write confirms is decided again from a synchronized cache; for "no change",
+    /// only with `confirmUnchanged`.
+    Task<Committed> commit(Key key, DecideWrite decide, bool dryRun, bool confirmUnchanged)
+    {
+        AllocationLock lock{m_store};
+        bool isSynced = false;
+        for (int attempt = 0; attempt < kMaxWriteAttempts; ++attempt) {
+            const Inputs in{m_cache.state(),         key,      m_cache.state().find(key),
+                            m_clock.wallUs() / 1000, m_random, m_taken};
+            const auto decision = decide(in);
+            const auto request =
+                decision.and_then([&](const Decision &d) -> Result<store::WriteRequest> {
+                    return d.action == Action::None ? store::WriteRequest() : requestFor(in, d);
+                });
+            const bool writes = request && decision->action != Action::None && !dryRun;
+            if (!writes && (isSynced || (request && !confirmUnchanged)))
+                co_return request.map([&](const auto &) { return resultOf(in, *decision, 0); });
+            if (writes && decision->allocates && lock.index == 0) {
+                const auto index = co_await lockAllocations();
+                if (!index)
+                    co_return fail(index.error());
+                lock.index = *index;
+                continue;
+            }
+            if (writes) {
+                const auto index = co_await send(*request);
+                if (index || !isLostRace(index.error()))
+                    co_return index.map([&](quint64 at) { return resultOf(in, *decision, at); });
+            }
+            if (const auto synced = co_await m_cache.sync(); !synced)
+                co_return fail(synced.error());
+            if (writes && isSynced && !in.current && !m_cache.state().find(key))
+                co_return fail(
+                    conflictError(key, storage::pathOf(key) + " holds a value of another program"));
+            isSynced = true;
+        }
+        co_return fail(conflictError(key, "the object is being modified too often"));
+    }
+
+    store::StoreClient &m_store;
+    Cache &m_cache;
+    const Clock &m_clock;
+    std::function<Task<>()> m_prepare;
+    SeededRandom m_random{SystemRandom().next()};
+    Taken m_taken;
+    QObject m_receiver;
+};
+
+} // namespace
+
+std::unique_ptr<Api>
+start(store::StoreClient &store, Cache &cache, const Clock &clock, std::function<Task<>()> prepare)
+{
+    return std::make_unique<Registry>(store, cache, clock, std::move(prepare));
+}
+
+} // namespace qd::kube::registry

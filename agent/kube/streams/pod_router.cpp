@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/streams/pod_router.h"
+
+#include "agent/cluster/control/node_links.h"
+#include "agent/containers/service/attachment_stream.h"
+#include "agent/kube/streams/attachments.h"
+#include "agent/kube/streams/responders.h"
+#include "agent/kube/streams/usage.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/rpc/serve.h"
+
+namespace qd::kube::streams {
+namespace {
+
+/// Longer than the runtime waits for a command to start.
+constexpr int kOpenDeadlineMs = 90'000;
+constexpr int kUsageDeadlineMs = 10'000;
+
+/// Serves this node's pods to all agents, and routes the API's requests to the pod's node.
+class PodRouter final : public QObject, public PodAccess {
+public:
+    PodRouter(Context context, const control::FeatureContext &agent, LocalPods &pods)
+        : m_context(std::move(context))
+        , m_links(agent.links)
+        , m_pods(pods)
+    {
+        rpc::serve(agent.methods, api::kPodStream, [this](const auto &call) {
+            const TaskHandle opening =
+                serveStream(call.raw(), call.request()).spawn(this, [call](const auto &opened) {
+                    if (!opened)
+                        call.reply(fail(opened.error()));
+                });
+            call.raw()->onCancel([opening] { opening.cancel(); });
+        });
+        rpc::serve(agent.methods, api::kPodUsage, [this](const auto &call) {
+            sampleUsage(&m_pods, &m_context.clock, call->uids).spawn(this, call);
+        });
+    }
+
+    void serve(
+        const ObjectPtr &pod, const QString &subresource, const http::Request &request,
+        const http::Answer &answer) override
+    {
+        const auto parsed = parseRequest(pod->json, subresource, request.query, m_context.nowMs());
+        if (!parsed)
+            return sendError(answer, parsed.error());
+        if (pod->nodeName.isEmpty() && subresource == u"log")
+            return answer.send({204, {}, {}});
+        if (pod->nodeName.isEmpty()) {
+            const QString message = QStringLiteral("pod %1 does not have a host assigned");
+            return sendError(answer, badRequestError(message.arg(pod->key.name)));
+        }
+        const Opener opener = [this, nodeName = pod->nodeName](const api::PodStream &target) {
+            return nodeName == m_context.nodeName ? openLocal(target)
+                                                  : openRemote(nodeName, target);
+        };
+        if (subresource == u"log")
+            return serveLog(*parsed, answer, opener, this);
+        auto upgrade = negotiate(request, *parsed);
+        if (!upgrade)
+            return sendError(answer, upgrade.error());
+        const auto start = subresource == u"portforward" ? servePortForward : serveExec;
+        start(*parsed, std::move(*upgrade), answer, opener, this);
+    }
+
+    Task<QJsonArray> metrics(std::vector<ObjectPtr> objects) override
+    {
+        const auto nodeOf = [](const Object &object) {
+            return object.key.kind == Kind::Node ? object.key.name : object.nodeName;
+        };
+        std::map<QString, api::PodUsageRequest> requests;
+        for (const ObjectPtr &object : objects) {
+            if (object->key.kind == Kind::Node)
+                requests.try_emplace(object->key.name);
+            else if (!object->nodeName.isEmpty())
+                requests[object->nodeName].uids.append(object->uid);
+        }
+        auto sampling = fromCallback<UsageTable>([&](auto done) { sampleNodes(requests, done); });
+        const auto table = co_await sampling;
+        QJsonArray items;
+        for (const ObjectPtr &object : objects) {
+            const QString uid = object->key.kind == Kind::Node ? QString() : object->uid;
+            if (const auto found = table->find({nodeOf(*object), uid}); found != table->end())
+                items.append(metricsItem(*object, found->second, m_context.nowMs()));
+        }
+        co_return items;
+    }
+
+private:
+    /// By node name and pod UID.
+    using UsageTable = std::map<std::pair<QString, QString>, QList<api::ResourceUsage>>;
+
+    Task<AttachmentPtr> openLocal(api::PodStream target)
+    {
+        if (target.kind == u"portforward") {
+            co_return m_pods.networkNamespace(target.uid).and_then([&](const QString &path) {
+                return connectToPort(path, quint16(target.port));
+            });
+        }
+        if (target.kind == u"log") {
+            const LogOptions options{
+                target.follow, target.previous, target.timestamps, target.tailLines,
+                target.sinceMs};
+            co_return co_await m_pods.logs(target.uid, target.container, options);
+        }
+        if (target.kind != (target.command.isEmpty() ? "attach" : "exec"))
+            co_return fail(badRequestError("unknown kind of stream: " + target.kind));
+        const ExecOptions options{target.command, target.input, target.terminal};
+        co_return co_await m_pods.exec(target.uid, target.container, options);
+    }
+
+    Task<> serveStream(rpc::CallPtr call, api::PodStream target)
+    {
+        auto opened = co_await openLocal(target);
+        if (!opened)
+            co_return fail(opened.error());
+        const bool acceptsInput = target.input || target.kind == u"portforward";
+        if (const auto stream = call->stream())
+            new containers::AttachmentStream(std::move(*opened), stream, acceptsInput, this);
+        co_return {};
+    }
+
+    /// Empty if there is no such Node.
+    QJsonObject nodeJson(const QString &nodeName) const
+    {
+        const ObjectPtr node = m_context.state().find({Kind::Node, {}, nodeName});
+        return node ? node->json : QJsonObject();
+    }
+
+    Task<AttachmentPtr> openRemote(QString nodeName, api::PodStream target)
+    {
+        const QString nodeId = stringAt(nodeJson(nodeName), "status.nodeInfo.machineID");
+        if (nodeId.isEmpty())
+            co_return fail(notFoundError({Kind::Node, {}, nodeName}));
+        auto opening = fromCallback<std::shared_ptr<rpc::Stream>>([&](auto done) {
+            m_links.open(nodeId, api::kPodStream.name, api::toMap(target), kOpenDeadlineMs, done);
+        });
+        const auto stream = co_await opening;
+        if (stream)
+            co_return attachRemote(*stream, nodeName);
+        const Error &error = stream.error();
+        if (error.code == code::nodeUnreachable || error.code == code::unknownOutcome) {
+            const QString message = QStringLiteral("node %1 is unreachable: %2");
+            co_return fail(
+                statusError(503, "ServiceUnavailable", message.arg(nodeName, error.text())));
+        }
+        co_return fail(error);
+    }
+
+    Task<Usages> sampleNode(QString nodeName, api::PodUsageRequest request)
+    {
+        if (nodeName == m_context.nodeName)
+            co_return co_await sampleUsage(&m_pods, &m_context.clock, request.uids);
+        const QJsonObject node = nodeJson(nodeName);
+        // A node that is known to be down would delay the figures of all the others.
+        if (stringAt(findCondition(node, "Ready"), "status") == u"Unknown")
+            co_return Usages();
+        const QString nodeId = stringAt(node, "status.nodeInfo.machineID");
+        auto call = fromCallback<QCborMap>([&](auto done) {
+            m_links.call(nodeId, api::kPodUsage.name, api::toMap(request), kUsageDeadlineMs, done);
+        });
+        const auto reply = co_await call;
+        if (!reply)
+            co_return fail(reply.error());
+        co_return api::fromCbor<Usages>(*reply);
+    }
+
+    /// Samples the nodes concurrently. Those that fail are left out.
+    void sampleNodes(
+        const std::map<QString, api::PodUsageRequest> &requests,
+        const std::function<void(Result<UsageTable>)> &done)
+    {
+        if (requests.empty())
+            return done(UsageTable());
+        const auto table = std::make_shared<UsageTable>();
+        const auto pending = std::make_shared<size_t>(requests.size());
+        for (const auto &request : requests) {
+            const auto collect = [=, nodeName = request.first](const Result<Usages> &usages) {
+                for (const api::ResourceUsage &usage : usages.value_or(Usages()).items)
+                    (*table)[{nodeName, usage.uid}].append(usage);
+                if (--*pending == 0)
+                    done(*table);
+            };
+            sampleNode(request.first, request.second).spawn(this, collect);
+        }
+    }
+
+    Context m_context;
+    control::NodeLinks &m_links;
+    LocalPods &m_pods;
+};
+
+} // namespace
+
+std::unique_ptr<PodAccess>
+start(const Context &context, const control::FeatureContext &agent, LocalPods &pods)
+{
+    return std::make_unique<PodRouter>(context, agent, pods);
+}
+
+} // namespace qd::kube::streams

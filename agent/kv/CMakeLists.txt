@@ -1,2 +1,0 @@
-qd_library(qd_kv
-    LINKS qd_base Qt6::Core)

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/async/task.h"
+#include "shared/os/file_descriptor.h"
+
+#include <QSocketNotifier>
+
+namespace qd::kube::proxy {
+
+/// Runs nft, and watches for changes that other programs make to one table.
+class Nftables {
+public:
+    Nftables(std::function<void()> tampered, QByteArray tableName)
+        : m_tampered(std::move(tampered))
+        , m_tableName(std::move(tableName))
+    {
+    }
+
+    /// Applies the script as one transaction. Only one call may be in flight.
+    Task<> apply(QByteArray script);
+
+private:
+    Result<void> subscribe();
+    void readEvents();
+
+    std::function<void()> m_tampered;
+    QByteArray m_tableName;
+    FileDescriptor m_events;
+    std::unique_ptr<QSocketNotifier> m_notifier;
+    qint64 m_childPid = 0; ///< also its netlink port ID; 0 between calls
+};
+
+} // namespace qd::kube::proxy

@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/overlay/driver/data_path.h"
+
+#include "agent/network/overlay/engine/json_object.h"
+
+#include <set>
+
+namespace qd::network {
+namespace {
+
+/// Marks the overlay's devices, and the address that host-gw puts on the loopback interface.
+constexpr QLatin1String kDeviceAlias("Quarterdeck overlay");
+constexpr QLatin1String kLoopbackLabel("lo:flannel");
+
+template <class Item, class Predicate>
+std::optional<Item> firstWhere(const QList<Item> &items, Predicate matches)
+{
+    const auto found = std::find_if(items.begin(), items.end(), matches);
+    return found == items.end() ? std::nullopt : std::optional(*found);
+}
+
+Result<std::optional<Link>> findLink(Netlink &netlink, const QString &name)
+{
+    return netlink.links().map([&name](const QList<Link> &links) {
+        return firstWhere(links, [&name](const Link &link) { return link.name == name; });
+    });
+}
+
+/// The node's own address in the overlay, which also answers probes, is its subnet's first.
+std::optional<Address> overlayAddress(const Assignment &assignment, const Link &device)
+{
+    const NetworkConfig &config = assignment.config;
+    if (config.backend == Backend::Alloc)
+        return std::nullopt;
+    const int length = config.backend == Backend::Udp ? config.network.length : 32;
+    const Subnet address{assignment.subnet.address, length};
+    constexpr int loopbackIndex = 1;
+    if (config.backend == Backend::HostGateway)
+        return Address{loopbackIndex, address, kLoopbackLabel};
+    return Address{device.index, address, device.name};
+}
+
+Result<void> syncAddress(Netlink &netlink, int device, const std::optional<Address> &wanted)
+{
+    const auto addresses = netlink.addresses();
+    if (!addresses)
+        return fail(addresses.error());
+    for (const Address &address : *addresses) {
+        if ((address.link != device && address.label != kLoopbackLabel) || address == wanted)
+            continue;
+        if (const auto removed = netlink.remove(address); !removed)
+            return fail(
+                removed.error().during("Cannot remove the address " + address.address.text()));
+    }
+    if (!wanted || addresses->contains(*wanted))
+        return {};
+    return netlink.add(*wanted).map_error([text = wanted->address.text()](const Error &error) {
+        return error.during("Cannot add the address " + text);
+    });
+}
+
+Result<void> syncNeighbours(
+    Netlink &netlink, Neighbour::Table table, int device, const QList<Peer> &peers,
+    DataPathState &state)
+{
+    auto surplus = netlink.neighbours(table, device);
+    if (!surplus)
+        return fail(surplus.error());
+    QMap<Subnet, Neighbour> missing;
+    QList<Neighbour> seen;
+    for (const Peer &peer : peers) {
+        const bool isArp = table == Neighbour::Table::Arp;
+        const Neighbour wanted{
+            table, device, isArp ? peer.subnet.address : peer.holder.publicIp, peer.holder.vtepMac};
+        // Two leases may claim one entry. The first wins, or each pass would swap them.
+        const auto sameKey = [&](const Neighbour &other) {
+            return isArp ? other.address == wanted.address : other.mac == wanted.mac;
+        };
+        if (const auto other = firstWhere(seen, sameKey)) {
+            if (*other != wanted)
+                state.peerErrors.insert(peer.subnet, "it conflicts with another lease");
+            continue;
+        }
+        seen.append(wanted);
+        if (!surplus->removeOne(wanted))
+            missing.insert(peer.subnet, wanted);
+    }
+    for (const Neighbour &neighbour : std::as_const(*surplus)) {
+        if (const auto removed = netlink.remove(neighbour); !removed)
+            return fail(removed.error().during(QStringLiteral("Cannot remove a neighbour entry")));
+    }
+    for (auto it = missing.cbegin(); it != missing.cend(); ++it) {
+        if (const auto added = netlink.add(*it); !added)
+            state.peerErrors.insert(it.key(), added.error().text());
+    }
+    return {};
+}
+
+QList<Route> plannedRoutes(const Plan &plan, int device)
+{
+    const NetworkConfig &config = plan.assignment.config;
+    if (config.backend == Backend::Udp)
+        return {{config.network, 0, device}};
+    QList<Route> routes;
+    for (const Peer &peer : plan.assignment.peers) {
+        if (config.backend == Backend::Vxlan)
+            routes.append({peer.subnet, peer.subnet.address, device, true});
+        else if (config.backend == Backend::HostGateway)
+            routes.append({peer.subnet, peer.holder.publicIp, plan.uplink.index});
+    }
+    return routes;
+}
+
+Result<void> syncRoutes(Netlink &netlink, const QList<Route> &planned, DataPathState &state)
+{
+    const auto routes = netlink.routes();
+    if (!routes)
+        return fail(routes.error());
+    std::set<Route> missing(planned.begin(), planned.end());
+    for (const Route &route : *routes) {
+        if (route.protocol != kRouteProtocol || missing.erase(route) != 0)
+            continue;
+        if (const auto removed = netlink.remove(route); !removed)
+            return fail(
+                removed.error().during("Cannot remove the route to " + route.destination.text()));
+    }
+    for (const Route &route : missing) {
+        if (const auto added = netlink.add(route); !added) {
+            const bool isDirect = route.gateway != 0 && !route.isOnLink;
+            state.peerErrors.insert(
+                route.destination,
+                added.error().text() +
+                    (isDirect ? " (host-gw needs all nodes on one layer 2 network)" : ""));
+        }
+    }
+    return {};
+}
+
+Result<Address> uplinkAddress(Netlink &netlink, const QString &interface, const QString &nodeIp)
+{
+    const auto addresses = netlink.addresses();
+    if (!addresses)
+        return fail(addresses.error());
+    const auto wanted = parseIpv4(interface.isEmpty() ? nodeIp : interface);
+    const auto named = firstWhere(*addresses, [&](const Address &each) {
+        return wanted ? each.address.address == *wanted : each.label == interface;
+    });
+    if (named)
+        return *named;
+    if (!interface.isEmpty()) {
+        return fail(
+            code::notFound,
+            "FLANNELD_IFACE " + quoted(interface) + " matches no interface with an IPv4 address");
+    }
+    const auto routes = netlink.routes();
+    if (!routes)
+        return fail(routes.error());
+    for (const Route &route : *routes) {
+        const auto isOnLink = [&route](const Address &each) { return each.link == route.link; };
+        if (const auto first =
+                route.destination.length == 0 ? firstWhere(*addresses, isOnLink) : std::nullopt)
+            return *first;
+    }
+    return fail(
+        code::notFound, "No interface has the node's address " + quoted(nodeIp) +
+                            ", and there is no default route. Set --node-ip or FLANNELD_IFACE");
+}
+
+} // namespace
+
+Result<Uplink> findUplink(Netlink &netlink, const FlannelOptions &options, const QString &nodeIp)
+{
+    const auto address = uplinkAddress(netlink, options.interface, nodeIp);
+    const auto links = netlink.links();
+    if (!address || !links)
+        return fail(address ? links.error() : address.error());
+    const auto link =
+        firstWhere(*links, [&address](const Link &each) { return each.index == address->link; });
+    const Ipv4 local = address->address.address;
+    if (!link || link->isLoopback) {
+        return fail(
+            code::badInput, "The overlay cannot use the loopback address " + formatIpv4(local) +
+                                ". Set --node-ip or FLANNELD_IFACE");
+    }
+    // A node address that no interface has is a public one, which NAT maps to this node.
+    const Ipv4 implied = options.interface.isEmpty() ? parseIpv4(nodeIp).value_or(0) : 0;
+    const bool isUsable = implied != 0 && implied >> 24 != 127;
+    const Ipv4 publicIp = options.publicIp != 0 ? options.publicIp : isUsable ? implied : local;
+    return Uplink{link->index, link->name, link->mtu, local, publicIp};
+}
+
+LocalNetwork Plan::local() const
+{
+    const NetworkConfig &config = assignment.config;
+    return {config.network, assignment.subnet, uplink.mtu - config.overheadBytes(), masquerade};
+}
+
+Result<void> DataPath::removeDevicesExcept(Netlink &netlink, const QString &name)
+{
+    const auto links = netlink.links();
+    if (!links)
+        return fail(links.error());
+    for (const Link &link : *links) {
+        if (link.alias != kDeviceAlias || link.name == name)
+            continue;
+        if (const auto removed = netlink.remove(link); !removed)
+            return fail(removed.error().during("Cannot remove " + link.name));
+    }
+    return {};
+}
+
+Result<Link> DataPath::ensureDevice(Netlink &netlink, const Plan &plan)
+{
+    const NetworkConfig &config = plan.assignment.config;
+    const QString name = config.device();
+    const auto existing = findLink(netlink, name);
+    if (!existing)
+        return fail(existing.error());
+    std::optional<Link> link = *existing;
+    const VxlanSettings vxlan{config.vni, config.port, plan.uplink.address, plan.uplink.index};
+    if (config.backend == Backend::Udp && (!link || !m_tunnel || m_tunnel->port() != config.port)) {
+        m_tunnel.reset();
+        auto tunnel = UdpTunnel::open(name, config.port);
+        if (!tunnel)
+            return fail(tunnel.error());
+        m_tunnel = std::move(*tunnel);
+        link.reset();
+    } else if (config.backend == Backend::Vxlan && (!link || link->vxlan != vxlan)) {
+        const auto created = (link ? netlink.remove(*link) : Result<void>()).and_then([&] {
+            return netlink.addVxlan(name, vxlan, plan.vtepMac);
+        });
+        if (!created)
+            return fail(created.error().during("Cannot create " + name));
+        link.reset();
+    }
+    if (!link)
+        link = findLink(netlink, name).value_or(std::nullopt);
+    if (!link)
+        return fail(code::io, name + " was removed during its setup");
+    Link wanted = *link;
+    wanted.alias = kDeviceAlias;
+    wanted.mac = plan.vtepMac;
+    wanted.mtu = plan.local().mtu;
+    wanted.isUp = true;
+    if (const auto configured = wanted == *link ? Result<void>() : netlink.configure(wanted);
+        !configured)
+        return fail(configured.error().during("Cannot set up " + name));
+    return wanted;
+}
+
+Result<DataPathState> DataPath::apply(Netlink &netlink, const Plan &plan)
+{
+    const Assignment &assignment = plan.assignment;
+    const NetworkConfig &config = assignment.config;
+    if (config.backend != Backend::Udp)
+        m_tunnel.reset();
+    const auto device = removeDevicesExcept(netlink, config.device()).and_then([&] {
+        return config.device().isEmpty() ? Result<Link>() : ensureDevice(netlink, plan);
+    });
+    if (!device)
+        return fail(device.error());
+    if (m_tunnel)
+        m_tunnel->setRoutes(assignment.subnet, assignment.peers);
+
+    DataPathState state{device->index, {}};
+    auto done = syncAddress(netlink, device->index, overlayAddress(assignment, *device));
+    // Routes come last, so that no packet finds an incomplete path.
+    for (const auto table : {Neighbour::Table::Arp, Neighbour::Table::Forwarding}) {
+        if (done && config.backend == Backend::Vxlan)
+            done = syncNeighbours(netlink, table, device->index, assignment.peers, state);
+    }
+    if (done)
+        done = syncRoutes(netlink, plannedRoutes(plan, device->index), state);
+    return done.map([&state] { return state; });
+}
+
+Result<void> DataPath::remove(Netlink &netlink)
+{
+    m_tunnel.reset();
+    DataPathState unused;
+    return removeDevicesExcept(netlink, QString())
+        .and_then([&] { return syncAddress(netlink, 0, std::nullopt); })
+        .and_then([&] { return syncRoutes(netlink, {}, unused); });
+}
+
+} // namespace qd::network

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/network/overlay/engine/cluster_ranges.h"
+
+namespace qd::network {
+
+/// This machine's addresses and routes, except the default route and those of the overlay and of
+/// the native runtime's bridge. Blocks.
+Result<QList<UsedRange>> readUsedRanges();
+
+} // namespace qd::network

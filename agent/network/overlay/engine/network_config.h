@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/network/overlay/engine/subnet.h"
+#include "shared/base/result.h"
+
+#include <QStringList>
+
+namespace qd::network {
+
+enum class Backend { Udp, Vxlan, HostGateway, Alloc };
+
+/// flannel's name, such as "host-gw".
+QString backendName(Backend backend);
+
+/// flannel's network configuration, with all defaults filled in.
+struct NetworkConfig {
+    Subnet network;
+    int subnetLength = 24;
+    Ipv4 subnetMin = 0;
+    Ipv4 subnetMax = 0;
+    Backend backend = Backend::Udp;
+    quint16 port = 0;     ///< udp and vxlan
+    quint32 vni = 0;      ///< vxlan
+    QStringList warnings; ///< about settings that have no effect
+
+    /// Whether a node may lease this subnet.
+    bool allows(const Subnet &subnet) const;
+    /// The tunnel's interface; empty if the back end has none.
+    QString device() const;
+    int overheadBytes() const;
+
+    bool operator==(const NetworkConfig &) const = default;
+};
+
+Result<NetworkConfig> parseNetworkConfig(const QByteArray &json);
+
+} // namespace qd::network

@@ -1,0 +1,494 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/overlay/overlay.h"
+
+#include "agent/cluster/control/event_sink.h"
+#include "agent/network/overlay/driver/docker_restart.h"
+#include "agent/network/overlay/driver/files.h"
+#include "agent/network/overlay/driver/firewall.h"
+#include "agent/network/overlay/engine/firewall_rules.h"
+#include "shared/base/log.h"
+#include "shared/os/text_file.h"
+
+#include <QFile>
+
+namespace qd::network {
+namespace {
+
+using Severity = ClusterEvent::Severity;
+
+/// Lets a burst of changes settle.
+constexpr int kStoreDelayMs = 10;
+constexpr int kKernelDelayMs = 100;
+constexpr int kPassRetryMs = 5000;
+/// A failing pass may itself cause kernel events.
+constexpr int kKernelDelayAfterFailureMs = 1000;
+/// While it starts, dockerd briefly puts its previous address back on docker0.
+constexpr int kDockerRestartGraceMs = 30'000;
+constexpr std::chrono::milliseconds kStoreRetry{250};
+/// Deleting the configuration and writing it again at once does not disturb containers.
+constexpr int kRemovalGraceMs = 3000;
+constexpr qsizetype kMaxPeerWarnings = 3;
+constexpr char kOverlaySection[] = "overlay";
+
+Result<void> checkUplink(const NetworkConfig &config, const Uplink &uplink)
+{
+    for (const Ipv4 address : {uplink.address, uplink.publicIp}) {
+        if (config.network.contains(address)) {
+            return fail(
+                code::badInput, "Network " + config.network.text() +
+                                    " contains this node's address " + formatIpv4(address));
+        }
+    }
+    if (config.backend == Backend::HostGateway && uplink.publicIp != uplink.address) {
+        return fail(
+            code::badInput, "host-gw does not work behind NAT, and the public IP address " +
+                                formatIpv4(uplink.publicIp) + " is not that of " + uplink.name);
+    }
+    return {};
+}
+
+} // namespace
+
+Overlay::Overlay(Setup setup, const UnitLink &units, Publish publish)
+    : m_setup(std::move(setup))
+    , m_units(units)
+    , m_publish(std::move(publish))
+    , m_paths{
+          m_setup.settings.stateDirectory + QStringLiteral("/network/assignment.json"),
+          m_setup.settings.runDirectory + QStringLiteral("/network/native.env")}
+    , m_host(m_paths)
+{
+    if (QFile::exists(m_paths.assignment)) {
+        const auto saved = parseAssignment(readOrEmpty(m_paths.assignment));
+        if (saved) {
+            m_assignment = *saved;
+            m_previousSubnet = saved->subnet;
+        } else {
+            record(
+                Severity::Warning, "network.degraded",
+                "Ignoring " + m_paths.assignment + ": " + saved.error().text());
+        }
+    }
+    const bool hasDockerOptions =
+        readOrEmpty(m_paths.dockerEnvironment).contains("DOCKER_OPT_BIP=");
+    setPending((m_setup.settings.overlay == u"on" || m_setup.isRequired()) && !hasDockerOptions);
+    m_isResuming = m_assignment && hasDockerOptions;
+    connect(&m_setup.firewall, &FirewallKeeper::failed, this, [this](const QString &section) {
+        if (section == kOverlaySection && !std::exchange(m_firewallRules, {}).isEmpty())
+            schedule();
+    });
+    m_timer.setSingleShot(true);
+    m_timer.setTimerType(Qt::PreciseTimer);
+    connect(&m_timer, &QTimer::timeout, this, &Overlay::runPass);
+    m_findings.waitingFor = QStringLiteral("Starting the overlay network");
+    publishState();
+    reload();
+}
+
+Overlay::~Overlay()
+{
+    m_pass.cancel();
+    m_connecting.cancel();
+}
+
+void Overlay::reload()
+{
+    m_needsReload = true;
+    schedule();
+}
+
+void Overlay::applyOptions()
+{
+    const auto read = readOptions();
+    m_optionsError = read ? QString() : read.error().text();
+    m_firewallRules.clear();
+    if (m_hasOptions && (!m_registry || m_registry->prefix() != m_options.prefix)) {
+        m_connecting.cancel();
+        m_keeper.reset();
+        const auto due = [this] { schedule(kStoreDelayMs); };
+        m_registry =
+            std::make_unique<Registry>(m_setup.store, m_setup.clock, m_options.prefix, due);
+        m_keeper = std::make_unique<LeaseKeeper>(LeaseKeeper::Setup{
+            m_setup.store, *m_registry, m_setup.membership, m_setup.clock, m_setup.machineId, due});
+        m_connecting = connectStore().spawn(this, [](const Result<void> &) {});
+    }
+}
+
+Result<void> Overlay::readOptions()
+{
+    QByteArray text;
+    for (const QString &path :
+         {m_units.environmentFile(), QStringLiteral("/run/flannel/options.env")}) {
+        const auto content = readTextFile(path, kMaxConfigFileBytes);
+        if (!content && content.error().code != code::notFound)
+            return fail(content.error());
+        text += content.value_or(QByteArray()) + '\n';
+    }
+    const auto options = parseFlannelOptions(text);
+    if (!options)
+        return fail(options.error());
+    m_options = *options;
+    m_hasOptions = true;
+    return {};
+}
+
+void Overlay::removeNow()
+{
+    m_pass.cancel();
+    if (!m_monitor) // the overlay never ran
+        return;
+    m_setup.firewall.stop();
+    if (const auto removed = m_host.removeNow(m_options.subnetFile); !removed)
+        qCWarning(lcNode).noquote()
+            << "Cannot remove the overlay network:" << removed.error().text();
+    setPending(false);
+    m_units.setStatus(
+        UnitLink::Status::Off, QStringLiteral("This node was removed from its cluster."));
+}
+
+/// Only a quorum read proves that a missing key was deleted, and is not merely not replayed yet.
+Task<> Overlay::connectStore()
+{
+    while (true) {
+        const auto loaded = co_await m_registry->load(true);
+        if (loaded)
+            co_return {};
+        co_await sleepFor(kStoreRetry);
+    }
+}
+
+void Overlay::schedule(int delayMs)
+{
+    if (!m_timer.isActive() || m_timer.remainingTime() > delayMs)
+        m_timer.start(delayMs);
+}
+
+void Overlay::noteKernelChange()
+{
+    schedule(m_applied ? kKernelDelayMs : kKernelDelayAfterFailureMs);
+}
+
+void Overlay::runPass()
+{
+    m_needsAnotherPass = m_pass.isRunning();
+    if (m_needsAnotherPass)
+        return;
+    if (std::exchange(m_needsReload, false))
+        applyOptions();
+    m_findings = {};
+    m_pass = pass().spawn(this, [this](const Result<void> &done) {
+        if (!done) {
+            m_applied.reset();
+            m_findings.errors.append(done.error().text());
+            schedule(kPassRetryMs);
+        }
+        if (m_needsAnotherPass)
+            schedule();
+        m_isResuming = false;
+        publishState();
+    });
+}
+
+Task<> Overlay::pass()
+{
+    if (!m_optionsError.isEmpty())
+        m_findings.errors.append(m_optionsError);
+    if (!m_hasOptions)
+        co_return {};
+    m_findings.warnings = m_options.warnings;
+    if (!m_monitor) {
+        const auto alone = co_await m_host.checkNoFlanneld();
+        if (!alone)
+            co_return fail(alone.error());
+        auto monitor = KernelMonitor::open([this] { noteKernelChange(); });
+        if (!monitor)
+            co_return fail(monitor.error());
+        m_monitor = std::move(*monitor);
+    }
+    const auto uplink = co_await m_host.findUplink(m_options, m_setup.settings.nodeIp);
+    if (!uplink)
+        co_return fail(uplink.error());
+
+    if (!m_registry->isLoaded()) {
+        m_findings.waitingFor = m_assignment ? "Using the saved subnet until the store is available"
+                                             : "Waiting for the store";
+    } else if (m_registry->config()) {
+        m_configMissingSinceMs.reset();
+        followStore(*uplink);
+    } else {
+        m_findings.waitingFor =
+            "Waiting for the network configuration: set " + m_registry->configKey();
+        const qint64 now = m_setup.clock.monotonicMs();
+        const qint64 since = m_configMissingSinceMs.value_or(now);
+        m_configMissingSinceMs = since;
+        if (!m_assignment || now >= since + kRemovalGraceMs)
+            co_return co_await removeNetwork();
+        schedule(int(since + kRemovalGraceMs - now));
+    }
+    if (!m_assignment)
+        co_return {};
+    const LeaseHolder holder =
+        leaseHolderFor(m_assignment->config.backend, uplink->publicIp, m_setup.machineId);
+    const Plan plan{*m_assignment, *uplink, holder.vtepMac, m_options.masquerade};
+    co_return co_await applyAssignment(plan);
+}
+
+/// Advances the lease, and updates the assignment from the registry.
+void Overlay::followStore(const Uplink &uplink)
+{
+    QByteArray text = m_registry->config().value_or(QByteArray());
+    auto config = parseNetworkConfig(text).and_then([&uplink](const NetworkConfig &parsed) {
+        return checkUplink(parsed, uplink).map([&parsed] { return parsed; });
+    });
+    if (!config) {
+        m_findings.errors.append(
+            "Invalid " + m_registry->configKey() + ": " + config.error().text() +
+            (m_assignment ? ". The previous configuration stays in use" : ""));
+        if (!m_assignment)
+            return;
+        text = m_assignment->configText;
+        config = m_assignment->config;
+    }
+    m_findings.warnings += config->warnings;
+    const auto held = m_keeper->update(
+        {*config,
+         leaseHolderFor(config->backend, uplink.publicIp, m_setup.machineId),
+         m_previousSubnet,
+         {},
+         0,
+         m_options.renewMarginMs});
+    if (!held)
+        m_findings.errors.append(held.error().text());
+    else if (const auto &subnet = *held)
+        adopt(text, *config, *subnet);
+    else
+        m_findings.waitingFor = QStringLiteral("Leasing a subnet");
+    if (!m_keeper->problem().isEmpty())
+        m_findings.errors.append(m_keeper->problem());
+    if (m_assignment)
+        selectPeers(*m_assignment, uplink.publicIp);
+}
+
+void Overlay::adopt(const QByteArray &configText, const NetworkConfig &config, const Subnet &subnet)
+{
+    if (m_assignment && m_assignment->subnet != subnet) {
+        record(
+            Severity::Warning, "network.changed",
+            "The node's subnet changed from " + m_assignment->subnet.text() + " to " +
+                subnet.text());
+    }
+    m_assignment = Assignment{configText, config, subnet, {}};
+    m_previousSubnet = subnet;
+}
+
+void Overlay::selectPeers(Assignment &assignment, Ipv4 publicIp)
+{
+    assignment.peers.clear();
+    for (const Lease &lease : m_registry->leases()) {
+        const QString reason = whyUnusable(lease, assignment, publicIp);
+        if (reason.isEmpty())
+            assignment.peers.append({lease.subnet, lease.holder});
+        else if (lease.subnet != assignment.subnet && m_findings.notes.size() < kMaxPeerWarnings)
+            m_findings.notes.append("Ignoring the lease " + lease.subnet.text() + ": " + reason);
+    }
+}
+
+Task<> Overlay::applyAssignment(Plan plan)
+{
+    const LocalNetwork local = plan.local();
+    if (const QByteArray rules = firewallChanges({}, local); rules != m_firewallRules) {
+        m_firewallRules.clear();
+        const FirewallKeeper::Section section = [local] { return syncFirewall(local); };
+        if (const auto kept = co_await m_setup.firewall.keep(kOverlaySection, section); !kept)
+            co_return kept;
+        m_firewallRules = rules;
+    }
+    const auto report = co_await m_host.apply(plan, m_options.subnetFile);
+    if (!report)
+        co_return fail(report.error());
+    // Events of a new device were ignored until now, so look at it once more.
+    if (m_monitor->setInterfaces(plan.uplink.index, report->dataPath.device))
+        schedule(kKernelDelayMs);
+    m_applied = std::move(plan);
+    noteReport(*report);
+    co_return co_await updateDocker();
+}
+
+Task<> Overlay::removeNetwork()
+{
+    m_keeper->release();
+    if (m_setup.settings.overlay != u"on" && !m_setup.isRequired())
+        setPending(false);
+    if (m_assignment) {
+        m_firewallRules.clear();
+        co_await m_setup.firewall.forget(kOverlaySection);
+        const auto report = co_await m_host.remove(m_options.subnetFile);
+        if (!report)
+            co_return fail(report.error());
+        m_assignment.reset();
+        m_applied.reset();
+        noteReport(*report);
+        setPending(false);
+        record(
+            Severity::Warning, "network.removed",
+            "Removed the overlay network, because " + m_registry->configKey() + " was deleted");
+    }
+    co_return co_await updateDocker();
+}
+
+void Overlay::noteReport(const HostReport &report)
+{
+    m_peerErrors = report.dataPath.peerErrors;
+    m_needsDockerRestart = m_needsDockerRestart || report.dockerOptionsChanged;
+    m_findings.warnings += report.warnings;
+    if (!report.bridgeWarnings.isEmpty()) {
+        const qint64 graceMs = m_dockerSettledMs - m_setup.clock.monotonicMs();
+        if (report.dockerOptionsChanged || graceMs > 0)
+            schedule(int(std::max<qint64>(graceMs, kKernelDelayMs)));
+        else
+            m_findings.warnings += report.bridgeWarnings;
+    }
+    if (report.readdressedBridges.contains(u"qd0")) {
+        record(
+            Severity::Warning, "network.changed",
+            "Running native containers have addresses in the previous subnet. Restart them with "
+            "qdctl container restart");
+    }
+}
+
+Task<> Overlay::updateDocker()
+{
+    if (!m_needsDockerRestart)
+        co_return {};
+    const auto restarted =
+        co_await restartRunningDocker(m_setup.engineSocket, m_setup.settings.runDirectory);
+    if (!restarted) {
+        m_findings.warnings.append(
+            "Cannot restart Docker with its new options: " + restarted.error().text());
+        schedule(kPassRetryMs);
+        co_return {};
+    }
+    m_needsDockerRestart = false;
+    if (*restarted) {
+        m_dockerSettledMs = m_setup.clock.monotonicMs() + kDockerRestartGraceMs;
+        record(
+            Severity::Info, "network.changed",
+            "Restarting Docker, because its network options changed");
+    }
+    co_return {};
+}
+
+void Overlay::setPending(bool isPending)
+{
+    m_isPending = isPending;
+    m_units.setPending(isPending);
+}
+
+/// False only in a cluster that has no pod network, whose pods use node-local addresses.
+bool Overlay::isNeeded() const
+{
+    return m_setup.isRequired() || m_isPending || m_assignment ||
+           (m_registry && m_registry->config());
+}
+
+void Overlay::publishState()
+{
+    using State = OverlayNode::State;
+    OverlayNode row;
+    if (m_applied) {
+        const Assignment &assignment = m_applied->assignment;
+        row.network = assignment.config.network.text();
+        row.subnet = assignment.subnet.text();
+        row.backend = backendName(assignment.config.backend);
+        row.device = assignment.config.device();
+        row.publicIp = formatIpv4(m_applied->uplink.publicIp);
+        row.mtu = m_applied->local().mtu;
+        if (assignment.config.backend != Backend::Alloc)
+            row.peers =
+                qint32(std::max<qsizetype>(0, assignment.peers.size() - m_peerErrors.size()));
+        for (const Subnet &subnet : m_peerErrors.keys().mid(0, kMaxPeerWarnings))
+            m_findings.warnings.append(
+                "No route to " + subnet.text() + ": " + m_peerErrors.value(subnet));
+    }
+    const auto &[errors, waitingFor, warnings, notes] = m_findings;
+    row.state = !errors.isEmpty()      ? State::Failed
+                : waitingFor.isEmpty() ? State::Ready
+                                       : State::Waiting;
+    QStringList messages = errors + QStringList{waitingFor} + warnings + notes;
+    messages.removeAll(QString());
+    row.message = messages.join(QStringLiteral(". "));
+
+    for (const QString &problem : errors + warnings) {
+        if (m_reportedProblems.contains(problem))
+            continue;
+        const bool isError = errors.contains(problem);
+        record(
+            isError ? Severity::Error : Severity::Warning,
+            isError ? "network.failed" : "network.degraded", problem);
+    }
+    m_reportedProblems = errors + warnings;
+
+    const bool isUsable = m_applied.has_value();
+    if (isUsable)
+        setPending(false);
+    const bool isMissing = !isUsable && !m_isResuming && isNeeded();
+    m_setup.status.setProblem(
+        NodeStatus::Part::PodNetwork,
+        isMissing ? "The pod network is not ready: " + row.message : QString());
+    // A start of flanneld.service is complete only when a pass has used its options.
+    if (isUsable && !m_needsReload && m_optionsError.isEmpty())
+        m_units.setStatus(UnitLink::Status::Ready, "Subnet " + row.subnet + ". " + row.message);
+    else
+        m_units.setStatus(UnitLink::Status::Waiting, row.message);
+    if (std::exchange(m_published, row) != row)
+        m_publish(row);
+}
+
+void Overlay::record(Severity severity, const char *kind, const QString &message)
+{
+    if (severity == Severity::Info)
+        qCInfo(lcNode).noquote() << "Overlay:" << message;
+    else
+        qCWarning(lcNode).noquote() << "Overlay:" << message;
+    ClusterEvent event;
+    event.severity = severity;
+    event.kind = QLatin1String(kind);
+    event.subject = QStringLiteral("overlay");
+    event.message = message;
+    m_setup.events.record(event);
+}
+
+Result<Ipv4> Overlay::probeSource() const
+{
+    if (!m_applied)
+        return fail(code::unreachable, "The sender's overlay is not ready: " + m_published.message);
+    if (m_applied->assignment.config.backend == Backend::Alloc)
+        return fail(
+            code::unsupported, QStringLiteral("The back end alloc does not forward packets"));
+    return m_applied->assignment.subnet.address;
+}
+
+Result<Overlay::ProbeTarget> Overlay::probeTarget(const QString &nodeId) const
+{
+    if (!m_applied || !m_registry->isLoaded())
+        return fail(code::unreachable, QStringLiteral("The sender has not reached the store yet"));
+    const auto lease = m_registry->leaseOf(nodeId);
+    if (!lease)
+        return fail(code::notFound, QStringLiteral("The target has no subnet lease"));
+    const Assignment &own = m_applied->assignment;
+    QString reason = whyUnusable(*lease, own, m_applied->uplink.publicIp);
+    if (reason.isEmpty())
+        reason = m_peerErrors.value(lease->subnet);
+    if (!reason.isEmpty())
+        return fail(
+            code::unreachable, "No route to the lease " + lease->subnet.text() + ": " + reason);
+    const QString traffic = own.config.backend == Backend::HostGateway
+                                ? "packets for " + own.config.network.text()
+                                : QStringLiteral("UDP port %1").arg(own.config.port);
+    return ProbeTarget{
+        lease->subnet.address, "Check that the node is up and that firewalls allow " + traffic +
+                                   " between " + formatIpv4(m_applied->uplink.publicIp) + " and " +
+                                   formatIpv4(lease->holder.publicIp)};
+}
+
+} // namespace qd::network

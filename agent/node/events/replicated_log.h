@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/node/events/log_writer.h"
+#include "agent/store/client/mirror.h"
+#include "shared/net/rpc/methods.h"
+
+#include <memory>
+#include <vector>
+
+namespace qd::events {
+
+/// A log in the store, as a live collection. Any node appends; every node mirrors all segments.
+///
+/// Each partition has its own size limit and queue, so that one kind of row cannot displace
+/// another. The node that writes a segment deletes the oldest ones beyond the limit.
+class ReplicatedLog : public QObject {
+    Q_OBJECT
+public:
+    /// How long a new subscriber waits for this node's queue to be stored.
+    static constexpr int kMaxFlushWaitMs = 2'000;
+
+    struct Partition {
+        QString name;
+        qsizetype maxBytes = 0;
+    };
+    struct Setup {
+        QString name;
+        QList<Partition> partitions;
+        QString runId;          ///< unique to this run of the agent
+        QString queueDirectory; ///< empty: queues are kept in memory only
+        LogWriter::GapRow gapRow;
+        /// Optional. Called with each stored row that was not known before.
+        std::function<void(const Entry &)> stored = {};
+    };
+    ReplicatedLog(Setup setup, store::StoreClient &store, const Clock &clock);
+
+    void start();
+    /// `partition` is an index into Setup::partitions.
+    LogWriter &writer(int partition) { return *m_writers.at(size_t(partition)); }
+    bool isStored(const QString &id) const { return m_stored.contains(id); }
+    /// Opens the collection once this node's queued rows are stored. Those that cannot be stored in
+    /// time are included with `pending` set.
+    void subscribe(rpc::CollectionDone done);
+
+private:
+    struct Segment {
+        QByteArray bytes;
+        quint64 index = 0;
+        QStringList ids; ///< of the rows that it has supplied
+    };
+    struct StoredRow {
+        QString segmentKey;
+        bool isProvisional = false;
+    };
+
+    QString directoryOf(const Partition &partition) const;
+    void reset(const store::Node *root);
+    void apply(const store::Event &event);
+    void putSegment(const store::Node &node);
+    void removeSegments(const QString &key);
+    void removeRows(const QString &key, const Segment &segment);
+    void trim(const Partition &partition);
+    void answerIfFlushed();
+    void answerSubscribers();
+
+    Setup m_setup;
+    store::StoreClient &m_store;
+    QString m_root;
+    std::vector<std::unique_ptr<LogWriter>> m_writers;
+    QMap<QString, Segment> m_segments; ///< by key
+    QHash<QString, StoredRow> m_stored;
+    QSet<QString> m_deleting;
+    rpc::CollectionPtr m_rows = std::make_shared<rpc::LiveCollection>();
+    std::vector<rpc::CollectionDone> m_subscribers;
+    QTimer m_flushDeadline;
+    store::Mirror m_mirror;
+};
+
+} // namespace qd::events

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/node/health/local_rows.h"
+#include "agent/node/health/setup.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/health/cluster_rules.h"
+#include "shared/protocol/model/raft_status.h"
+
+#include <QDeadlineTimer>
+
+namespace qd::health {
+
+/// On a voter: applies every rule once a second, for as long as this object exists.
+class ClusterModel : public QObject {
+public:
+    /// How long a request waits for the checks of the nodes.
+    static constexpr int kMaxWaitMs = 5'000;
+
+    struct Sources {
+        std::function<api::NodeHealth()> ownNodes; ///< this voter and its workers
+        std::function<QStringList()> silentWorkers;
+    };
+    using Done = std::function<void(ClusterModel &)>;
+
+    ClusterModel(const Setup &setup, Sources sources);
+
+    /// Calls `done` after an evaluation that begins after this call.
+    void whenEvaluated(Done done);
+    /// Ranked. Not empty before the first complete evaluation.
+    const Problems &problems() const { return m_problems; }
+    const std::shared_ptr<rpc::Collection<HealthProblem>> &rows() const { return m_rows; }
+
+private:
+    struct Voter {
+        bool isAsked = false;
+        std::optional<api::NodeHealth> health; ///< without nodes if the call has failed
+        qint64 receivedMs = 0;
+    };
+    struct Waiter {
+        Done done;
+        QDeadlineTimer deadline;
+    };
+
+    void startRound();
+    Task<> evaluate();
+    ClusterFacts facts() const;
+    api::NodeHealth gather(const ClusterFacts &facts);
+    void ask(const QString &voter);
+    void publish(Problems problems);
+
+    const Setup &m_setup;
+    Sources m_sources;
+    LocalRows<QuorumStatus> m_quorum;
+    LocalRows<Node> m_nodes;
+    LocalRows<RaftStatus> m_raft;
+    LocalRows<Unit> m_units;
+    LocalRows<PodGroup> m_pods;
+    LocalRows<FleetTask> m_fleetTasks;
+    LocalRows<UpdateGroup> m_updateGroups;
+    LocalRows<AccessEntry> m_certificates;
+    QHash<QString, Voter> m_voters;
+    Problems m_problems;
+    std::shared_ptr<rpc::Collection<HealthProblem>> m_rows;
+    QList<Waiter> m_waiting;
+    QTimer m_timer;
+    QObject m_tasks; ///< last, so that the task is cancelled first
+};
+
+} // namespace qd::health

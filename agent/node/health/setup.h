@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/kube/core/context.h"
+#include "agent/kube/core/local_pods.h"
+
+namespace qd::health {
+
+/// What the checks read. The objects outlive the feature.
+struct Setup {
+    control::FeatureContext agent;
+    kube::Context kubernetes;
+    const kube::LocalPods *pods; ///< null if this node cannot run containers
+};
+
+} // namespace qd::health

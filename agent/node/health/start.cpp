@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/health/start.h"
+
+#include "agent/node/health/cluster_model.h"
+#include "agent/node/health/engine/metrics.h"
+#include "agent/node/health/node_checks.h"
+#include "agent/node/health/on_demand.h"
+#include "agent/node/health/worker_watch.h"
+#include "agent/node/workers/remote_store.h"
+#include "agent/store/etcd_api/service.h"
+
+#include <QPointer>
+
+namespace qd::health {
+namespace {
+
+/// How long the checks go on after the last request for them.
+constexpr int kKeepMs = 10'000;
+/// Longer than the usual intervals between two scrapes.
+constexpr int kKeepForMetricsMs = 150'000;
+constexpr int kHeartbeatCallMs = 5'000;
+
+class VoterHealth : public QObject {
+public:
+    VoterHealth(Setup setup, etcd::Service &etcd)
+        : m_setup(std::move(setup))
+        , m_etcd(etcd)
+        , m_workers(m_setup.agent)
+    {
+        rpc::Methods &methods = m_setup.agent.methods;
+        rpc::serve(
+            methods, api::kHealthLocal, [this](const auto &call) { call.reply(ownNodes()); });
+        rpc::serve(methods, api::kClusterHealth, [this](const auto &call) {
+            model(kKeepMs).whenEvaluated([this, call](const ClusterModel &model) {
+                const auto now =
+                    QDateTime::fromMSecsSinceEpoch(m_setup.kubernetes.nowMs(), Qt::UTC);
+                call.reply(api::HealthReport{statusOf(model.problems()), model.problems(), now});
+            });
+        });
+        rpc::serveEach(methods, api::kHealth, [this](const auto &, const auto &done) {
+            model(kKeepMs).whenEvaluated([this, done](const ClusterModel &model) {
+                m_rows = model.rows();
+                m_subscriberTimer.start(kKeepMs / 4);
+                done(rpc::CollectionPtr(model.rows()));
+            });
+        });
+        connect(&m_subscriberTimer, &QTimer::timeout, this, [this] {
+            if (m_rows.use_count() > 1) // the model holds one reference
+                model(kKeepMs);
+            else
+                m_subscriberTimer.stop();
+        });
+        etcd.setExtraMetrics([this] { return metricsText(model(kKeepForMetricsMs).problems()); });
+    }
+    ~VoterHealth() override { m_etcd.setExtraMetrics({}); }
+
+private:
+    ClusterModel &model(int keepMs)
+    {
+        return m_model.use(
+            keepMs, m_setup,
+            ClusterModel::Sources{
+                [this] { return ownNodes(); }, [this] { return m_workers.silentWorkers(); }});
+    }
+
+    api::NodeHealth ownNodes()
+    {
+        api::NodeHealth all = m_workers.collect(kKeepMs);
+        if (const auto own = m_checks.use(kKeepMs, m_setup, nullptr).report()) {
+            all.nodes += own->nodes;
+            all.problems += own->problems;
+        } else {
+            all.pending = true;
+        }
+        all.problems = ranked(all.problems);
+        return all;
+    }
+
+    Setup m_setup;
+    etcd::Service &m_etcd;
+    WorkerWatch m_workers;
+    OnDemand<NodeChecks> m_checks;
+    OnDemand<ClusterModel> m_model;
+    std::weak_ptr<rpc::LiveCollection> m_rows;
+    QTimer m_subscriberTimer;
+};
+
+/// Heartbeats use the connection of the worker's store, so they need none of their own.
+class WorkerHealth : public QObject {
+public:
+    WorkerHealth(Setup setup, const workers::RemoteStore &store)
+        : m_setup(std::move(setup))
+        , m_store(store)
+    {
+        connect(&store, &workers::RemoteStore::connected, this, &WorkerHealth::start);
+        connect(&m_timer, &QTimer::timeout, this, &WorkerHealth::beat);
+        QTimer::singleShot(0, this, &WorkerHealth::start);
+    }
+
+private:
+    void start()
+    {
+        m_timer.start(kHeartbeatMs);
+        beat();
+    }
+
+    NodeChecks &checks()
+    {
+        return m_checks.use(kKeepMs, m_setup, [this] { beat(); });
+    }
+
+    void beat()
+    {
+        const auto connection = m_store.connection();
+        if (!connection)
+            return;
+        const api::Heartbeat heartbeat{m_isWanted ? checks().report() : std::nullopt};
+        connection->call(
+            api::kWorkerHeartbeat.name, api::toMap(heartbeat), kHeartbeatCallMs,
+            [self = QPointer(this)](const Result<QCborMap> &reply) {
+                if (self)
+                    self->handleReply(reply);
+            });
+    }
+
+    /// The store notices a lost connection by itself, so other failures need no action.
+    void handleReply(const Result<QCborMap> &reply)
+    {
+        if (!reply && reply.error().code == code::notFound) // an older voter
+            m_timer.stop();
+        const auto decoded =
+            reply ? api::fromCbor<api::HeartbeatReply>(*reply) : fail(reply.error());
+        const bool wasWanted = std::exchange(m_isWanted, decoded && decoded->wantsHealth);
+        if (m_isWanted && !wasWanted && checks().report())
+            beat();
+    }
+
+    Setup m_setup;
+    const workers::RemoteStore &m_store;
+    bool m_isWanted = false;
+    OnDemand<NodeChecks> m_checks;
+    QTimer m_timer;
+};
+
+} // namespace
+
+control::Feature start(const Setup &setup, etcd::Service &etcd)
+{
+    if (const auto *remote = dynamic_cast<const workers::RemoteStore *>(&setup.agent.store))
+        return std::make_unique<WorkerHealth>(setup, *remote);
+    return std::make_unique<VoterHealth>(setup, etcd);
+}
+
+} // namespace qd::health

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/install/activation.h"
+
+#include "agent/localcluster/process.h"
+#include "agent/network/overlay/engine/cluster_ranges.h"
+#include "agent/network/overlay/engine/flannel_options.h"
+#include "agent/network/overlay/engine/network_config.h"
+#include "agent/node/install/invitation.h"
+#include "agent/node/setup/setup.h"
+#include "agent/node/setup/worker_setup.h"
+#include "agent/store/client/store_client.h"
+#include "shared/base/host_port.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/store.h"
+
+#include <QCoreApplication>
+#include <QFile>
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QJsonObject>
+#include <QStandardPaths>
+#include <cstdio>
+#include <pwd.h>
+
+namespace qd::install {
+namespace {
+
+constexpr int kEtcdKeyNotFound = 100;
+constexpr int kCommandTimeoutMs = 60'000;
+constexpr std::chrono::milliseconds kReadyPoll(100);
+/// How long after the store is ready the agent may take to learn that there is a pod network.
+constexpr std::chrono::seconds kPodNetworkNotice(5);
+
+Result<QString> runChecked(const QStringList &command, int timeoutMs = kCommandTimeoutMs)
+{
+    const auto finished = host::runToEnd(command, timeoutMs);
+    if (!finished)
+        return fail(finished.error());
+    if (finished->exitCode != 0)
+        return fail(code::io, finished->errors.trimmed());
+    return finished->output;
+}
+
+Task<QList<Node>> listNodes(node::Config config)
+{
+    const QCborMap none;
+    const auto answer = co_await node::callOwnAgent(config, api::kNodeList.name, none);
+    const auto listing =
+        answer.and_then([](const QCborMap &map) { return api::fromCbor<api::Listing<Node>>(map); });
+    co_return listing.map([](const auto &nodes) { return nodes.items; });
+}
+
+/// Empty if the key does not exist.
+Task<QByteArray> readKey(node::Config config, QString key)
+{
+    const QCborMap request = api::toMap(api::StoreGet{.key = std::move(key), .after = {}});
+    const auto answer = co_await node::callOwnAgent(config, api::kStoreGet.name, request);
+    if (!answer && answer.error().code == store::etcdErrorCode(kEtcdKeyNotFound))
+        co_return QByteArray();
+    co_return answer
+        .and_then([](const QCborMap &map) { return api::fromCbor<api::StoreContents>(map); })
+        .map([](const api::StoreContents &contents) { return contents.entry.value; });
+}
+
+Task<QList<network::Subnet>> readClusterRanges(node::Config config)
+{
+    const auto pods = co_await readKey(config, network::kDefaultPrefix + "/config");
+    const auto services = co_await readKey(config, network::kServiceRangeKey);
+    if (!pods || !services)
+        co_return fail(pods ? services.error() : pods.error());
+    QList<network::Subnet> ranges;
+    if (const auto overlay = network::parseNetworkConfig(*pods))
+        ranges << overlay->network;
+    ranges << network::parseSubnet(QString::fromLatin1(*services))
+                  .value_or(network::kDefaultServiceRange);
+    co_return ranges;
+}
+
+/// Succeeds once the node takes part in the cluster and can run units.
+Task<> checkMembership(node::Config config)
+{
+    if (!QFile::exists(config.paths.run + "/store.ready"))
+        co_return fail(
+            code::unreachable,
+            "the agent cannot reach a quorum of voters, or its unit engine; check that the nodes "
+            "reach each other on TCP ports 2380 and 7443");
+    if (node::isWorkerFolder(config.paths))
+        co_return {};
+    const auto nodes = co_await listNodes(config);
+    if (!nodes)
+        co_return fail(nodes.error());
+    const auto self = std::ranges::find(*nodes, config.machineId, &Node::id);
+    if (self == nodes->end() || self->state != Node::State::Ready || !self->isVoter())
+        co_return fail(code::unreachable, "the node has not become a ready voter");
+    co_return {};
+}
+
+/// qdctl as root's login shell would run it, also under sudo.
+QStringList qdctlOfRoot(const QString &qdctl)
+{
+    const passwd *const root = getpwuid(0);
+    const QString home = root ? QFile::decodeName(root->pw_dir) : QStringLiteral("/root");
+    return {"env",
+            "-u",
+            "XDG_CONFIG_HOME",
+            "-u",
+            "QD_CONFIG_DIR",
+            "QD_KEYCHAIN=off",
+            "USER=root",
+            "HOME=" + home,
+            qdctl};
+}
+
+QString controlAddressOf(const QString &address, quint16 port)
+{
+    return port == rpc::kControlPort ? address : formatHostPort(address, port);
+}
+
+} // namespace
+
+Result<void> startServices(QDeadlineTimer deadline)
+{
+    // The generator writes other units once the machine has an identity.
+    const auto started = runChecked({"systemctl", "daemon-reload"}).and_then([&](const QString &) {
+        return runChecked(
+            {"systemctl", "enable", "--now", "quarterdeckd.service"},
+            int(std::min<qint64>(deadline.remainingTime(), INT_MAX)));
+    });
+    if (started)
+        return {};
+    const auto log =
+        runChecked({"journalctl", "--unit=quarterdeckd", "--lines=8", "--output=cat", "--quiet"});
+    return fail(
+        code::io, QStringLiteral("cannot start quarterdeckd.service: %1\n%2")
+                      .arg(started.error().text(), log.value_or(QString()).trimmed()));
+}
+
+Task<bool> awaitReady(node::Config config, QDeadlineTimer deadline)
+{
+    const bool mayHavePods = config.containers && config.overlay != u"off";
+    std::optional<QDeadlineTimer> notice;
+    for (;;) {
+        auto ready = co_await checkMembership(config);
+        if (ready) {
+            const auto file =
+                readTextFile(config.paths.run + "/overlay.status", kMaxConfigFileBytes);
+            const QString status = QString::fromUtf8(file.value_or(QByteArray())).trimmed();
+            if (status.startsWith(u"ready")) { // "ready Subnet CIDR. WARNING"
+                if (const QString warning = status.section(". ", 1); !warning.isEmpty())
+                    fprintf(stderr, "warning: %s\n", qPrintable(warning));
+                co_return true;
+            }
+            if (!notice)
+                notice.emplace(kPodNetworkNotice);
+            const bool isExpected = QFile::exists(config.paths.state + "/network/autostart");
+            if (!mayHavePods || (!isExpected && notice->hasExpired()))
+                co_return false;
+            ready = fail(code::io, "it has no pod network: " + status.section(u' ', 1));
+        }
+        if (deadline.hasExpired())
+            co_return fail(ready.error().during("the node is not ready"));
+        co_await sleepFor(kReadyPoll);
+    }
+}
+
+Task<QString> pairRoot(node::Config config)
+{
+    QString qdctl = QCoreApplication::applicationDirPath() + "/qdctl";
+    if (!QFile::exists(qdctl))
+        qdctl = QStandardPaths::findExecutable("qdctl");
+    if (qdctl.isEmpty())
+        co_return QString();
+    const QStringList command = qdctlOfRoot(qdctl);
+    const auto identity = node::loadIdentity(config.paths);
+    const auto listed = runChecked(command + QStringList{"profile", "list", "--json"});
+    if (!identity || !listed)
+        co_return fail(identity ? listed.error() : identity.error());
+    const QString clusterId = node::idText(identity->cluster);
+    QString name = identity->clusterName;
+    const QJsonArray profiles = QJsonDocument::fromJson(listed->toUtf8())["items"].toArray();
+    for (const QJsonValue &profile : profiles) {
+        if (profile["clusterId"] == clusterId)
+            co_return profile["name"].toString();
+        if (profile["name"] == identity->clusterName)
+            name += u'-' + clusterId.left(8);
+    }
+    const api::TokenRequest request{"console", "admin"};
+    const auto token = co_await node::requestToken(config, request);
+    if (!token)
+        co_return token;
+    // Every local user can read a command line, but not an environment.
+    qputenv("QD_PAIRING_TOKEN", token->toLatin1());
+    const QStringList piped{"sh", "-c", R"(echo "$QD_PAIRING_TOKEN" | "$@")", "sh"};
+    const QString address = controlAddressOf(identity->self.address, identity->self.controlPort);
+    co_return runChecked(
+        piped + command + QStringList{"pair", "-", "--address", address, "--name", name})
+        .and_then([&](const QString &) {
+            return runChecked(command + QStringList{"profile", "use", "--", name});
+        })
+        .map([&name](const QString &) { return name; });
+}
+
+Task<QString> makeJoinCommand(node::Config config, api::TokenRequest request)
+{
+    const bool asWorker = request.kind == u"worker";
+    if (!asWorker)
+        request.reusable = true;
+    const auto token = co_await node::requestToken(config, request);
+    if (!token)
+        co_return token;
+    const auto nodes = co_await listNodes(config);
+    const auto identity = node::loadIdentity(config.paths);
+    if (!nodes || !identity)
+        co_return fail(nodes ? identity.error() : nodes.error());
+    Invitation invitation{
+        *token, {controlAddressOf(identity->self.address, identity->self.controlPort)}};
+    for (const Node &voter : *nodes) {
+        if (!voter.worker && voter.id != identity->self.machineId)
+            invitation.peers << controlAddressOf(voter.address, identity->self.controlPort);
+    }
+    const auto ranges = co_await readClusterRanges(config);
+    if (!ranges)
+        co_return fail(ranges.error());
+    invitation.ranges = *ranges;
+    co_return invitation.joinCommand(asWorker);
+}
+
+} // namespace qd::install

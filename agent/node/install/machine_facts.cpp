@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/install/machine_facts.h"
+
+#include "agent/localcluster/process.h"
+#include "agent/node/setup/worker_setup.h"
+#include "shared/base/host_port.h"
+#include "shared/os/text_file.h"
+
+#include <QFile>
+#include <QHostInfo>
+#include <QNetworkInterface>
+#include <QNetworkProxy>
+#include <QRegularExpression>
+#include <QStandardPaths>
+#include <QTcpServer>
+#include <QUdpSocket>
+#include <sys/timex.h>
+
+namespace qd::install {
+namespace {
+
+constexpr int kProbeTimeoutMs = 30'000;
+constexpr quint16 kVxlanPort = 8472;
+/// Reserved for documentation, so only a default route leads there. Nothing is sent to it.
+constexpr const char *kBeyondDefaultRoute = "198.51.100.1";
+/// The kernel's limit for the error of a clock that it reports as synchronized.
+constexpr long kMaxClockErrorUs = 16'000'000;
+
+bool succeeds(const QStringList &command)
+{
+    const auto finished = host::runToEnd(command, kProbeTimeoutMs);
+    return finished && finished->exitCode == 0;
+}
+
+QString outputOf(const QStringList &command)
+{
+    return host::runToEnd(command, kProbeTimeoutMs).value_or(host::Finished()).output;
+}
+
+bool fileContains(const QString &path, const char *word)
+{
+    return readFileBytes(path, kMaxConfigFileBytes).value_or(QByteArray()).contains(word);
+}
+
+QString networkOf(const QHostAddress &address)
+{
+    for (const QNetworkInterface &device : QNetworkInterface::allInterfaces()) {
+        for (const QNetworkAddressEntry &entry : device.addressEntries()) {
+            const auto subnet = QHostAddress::parseSubnet(
+                entry.ip().toString() + u'/' + QString::number(entry.prefixLength()));
+            if (entry.ip() == address || (address.isLoopback() && address.isInSubnet(subnet)))
+                return subnet.first.toString() + u'/' + QString::number(subnet.second);
+        }
+    }
+    return {};
+}
+
+QStringList missingPackages()
+{
+    QStringList missing;
+    for (const auto &[program, package] :
+         {std::pair{"runc", "runc"},
+          {"skopeo", "skopeo"},
+          {"umoci", "umoci"},
+          {"ip", "iproute2"},
+          {"iptables", "iptables"},
+          {"nft", "nftables"}}) {
+        if (QStandardPaths::findExecutable(program).isEmpty())
+            missing << package;
+    }
+    if (QStandardPaths::findExecutable("bridge", {"/usr/lib/cni", "/opt/cni/bin"}).isEmpty())
+        missing << "containernetworking-plugins";
+    return missing;
+}
+
+QStringList missingKernelFeatures()
+{
+    QStringList missing;
+    if (!fileContains("/proc/filesystems", "\toverlay\n") && !succeeds({"modprobe", "overlay"}))
+        missing << "overlayfs";
+    for (const auto &[feature, probe] :
+         {std::pair{"bridges", "ip link add probe type bridge"},
+          {"veth", "ip link add probe type veth"},
+          {"VXLAN", "ip link add probe type vxlan id 1 dstport 8472"},
+          {"nftables", "nft add table ip probe"}}) {
+        if (!succeeds(QStringList{"unshare", "--net"} + QString(probe).split(u' ')))
+            missing << feature;
+    }
+    return missing;
+}
+
+Port probePort(Port port, const QHostAddress &address)
+{
+    QTcpServer tcp;
+    QUdpSocket udp;
+    tcp.setProxy(QNetworkProxy::NoProxy);
+    udp.setProxy(QNetworkProxy::NoProxy);
+    port.isInUse = port.isUdp ? !udp.bind(address, port.number, QUdpSocket::DontShareAddress)
+                              : !tcp.listen(address, port.number);
+    if (port.isInUse) {
+        static const QRegularExpression user(QStringLiteral("users:\\(\\(\"([\\w.-]+)\""));
+        const QString filter = "sport = :" + QString::number(port.number);
+        port.user =
+            user.match(outputOf({"ss", port.isUdp ? "-Hlnpu" : "-Hlnpt", filter})).captured(1);
+    }
+    return port;
+}
+
+QList<Port> probePorts(const node::Config &config, const QString &address, bool asWorker)
+{
+    QList<Port> ports;
+    const auto add = [&ports](const Port &port, const QString &at) {
+        if (port.number != 0)
+            ports.append(probePort(port, QHostAddress(at)));
+    };
+    const QString local = node::etcdAddress(config, address);
+    add({config.controlPort, false, true, "control-port"}, address);
+    add({config.etcdPort, false, false, "etcd-port"}, local);
+    add({config.etcdOldPort, false, false, "etcd-old-port"}, local);
+    if (!asWorker) {
+        add({config.peerPort, false, true, "peer-port"}, address);
+        add({config.peerOldPort, false, false, "peer-old-port"}, address);
+        add({config.kubePort, false, true, "kube-port"}, address);
+    }
+    if (config.containers && config.overlay != u"off")
+        add({kVxlanPort, true, true, {}}, "0.0.0.0");
+    return ports;
+}
+
+} // namespace
+
+Result<QString> findAddress(const QString &peer)
+{
+    if (!peer.isEmpty()) {
+        const auto target = parseHostPort(peer, 0);
+        if (!target)
+            return fail(target.error());
+        const QHostAddress ip(target->host);
+        for (const QHostAddress &candidate :
+             ip.isNull() ? QHostInfo::fromName(target->host).addresses() : QList{ip}) {
+            if (const QString own = node::localAddressTowards(candidate.toString()); !own.isEmpty())
+                return own;
+        }
+        return fail(code::unreachable, QStringLiteral("this machine has no route to %1").arg(peer));
+    }
+    if (const QString own = node::localAddressTowards(kBeyondDefaultRoute); !own.isEmpty())
+        return own;
+    QStringList candidates;
+    for (const QHostAddress &address : QNetworkInterface::allAddresses()) {
+        if (address.protocol() == QAbstractSocket::IPv4Protocol && address.isGlobal())
+            candidates << address.toString();
+    }
+    if (candidates.size() == 1)
+        return candidates.first();
+    return fail(
+        code::badInput,
+        QStringLiteral("this machine has no default route; specify --address (available: %1)")
+            .arg(candidates.isEmpty() ? "none" : candidates.join(u", ")));
+}
+
+MachineFacts gatherFacts(const node::Config &config, const QString &address, bool asWorker)
+{
+    MachineFacts facts;
+    facts.address = address;
+    facts.network = networkOf(QHostAddress(address));
+    if (config.containers) {
+        facts.missingPackages = missingPackages();
+        if (facts.missingPackages.isEmpty()) // the probes need the tools
+            facts.missingKernelFeatures = missingKernelFeatures();
+    }
+    facts.hasMemoryController = fileContains("/sys/fs/cgroup/cgroup.controllers", "memory") ||
+                                QFile::exists("/sys/fs/cgroup/memory");
+    facts.ports = probePorts(config, address, asWorker);
+    timex clock = {};
+    facts.isClockSynchronized = adjtimex(&clock) >= 0 && clock.maxerror < kMaxClockErrorUs;
+    facts.firewallRules = outputOf({"nft", "list", "ruleset"}) + outputOf({"iptables", "-S"});
+    return facts;
+}
+
+} // namespace qd::install

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/install/start.h"
+
+#include "agent/network/overlay/driver/used_ranges.h"
+#include "agent/node/install/activation.h"
+#include "agent/node/install/machine_facts.h"
+#include "agent/node/setup/network_setup.h"
+#include "agent/node/setup/setup.h"
+#include "agent/node/setup/worker_setup.h"
+#include "shared/formats/unitfile/time_span.h"
+#include "shared/net/security/pki_folder.h"
+#include "shared/net/security/verify.h"
+#include "shared/options/gnu_parser.h"
+
+#include <QFile>
+#include <QHostAddress>
+#include <QScopedPointer>
+#include <cstdio>
+#include <unistd.h>
+
+namespace qd::install {
+namespace {
+
+constexpr int kWorkerJoinMs = 5'000; ///< outlasts an election, or the start of a voter
+constexpr qint64 kFirstTokenSeconds = 3'600;
+constexpr quint64 kMaxTimeoutUs = 86'400 * unitfile::kSecond;
+
+void report(const QString &line)
+{
+    printf("%s\n", qPrintable(line));
+    fflush(stdout);
+}
+
+/// Whether init and join store the setting with the node.
+bool isStoredSetting(const QString &key)
+{
+    static const QStringList stored{
+        "address",        "name",          "cluster-name",      "pod-network",   "service-network",
+        "etcd-endpoints", "etcd-prefix",   "etcd-cafile",       "etcd-certfile", "etcd-keyfile",
+        "etcd-username",  "etcd-password", "etcd-password-file"};
+    return stored.contains(key);
+}
+
+/// The first flag or variable whose setting is not stored.
+QString firstUnstored(const QStringList &words, const QProcessEnvironment &environment)
+{
+    for (const QString &word : words) {
+        const QString key = word.section(u'=', 0, 0).mid(word.startsWith(u"--") ? 2 : 1);
+        const bool isSetting = node::findSetting(key) || key.contains(u"config");
+        if (word.startsWith(u'-') && isSetting && !isStoredSetting(key))
+            return "--" + key;
+    }
+    for (const node::Setting &setting : node::settings()) {
+        for (const QString &variable : setting.variables) {
+            if (!environment.value(variable).isEmpty() && !isStoredSetting(setting.key))
+                return variable;
+        }
+    }
+    return {};
+}
+
+Result<void> requireInstalledSystem()
+{
+    if (geteuid() != 0)
+        return fail(code::denied, "--start needs root; run it with sudo");
+    if (!QFile::exists("/run/systemd/system"))
+        return fail(
+            code::unsupported,
+            "--start needs systemd; omit it, and start the agent with `quarterdeckd run`");
+    qputenv("PATH", qgetenv("PATH") + ":/usr/sbin:/sbin"); // su keeps the user's PATH
+    return {};
+}
+
+Result<void> runChecks(
+    const node::Config &config, const QString &address, bool asWorker,
+    const QList<network::Subnet> &ranges = {})
+{
+    MachineFacts facts = gatherFacts(config, address, asWorker);
+    const auto used = network::readUsedRanges();
+    if (!used)
+        return fail(used.error());
+    for (const network::Subnet &range : ranges) {
+        if (const QString use = network::findConflict(range, *used);
+            config.containers && !use.isEmpty())
+            facts.rangeConflicts.append({range.text(), use});
+    }
+    bool isFatal = false;
+    for (const Finding &finding : checkMachine(facts)) {
+        fprintf(
+            stderr, "%s: %s\n    %s\n", finding.isFatal ? "error" : "warning",
+            qPrintable(finding.problem), qPrintable(finding.remedy));
+        isFatal |= finding.isFatal;
+    }
+    if (isFatal)
+        return fail(code::unsupported, "this machine failed its checks; nothing was changed");
+    return {};
+}
+
+/// The node that is already on this machine.
+struct ExistingNode {
+    QString clusterName;
+    QString pki;
+    bool isFounder = false;
+    bool isRemoved = false;
+};
+
+std::optional<ExistingNode> findExistingNode(const node::NodePaths &paths)
+{
+    if (const auto worker = node::loadWorkerIdentity(paths); worker && node::isWorkerFolder(paths))
+        return ExistingNode{worker->clusterName, paths.worker(), false, worker->removed};
+    if (const auto voter = node::loadIdentity(paths))
+        return ExistingNode{voter->clusterName, paths.pki(), voter->founder, voter->removed};
+    return std::nullopt; // creating the node reports damaged files
+}
+
+Result<void> resume(const ExistingNode &existing, bool isSameCluster)
+{
+    if (existing.isRemoved || !isSameCluster)
+        return fail(
+            code::conflict,
+            QStringLiteral("this machine %1 the cluster \"%2\"; to discard that node and its data, "
+                           "run `quarterdeckd reset --delete-data`")
+                .arg(
+                    existing.isRemoved ? "was removed from" : "is a node of",
+                    existing.clusterName));
+    report(
+        QStringLiteral("This machine is already a node of the cluster \"%1\". It keeps its role, "
+                       "name and addresses.")
+            .arg(existing.clusterName));
+    return {};
+}
+
+bool isTokenOf(const ExistingNode &existing, const QString &token)
+{
+    const auto credentials = security::PkiFolder(existing.pki).node();
+    const auto parsed = security::JoinToken::parse(token);
+    return credentials && parsed &&
+           security::keyFingerprint(credentials->authority) == parsed->fingerprint;
+}
+
+Task<> activate(node::Config config, StartOptions options)
+{
+    report("Starting the services");
+    const QDeadlineTimer deadline(options.timeout);
+    Result<bool> hasPodNetwork = startServices(deadline).map([] { return false; });
+    if (hasPodNetwork)
+        hasPodNetwork = co_await awaitReady(config, deadline);
+    if (!hasPodNetwork)
+        co_return fail(
+            hasPodNetwork.error().code,
+            hasPodNetwork.error().text() +
+                "\nSee `journalctl -u quarterdeckd`. Fix the cause, then run this command again.");
+    report(
+        *hasPodNetwork ? "This node is ready."
+                       : "This node is ready for units, but has no pod network. See `qdctl network "
+                         "status` on a voter.");
+    if (node::isWorkerFolder(config.paths))
+        co_return {};
+    const auto profile = co_await pairRoot(config);
+    if (!profile)
+        co_return fail(profile.error().during("cannot pair root's qdctl"));
+    report(
+        profile->isEmpty()
+            ? "To manage the cluster here, install quarterdeck-cli and run this again."
+            : "Root's qdctl has the profile \"" + *profile + "\".");
+    co_return {};
+}
+
+Task<node::NodeIdentity> joinAsVoter(node::Config config, QString token, QString peer)
+{
+    // Deleted later, because the task resumes inside its callback.
+    const QScopedPointer<node::Joining, QScopedPointerDeleteLater> joining(
+        new node::Joining(config));
+    auto joined = fromCallback<node::NodeIdentity>(
+        [&](const auto &done) { joining->start(token, peer, done); });
+    co_return co_await joined;
+}
+
+} // namespace
+
+Result<std::optional<StartOptions>>
+extractStartOptions(QStringList &words, const QProcessEnvironment &environment)
+{
+    if (words.removeAll(QStringLiteral("--start")) == 0)
+        return std::nullopt;
+    StartOptions options;
+    options.skipsChecks = words.removeAll(QStringLiteral("--skip-checks")) > 0;
+    if (const auto text = options::extractOption(words, QStringLiteral("timeout"))) {
+        const auto us = unitfile::parseTimeSpan(*text);
+        if (!us || *us < unitfile::kSecond || *us > kMaxTimeoutUs)
+            return fail(
+                code::badInput,
+                QStringLiteral("invalid --timeout \"%1\"; expected a span from 1s to 1d")
+                    .arg(*text));
+        options.timeout = std::chrono::milliseconds(*us / 1000);
+    }
+    if (const QString name = firstUnstored(words, environment); !name.isEmpty())
+        return fail(
+            code::badInput, QStringLiteral("%1 would not reach the service that --start enables; "
+                                           "use /etc/quarterdeck/agent.toml instead")
+                                .arg(name));
+    return options;
+}
+
+Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWorker)
+{
+    if (asWorker) {
+        const QDeadlineTimer patience(kWorkerJoinMs);
+        const auto joined =
+            co_await node::joinAsWorker(config, invitation.token, invitation.peers, patience);
+        co_return joined.map([](const auto &worker) { return worker.clusterName; });
+    }
+    Result<node::NodeIdentity> joined = fail(code::badInput, "a node needs the address of a voter");
+    for (const QString &peer : std::as_const(invitation.peers)) {
+        joined = co_await joinAsVoter(config, invitation.token, peer);
+        if (joined ||
+            (joined.error().code != code::unreachable && joined.error().code != code::deadline))
+            break;
+    }
+    co_return joined.map([](const auto &voter) { return voter.clusterName; });
+}
+
+Task<> initAndStart(node::Config config, StartOptions options, CreateCluster create)
+{
+    if (const auto installed = requireInstalledSystem(); !installed)
+        co_return installed;
+    if (const auto existing = findExistingNode(config.paths)) {
+        if (const auto resumed = resume(*existing, existing->isFounder); !resumed)
+            co_return resumed;
+    } else {
+        const auto address = config.address.isEmpty() ? findAddress({}) : config.address;
+        if (!address)
+            co_return fail(address.error());
+        config.address = *address;
+        const auto checked =
+            options.skipsChecks ? Result<void>() : runChecks(config, *address, false);
+        const auto ranges = checked.and_then([&config] { return node::chooseRanges(config); });
+        if (!ranges)
+            co_return fail(ranges.error());
+        const auto made = co_await create(config);
+        if (!made)
+            co_return fail(made.error());
+        report(QStringLiteral(
+                   "Created the cluster \"%1\" on %2 (%3). Pod range: %4. Service range: %5.")
+                   .arg(
+                       made->clusterName, config.name, config.address,
+                       ranges->pods ? ranges->pods->text() : "none", ranges->services.text()));
+    }
+    config.address.clear(); // the node's identity has it
+    if (const auto active = co_await activate(config, options); !active)
+        co_return active;
+    const api::TokenRequest voterToken{"node", {}};
+    const api::TokenRequest workerToken{"worker", {}, kFirstTokenSeconds, "init"};
+    const auto voters = co_await makeJoinCommand(config, voterToken);
+    const auto workers = co_await makeJoinCommand(config, workerToken);
+    if (!voters || !workers)
+        co_return fail((voters ? workers : voters).error().during("cannot create a token"));
+    report(QStringLiteral(
+               "\nWithin an hour, run this on each other voter (3 or 5 in all):\n\n    %1\n\n"
+               "and this on each worker:\n\n    %2\n\n"
+               "Then check the cluster with `qdctl doctor`.")
+               .arg(*voters, *workers));
+    co_return {};
+}
+
+Task<> joinAndStart(node::Config config, StartOptions options, Invitation invitation, bool asWorker)
+{
+    if (const auto installed = requireInstalledSystem(); !installed)
+        co_return installed;
+    if (const auto existing = findExistingNode(config.paths)) {
+        if (const auto resumed = resume(*existing, isTokenOf(*existing, invitation.token));
+            !resumed)
+            co_return resumed;
+    } else {
+        const auto address =
+            config.address.isEmpty() ? findAddress(invitation.peers.value(0)) : config.address;
+        if (!address)
+            co_return fail(address.error());
+        if (!asWorker) // a worker follows its address when it changes
+            config.address = *address;
+        const auto checked = options.skipsChecks
+                                 ? Result<void>()
+                                 : runChecks(config, *address, asWorker, invitation.ranges);
+        if (!checked)
+            co_return checked;
+        const auto cluster = co_await joinCluster(config, invitation, asWorker);
+        if (!cluster)
+            co_return fail(cluster.error());
+        report(QStringLiteral("%1 (%2) joined the cluster \"%3\" as a %4.")
+                   .arg(config.name, *address, *cluster, asWorker ? "worker" : "voter"));
+    }
+    config.address.clear(); // the node's identity has it
+    co_return co_await activate(config, options);
+}
+
+} // namespace qd::install

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/api/methods/metrics.h"
+
+#include <array>
+
+/// The stored samples and their sums. Pure.
+namespace qd::metrics {
+
+/// A slot is the wall-clock time divided by this, so the slots of all nodes line up.
+inline constexpr int kSlotSeconds = 10;
+inline constexpr int kMaxSamples = 360;
+
+/// The last hour of one figure. A slot without a sample is a gap.
+class Ring {
+public:
+    /// A negative value is a gap. A slot before the newest means that the clock was set back, and
+    /// discards the history.
+    void set(qint64 slot, qint64 value);
+    /// -1 for a gap.
+    qint64 at(qint64 slot) const;
+    qint64 newestSlot() const { return m_newest; }
+    /// The hour that ends with `lastSlot`, as the means of `slotsPerValue` slots each.
+    QList<qint64> values(qint64 lastSlot, int slotsPerValue) const;
+
+private:
+    std::array<float, kMaxSamples> m_values{}; ///< the value plus 1, so that 0 is a gap
+    qint64 m_newest = 0;
+};
+
+/// Sums the nodes' histories over the hour before `end`, and adds the series "reportingNodes".
+/// The capacity and the disk of a shared host count once. Pressure is left out.
+api::UsageHistory
+sumHistories(const QList<api::UsageHistory> &nodes, const QDateTime &end, int stepSeconds);
+
+} // namespace qd::metrics

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/metrics/pod_groups.h"
+
+#include "shared/formats/kube/pod.h"
+
+namespace qd::metrics {
+namespace {
+
+constexpr qsizetype kMaxListedInCluster = 2000;
+constexpr qsizetype kMaxListedPerNode = 250;
+constexpr qsizetype kMinListedPerNode = 3;
+constexpr qsizetype kMaxPodMessageLength = 300;
+constexpr int kPodsPerBatch = 250;
+constexpr int kPodCoalescingMs = 500;
+
+} // namespace
+
+qsizetype listedPerNode(qsizetype nodes)
+{
+    return std::clamp(
+        kMaxListedInCluster / std::max<qsizetype>(nodes, 1), kMinListedPerNode, kMaxListedPerNode);
+}
+
+QString machineIdOf(const kube::State &state, const QString &nodeName)
+{
+    const kube::ObjectPtr node = state.find({kube::Kind::Node, {}, nodeName});
+    return node ? kube::stringAt(node->json, "status.nodeInfo.machineID") : QString();
+}
+
+PodState podStateOf(const kube::Object &pod)
+{
+    using Health = PodState::Health;
+    const kube::PodSummary summary = kube::summarizePod(pod.json);
+    const kube::Resources requests = kube::podRequests(pod.json);
+    PodState state{
+        .name = pod.key.ns + u'/' + pod.key.name,
+        .status = summary.status,
+        .restarts = summary.restarts,
+        .cpuRequestMillicores = requests.cpuMillicores,
+        .memoryRequestBytes = requests.memoryBytes};
+    const QString phase = kube::stringAt(pod.json, "status.phase");
+    bool isFailing = phase == u"Failed";
+    QString message = kube::stringAt(pod.json, "status.message");
+    for (const char *path : {"status.initContainerStatuses", "status.containerStatuses"}) {
+        for (const QJsonObject &container : kube::objectsAt(pod.json, path)) {
+            const QString waiting = kube::stringAt(container, "state.waiting.reason");
+            const qint64 current = kube::integerAt(container, "state.terminated.exitCode");
+            if (current == 0 && !waiting.contains(u"Err") && !waiting.contains(u"BackOff") &&
+                !waiting.startsWith(u"Invalid"))
+                continue;
+            isFailing = true;
+            state.exitCode = qint32(
+                current != 0 ? current
+                             : kube::integerAt(container, "lastState.terminated.exitCode", -1));
+            if (waiting != u"CrashLoopBackOff" && message.isEmpty())
+                message = kube::stringAt(container, "state.waiting.message");
+        }
+    }
+    const QJsonObject scheduled = kube::findCondition(pod.json, QStringLiteral("PodScheduled"));
+    if (phase == u"Succeeded") {
+        state.health = Health::Completed;
+    } else if (pod.deleting) {
+        state.health = Health::Starting;
+    } else if (isFailing) {
+        state.health = Health::Failing;
+        state.message = message.left(kMaxPodMessageLength);
+    } else if (kube::stringAt(scheduled, "reason") == u"Unschedulable") {
+        state.health = Health::Unschedulable;
+        state.message = kube::stringAt(scheduled, "message").left(kMaxPodMessageLength);
+    } else if (kube::isPodReady(pod.json)) {
+        state.health = Health::Ready;
+    }
+    return state;
+}
+
+PodGroups::PodGroups(kube::Cache &cache, const QString &machineId)
+    : rpc::Collection<PodGroup>(&PodGroup::id)
+    , m_cache(&cache)
+    , m_machineId(machineId)
+{
+    m_batchTimer.setSingleShot(true);
+    connect(&m_batchTimer, &QTimer::timeout, this, &PodGroups::readBatch);
+    for (const auto &entry : cache.state().all(kube::Kind::Pod))
+        enqueue(*entry.second);
+    connect(&cache, &kube::Cache::changed, this, [this](const kube::Change &change) {
+        if (change.kind() == kube::Kind::Node && !change.before) {
+            for (const kube::ObjectPtr &pod : m_cache->state().podsOnNode(change.object().key.name))
+                enqueue(*pod);
+        }
+        for (const kube::ObjectPtr &version : {change.before, change.after}) {
+            if (version && change.kind() == kube::Kind::Pod)
+                enqueue(*version);
+        }
+    });
+}
+
+void PodGroups::whenComplete(std::function<void()> done)
+{
+    m_waiting.append(std::move(done));
+    m_batchTimer.start(0);
+}
+
+void PodGroups::enqueue(const kube::Object &pod)
+{
+    if (!m_machineId.isEmpty() && machineIdOf(m_cache->state(), pod.nodeName) != m_machineId)
+        return;
+    m_queue.emplace(pod.nodeName, pod.key);
+    if (!m_batchTimer.isActive())
+        m_batchTimer.start(kPodCoalescingMs);
+}
+
+void PodGroups::readBatch()
+{
+    for (int count = 0; m_cache && count < kPodsPerBatch && !m_queue.empty(); ++count) {
+        const auto [nodeName, key] = m_queue.extract(m_queue.begin()).value();
+        const kube::ObjectPtr pod = m_cache->state().find(key);
+        if (pod && pod->nodeName == nodeName)
+            m_byNode[nodeName][key] = podStateOf(*pod);
+        else
+            m_byNode[nodeName].erase(key);
+        m_changedNodes.insert(nodeName);
+    }
+    for (const QString &nodeName : std::exchange(m_changedNodes, {}))
+        publish(nodeName);
+    if (m_cache && !m_queue.empty())
+        return m_batchTimer.start(0);
+    // The callbacks may hold the last reference to this object.
+    for (const auto &done : std::exchange(m_waiting, {}))
+        QTimer::singleShot(0, done);
+}
+
+void PodGroups::publish(const QString &nodeName)
+{
+    PodGroup group{
+        .id = nodeName.isEmpty() ? QStringLiteral("-") : nodeName,
+        .node = machineIdOf(m_cache->state(), nodeName)};
+    const std::array counts{
+        &group.failing, &group.unschedulable, &group.starting, &group.ready, &group.completed};
+    const qsizetype nodes = qsizetype(m_cache->state().all(kube::Kind::Node).size());
+    const qsizetype limit = listedPerNode(m_machineId.isEmpty() ? nodes : 1);
+    std::array<QList<PodState>, 5> byHealth;
+    for (const auto &entry : m_byNode[nodeName]) {
+        const auto health = size_t(entry.second.health);
+        if (++*counts[health] <= limit)
+            byHealth[health].append(entry.second);
+    }
+    for (const QList<PodState> &pods : byHealth)
+        group.pods += pods.mid(0, limit - group.pods.size());
+    if (!group.pods.isEmpty())
+        return set(group);
+    m_byNode.remove(nodeName);
+    remove(group.id);
+}
+
+} // namespace qd::metrics

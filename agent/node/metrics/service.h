@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/cluster_collection.h"
+#include "agent/containers/service/runtime.h"
+#include "agent/kube/core/context.h"
+#include "agent/node/metrics/recorder.h"
+
+#include <QPointer>
+#include <QThreadPool>
+
+namespace qd::metrics {
+
+class PodGroups;
+
+/// Samples this node, and serves shared/protocol/api/methods/metrics.h.
+class Service : public QObject {
+public:
+    /// The runtimes must outlive the service.
+    Service(const control::FeatureContext &context, std::vector<containers::Runtime *> runtimes);
+
+    /// Call it once, before the event loop runs.
+    void followPods(const kube::Context &kubernetes);
+
+private:
+    Task<> sampleForever();
+    CgroupOwners cgroupOwners() const;
+    void history(const rpc::CallOf<api::kMetricsHistory> &call);
+    void clusterHistory(const rpc::CallOf<api::kMetricsCluster> &call);
+    void openPodGroups(const api::PodGroupScope &scope, const rpc::CollectionDone &done);
+
+    const Clock &m_clock;
+    control::NodeLookup m_nodes;
+    std::vector<containers::Runtime *> m_runtimes;
+    QByteArray m_stateDirectory;
+    bool m_isOnLoopback;
+    QPointer<kube::Cache> m_cache;
+    QString m_kubeNodeName;
+    Recorder m_recorder;
+    control::ClusterCollection<NodeUsage> m_usage;
+    std::weak_ptr<PodGroups> m_allPodGroups;
+    QThreadPool m_worker;
+    QObject m_tasks; ///< last, so that the task is cancelled before the other members go
+};
+
+} // namespace qd::metrics

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/config/config.h"
+#include "agent/network/overlay/engine/cluster_ranges.h"
+
+namespace qd::node {
+
+/// The ranges that `init` would give a new cluster, checked against this machine's routes. Without
+/// --pod-network, there is a pod network if this node can run the overlay. Changes nothing.
+Result<network::ClusterRanges> chooseRanges(const Config &config);
+
+} // namespace qd::node

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/setup/worker_setup.h"
+
+#include "agent/node/setup/setup.h"
+#include "shared/base/host_port.h"
+#include "shared/base/log.h"
+#include "shared/net/security/pki_folder.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
+
+#include <QDir>
+#include <QFile>
+#include <QJsonDocument>
+#include <QJsonObject>
+#include <QNetworkProxy>
+#include <QRandomGenerator>
+#include <QUdpSocket>
+
+namespace qd::node {
+namespace {
+
+constexpr int kJoinRetryMs = 1'000;
+
+Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QString peer)
+{
+    const auto voter = parseHostPort(peer, rpc::kControlPort);
+    if (!voter)
+        co_return fail(voter.error());
+    // Deleted later, because the task resumes inside its callbacks.
+    const QScopedPointer<rpc::JoinClient, QScopedPointerDeleteLater> client(
+        new rpc::JoinClient(token));
+    auto connecting = fromCallback<QSslCertificate>(
+        [&](const auto &done) { client->connectTo(voter->host, voter->port, done); });
+    if (const auto connected = co_await connecting; !connected)
+        co_return fail(connected.error());
+    if (config.address.isEmpty())
+        config.address = client->localAddress();
+    const auto request = makeWorkerRequest(config);
+    if (!request)
+        co_return fail(request.error());
+    auto asking = fromCallback<QCborMap>(
+        [&](const auto &done) { client->ask(api::kWorkerJoin.name, api::toMap(*request), done); });
+    const auto answer = co_await asking;
+    if (!answer && answer.error().code == code::notFound)
+        co_return fail(
+            code::unsupported,
+            QStringLiteral(
+                "The agent at %1 is too old to support workers. Upgrade all voters first.")
+                .arg(peer));
+    const auto reply = answer ? api::fromCbor<api::WorkerJoinReply>(*answer) : fail(answer.error());
+    if (!reply)
+        co_return fail(reply.error());
+    co_return saveJoinedWorker(config.paths, *request, *reply);
+}
+
+} // namespace
+
+bool isWorkerFolder(const NodePaths &paths)
+{
+    if (!QFile::exists(paths.workerIdentity()))
+        return false;
+    const auto voter = loadIdentity(paths);
+    return voter ? voter->removed : voter.error().code == code::notFound;
+}
+
+Result<WorkerIdentity> loadWorkerIdentity(const NodePaths &paths)
+{
+    const auto bytes = readFileBytes(paths.workerIdentity(), kMaxConfigFileBytes);
+    if (!bytes)
+        return fail(bytes.error());
+    const QJsonObject json = QJsonDocument::fromJson(*bytes).object();
+    auto identity = api::fromCbor<WorkerIdentity>(QCborMap::fromJsonObject(json));
+    if (!identity || identity->version != WorkerIdentity().version ||
+        identity->machineId.isEmpty() || identity->voters.isEmpty())
+        return fail(
+            code::corrupt, QStringLiteral("%1 does not contain a worker identity of version 1")
+                               .arg(paths.workerIdentity()));
+    return identity;
+}
+
+Result<void> saveWorkerIdentity(const NodePaths &paths, const WorkerIdentity &identity)
+{
+    return replaceFile(
+               paths.workerIdentity(), QJsonDocument(api::toMap(identity).toJsonObject()).toJson())
+        .map_error(uncapitalized);
+}
+
+Result<void> discardVoterState(const NodePaths &paths)
+{
+    QStringList files;
+    if (QFile::exists(paths.identity())) { // the log's directory may be a mount point
+        for (const QFileInfo &file : QDir(paths.wal()).entryInfoList({"*.wal*", "*.snap*"}))
+            files.append(file.filePath());
+    }
+    for (const QFileInfo &file : QDir(paths.pki()).entryInfoList(QDir::Files | QDir::Hidden))
+        files.append(file.filePath());
+    files << paths.madeAlone() << paths.restored() << paths.identity();
+    for (const QString &file : std::as_const(files)) {
+        if (QFile::exists(file) && !QFile::remove(file))
+            return fail(code::io, QStringLiteral("cannot delete %1").arg(file));
+    }
+    return {};
+}
+
+Result<api::WorkerJoinRequest> makeWorkerRequest(const Config &config)
+{
+    const auto self = thisMachine(config);
+    if (!self)
+        return fail(self.error());
+    const auto csr =
+        security::PkiFolder(config.paths.worker()).ensureNodeKey().and_then([&](const auto &key) {
+            return security::makeRequest(key, self->name);
+        });
+    if (!csr)
+        return fail(csr.error());
+    const QHostAddress ip(self->address);
+    return api::WorkerJoinRequest{
+        {},
+        QString::fromLatin1(*csr),
+        self->machineId,
+        self->name,
+        ip.isNull() ? self->address : ip.toString(),
+        self->controlPort};
+}
+
+Result<WorkerIdentity> saveJoinedWorker(
+    const NodePaths &paths, const api::WorkerJoinRequest &request,
+    const api::WorkerJoinReply &reply)
+{
+    const WorkerIdentity identity{
+        .clusterId = reply.clusterId,
+        .clusterName = reply.clusterName,
+        .machineId = request.machineId,
+        .name = request.name,
+        .address = request.address,
+        .voters = reply.voters};
+    const security::PkiFolder pki(paths.worker());
+    return pki.ensureNodeKey()
+        .and_then(
+            [&](const QByteArray &key) { return pki.saveNode(reply.certificate.toLatin1(), key); })
+        .and_then([&] { return pki.saveAuthorityCertificate(reply.ca.toLatin1()); })
+        .and_then([&] { return pki.node(); })
+        .and_then([&](const auto &) { return saveWorkerIdentity(paths, identity); })
+        .map([&identity] { return identity; });
+}
+
+QString localAddressTowards(const QString &ip)
+{
+    QUdpSocket probe;
+    probe.setProxy(QNetworkProxy::NoProxy);
+    probe.connectToHost(QHostAddress(ip), rpc::kControlPort); // synchronous for UDP
+    return probe.state() == QAbstractSocket::ConnectedState ? probe.localAddress().toString()
+                                                            : QString();
+}
+
+Task<WorkerIdentity>
+joinAsWorker(Config config, QString token, QStringList peers, QDeadlineTimer patience)
+{
+    const auto parsed = security::JoinToken::parse(token);
+    if (!parsed)
+        co_return fail(parsed.error());
+    if (peers.isEmpty())
+        co_return fail(code::badInput, QStringLiteral("a worker needs the address of a voter"));
+    if (const auto claimed = claimStateFolder(config.paths); !claimed)
+        co_return fail(claimed.error());
+    QString lastFailure;
+    for (qsizetype attempt = 1;; ++attempt) {
+        const QString &peer = peers.at((attempt - 1) % peers.size());
+        auto joined = co_await joinThrough(config, *parsed, peer);
+        if (joined)
+            co_return joined;
+        const Error &error = joined.error();
+        const bool isFinal = error.code == code::denied || error.code == code::badInput ||
+                             error.code == code::io || error.code == code::noSpace ||
+                             error.code == code::limit;
+        if (isFinal || (attempt >= peers.size() && patience.hasExpired()))
+            co_return joined;
+        if (attempt % peers.size() != 0)
+            continue;
+        if (patience.isForever() && std::exchange(lastFailure, error.text()) != error.text())
+            qCWarning(lcNode).noquote() << "cannot join as a worker yet:" << lastFailure;
+        // Jitter, because an autoscaler starts many workers at once.
+        const int delayMs = kJoinRetryMs + QRandomGenerator::global()->bounded(kJoinRetryMs);
+        co_await sleepFor(std::chrono::milliseconds(delayMs));
+    }
+}
+
+} // namespace qd::node

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/net/rpc/frame.h"
+#include "shared/net/rpc/stream.h"
+
+#include <functional>
+#include <memory>
+
+namespace qd::workers {
+
+inline constexpr int kFeedVersion = 1;
+inline constexpr int kMaxMessageBytes = 4 << 20;
+inline constexpr int kMaxRequestsInFlight = 256;
+
+struct Message {
+    /// The values are sent; do not change them.
+    enum class Type {
+        Write = 1, ///< to the voter. `number`: the request's ID; `payload`: encodeRequest()
+        Sync,      ///< to the voter: reply after every change that has been committed
+        Reply,     ///< `payload`: encodeOutcome()
+        Put,       ///< one key of the next Commit or Snapshot; `payload`: encodeOutcome()
+        Remove,    ///< likewise
+        Commit,    ///< `number`: the store's index
+        Snapshot,  ///< the same, but the keys replace all earlier ones
+    };
+    Type type;
+    quint64 number = 0;
+    QByteArray payload = {};
+};
+
+/// Messages in both directions over the stream of a `worker.feed` call, in order.
+class Channel : public QObject {
+public:
+    struct Callbacks {
+        /// An error ends the channel.
+        std::function<Result<void>(const Message &)> received;
+        /// Runs once, from the event loop, and may destroy the channel.
+        std::function<void(const Error &)> ended;
+    };
+    Channel(std::shared_ptr<rpc::Stream> stream, Callbacks callbacks);
+
+    void send(const Message &message);
+    /// No message is sent or received after this.
+    void end(const Error &reason);
+    qsizetype queuedBytes() const { return m_stream->queued(); }
+
+private:
+    void read(const QByteArray &bytes);
+
+    std::shared_ptr<rpc::Stream> m_stream;
+    Callbacks m_callbacks;
+    rpc::FrameReader m_reader{kMaxMessageBytes};
+    qsizetype m_unacknowledged = 0;
+    bool m_isOver = false;
+};
+
+} // namespace qd::workers

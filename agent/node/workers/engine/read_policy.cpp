@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/workers/engine/read_policy.h"
+
+#include "agent/fleet/engine/documents.h"
+#include "agent/fleet/restore_hold.h"
+#include "agent/kube/core/storage.h"
+#include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "agent/kube/scheduling/engine/fit.h"
+#include "agent/update/lock/semaphore.h"
+#include "agent/update/reboot/engine/ticket.h"
+#include "shared/formats/unitfile/unit_file.h"
+
+#include <algorithm>
+
+namespace qd::workers {
+namespace {
+
+/// The summaries of all pods, which network policies select among.
+const QString kPeersTopic = QStringLiteral("peers");
+const QString kUpdateServerRoot = QStringLiteral("/_qd/update/server");
+
+/// Every worker receives all of these.
+const QStringList kPublicRoots{
+    kNetworkRoot,
+    kNetworkRecords,
+    update::kLockFolder,
+    update::kTicketDirectory,
+    QStringLiteral("/_qd/images/catalog"),
+    QStringLiteral("/_qd/_secrets/registries"), // any node may have to pull any image
+    QStringLiteral("/skydns")};
+
+bool isWithin(const QString &root, const QString &key)
+{
+    return key.startsWith(root) && (key.size() == root.size() || key.at(root.size()) == u'/');
+}
+
+QString textTopic(const QString &hash)
+{
+    return QLatin1String("text:") + hash;
+}
+
+/// Held by all workers if the unit file with this hash is global.
+QString globalTopic(const QString &hash)
+{
+    return QLatin1String("global:") + hash;
+}
+
+Audience jobAudience(const QString &unit, const QString &field, const QByteArray &value)
+{
+    Audience audience{topic::unit(unit)};
+    if (field == u"target") {
+        audience.grants.append({topic::machine(QString::fromUtf8(value)), audience.topic});
+    } else if (const auto job = field == u"object" ? fleet::readJob(value) : std::nullopt) {
+        audience.grants.append({audience.topic, textTopic(job->hash)});
+        audience.grants.append({globalTopic(job->hash), audience.topic});
+    }
+    return audience;
+}
+
+Audience unitFileAudience(const QString &hash, const QByteArray &value)
+{
+    Audience audience{textTopic(hash)};
+    const QByteArray text = fleet::readUnitText(value).value_or(QString()).toUtf8();
+    if (fleet::readRequirements(QStringLiteral("any.service"), unitfile::parse(text)).global)
+        audience.grants.append({topic::kAll, globalTopic(hash)});
+    return audience;
+}
+
+/// A task is named after a machine or a unit. Only a unit's name has a dot.
+Audience taskAudience(const QString &id, const QByteArray &value)
+{
+    if (!id.contains(u'.'))
+        return {topic::machine(id)};
+    Audience audience{topic::unit(id)};
+    if (const auto task = fleet::readTask(value); task && task->isOfCopies())
+        audience.grants.append({audience.topic, textTopic(task->hash)});
+    return audience;
+}
+
+Audience fleetAudience(const QStringList &path, const QByteArray &value)
+{
+    static const QStringList byUnit{"request", "held", "result", "reason", "single"};
+    const QString &directory = path.first();
+    const QString name = path.value(1);
+    if (directory == u"policy" || (directory == u"held" && name == fleet::kHeldPods))
+        return {topic::kAll};
+    if (directory == u"machines") {
+        // Coordinated reboots need to know which voters are present.
+        const auto machine = path.value(2) == u"object" ? fleet::readMachine(value) : std::nullopt;
+        return {machine && !machine->isWorker ? topic::kAll : topic::machine(name)};
+    }
+    if (directory == u"capacity" || directory == u"pause")
+        return {topic::machine(name)};
+    if (directory == u"states")
+        return {topic::machine(path.value(2))};
+    if (directory == u"exit")
+        return {topic::machine(name.section(u',', 1))};
+    if (directory == u"job")
+        return jobAudience(name, path.value(2), value);
+    if (directory == u"unit")
+        return unitFileAudience(name, value);
+    if (directory == u"task")
+        return taskAudience(name, value);
+    return byUnit.contains(directory) ? Audience{topic::unit(name)} : Audience();
+}
+
+QByteArray podSummary(const QJsonObject &pod)
+{
+    QJsonObject summary;
+    for (const char *path :
+         {"apiVersion", "kind", "metadata.name", "metadata.namespace", "metadata.uid",
+          "metadata.labels", "spec.nodeName", "spec.hostNetwork", "status.phase", "status.podIP"})
+        kube::setAt(summary, path, kube::valueAt(pod, path));
+    QJsonArray ports;
+    for (const char *path : {"spec.containers", "spec.initContainers"}) {
+        for (const QJsonObject &container : kube::objectsAt(pod, path)) {
+            for (const QJsonObject &port : kube::objectsAt(container, "ports")) {
+                if (port.contains(u"name"))
+                    ports.append(port);
+            }
+        }
+    }
+    kube::setAt(summary, "spec.containers", QJsonArray{QJsonObject{{"ports", ports}}});
+    return kube::storage::encode(summary);
+}
+
+Audience podAudience(const kube::Object &pod)
+{
+    if (pod.nodeName.isEmpty())
+        return {};
+    Audience audience{topic::node(pod.nodeName), {}, kPeersTopic, podSummary(pod.json)};
+    for (const kube::Key &input : kube::kubelet::referencedObjects(pod.json))
+        audience.grants.append({audience.topic, kube::storage::pathOf(input)});
+    if (!kube::annotationOf(pod.json, QStringLiteral("projectcalico.org/policy")).isEmpty())
+        audience.grants.append({audience.topic, kPeersTopic});
+    return audience;
+}
+
+Audience objectAudience(const QString &path, const QByteArray &value)
+{
+    using kube::Kind;
+    if (path.startsWith(u"/registry/networkpolicies/"))
+        return {topic::kAll, {{topic::kAll, kPeersTopic}}};
+    const auto key = kube::storage::keyAt(path);
+    if (!key)
+        return {};
+    const Kind kind = key->kind;
+    if (kind == Kind::Namespace || kind == Kind::Service || kind == Kind::EndpointSlice)
+        return {topic::kAll};
+    if (kind == Kind::Secret || kind == Kind::ConfigMap)
+        return {path};
+    const bool belongsToNode = kind == Kind::Pod || kind == Kind::Node || kind == Kind::Event;
+    const kube::ObjectPtr object = belongsToNode ? kube::storage::decode(*key, value, 0) : nullptr;
+    if (!object)
+        return {};
+    if (kind == Kind::Pod)
+        return podAudience(*object);
+    if (kind == Kind::Event) {
+        const QString host = kube::stringAt(object->json, "source.host");
+        return host.isEmpty() ? Audience() : Audience{topic::node(host)};
+    }
+    const QString owner = topic::machine(kube::scheduling::machineIdOf(object->json));
+    return {owner, {{owner, topic::node(key->name)}}};
+}
+
+} // namespace
+
+QStringList pathBelow(const QString &root, const QString &key)
+{
+    const bool isBelow = key.size() > root.size() && isWithin(root, key);
+    return isBelow ? key.mid(root.size() + 1).split(u'/') : QStringList();
+}
+
+const QStringList &sharedRoots()
+{
+    static const QStringList roots =
+        kPublicRoots +
+        QStringList{kFleetRoot, kube::storage::kRoot, kLogRoot, kCalicoRoot, kUpdateServerRoot};
+    return roots;
+}
+
+bool isShared(const QString &key)
+{
+    return std::ranges::any_of(
+        sharedRoots(), [&key](const QString &root) { return isWithin(root, key); });
+}
+
+Audience audienceOf(const QString &key, const QByteArray &value)
+{
+    if (const QStringList path = pathBelow(kFleetRoot, key); !path.isEmpty())
+        return fleetAudience(path, value);
+    if (key == QLatin1String(network::kServiceRangeKey))
+        return {topic::kAll};
+    if (isWithin(kube::storage::kRoot, key))
+        return objectAudience(key, value);
+    if (isWithin(kLogRoot, key)) // the name of a worker's segment starts with its machine ID
+        return {topic::machine(key.section(u'/', -1).section(u'-', 0, 0))};
+    if (isWithin(kCalicoRoot, key))
+        return {topic::kAll, {{topic::kAll, kPeersTopic}}};
+    if (isWithin(kUpdateServerRoot, key) && key != kUpdateServerRoot + "/catalog" &&
+        !isWithin(kUpdateServerRoot + "/members/rollouts", key))
+        return {};
+    return isShared(key) ? Audience{topic::kAll} : Audience();
+}
+
+} // namespace qd::workers

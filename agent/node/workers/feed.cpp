@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/workers/feed.h"
+
+#include "agent/cluster/control/interfaces.h"
+#include "agent/kube/server/engine/node_name.h"
+#include "agent/node/workers/channel.h"
+#include "agent/node/workers/engine/write_policy.h"
+#include "agent/store/client/mirror.h"
+#include "agent/store/v2/command.h"
+#include "shared/base/log.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/worker_feed.h"
+
+#include <map>
+
+namespace qd::workers {
+namespace {
+
+/// Beyond its snapshot. A worker that is further behind reconnects and gets a new one.
+constexpr qsizetype kMaxBacklogBytes = 32 << 20;
+
+struct Session : QObject {
+    Worker worker;
+    std::unique_ptr<Channel> channel;
+    bool isSyncing = false; ///< for the snapshot
+    bool isAttached = false;
+    qsizetype snapshotBytes = 0;
+    int requests = 0; ///< in flight
+};
+
+class Feed : public QObject {
+public:
+    Feed(store::StoreClient &store, const control::Membership &membership, const Clock &clock)
+        : m_store(store)
+        , m_membership(membership)
+        , m_clock(clock)
+    {
+    }
+    void accept(const rpc::CallOf<api::kWorkerFeed> &call);
+
+private:
+    Result<Worker> describe(const QString &machineId) const;
+    void startMirrors();
+    void load(const store::Node &node);
+    void apply(const store::Event &event);
+    void sendSnapshot(Session &session);
+    void sync(Session &session, store::EventHandler done);
+    Result<void> serve(Session &session, const Message &message);
+    void close(const QString &machineId, const Error &reason);
+
+    store::StoreClient &m_store;
+    const control::Membership &m_membership;
+    const Clock &m_clock;
+    Views m_views;
+    quint64 m_index = 0;
+    std::map<QString, std::unique_ptr<Session>> m_sessions; ///< by machine ID
+    QSet<QString> m_staleRoots;                             ///< that have no watch
+    std::vector<std::unique_ptr<store::Mirror>> m_mirrors;
+};
+
+void sendChanges(Channel &channel, const QList<Change> &changes, const Message &end)
+{
+    for (const Change &change : changes) {
+        channel.send(
+            {change.isRemoval ? Message::Type::Remove : Message::Type::Put, 0,
+             store::encodeOutcome(store::Event{.node = change.node})});
+    }
+    channel.send(end);
+}
+
+Result<Worker> Feed::describe(const QString &machineId) const
+{
+    const QList<control::Member> members = m_membership.members();
+    const auto own = std::ranges::find(members, machineId, &control::Member::nodeId);
+    if (own == members.end() || !own->worker)
+        return fail(code::notFound, QStringLiteral("%1 is not a worker").arg(machineId));
+    QStringList voterNames;
+    for (const control::Member &member : members) {
+        if (!member.worker)
+            voterNames.append(member.name);
+    }
+    using kube::server::nodeNameOf;
+    return Worker{
+        machineId,
+        own->address,
+        {nodeNameOf(own->name, machineId, voterNames),
+         nodeNameOf(own->name, machineId, {own->name})}};
+}
+
+void Feed::accept(const rpc::CallOf<api::kWorkerFeed> &call)
+{
+    if (call->version < kFeedVersion) // a newer worker must also speak this version
+        return call.reply(fail(code::unsupported, QStringLiteral("Unknown feed version")));
+    const auto worker = describe(call.caller().identity.nodeId);
+    if (!worker)
+        return call.reply(fail(worker.error()));
+    const auto stream = call.raw()->stream();
+    if (!stream)
+        return;
+    const QString id = worker->machineId;
+    close(id, {code::conflict, QStringLiteral("The worker has connected again")});
+    Session &session = *(m_sessions[id] = std::make_unique<Session>());
+    session.worker = *worker;
+    session.channel = std::make_unique<Channel>(
+        stream, Channel::Callbacks{
+                    [this, &session](const Message &message) { return serve(session, message); },
+                    [this, id](const Error &reason) { close(id, reason); }});
+    if (m_mirrors.empty())
+        startMirrors();
+    sendSnapshot(session);
+}
+
+void Feed::close(const QString &machineId, const Error &reason)
+{
+    const auto session = m_sessions.extract(machineId);
+    if (!session)
+        return;
+    session.mapped()->channel->end(reason);
+    if (session.mapped()->isAttached)
+        m_views.detach(machineId);
+}
+
+void Feed::startMirrors()
+{
+    for (const QString &root : sharedRoots()) {
+        const auto reset = [this, root](const store::Node *listing) {
+            m_views.remove(root, 0, m_clock.monotonicMs());
+            if (listing != nullptr)
+                load(*listing);
+            m_staleRoots.remove(root);
+            // Later, because the mirror starts its watch only after this callback.
+            QTimer::singleShot(0, this, [this] {
+                for (const auto &session : m_sessions)
+                    sendSnapshot(*session.second);
+            });
+        };
+        const auto interrupted = [this, root](const Error &error) {
+            m_staleRoots.insert(root);
+            while (!m_sessions.empty())
+                close(QString(m_sessions.begin()->first), error);
+        };
+        m_staleRoots.insert(root);
+        m_mirrors.push_back(std::make_unique<store::Mirror>(
+            m_store, store::Mirror::Options{.key = root},
+            store::Mirror::Callbacks{reset, std::bind_front(&Feed::apply, this), interrupted}));
+        m_mirrors.back()->start();
+    }
+}
+
+void Feed::load(const store::Node &node)
+{
+    if (!node.dir)
+        m_views.put(node, m_clock.monotonicMs());
+    for (const store::Node &child : node.children)
+        load(child);
+}
+
+void Feed::apply(const store::Event &event)
+{
+    const store::Node &node = event.node;
+    const bool isRemoval = store::isRemoval(event);
+    m_index = std::max(m_index, node.modifiedIndex);
+    const qint64 now = m_clock.monotonicMs();
+    if (node.dir && !isRemoval && m_views.find(node.key) == nullptr)
+        return;
+    const Views::Deliveries deliveries = isRemoval || node.dir
+                                             ? m_views.remove(node.key, node.modifiedIndex, now)
+                                             : m_views.put(node, now);
+    for (auto it = deliveries.begin(); it != deliveries.end(); ++it) {
+        Session &session = *m_sessions.at(it.key());
+        sendChanges(*session.channel, *it, {Message::Type::Commit, node.modifiedIndex});
+        if (session.channel->queuedBytes() > session.snapshotBytes + kMaxBacklogBytes)
+            session.channel->end({code::limit, QStringLiteral("The worker is too far behind")});
+    }
+}
+
+/// The store reports a watch's events before the response to a later read. So when `done` runs,
+/// the views include every write that was acknowledged before this call.
+void Feed::sync(Session &session, store::EventHandler done)
+{
+    const auto finish = [this, alive = QPointer(&session),
+                         done = std::move(done)](const Result<store::Event> &read) {
+        if (!alive)
+            return;
+        if (!read && read.error().code != store::etcdErrorCode(100))
+            return done(read);
+        const quint64 index =
+            read ? read->etcdIndex : read.error().detail.value("index").toULongLong();
+        done(store::Event{
+            .etcdIndex = std::max(index, m_index), .raftIndex = read ? read->raftIndex : 0});
+    };
+    m_store.get({.key = kFleetRoot + "/engine/version", .quorum = true}, finish);
+}
+
+/// Only a voter with a quorum sends one, so a worker's copy never goes back in time.
+void Feed::sendSnapshot(Session &session)
+{
+    if (!m_staleRoots.isEmpty() || std::exchange(session.isSyncing, true))
+        return;
+    sync(session, [this, &session](const Result<store::Event> &synced) {
+        if (!synced)
+            return session.channel->end(synced.error());
+        session.isAttached = true;
+        sendChanges(
+            *session.channel, m_views.attach(session.worker.machineId, m_clock.monotonicMs()),
+            {Message::Type::Snapshot, synced->etcdIndex});
+        session.snapshotBytes = session.channel->queuedBytes();
+    });
+}
+
+Result<void> Feed::serve(Session &session, const Message &message)
+{
+    if (!session.isAttached || ++session.requests > kMaxRequestsInFlight ||
+        session.channel->queuedBytes() > session.snapshotBytes + kMaxBacklogBytes)
+        return fail(code::limit, QStringLiteral("Too many requests"));
+    const auto reply = [alive = QPointer(&session),
+                        id = message.number](Result<store::Event> outcome) {
+        if (!alive)
+            return;
+        --alive->requests;
+        if (outcome)
+            outcome->prevNode.reset(); // it may be another node's
+        alive->channel->send({Message::Type::Reply, id, store::encodeOutcome(outcome)});
+    };
+    if (message.type == Message::Type::Sync) {
+        sync(session, reply);
+        return {};
+    }
+    const auto request = store::decodeRequest(message.payload);
+    if (message.type != Message::Type::Write || !request)
+        return fail(code::corrupt, QStringLiteral("The worker sent an invalid message"));
+    if (const auto allowed = checkWrite(m_views, session.worker, *request); !allowed) {
+        qCDebug(lcSecurity).noquote() << allowed.error().text();
+        reply(fail(allowed.error()));
+    } else {
+        session.worker.pendingKeys.append(request->key);
+        m_store.write(
+            *request, [alive = QPointer(&session), key = request->key,
+                       reply](const Result<store::Event> &outcome) {
+                if (alive)
+                    alive->worker.pendingKeys.removeOne(key);
+                reply(outcome);
+            });
+    }
+    return {};
+}
+
+} // namespace
+
+control::Feature startFeed(
+    rpc::Methods &methods, store::StoreClient &store, const control::Membership &membership,
+    const Clock &clock)
+{
+    auto feed = std::make_unique<Feed>(store, membership, clock);
+    rpc::serve(methods, api::kWorkerFeed, feed.get(), &Feed::accept);
+    return feed;
+}
+
+} // namespace qd::workers

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/core/applets.h"
+#include "console/cli/core/named_node.h"
+#include "console/cli/core/task_progress.h"
+#include "console/client/session/calls.h"
+#include "shared/protocol/api/methods/fleet.h"
+
+namespace qd::cli {
+namespace {
+
+using Ask = QFuture<Result<FleetTask>> (session::ClusterApi::*)(const QString &) const;
+
+Applet applet(const char *verb, const char *told, Ask ask)
+{
+    Applet out;
+    out.words = QStringList{"node", QString::fromLatin1(verb)};
+    out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
+    out.examples = QStringList{QStringLiteral("qdctl node %1 node-2").arg(QLatin1String(verb))};
+    out.run = [told, ask](Invocation &run) {
+        const QString name = run.values().text(QStringLiteral("NODE"));
+        withNode(run, name, [&run, told, ask](const Node &node, const QList<Node> &) {
+            run.then((run.api().*ask)(node.id), [&run, told, node](const FleetTask &task) {
+                if (run.json())
+                    run.out().json(codec::toJson(task));
+                else
+                    run.out().line(QString::fromLatin1(told).arg(visible(node.name)));
+                run.finish();
+            });
+        });
+    };
+    return out;
+}
+
+void drain(Invocation &run)
+{
+    const auto seconds = secondsOf(run, QStringLiteral("deadline"));
+    if (!seconds)
+        return;
+    const int atOnce = int(run.values().number(QStringLiteral("at-once"), 1));
+    const QString name = run.values().text(QStringLiteral("NODE"));
+    withNode(run, name, [&run, seconds, atOnce](const Node &node, const QList<Node> &all) {
+        if (run.values().has(QStringLiteral("dry-run")))
+            return showPlan(run, node.id, all);
+        const api::Drain request{node.id, *seconds, atOnce, run.values().has("force")};
+        const auto asked = session::call(run.client(), api::kNodeDrain, request);
+        run.then(asked, [&run, node, all](const FleetTask &task) {
+            if (!run.values().has(QStringLiteral("no-wait")))
+                return followTask(run, task, all);
+            if (run.json())
+                run.out().json(codec::toJson(task));
+            else
+                run.out().line(QStringLiteral("%1 is being drained").arg(visible(node.name)));
+            run.finish();
+        });
+    });
+}
+
+Applet drainApplet()
+{
+    Applet out;
+    out.words = QStringList{"node", "drain"};
+    out.summary = "Cordon a node and move its units to other nodes.";
+    out.details =
+        "Instances of a template move one at a time: each waits until the previous one is\n"
+        "running elsewhere. Units that cannot run elsewhere stay and are listed with the\n"
+        "reason. Global units also stay. The drain continues if this command is interrupted.\n"
+        "`qdctl node uncordon` cancels it; until then, the node accepts no new units.\n"
+        "Pods are evicted, one ready pod of a workload at a time. DaemonSet pods stay.\n"
+        "If the node has pods without a controller, the drain is refused unless it is forced.";
+    out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
+    out.options = {
+        {"deadline", "TIME",
+         "stop draining after TIME, e.g. 10m; remaining units stay on the node"},
+        {"at-once",
+         "N",
+         "instances of one template to move in parallel (default: 1)",
+         {},
+         {},
+         true},
+        {"force", {}, "also delete pods without a controller; nothing replaces them"},
+        {"no-wait", {}, "submit the request without waiting for it to complete"},
+        {"dry-run", {}, "only show where each unit would move and which units cannot move"}};
+    out.examples =
+        QStringList{"qdctl node drain node-2 --dry-run", "qdctl node drain node-2 --deadline 10m"};
+    out.exits = QStringList{"1 a unit remains on the node or is not running elsewhere, or the "
+                            "drain was refused or cancelled"};
+    out.run = drain;
+    return out;
+}
+
+/// From now on by itself, or on request only.
+void setPolicy(Invocation &run)
+{
+    constexpr qint64 kUsualPauseS = 60;
+    const qint64 threshold = run.values().number(QStringLiteral("auto"), 0);
+    const auto given = secondsOf(run, QStringLiteral("pause"));
+    if (!given)
+        return;
+    const qint64 pause = run.values().has(QStringLiteral("pause")) ? *given : kUsualPauseS;
+    run.then(run.api().fleetRebalancePolicy(threshold, pause), [&run, threshold] {
+        const QString when = QStringLiteral("when a node has %1 more than another").arg(threshold);
+        if (!run.json())
+            run.out().line(QStringLiteral("units are rebalanced %1")
+                               .arg(threshold > 0 ? when : QStringLiteral("on request only")));
+        run.finish();
+    });
+}
+
+void rebalance(Invocation &run)
+{
+    if (run.values().has(QStringLiteral("auto")))
+        return setPolicy(run);
+    const bool dry = run.values().has(QStringLiteral("dry-run"));
+    const bool cancel = run.values().has(QStringLiteral("cancel"));
+    if (dry && cancel)
+        return run.wrongUsage(QStringLiteral("--dry-run cannot be combined with --cancel."));
+    if (cancel)
+        return cancelTask(run, kRebalance);
+    run.then(run.api().nodes(), [&run, dry](const session::Listing<Node> &nodes) {
+        if (dry)
+            return showPlan(run, kRebalance, nodes.items);
+        run.then(run.api().fleetRebalance(), [&run, all = nodes.items](const FleetTask &task) {
+            followTask(run, task, all);
+        });
+    });
+}
+
+Applet rebalanceApplet()
+{
+    Applet out;
+    out.words = QStringList{"node", "rebalance"};
+    out.summary = "Redistribute units across the nodes.";
+    out.details =
+        "Uses the fewest possible moves and moves one unit at a time: each waits until the\n"
+        "previous one is running. Rebalancing stops if a moved unit fails to run, and continues\n"
+        "if this command is interrupted. Cordoned nodes keep their units.";
+    out.options = {
+        {"dry-run", {}, "only show which units would move, and why"},
+        {"cancel", {}, "cancel the rebalance in progress"},
+        {"auto",
+         "N",
+         "rebalance automatically when a node has N more units than another (0 disables)",
+         {},
+         {},
+         true},
+        {"pause", "TIME", "with --auto, the delay between moves (default: 1min)"}};
+    out.examples = QStringList{
+        "qdctl node rebalance --dry-run", "qdctl node rebalance",
+        "qdctl node rebalance --auto 5 --pause 10m"};
+    out.exits = QStringList{
+        "1 a moved unit is not running on its new node, or the rebalance was cancelled"};
+    out.run = rebalance;
+    return out;
+}
+
+} // namespace
+
+QList<Applet> nodeTaskApplets()
+{
+    using Api = session::ClusterApi;
+    Applet cordon = applet("cordon", "%1 cordoned", &Api::nodeCordon);
+    cordon.summary = "Mark a node as unschedulable.";
+    cordon.details =
+        "Units already on the node stay there. Global units, including new ones, still run on\n"
+        "it.";
+    Applet uncordon = applet("uncordon", "%1 uncordoned", &Api::nodeUncordon);
+    uncordon.summary = "Mark a node as schedulable.";
+    uncordon.details = "Units are not moved back to the node.";
+    return {cordon, uncordon, drainApplet(), rebalanceApplet()};
+}
+
+} // namespace qd::cli

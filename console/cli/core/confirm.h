@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/cli/core/invocation.h"
+
+namespace qd::cli {
+
+/// Asks `question` if the command was typed at a shell prompt, without --yes or --json. A script
+/// is never asked, and gets true.
+bool confirmAtPrompt(Invocation &run, const QString &question);
+
+} // namespace qd::cli

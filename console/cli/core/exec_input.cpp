@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/core/exec_input.h"
+
+#include <cerrno>
+#include <fcntl.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+namespace qd::cli {
+namespace {
+
+constexpr int kSizePollMs = 250;
+constexpr qsizetype kMaxUnsentBytes = 128 * 1024;
+
+} // namespace
+
+QSize terminalSize()
+{
+    for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO}) {
+        winsize size{};
+        if (ioctl(descriptor, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 && size.ws_row > 0)
+            return {size.ws_col, size.ws_row};
+    }
+    return {80, 24};
+}
+
+ExecInput::ExecInput(session::ContainerStream &stream, const api::ContainerExec &request)
+    : m_stream(stream)
+    , m_size(request.columns, request.rows)
+{
+    connect(&stream, &session::ContainerStream::finished, this, &ExecInput::stop);
+    connect(&stream.bytes(), &session::ByteStream::drained, this, &ExecInput::pace);
+    connect(&m_sizeTimer, &QTimer::timeout, this, &ExecInput::sendSize);
+    if (request.terminal)
+        m_sizeTimer.start(kSizePollMs);
+    if (request.input)
+        connect(
+            &stream.bytes(), &session::ByteStream::opened, this,
+            [this, isRaw = request.terminal] { startReading(isRaw); });
+}
+
+ExecInput::~ExecInput()
+{
+    stop();
+}
+
+void ExecInput::startReading(bool isRaw)
+{
+    // If stdin was closed at the start, descriptor 0 is one of this process's own, which have
+    // FD_CLOEXEC. An inherited descriptor never has it.
+    if (fcntl(STDIN_FILENO, F_GETFD) != 0)
+        return m_stream.closeInput();
+    if (termios mode{}; isRaw && tcgetattr(STDIN_FILENO, &mode) == 0) {
+        m_savedMode = mode;
+        cfmakeraw(&mode);
+        (void)tcsetattr(STDIN_FILENO, TCSANOW, &mode);
+    }
+    m_notifier = std::make_unique<QSocketNotifier>(STDIN_FILENO, QSocketNotifier::Read);
+    connect(m_notifier.get(), &QSocketNotifier::activated, this, &ExecInput::read);
+}
+
+void ExecInput::read()
+{
+    QByteArray bytes(api::kJsonLineChunkBytes, Qt::Uninitialized);
+    const ssize_t size = ::read(STDIN_FILENO, bytes.data(), size_t(bytes.size()));
+    if (size < 0 && (errno == EAGAIN || errno == EINTR))
+        return;
+    if (size > 0) {
+        m_stream.write(bytes.first(size));
+    } else {
+        m_stream.closeInput();
+        m_isStopped = true;
+    }
+    pace();
+}
+
+void ExecInput::pace()
+{
+    if (m_notifier)
+        m_notifier->setEnabled(!m_isStopped && m_stream.bytes().queued() < kMaxUnsentBytes);
+}
+
+void ExecInput::sendSize()
+{
+    const QSize size = terminalSize();
+    if (std::exchange(m_size, size) != size)
+        m_stream.resize(size.width(), size.height());
+}
+
+void ExecInput::stop()
+{
+    m_isStopped = true;
+    m_notifier.reset();
+    m_sizeTimer.stop();
+    if (const auto mode = std::exchange(m_savedMode, std::nullopt))
+        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &*mode);
+}
+
+} // namespace qd::cli

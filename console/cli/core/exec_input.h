@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/api/workload_streams.h"
+
+#include <QSize>
+#include <QSocketNotifier>
+#include <termios.h>
+
+namespace qd::cli {
+
+/// The columns and rows of the local terminal; 80 by 24 without one.
+QSize terminalSize();
+
+/// Forwards stdin and the terminal's size to a command in a container, from the moment the agent
+/// accepts the call. It reads no faster than the command does.
+class ExecInput : public QObject {
+public:
+    /// With both `request.input` and `request.terminal`, the local terminal is in raw mode until
+    /// the stream finishes. Construct it before connecting to finished().
+    ExecInput(session::ContainerStream &stream, const api::ContainerExec &request);
+    ~ExecInput() override;
+
+private:
+    void startReading(bool isRaw);
+    void read();
+    void pace();
+    void sendSize();
+    void stop();
+
+    session::ContainerStream &m_stream;
+    std::unique_ptr<QSocketNotifier> m_notifier;
+    std::optional<termios> m_savedMode;
+    QSize m_size;
+    QTimer m_sizeTimer;
+    bool m_isStopped = false;
+};
+
+} // namespace qd::cli

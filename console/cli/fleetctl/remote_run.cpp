@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/fleetctl/remote_run.h"
+
+#include "console/cli/fleetctl/terminal.h"
+#include "console/cli/fleetctl/wait.h"
+#include "shared/base/terminal_filter.h"
+
+#include <QProcess>
+#include <QRegularExpression>
+#include <QSocketNotifier>
+#include <cstdio>
+#include <optional>
+#include <unistd.h>
+
+namespace qd::fleetctl {
+
+namespace {
+
+constexpr qsizetype kMostUnwritten = 256 * 1024;
+constexpr int kSizeMs = 200; // how soon the far side hears that the window has another size
+
+std::function<void(const QByteArray &)> to(FILE *file)
+{
+    return [file](const QByteArray &bytes) {
+        fwrite(bytes.constData(), 1, size_t(bytes.size()), file);
+        fflush(file);
+    };
+}
+
+/// Passes on what comes at standard input, no faster than the far side takes it.
+void passInput(ssh::Channel &channel, QSocketNotifier &input)
+{
+    QObject::connect(&input, &QSocketNotifier::activated, &channel, [&channel, &input] {
+        QByteArray bytes(32 * 1024, Qt::Uninitialized);
+        const ssize_t count = ::read(STDIN_FILENO, bytes.data(), size_t(bytes.size()));
+        if (count > 0) {
+            channel.write(bytes.first(count));
+            input.setEnabled(channel.unwritten() < kMostUnwritten);
+            return;
+        }
+        channel.endInput();
+        input.setEnabled(false);
+        channel.disconnect(&input); // nothing wakes it any more
+    });
+    QObject::connect(
+        &channel, &ssh::Channel::written, &input, [&input] { input.setEnabled(true); });
+}
+
+} // namespace
+
+QString shellWord(const QString &text)
+{
+    static const QRegularExpression plain(QStringLiteral("^[\\w@%+=:,./-]+$"));
+    if (plain.match(text).hasMatch())
+        return text;
+    return u'\'' + QString(text).replace(u'\'', QLatin1String("'\\''")) + u'\'';
+}
+
+Result<int> runRemotely(
+    ssh::Connection &connection, const QString &command, bool lendsAgent, RemoteOutput output)
+{
+    const bool isEscaped = output == RemoteOutput::Text && ::isatty(STDOUT_FILENO) == 1;
+    const bool isSession = output == RemoteOutput::Session;
+    ssh::Surroundings around;
+    around.lendsAgent = lendsAgent;
+    if (isAtTerminal()) {
+        // A dumb terminal turns off the colours and the pager of systemd's tools.
+        around.terminal = isEscaped
+                              ? QStringLiteral("dumb")
+                              : qEnvironmentVariable("TERM", QStringLiteral("xterm-256color"));
+        around.size = terminalSize();
+    }
+    const auto channel = connection.run(command, around);
+    QObject::connect(
+        channel.get(), &ssh::Channel::received, to(isSession ? unfiltered(stdout) : stdout));
+    QObject::connect(
+        channel.get(), &ssh::Channel::complained, to(isSession ? unfiltered(stderr) : stderr));
+    QSocketNotifier input(STDIN_FILENO, QSocketNotifier::Read);
+    passInput(*channel, input);
+    std::optional<RawTerminal> raw;
+    QTimer sizes;
+    if (!around.terminal.isEmpty()) {
+        raw.emplace(isEscaped);
+        QObject::connect(&sizes, &QTimer::timeout, [&channel, size = around.size]() mutable {
+            if (const ssh::TerminalSize now = terminalSize(); now != size)
+                channel->resize(size = now);
+        });
+        sizes.start(kSizeMs);
+    }
+    const auto [status, trouble] = await(QtFuture::connect(channel.get(), &ssh::Channel::ended));
+    if (!trouble.code.isEmpty())
+        return fail(trouble);
+    return status;
+}
+
+int runLocally(const QStringList &words)
+{
+    if (::isatty(STDOUT_FILENO) == 0)
+        return QProcess::execute(words.first(), words.mid(1));
+    Outcome<int> status;
+    QProcess process;
+    process.setInputChannelMode(QProcess::ForwardedInputChannel);
+    QObject::connect(&process, &QProcess::readyReadStandardOutput, [&process] {
+        to(stdout)(process.readAllStandardOutput());
+    });
+    QObject::connect(&process, &QProcess::readyReadStandardError, [&process] {
+        to(stderr)(process.readAllStandardError());
+    });
+    QObject::connect(&process, &QProcess::errorOccurred, [&status] { status.settle(-1); });
+    QObject::connect(&process, &QProcess::finished, [&status](int code) { status.settle(code); });
+    process.start(words.first(), words.mid(1));
+    return status.wait();
+}
+
+} // namespace qd::fleetctl

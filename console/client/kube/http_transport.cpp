@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/kube/http_transport.h"
+
+#include "shared/base/host_port.h"
+#include "shared/base/signs_of_life.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/http/exchange.h"
+#include "shared/net/websocket/framer.h"
+#include "shared/net/websocket/handshake.h"
+
+#include <QNetworkProxy>
+#include <QPointer>
+#include <QUrl>
+
+namespace qd::kubeclient {
+namespace {
+
+constexpr int kResponseTimeoutMs = 60'000;
+constexpr int kDeadPeerSeconds = 20;
+constexpr qint64 kReadAheadBytes = 256 << 10;
+constexpr qsizetype kMaxErrorBodyBytes = 1 << 20;
+
+/// The texts of `Warning: 299 - "text"` headers.
+QStringList warningsIn(const QByteArray &fields)
+{
+    QStringList warnings;
+    for (const QByteArray &line : fields.split('\n')) {
+        const qsizetype open = line.indexOf('"');
+        if (line.left(8).toLower() != "warning:" || open < 0)
+            continue;
+        QString text = QString::fromUtf8(line.mid(open + 1, line.lastIndexOf('"') - open - 1));
+        warnings.append(text.replace("\\\"", "\"").replace("\\\\", "\\"));
+    }
+    return warnings;
+}
+
+Error refusalOf(int httpCode, const QByteArray &body)
+{
+    const auto status = kube::parseJsonObject(body);
+    if (status && status->value("kind").toString() == QLatin1String("Status"))
+        return kube::fromStatus(*status);
+    const QString text = QString::fromUtf8(body.left(200)).trimmed();
+    return kube::statusError(
+        httpCode, httpCode == 404 ? "NotFound" : "Unknown",
+        QStringLiteral("HTTP status %1: %2").arg(QString::number(httpCode), text));
+}
+
+class HttpStream final : public Stream {
+public:
+    HttpStream(Request request, const std::function<Task<Endpoint>()> &resolve)
+        : m_request(std::move(request))
+    {
+        m_deadline.setSingleShot(true);
+        m_deadline.setInterval(kResponseTimeoutMs);
+        connect(&m_deadline, &QTimer::timeout, this, [this] {
+            abort(code::deadline, QStringLiteral("Timed out"));
+        });
+        QTimer::singleShot(0, this, [this, resolve] {
+            resolve().spawn(this, [this](const Result<Endpoint> &endpoint) {
+                endpoint ? dial(*endpoint) : finish(endpoint.error());
+            });
+        });
+    }
+    ~HttpStream() override { release(); }
+
+    void send(const QByteArray &message) override
+    {
+        if (!m_framer)
+            return m_earlyMessages.append(message);
+        m_framer->send(message);
+        flushFrames();
+    }
+    qint64 queued() const override
+    {
+        return m_socket ? m_socket->bytesToWrite() + m_socket->encryptedBytesToWrite() : 0;
+    }
+    void setPaused(bool paused) override
+    {
+        if (std::exchange(m_paused, paused) && !paused)
+            QTimer::singleShot(0, this, [this] { read(); });
+    }
+
+private:
+    void dial(const Endpoint &endpoint)
+    {
+        m_endpoint = endpoint;
+        m_socket = new QSslSocket;
+        m_socket->setProxy(QNetworkProxy::NoProxy);
+        m_socket->setReadBufferSize(kReadAheadBytes);
+        connect(m_socket, &QSslSocket::readyRead, this, &HttpStream::read);
+        connect(m_socket, &QSslSocket::errorOccurred, this, [this] {
+            m_lostBecause = m_socket->errorString();
+            // Qt may still decrypt buffered bytes after this signal.
+            QTimer::singleShot(0, this, [this] { read(); });
+        });
+        connect(m_socket, &QSslSocket::encrypted, this, &HttpStream::writeRequest);
+        connect(
+            m_socket, endpoint.tls ? &QSslSocket::encryptedBytesWritten : &QSslSocket::bytesWritten,
+            this, &Stream::drained);
+        if (endpoint.tls)
+            m_socket->setSslConfiguration(*endpoint.tls);
+        m_socket->setPeerVerifyName(
+            endpoint.serverName.isEmpty() ? endpoint.host : endpoint.serverName);
+        const auto begin = [this](const Result<void> &connected) {
+            if (!connected)
+                return finish(connected.error());
+            m_deadline.start();
+            m_endpoint.tls ? m_socket->startClientEncryption() : writeRequest();
+        };
+        if (endpoint.tunnel) {
+            return endpoint.tunnel(
+                endpoint.host, endpoint.port, m_socket,
+                [begin, self = QPointer(this)](const Result<void> &connected) {
+                    if (self && self->m_socket)
+                        begin(connected);
+                });
+        }
+        connect(m_socket, &QSslSocket::connected, this, [begin] { begin({}); });
+        m_deadline.start();
+        m_socket->connectToHost(endpoint.host, endpoint.port);
+    }
+
+    void writeRequest()
+    {
+        m_socket->setSocketOption(QAbstractSocket::LowDelayOption, 1);
+        askForSignsOfLife(int(m_socket->socketDescriptor()), kDeadPeerSeconds);
+        QByteArray head = m_request.method + ' ' +
+                          QUrl::toPercentEncoding(m_endpoint.pathPrefix + m_request.path, "/:");
+        char separator = '?';
+        for (const auto &[name, value] : std::as_const(m_request.query))
+            head += std::exchange(separator, '&') + name.toLatin1() + '=' +
+                    QUrl::toPercentEncoding(value);
+        head += " HTTP/1.1\r\nHost: " + formatHostPort(m_endpoint.host, m_endpoint.port).toUtf8() +
+                "\r\nUser-Agent: quarterdeck/" QD_VERSION "\r\nAccept: application/json, */*\r\n";
+        if (m_endpoint.tls && !m_endpoint.token.isEmpty())
+            head += "Authorization: Bearer " + m_endpoint.token + "\r\n";
+        if (!m_request.contentType.isEmpty())
+            head += "Content-Type: " + m_request.contentType +
+                    "\r\nContent-Length: " + QByteArray::number(m_request.body.size()) + "\r\n";
+        if (!m_request.protocols.isEmpty()) {
+            m_handshakeKey = websocket::makeKey();
+            head += websocket::requestFields(m_handshakeKey, m_request.protocols);
+        }
+        m_socket->write(head + "\r\n" + m_request.body);
+        m_isSent = true;
+    }
+
+    void read()
+    {
+        if (!m_socket || m_paused)
+            return;
+        const QPointer self(this);
+        const QByteArray bytes = m_socket->isOpen() ? m_socket->readAll() : QByteArray();
+        if (m_framer)
+            readFrames(bytes);
+        else if (!m_handshakeKey.isEmpty())
+            readHandshake(bytes);
+        else
+            readBody(bytes);
+        if (!self || !m_socket || m_lostBecause.isEmpty() || m_paused)
+            return;
+        if (m_socket->bytesAvailable() > 0)
+            return read();
+        if (!m_framer && m_reader.ended())
+            return finishBody();
+        const bool mayHaveWritten = m_isSent && m_request.method != "GET";
+        abort(mayHaveWritten ? code::unknownOutcome : code::unreachable, m_lostBecause);
+    }
+
+    void readHandshake(const QByteArray &bytes)
+    {
+        m_buffer += bytes;
+        const auto head = websocket::parseResponse(m_buffer, m_handshakeKey);
+        if (!head)
+            return finish(head.error());
+        if (!*head)
+            return;
+        const QByteArray all = std::exchange(m_buffer, {});
+        m_handshakeKey.clear();
+        if ((*head)->status != 101)
+            return readBody(all);
+        m_deadline.stop();
+        protocol = (*head)->protocol;
+        m_framer = std::make_unique<websocket::Framer>(websocket::Framer::Role::Client);
+        for (const QByteArray &message : std::exchange(m_earlyMessages, {}))
+            send(message);
+        const QPointer self(this);
+        Q_EMIT opened();
+        if (self)
+            readFrames(all.mid((*head)->size));
+    }
+
+    void readFrames(const QByteArray &bytes)
+    {
+        const auto messages = m_framer->receive(bytes);
+        flushFrames();
+        if (!messages)
+            return finish(messages.error());
+        const QPointer self(this);
+        for (const QByteArray &message : *messages) {
+            Q_EMIT received(message);
+            if (!self)
+                return;
+        }
+        if (m_framer->isClosedByPeer())
+            finish({});
+    }
+
+    bool isRefused() const
+    {
+        return m_reader.head().status / 100 != 2 || !m_request.protocols.isEmpty();
+    }
+
+    void readBody(const QByteArray &bytes)
+    {
+        const bool hadHead = m_reader.hasHead();
+        const auto part = m_reader.feed(bytes);
+        if (!part)
+            return finish(part.error());
+        if (!m_reader.hasHead())
+            return;
+        const QPointer self(this);
+        m_request.isOpenEnded && !isRefused() ? m_deadline.stop() : m_deadline.start();
+        if (isRefused()) {
+            m_buffer += *part;
+        } else {
+            if (!hadHead) {
+                warnings = warningsIn(m_reader.head().fields);
+                Q_EMIT opened();
+            }
+            if (self && !part->isEmpty())
+                Q_EMIT received(*part);
+        }
+        if (self && (m_reader.isComplete() || m_buffer.size() > kMaxErrorBodyBytes))
+            finishBody();
+    }
+
+    void finishBody()
+    {
+        if (m_reader.head().status == 401 && m_endpoint.onUnauthorized)
+            m_endpoint.onUnauthorized();
+        finish(isRefused() ? refusalOf(m_reader.head().status, m_buffer) : Error{});
+    }
+
+    void flushFrames()
+    {
+        if (m_socket && m_socket->state() == QAbstractSocket::ConnectedState)
+            m_socket->write(m_framer->takeOutput());
+    }
+
+    void abort(const QString &errorCode, const QString &why)
+    {
+        finish(Error{errorCode, why, {}, nullptr}.during(
+            formatHostPort(m_endpoint.host, m_endpoint.port)));
+    }
+
+    void finish(const Error &error)
+    {
+        release();
+        Q_EMIT ended(error);
+    }
+
+    /// The socket is deleted later, because this may run inside one of its signals.
+    void release()
+    {
+        m_deadline.stop();
+        if (!m_socket)
+            return;
+        m_socket->disconnect(this);
+        if (m_framer) {
+            m_framer->close();
+            flushFrames();
+            m_socket->flush();
+        }
+        std::exchange(m_socket, nullptr)->deleteLater();
+    }
+
+    Request m_request;
+    Endpoint m_endpoint;
+    QSslSocket *m_socket = nullptr;
+    QTimer m_deadline;
+    http::AnswerReader m_reader{false};
+    std::unique_ptr<websocket::Framer> m_framer;
+    QByteArray m_handshakeKey; ///< not empty while the upgrade is unanswered
+    QByteArray m_buffer;       ///< the response to the upgrade, or the body of a refusal
+    QByteArrayList m_earlyMessages;
+    QString m_lostBecause;
+    bool m_isSent = false;
+    bool m_paused = false;
+};
+
+struct HttpTransport final : Transport {
+    std::function<Task<Endpoint>()> resolve;
+
+    std::unique_ptr<Stream> open(const Request &request) override
+    {
+        return std::make_unique<HttpStream>(request, resolve);
+    }
+};
+
+} // namespace
+
+std::shared_ptr<Transport> httpTransport(std::function<Task<Endpoint>()> resolve)
+{
+    const auto transport = std::make_shared<HttpTransport>();
+    transport->resolve = std::move(resolve);
+    return transport;
+}
+
+} // namespace qd::kubeclient

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/kube/informer.h"
+
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
+#include "shared/os/text_file.h"
+
+#include <QPointer>
+
+namespace qd::kubeclient {
+namespace {
+
+constexpr int kMinRetryMs = 100;
+constexpr int kMaxRetryMs = 5'000;
+
+QString versionOf(const QJsonObject &object)
+{
+    return kube::stringAt(object, "metadata.resourceVersion");
+}
+
+bool isFinal(const Error &error)
+{
+    if (!error.code.startsWith(QLatin1String("kube.")))
+        return error.code == code::denied || error.code == code::notFound ||
+               error.code == code::unsupported;
+    const int status = kube::httpCodeOf(error);
+    return status / 100 == 4 && status != 408 && status != 410 && status != 429;
+}
+
+/// The difference between two states of a collection.
+struct Delta {
+    QList<QJsonObject> added;
+    QList<QJsonObject> modified;
+    QList<QJsonObject> removed;
+
+    /// An empty object is one that does not exist.
+    void note(const QJsonObject &before, const QJsonObject &after)
+    {
+        if (before.isEmpty() != after.isEmpty())
+            after.isEmpty() ? removed.append(before) : added.append(after);
+        else if (versionOf(before) != versionOf(after))
+            modified.append(after);
+    }
+    bool isEmpty() const { return added.isEmpty() && modified.isEmpty() && removed.isEmpty(); }
+};
+
+} // namespace
+
+QString keyOf(const QJsonObject &object)
+{
+    const QJsonObject metadata = object.value(QLatin1String("metadata")).toObject();
+    return metadata.value(QLatin1String("namespace")).toString() + u'/' +
+           metadata.value(QLatin1String("name")).toString();
+}
+
+Informer::Informer(Client client, kube::Resource type, Query query, QObject *parent)
+    : QObject(parent)
+    , m_client(std::move(client))
+    , m_type(std::move(type))
+    , m_query(std::move(query))
+{
+    m_retryTimer.setSingleShot(true);
+    connect(
+        &m_retryTimer, &QTimer::timeout, this, [this] { m_version.isEmpty() ? list() : watch(); });
+    m_retryTimer.start(0);
+}
+
+Informer::~Informer() = default;
+
+void Informer::list()
+{
+    const QStringList keys = m_objects.keys();
+    m_unlisted = QSet<QString>(keys.begin(), keys.end());
+    const auto onPage = [this](const QList<QJsonObject> &items) { takePage(items); };
+    m_client.list(m_type, m_query, onPage).spawn(this, [this](const Result<Listing> &listing) {
+        listing ? takeListing(*listing) : retry(listing.error());
+    });
+}
+
+void Informer::takePage(const QList<QJsonObject> &items)
+{
+    Delta delta;
+    for (const QJsonObject &object : items) {
+        const QString key = keyOf(object);
+        delta.note(m_objects.value(key), object);
+        m_objects.insert(key, object);
+        m_unlisted.remove(key);
+    }
+    if (!delta.isEmpty())
+        Q_EMIT changed(delta.added, delta.modified, {});
+}
+
+void Informer::takeListing(const Listing &listing)
+{
+    Delta delta;
+    for (const QString &key : std::exchange(m_unlisted, {}))
+        delta.removed.append(m_objects.take(key));
+    m_version = listing.resourceVersion;
+    m_hasListing = true;
+    watch();
+    const QPointer self(this);
+    if (!delta.isEmpty())
+        Q_EMIT changed(delta.added, delta.modified, delta.removed);
+    if (self)
+        setState(State::Live);
+}
+
+void Informer::watch()
+{
+    Request request{.path = m_type.path(m_query.ns), .isOpenEnded = true};
+    request.add("watch", "true");
+    request.add("allowWatchBookmarks", "true");
+    request.add("resourceVersion", m_version);
+    request.add("labelSelector", m_query.labelSelector);
+    request.add("fieldSelector", m_query.fieldSelector);
+    m_partialEvent.clear();
+    m_watch = m_client.transport().open(request);
+    connect(m_watch.get(), &Stream::opened, this, [this] {
+        m_failures = 0;
+        setState(State::Live);
+    });
+    connect(m_watch.get(), &Stream::received, this, &Informer::takeEvents);
+    connect(m_watch.get(), &Stream::ended, this, [this](const Error &error) {
+        error.code.isEmpty() ? m_retryTimer.start(kMinRetryMs) : retry(error);
+    });
+}
+
+void Informer::takeEvents(const QByteArray &bytes)
+{
+    const qsizetype lastNewline = bytes.lastIndexOf('\n');
+    m_partialEvent += bytes.left(lastNewline + 1);
+    const QByteArrayList lines =
+        lastNewline < 0 ? QByteArrayList() : std::exchange(m_partialEvent, {}).split('\n');
+    m_partialEvent += bytes.mid(lastNewline + 1);
+    std::optional<Error> failure;
+    if (m_partialEvent.size() > kMaxResponseBytes)
+        failure = sizeLimitError(kMaxResponseBytes).during(QStringLiteral("Invalid watch event"));
+
+    QMap<QString, QJsonObject> before; // of the objects that the batch touches
+    for (const QByteArray &line : lines) {
+        if (line.trimmed().isEmpty())
+            continue;
+        const auto event = kube::parseJsonObject(line);
+        const QString type = event ? event->value("type").toString() : QString();
+        const QJsonObject object = event ? event->value("object").toObject() : QJsonObject();
+        if (type == QLatin1String("ERROR") || object.isEmpty()) {
+            failure = object.isEmpty() ? fail(code::io, "Invalid watch event").value()
+                                       : kube::fromStatus(object);
+            m_version.clear();
+            break;
+        }
+        m_version = versionOf(object);
+        if (type == QLatin1String("BOOKMARK"))
+            continue;
+        const QString key = keyOf(object);
+        const QJsonObject old = m_objects.take(key);
+        if (!before.contains(key))
+            before.insert(key, old);
+        if (type != QLatin1String("DELETED"))
+            m_objects.insert(key, object);
+    }
+    Delta delta;
+    for (auto entry = before.cbegin(); entry != before.cend(); ++entry)
+        delta.note(entry.value(), m_objects.value(entry.key()));
+    const QPointer self(this);
+    if (!delta.isEmpty())
+        Q_EMIT changed(delta.added, delta.modified, delta.removed);
+    if (self && failure)
+        retry(*failure);
+}
+
+void Informer::retry(const Error &error)
+{
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `error` may belong to the watch
+    const Error reason = error;
+    m_watch.reset();
+    const int status = kube::httpCodeOf(reason);
+    if (status == 410)
+        m_version.clear();
+    const bool mayHaveExpired = status == 401 && m_hasListing && m_failures == 0;
+    if (isFinal(reason) && !mayHaveExpired) {
+        m_failures = 0;
+        const QPointer self(this);
+        if (!m_objects.isEmpty())
+            Q_EMIT changed({}, {}, std::exchange(m_objects, {}).values());
+        if (self)
+            setState(State::Failed, reason);
+        return;
+    }
+    m_retryTimer.start(std::min(kMaxRetryMs, kMinRetryMs << std::min(m_failures++, 8)));
+    if (!m_hasListing && !m_objects.isEmpty()) { // a part of a listing is no state to show
+        const QPointer self(this);
+        Q_EMIT changed({}, {}, std::exchange(m_objects, {}).values());
+        if (!self)
+            return;
+    }
+    setState(m_hasListing ? State::Stale : State::Failed, reason);
+}
+
+void Informer::setState(State state, const Error &error)
+{
+    if (state == m_state && error.text() == m_error.text())
+        return;
+    m_state = state;
+    m_error = error;
+    Q_EMIT stateChanged();
+}
+
+} // namespace qd::kubeclient

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/kube/client.h"
+#include "console/client/kube/object_store.h"
+
+#include <QSet>
+
+namespace qd::kubeclient {
+
+/// "namespace/name", or "/name" for a cluster-scoped object.
+QString keyOf(const QJsonObject &object);
+
+/// Mirrors a collection: lists it, then watches it. It resumes an interrupted watch, lists again
+/// if its version has expired, and retries with back-off. It may be destroyed in its signals.
+class Informer : public QObject {
+    Q_OBJECT
+public:
+    /// Loading: no listing yet. Stale: objects() is the last known state, and error() says why.
+    /// Failed: there is no state to show. A refusal (4xx) is final; other errors are retried.
+    enum class State { Loading, Live, Stale, Failed };
+
+    Informer(Client client, kube::Resource type, Query query, QObject *parent = nullptr);
+    ~Informer() override;
+
+    State state() const { return m_state; }
+    const Error &error() const { return m_error; }
+    /// Another attempt is scheduled or in flight.
+    bool isRetrying() const { return m_failures > 0; }
+    const kube::Resource &type() const { return m_type; }
+    /// By keyOf().
+    const ObjectStore &objects() const { return m_objects; }
+
+Q_SIGNALS:
+    /// What a page of a listing or a batch of events has changed; a new listing reports only
+    /// differences. `removed` has the last state of each deleted object.
+    void changed(
+        const QList<QJsonObject> &added, const QList<QJsonObject> &modified,
+        const QList<QJsonObject> &removed);
+    void stateChanged();
+
+private:
+    void list();
+    void takePage(const QList<QJsonObject> &items);
+    void takeListing(const Listing &listing);
+    void watch();
+    void takeEvents(const QByteArray &bytes);
+    void retry(const Error &error);
+    void setState(State state, const Error &error = {});
+
+    Client m_client;
+    kube::Resource m_type;
+    Query m_query;
+    ObjectStore m_objects;
+    QSet<QString> m_unlisted; ///< known keys that the listing in flight has not had yet
+    QString m_version;        ///< where the watch resumes; empty: list first
+    std::unique_ptr<Stream> m_watch;
+    QByteArray m_partialEvent;
+    QTimer m_retryTimer;
+    State m_state = State::Loading;
+    Error m_error;
+    int m_failures = 0;
+    bool m_hasListing = false;
+};
+
+} // namespace qd::kubeclient

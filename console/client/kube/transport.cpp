@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/kube/transport.h"
+
+#include "console/client/kube/http_transport.h"
+#include "console/client/session/kube_access.h"
+
+#include <QPointer>
+#include <QSslKey>
+
+namespace qd::kubeclient {
+namespace {
+
+Task<Endpoint> sessionEndpoint(QPointer<session::Client> session)
+{
+    if (!session)
+        co_return fail(code::cancelled, QStringLiteral("The session was closed"));
+    const auto access = co_await fromFuture(session::kubeAccess(*session));
+    if (!access)
+        co_return fail(access.error());
+    QSslConfiguration tls;
+    tls.setPeerVerifyMode(QSslSocket::VerifyPeer);
+    tls.setCaCertificates(QSslCertificate::fromData(access->authorityPem));
+    tls.setLocalCertificate(QSslCertificate(access->certificatePem));
+    tls.setPrivateKey(QSslKey(access->keyPem, QSsl::Ec));
+    Endpoint endpoint;
+    endpoint.host = access->host;
+    endpoint.port = access->port;
+    endpoint.tls = tls;
+    endpoint.serverName = access->serverName;
+    endpoint.tunnel = access->tunnel;
+    co_return endpoint;
+}
+
+} // namespace
+
+std::shared_ptr<Transport> sessionTransport(session::Client &session)
+{
+    if (auto *const provider = dynamic_cast<TransportProvider *>(&session))
+        return provider->kubeTransport();
+    return httpTransport([session = QPointer(&session)] { return sessionEndpoint(session); });
+}
+
+} // namespace qd::kubeclient

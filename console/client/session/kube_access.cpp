@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/session/kube_access.h"
+
+#include "console/client/session/calls.h"
+#include "console/client/session/remote_client.h"
+#include "shared/base/host_port.h"
+#include "shared/protocol/api/methods/kube.h"
+
+namespace qd::session {
+
+QFuture<Result<KubeAccess>> kubeAccess(Client &client)
+{
+    const QPointer<RemoteClient> remote = qobject_cast<RemoteClient *>(&client);
+    return call(client, api::kKubeEndpoint)
+        .then([remote](const Result<api::KubeEndpoint> &endpoint) -> Result<KubeAccess> {
+            if (!endpoint)
+                return fail(endpoint.error());
+            if (!remote)
+                return fail(code::notFound, QStringLiteral("This session has no certificate."));
+            const auto node = parseHostPort(remote->connectedTo(), rpc::kControlPort);
+            if (!node)
+                return fail(node.error());
+            return KubeAccess{
+                node->host,
+                quint16(endpoint->port),
+                endpoint->serverName,
+                endpoint->authority.toLatin1(),
+                remote->credentials().certificate.toPem(),
+                remote->credentials().key.toPem(),
+                remote->tunnel()};
+        });
+}
+
+} // namespace qd::session

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/ssh/authenticator.h"
+
+#include "console/client/ssh/bounded_file.h"
+#include "console/client/ssh/connection.h"
+#include "console/client/ssh/passphrase_cache.h"
+
+#include <libssh/libssh.h>
+
+namespace qd::ssh {
+namespace {
+
+constexpr qint64 kMaxKeyFileBytes = 1024 * 1024;
+constexpr int kMaxPassphrasePrompts = 3; // as ssh's NumberOfPasswordPrompts
+
+struct ImportedKey {
+    std::shared_ptr<ssh_key_struct> key;
+    bool needsPassphrase = false;
+};
+
+ImportedKey importPrivateKey(const QByteArray &text, const QString &passphrase)
+{
+    // Without a callback, OpenSSL would prompt on the terminal by itself.
+    const auto decline = [](const char *, char *, size_t, int, int, void *flag) {
+        *static_cast<bool *>(flag) = true;
+        return -1;
+    };
+    ImportedKey imported;
+    const QByteArray secret = passphrase.toUtf8();
+    ssh_key key = nullptr;
+    if (ssh_pki_import_privkey_base64(
+            text.constData(), secret.isEmpty() ? nullptr : secret.constData(), decline,
+            &imported.needsPassphrase, &key) == SSH_OK)
+        imported.key.reset(key, ssh_key_free);
+    return imported;
+}
+
+/// OpenSSH's private key format holds the public key in the clear. Other formats need FILE.pub.
+std::shared_ptr<ssh_key_struct> importPublicKeyOf(const QString &file)
+{
+    for (const QString &path : {file, QString(file + QLatin1String(".pub"))}) {
+        ssh_key key = nullptr;
+        if (ssh_pki_import_pubkey_file(QFile::encodeName(path).constData(), &key) == SSH_OK)
+            return {key, ssh_key_free};
+    }
+    return nullptr;
+}
+
+} // namespace
+
+Authenticator::Authenticator(ssh_session_struct *session, const Target &target)
+    : m_session(session)
+    , m_prompter(target.prompter)
+{
+    const bool hasKeyFile = !target.keyFile.isEmpty();
+    std::deque<Identity> encrypted;
+    for (const QString &file : hasKeyFile ? QStringList{target.keyFile} : target.identityFiles) {
+        if (const auto identity = load(file))
+            (identity->privateKey ? m_identities : encrypted).push_back(*identity);
+        else
+            m_unusable.append(identity.error().message);
+    }
+    // libssh cannot select among the agent's keys. With IdentitiesOnly, the agent is used only if
+    // it may hold a key that cannot be loaded here.
+    const bool needsAgent = !target.identitiesOnly || !encrypted.empty() || !m_unusable.isEmpty();
+    const QString agent = target.agentSocket.value_or(qEnvironmentVariable("SSH_AUTH_SOCK"));
+    if (!hasKeyFile && needsAgent && !agent.isEmpty()) {
+        ssh_options_set(session, SSH_OPTIONS_IDENTITY_AGENT, QFile::encodeName(agent).constData());
+        m_identities.emplace_back();
+    }
+    m_identities.insert(m_identities.end(), encrypted.begin(), encrypted.end());
+}
+
+Result<Authenticator::Identity> Authenticator::load(const QString &file)
+{
+    const QString unreadable = QStringLiteral("cannot read the private key %1: %2");
+    const auto text = readBoundedFile(file, kMaxKeyFileBytes);
+    if (!text)
+        return fail(codePrivateKey, unreadable.arg(file, text.error().message.section(": ", -1)));
+    const ImportedKey plain = importPrivateKey(*text, {});
+    Identity identity{file, *text, plain.key, nullptr, 0};
+    if (plain.key)
+        return identity;
+    if (!plain.needsPassphrase)
+        return fail(codePrivateKey, unreadable.arg(file, QStringLiteral("unsupported format")));
+    if (const QString cached = cachedPassphrase(file); !cached.isEmpty())
+        identity.privateKey = importPrivateKey(*text, cached).key;
+    identity.publicKey = importPublicKeyOf(file);
+    return identity;
+}
+
+Result<Authenticator::Progress> Authenticator::step()
+{
+    while (!m_identities.empty() && !m_isPrompting) {
+        Identity &identity = m_identities.front();
+        const int result = offer(identity);
+        if (result == SSH_AUTH_AGAIN)
+            return Progress::WaitingForServer;
+        if (result == SSH_AUTH_ERROR)
+            return fail(code::unreachable, QString::fromUtf8(ssh_get_error(m_session)));
+        if (result != SSH_AUTH_SUCCESS) {
+            m_needsSecondMethod |= result == SSH_AUTH_PARTIAL;
+            m_rejected.append(identity.file.isEmpty() ? "ssh-agent" : identity.file);
+            m_identities.pop_front();
+        } else if (identity.file.isEmpty() || identity.privateKey) {
+            return Progress::Done;
+        } else {
+            identity.publicKey.reset();
+            requestPassphrase();
+        }
+    }
+    if (m_isPrompting)
+        return Progress::WaitingForUser;
+    return fail(rejection());
+}
+
+/// For an encrypted key, success means only that it is worth unlocking.
+int Authenticator::offer(Identity &identity)
+{
+    if (identity.file.isEmpty())
+        return ssh_userauth_agent(m_session, nullptr);
+    if (identity.privateKey)
+        return ssh_userauth_publickey(m_session, nullptr, identity.privateKey.get());
+    if (identity.publicKey)
+        return ssh_userauth_try_publickey(m_session, nullptr, identity.publicKey.get());
+    return SSH_AUTH_SUCCESS;
+}
+
+void Authenticator::requestPassphrase()
+{
+    Identity &identity = m_identities.front();
+    if (!m_prompter)
+        return skip(QStringLiteral("the private key %1 needs a passphrase").arg(identity.file));
+    m_isPrompting = true;
+    const Prompt prompt{Prompt::Kind::Passphrase, identity.file, {}, identity.prompts++ > 0};
+    m_prompter(prompt, this, [this](const Result<QString> &passphrase) {
+        m_isPrompting = false;
+        unlock(passphrase);
+        Q_EMIT resumed();
+    });
+}
+
+void Authenticator::unlock(const Result<QString> &passphrase)
+{
+    Identity &identity = m_identities.front();
+    if (!passphrase)
+        return skip(QStringLiteral("the private key %1 needs a passphrase, but %2; add the key to "
+                                   "ssh-agent")
+                        .arg(identity.file, passphrase.error().text()));
+    if (passphrase->isEmpty())
+        return skip(
+            QStringLiteral("no passphrase given for the private key %1").arg(identity.file));
+    identity.privateKey = importPrivateKey(identity.text, *passphrase).key;
+    if (identity.privateKey)
+        cachePassphrase(identity.file, *passphrase);
+    else if (identity.prompts >= kMaxPassphrasePrompts)
+        skip(QStringLiteral("wrong passphrase for the private key %1").arg(identity.file));
+}
+
+void Authenticator::skip(const QString &reason)
+{
+    m_unusable.append(reason);
+    m_identities.pop_front();
+}
+
+Error Authenticator::rejection() const
+{
+    QStringList reasons = m_unusable;
+    if (m_needsSecondMethod)
+        reasons.append("the server requires a second authentication method, which is unsupported");
+    else if (!m_rejected.isEmpty())
+        reasons.append("the server accepts none of the keys (tried " + m_rejected.join(", ") + ')');
+    if (reasons.isEmpty())
+        reasons.append("there is no key file and no ssh-agent");
+    return {m_unusable.isEmpty() ? code::denied : codePrivateKey, reasons.join("; "), {}, nullptr};
+}
+
+} // namespace qd::ssh

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/ssh/channel.h"
+
+#include <QLocalSocket>
+
+namespace qd::ssh {
+
+/// Passes on what comes at one end to the other one. It lives until both have ended, or its owner
+/// goes.
+void bridge(std::unique_ptr<Channel> channel, std::unique_ptr<QLocalSocket> socket, QObject *owner);
+
+} // namespace qd::ssh

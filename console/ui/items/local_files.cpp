@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/ui/items/local_files.h"
+
+#include <QDir>
+
+namespace qd::charts {
+
+QUrl LocalFiles::resolve(const QUrl &selection, const QString &suffix)
+{
+    QString path = selection.toLocalFile();
+    if (selection.scheme().isEmpty()) {
+        // Qt 6.4's own dialog parses DIRECTORY/TYPED as a URL, also if TYPED is an absolute path.
+        path = QUrl::fromPercentEncoding(selection.toEncoded());
+        path = path.mid(path.lastIndexOf(u"//") + 1);
+    }
+    if (path.isEmpty())
+        return selection;
+    if (!suffix.isEmpty() && !path.endsWith(u'/') && QFileInfo(path).suffix().isEmpty())
+        path += u'.' + suffix;
+    return QUrl::fromLocalFile(path);
+}
+
+bool LocalFiles::exists(const QString &path)
+{
+    const QString trimmed = path.trimmed();
+    return QFileInfo::exists(path) ||
+           QFileInfo::exists(
+               trimmed.startsWith(u"~/") ? QDir::homePath() + trimmed.mid(1) : trimmed);
+}
+
+} // namespace qd::charts

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/resources.h"
+
+#include <array>
+
+namespace qd::kube {
+
+QString Resource::apiVersion() const
+{
+    return group.isEmpty() ? QStringLiteral("v1") : group + "/v1";
+}
+
+QString Resource::qualifiedName() const
+{
+    return group.isEmpty() ? plural : plural + '.' + group;
+}
+
+QString Resource::path(const QString &ns, const QString &name) const
+{
+    QString result = (group.isEmpty() ? "/api/" : "/apis/") + apiVersion();
+    if (has(Namespaced) && !ns.isEmpty())
+        result += "/namespaces/" + ns;
+    result += '/' + plural;
+    return name.isEmpty() ? result : result + '/' + name;
+}
+
+std::span<const Resource> resources()
+{
+    using R = Resource;
+    constexpr int running = R::Namespaced | R::Status | R::InCategoryAll;
+    constexpr int workload = running | R::Generation;
+    static const std::array<Resource, kKindCount> all{{
+        {Kind::Namespace, "Namespace", "", "namespaces", "ns", R::Status},
+        {Kind::Node, "Node", "", "nodes", "no", R::Status},
+        {Kind::Pod, "Pod", "", "pods", "po", workload},
+        {Kind::ReplicationController, "ReplicationController", "", "replicationcontrollers", "rc",
+         workload | R::Scale},
+        {Kind::ReplicaSet, "ReplicaSet", "apps", "replicasets", "rs", workload | R::Scale},
+        {Kind::Deployment, "Deployment", "apps", "deployments", "deploy", workload | R::Scale},
+        {Kind::DaemonSet, "DaemonSet", "apps", "daemonsets", "ds", workload},
+        {Kind::Job, "Job", "batch", "jobs", "", workload},
+        {Kind::Service, "Service", "", "services", "svc", running},
+        {Kind::Endpoints, "Endpoints", "", "endpoints", "ep", R::Namespaced},
+        {Kind::EndpointSlice, "EndpointSlice", "discovery.k8s.io", "endpointslices", "",
+         R::Namespaced | R::Generation},
+        {Kind::ConfigMap, "ConfigMap", "", "configmaps", "cm", R::Namespaced},
+        {Kind::Secret, "Secret", "", "secrets", "", R::Namespaced},
+        {Kind::ServiceAccount, "ServiceAccount", "", "serviceaccounts", "sa", R::Namespaced},
+        {Kind::NetworkPolicy, "NetworkPolicy", "networking.k8s.io", "networkpolicies", "netpol",
+         R::Namespaced | R::Generation},
+        {Kind::Event, "Event", "", "events", "ev", R::Namespaced},
+    }};
+    return all;
+}
+
+const Resource &resourceOf(Kind kind)
+{
+    return resources()[size_t(kind)];
+}
+
+const Resource *findResource(const QString &name)
+{
+    const QString word = name.section('.', 0, 0).toLower();
+    const QString group = name.section('.', 1).toLower();
+    if (word.isEmpty())
+        return nullptr;
+    for (const Resource &resource : resources()) {
+        const bool isNamed = word == resource.plural || word == resource.shortName ||
+                             word.compare(resource.kindName, Qt::CaseInsensitive) == 0;
+        if (isNamed && (group.isEmpty() || group == resource.group))
+            return &resource;
+    }
+    return nullptr;
+}
+
+} // namespace qd::kube

@@ -1,0 +1,1 @@
+qd_library(qd_os LINKS qd_base qd_async)

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/api/method.h"
+
+namespace qd::api {
+
+struct MethodInfo {
+    enum class Returns { Value, JsonLines, RawBytes };
+
+    QString name;
+    Access access = Access::Admin;
+    QString help;
+    Schema request;
+    Schema reply;
+    Returns returns = Returns::Value;
+    bool isChange = true;
+
+    /// Scripts have a person's role and cannot read a binary stream.
+    bool isForScripts() const { return access <= Access::Admin && returns != Returns::RawBytes; }
+};
+
+struct CollectionInfo {
+    QString name;
+    QString keyField;
+    QString help;
+    Schema parameters;
+    Schema row;
+    Access access = Access::Viewer;
+};
+
+/// The declarations as run-time data.
+struct Catalog {
+    std::vector<MethodInfo> methods;
+    std::vector<CollectionInfo> collections;
+
+    template <class Request, class Reply>
+    void add(const Method<Request, Reply> &method)
+    {
+        MethodInfo &info = describe(method.name, method.access, method.help);
+        info.isChange = method.isChange();
+        info.request = Wire<Request>::schema();
+        if constexpr (std::is_same_v<Reply, JsonLines>)
+            info.returns = MethodInfo::Returns::JsonLines;
+        else if constexpr (std::is_same_v<Reply, RawBytes>)
+            info.returns = MethodInfo::Returns::RawBytes;
+        else if constexpr (!std::is_void_v<Reply>)
+            info.reply = Wire<Reply>::schema();
+    }
+
+    template <class Row, class Parameters>
+    void add(const Collection<Row, Parameters> &collection)
+    {
+        collections.push_back(
+            {collection.name, collection.keyField, collection.help, Wire<Parameters>::schema(),
+             Wire<Row>::schema(), collection.access});
+    }
+
+private:
+    MethodInfo &describe(const char *name, Access access, const char *help)
+    {
+        return methods.emplace_back(MethodInfo{name, access, help});
+    }
+};
+
+/// Everything that is declared in methods/.
+Catalog catalog();
+
+} // namespace qd::api

@@ -1,0 +1,15 @@
+# cmake -DOUTPUT=file -P list_declarations.cmake
+# Writes api::catalog(), which lists every `inline constexpr Method<...>` and `Collection<...>` in methods/.
+file(GLOB headers RELATIVE ${CMAKE_CURRENT_LIST_DIR} ${CMAKE_CURRENT_LIST_DIR}/methods/*.h)
+set(includes "#include \"shared/protocol/api/catalog.h\"\n")
+set(entries "")
+foreach(header ${headers})
+    string(APPEND includes "#include \"shared/protocol/api/${header}\"\n")
+    file(READ ${CMAKE_CURRENT_LIST_DIR}/${header} text)
+    string(REGEX MATCHALL "inline constexpr (Method|Collection)<[^{;]*" declarations "${text}")
+    foreach(declaration ${declarations})
+        string(REGEX MATCH "[A-Za-z0-9]+$" name "${declaration}")
+        string(APPEND entries "    all.add(${name});\n")
+    endforeach()
+endforeach()
+file(WRITE ${OUTPUT} "${includes}\nqd::api::Catalog qd::api::catalog()\n{\n    Catalog all;\n${entries}    return all;\n}\n")

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/api/method.h"
+#include "shared/protocol/model/health_problem.h"
+
+namespace qd::api {
+
+struct HealthReport {
+    QString status;                ///< "healthy", "unknown", "warning" or "degraded"
+    QList<HealthProblem> problems; ///< errors first, and causes before their effects
+    QDateTime time;
+    QD_FIELDS(status, problems, time)
+};
+
+/// A node whose own checks have run.
+struct CheckedNode {
+    QString node;                 ///< machine ID
+    bool needsPodNetwork = false; ///< it can run pods, and its overlay is not turned off
+    bool hasPodNetwork = false;   ///< its overlay has been started
+    QString subnet;               ///< empty unless its overlay is ready
+    QStringList unreachable;      ///< the subnets that did not respond to its probes
+    QString probeError;
+    QD_FIELDS(node, needsPodNetwork, hasPodNetwork, subnet, unreachable, probeError)
+};
+
+/// What the checks of one or more nodes have found.
+struct NodeHealth {
+    QList<CheckedNode> nodes;
+    QList<HealthProblem> problems;
+    bool pending = false; ///< more nodes will follow once their checks have run
+    QD_FIELDS(nodes, problems, pending)
+};
+
+struct Heartbeat {
+    std::optional<NodeHealth> health; ///< present if requested, once every check has run
+    QD_FIELDS(health)
+};
+
+struct HeartbeatReply {
+    bool wantsHealth = false;
+    QD_FIELDS(wantsHealth)
+};
+
+inline constexpr Method<NoParameters, HealthReport> kClusterHealth{
+    "cluster.health", Access::Viewer, "Get the cluster's problems, with causes and remedies."};
+inline constexpr Method<NoParameters, NodeHealth> kHealthLocal{
+    "health.local", Access::Node, "Get the checks of this voter and of its workers.", Effect::Read};
+inline constexpr Method<Heartbeat, HeartbeatReply> kWorkerHeartbeat{
+    "worker.heartbeat", Access::Worker, "Show that a worker is alive, and deliver its checks.",
+    Effect::Read};
+inline constexpr Collection<HealthProblem> kHealth{
+    "health", "id", "The cluster's problems. It is empty only if every check ran and passed."};
+
+} // namespace qd::api

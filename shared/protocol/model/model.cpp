@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Compiles the nouns' meta-objects.
+#include "shared/protocol/model/access_entry.h"
+#include "shared/protocol/model/alarm.h"
+#include "shared/protocol/model/fleet_task.h"
+#include "shared/protocol/model/journal_line.h"
+#include "shared/protocol/model/journal_query.h"
+#include "shared/protocol/model/node.h"
+#include "shared/protocol/model/node_unit.h"
+#include "shared/protocol/model/placement.h"
+#include "shared/protocol/model/raft_status.h"
+#include "shared/protocol/model/reboot_slots.h"
+#include "shared/protocol/model/store_entry.h"
+#include "shared/protocol/model/unit.h"
+#include "shared/protocol/model/unit_run.h"

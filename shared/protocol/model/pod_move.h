@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/model/fleet_task.h"
+
+#include <QStringList>
+
+namespace qd {
+
+/// A drain lists a pod as the move of "pod/NAMESPACE/NAME", which cannot be a unit's name. Such a
+/// move has no destination: Moving means terminating, and Moved means evicted.
+inline const QString kPodMovePrefix = QStringLiteral("pod/");
+
+inline bool isPodMove(const UnitMove &move)
+{
+    return move.unit.startsWith(kPodMovePrefix);
+}
+
+/// The reason of a drain that may delete pods without a controller. It is stored, and older
+/// schedulers preserve it, so do not change it.
+inline const QString kForcedDrainReason = QStringLiteral("forced");
+
+/// A pod is Blocked only if it has no controller and the drain is not forced.
+inline bool needsForce(const UnitMove &move)
+{
+    return isPodMove(move) && move.state == UnitMove::State::Blocked;
+}
+
+/// "NAMESPACE/NAME" of each pod that only a forced drain deletes.
+inline QStringList podsNeedingForce(const QList<UnitMove> &moves)
+{
+    QStringList pods;
+    for (const UnitMove &move : moves) {
+        if (needsForce(move))
+            pods.append(move.unit.mid(kPodMovePrefix.size()));
+    }
+    return pods;
+}
+
+/// The first few of `pods`, for a message.
+inline QString podListText(const QStringList &pods)
+{
+    constexpr qsizetype maxNames = 5;
+    const QString listed = pods.mid(0, maxNames).join(QLatin1String(", "));
+    const qsizetype more = pods.size() - maxNames;
+    return more > 0 ? QStringLiteral("%1 and %2 more").arg(listed, QString::number(more)) : listed;
+}
+
+} // namespace qd

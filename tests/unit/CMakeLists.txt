@@ -1,6 +1,0 @@
-# Unit tests, in folders that mirror the tree.
-file(GLOB rooms CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
-foreach(room ${rooms})
-    cmake_path(GET room PARENT_PATH folder)
-    add_subdirectory(${folder})
-endforeach()

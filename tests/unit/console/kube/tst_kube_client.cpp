@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/kube/exec.h"
+#include "console/client/kube/informer.h"
+#include "console/client/kube/kubeconfig.h"
+#include "fake_transport.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
+#include "shared/net/http/server.h"
+#include "tests/support/proof.h"
+
+#include <QRandomGenerator>
+#include <QTemporaryDir>
+
+using namespace qd;
+using namespace qd::kubeclient;
+using qd::test::FakeKubeTransport;
+
+namespace {
+
+const kube::Resource &podType()
+{
+    return kube::resourceOf(kube::Kind::Pod);
+}
+
+QByteArray podJson(const QString &name, int version)
+{
+    return QStringLiteral(R"({"metadata":{"name":"%1","namespace":"n","resourceVersion":"%2"}})")
+        .arg(name)
+        .arg(version)
+        .toUtf8();
+}
+
+QByteArray page(int version, const QByteArrayList &items, const QByteArray &next = {})
+{
+    return R"({"metadata":{"resourceVersion":")" + QByteArray::number(version) +
+           R"(","continue":")" + next + R"("},"items":[)" + items.join(',') + "]}";
+}
+
+QByteArray watchEvent(const QByteArray &type, const QByteArray &object)
+{
+    return R"({"type":")" + type + R"(","object":)" + object + "}\n";
+}
+
+template <class T>
+Result<T> finished(Task<T> task)
+{
+    QObject owner;
+    std::optional<Result<T>> result;
+    std::move(task).spawn(&owner, [&result](const Result<T> &value) { result = value; });
+    (void)QTest::qWaitFor([&] { return result.has_value(); }, 60'000);
+    return result.value_or(fail(code::deadline, "The task did not end"));
+}
+
+/// An informer with a record of what it reports, such as "+a", "~b" and "-c".
+struct Watched {
+    std::shared_ptr<FakeKubeTransport> server = std::make_shared<FakeKubeTransport>();
+    Informer informer{Client(server), podType(), {"n", "app=web"}};
+    QStringList changes;
+
+    Watched()
+    {
+        QObject::connect(
+            &informer, &Informer::changed,
+            [this](const auto &added, const auto &modified, const auto &removed) {
+                for (const auto &[sign, objects] :
+                     {std::pair('+', added), {'~', modified}, {'-', removed}}) {
+                    for (const QJsonObject &object : objects)
+                        changes.append(sign + kube::stringAt(object, "metadata.name"));
+                }
+            });
+    }
+    QString takeChanges() { return std::exchange(changes, {}).join(u' '); }
+};
+
+Kubeconfig::Context
+contextOf(const QString &cluster, const QString &user, const QString &directory = {})
+{
+    const QString text = "contexts: [{name: c, context: {cluster: k, user: u}}]\n"
+                         "clusters: [{name: k, cluster: {%1}}]\nusers: [{name: u, user: {%2}}]";
+    return Kubeconfig::parse(text.arg(cluster, user).toUtf8(), directory).value().contexts.first();
+}
+
+} // namespace
+
+class TestKubeClient : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void aKubeconfigMayHaveABomAndCrlf()
+    {
+        const auto config = Kubeconfig::parse(
+            "\xef\xbb\xbf"
+            "current-context: b\r\ncontexts:\r\n- name: a\r\n  context: {cluster: gone}\r\n"
+            "- name: b\r\n  context: {cluster: k, namespace: shop}\r\n"
+            "clusters:\r\n- name: k\r\n  cluster:\r\n    server: https://127.0.0.1:1\r\n",
+            {});
+        QVERIFY(config);
+        QCOMPARE(config->find({})->server(), "https://127.0.0.1:1");
+        QCOMPARE(config->find({})->ns, "shop");
+        QVERIFY(contextTransport(*config->find("b")));
+        QVERIFY(!contextTransport(*config->find("a")));
+        QVERIFY(!config->find("c"));
+        QVERIFY(Kubeconfig::parse("kind: Pod", {}).error().text().contains("no contexts"));
+        QCOMPARE(Kubeconfig::read("/dev/zero").error().code, code::limit);
+    }
+
+    void anUnusableContextIsExplained_data()
+    {
+        QTest::addColumn<QString>("cluster");
+        QTest::addColumn<QString>("user");
+        QTest::addColumn<QString>("error");
+        const QString server = "server: 'https://127.0.0.1:1'";
+        QTest::newRow("scheme") << "server: 'ftp://127.0.0.1'"
+                                << ""
+                                << "Invalid server";
+        QTest::newRow("proxy") << server + ", proxy-url: x"
+                               << ""
+                               << "\"proxy-url\" is not supported";
+        QTest::newRow("impersonation") << server << "as: guest"
+                                       << "\"as\" is not supported";
+        QTest::newRow("CA") << server + ", certificate-authority-data: eA=="
+                            << ""
+                            << "authority";
+        QTest::newRow("file") << server << "client-key: no.key"
+                              << "/nonexistent/no.key";
+        QTest::newRow("certificate") << server << "client-key-data: eA=="
+                                     << "client certificate";
+        QTest::newRow("token") << server << R"(token: "a\r\nX: y")"
+                               << "control character";
+    }
+    void anUnusableContextIsExplained()
+    {
+        QFETCH(QString, cluster);
+        QFETCH(QString, user);
+        QFETCH(QString, error);
+        const auto transport = contextTransport(contextOf(cluster, user, "/nonexistent"));
+        QVERIFY(!transport);
+        QVERIFY2(transport.error().text().contains(error), qPrintable(transport.error().text()));
+    }
+
+    void aPluginRunsOnlyIfConfirmedAndOnceForManyRequests()
+    {
+        const QTemporaryDir directory;
+        QByteArrayList requests;
+        http::Server server([&requests](const http::Request &request, const http::Answer &answer) {
+            requests.append(
+                request.path.toByteArray() + request.field("Authorization").toByteArray());
+            answer.send({200, "Warning: 299 - \"old \\\"field\\\"\"\r\n", "{}"});
+        });
+        QVERIFY(server.listen(QHostAddress::LocalHost, 0));
+        const QString cluster =
+            QStringLiteral("server: 'http://127.0.0.1:%1/prefix/'").arg(server.port());
+        const QString plugin =
+            "exec: {command: sh, env: [{name: RUNS, value: %1}], args: [-c, '%2']}";
+        QFile runs(directory.filePath("runs"));
+        const auto context = contextOf(
+            cluster,
+            plugin.arg(runs.fileName(), R"(echo >>$RUNS; echo {\"status\":{\"token\":\"t\"}})"));
+        QVERIFY(context.pluginCommand().startsWith("RUNS=" + runs.fileName() + " sh -c 'echo"));
+        QCOMPARE(contextTransport(context).error().code, code::denied);
+
+        const Client client(contextTransport(context, Plugin::Confirmed).value());
+        QVERIFY(!runs.exists());
+        const auto concurrent = client.logs("n", "a", {});
+        QCOMPARE(
+            finished(client.scale(podType(), "n", "a b", 1))->warnings,
+            QStringList("old \"field\""));
+        QVERIFY(finished(client.get(podType(), "n", "a")));
+        QCOMPARE(runs.size(), 1);
+        // Without TLS, the token is not sent.
+        QVERIFY(requests.contains("/prefix/api/v1/namespaces/n/pods/a%20b/scale"));
+
+        const auto failing = contextOf(cluster, plugin.arg("x", "echo no login >&2; exit 3"));
+        const Client refused(contextTransport(failing, Plugin::Confirmed).value());
+        QVERIFY(finished(refused.get(podType(), "n", "a")).error().text().endsWith("3: no login"));
+    }
+
+    void aNameCannotAddressAnotherPath()
+    {
+        const auto server = std::make_shared<FakeKubeTransport>();
+        for (const char *name : {"", "..", "a/status", "../../secrets/s"})
+            QCOMPARE(
+                finished(Client(server).remove(podType(), "n", name)).error().code, code::badInput);
+        QVERIFY(server->pending.isEmpty());
+    }
+
+    void anInformerListsInPagesAndResumesItsWatch()
+    {
+        Watched watched;
+        watched.server->next()->respond(page(5, {podJson("a", 1)}, "more"));
+        auto *request = watched.server->next();
+        QCOMPARE(request->parameter("continue"), "more");
+        QCOMPARE(watched.informer.state(), Informer::State::Loading);
+        request->respond(page(5, {podJson("b", 2)}));
+        QCOMPARE(watched.takeChanges(), "+a +b");
+        QCOMPARE(watched.informer.objects().value("n/a").value("kind"), "Pod");
+
+        request = watched.server->next();
+        QCOMPARE(request->parameter("resourceVersion"), "5");
+        QCOMPARE(request->parameter("labelSelector"), "app=web");
+        Q_EMIT request->received(
+            watchEvent("MODIFIED", podJson("a", 6)) + watchEvent("DELETED", podJson("b", 7)) +
+            watchEvent("BOOKMARK", podJson("", 9)) + "{\"type\":\"ADD");
+        QCOMPARE(watched.takeChanges(), "~a -b");
+        Q_EMIT request->ended(fail(code::unreachable, "cut").value());
+        QCOMPARE(watched.informer.state(), Informer::State::Stale);
+        QCOMPARE(watched.informer.objects().size(), 1);
+
+        request = watched.server->next();
+        QCOMPARE(request->parameter("resourceVersion"), "9");
+        Q_EMIT request->opened();
+        QCOMPARE(watched.informer.state(), Informer::State::Live);
+        Q_EMIT request->received(watchEvent("ADDED", podJson("c", 10)));
+        QCOMPARE(watched.takeChanges(), "+c");
+    }
+
+    void anExpiredWatchListsAgainAndARefusalIsFinal()
+    {
+        Watched watched;
+        watched.server->next()->respond(page(5, {podJson("a", 1), podJson("b", 2)}));
+        watched.takeChanges();
+        Q_EMIT watched.server->next()->received(
+            watchEvent("ERROR", R"({"reason":"Expired","code":410})"));
+        QCOMPARE(watched.informer.state(), Informer::State::Stale);
+        auto *const request = watched.server->next();
+        QCOMPARE(request->parameter("watch"), "");
+        request->respond(page(90, {podJson("a", 1), podJson("c", 80)}));
+        QCOMPARE(watched.takeChanges(), "+c -b");
+
+        Q_EMIT watched.server->next()->ended(kube::statusError(403, "Forbidden", "no"));
+        QCOMPARE(watched.informer.state(), Informer::State::Failed);
+        QVERIFY(!watched.informer.isRetrying());
+        QVERIFY(watched.informer.objects().isEmpty());
+    }
+
+    void eventsMayBeSplitAnywhere()
+    {
+        QRandomGenerator random(18);
+        Watched watched;
+        watched.server->next()->respond(page(1, {}));
+        QSet<QString> expected;
+        QByteArray bytes;
+        for (int version = 2; version < 500; ++version) {
+            const QString name = QString::number(random.bounded(20));
+            const bool removes = expected.contains(name) && random.bounded(2) == 0;
+            bytes += watchEvent(removes ? "DELETED" : "MODIFIED", podJson(name, version));
+            removes ? void(expected.remove(name)) : void(expected.insert(name));
+        }
+        auto *const watch = watched.server->next();
+        for (qsizetype at = 0, size = 0; at < bytes.size(); at += size) {
+            size = random.bounded(1, 400);
+            Q_EMIT watch->received(bytes.mid(at, size));
+        }
+        QSet<QString> reported;
+        for (const QString &change : std::as_const(watched.changes)) {
+            QCOMPARE(reported.contains(change.mid(1)), change[0] != u'+');
+            change[0] == u'-' ? void(reported.remove(change.mid(1)))
+                              : void(reported.insert(change.mid(1)));
+        }
+        QCOMPARE(reported, expected);
+    }
+
+    void execSeparatesChannelsAndNeedsAStatus()
+    {
+        const auto server = std::make_shared<FakeKubeTransport>();
+        for (const bool hasStatus : {true, false}) {
+            Exec exec(Client(server), "n", "a", {.command = {"cat", ""}, .input = true});
+            QByteArray seen;
+            Result<int> status;
+            connect(&exec, &Exec::output, [&](const QByteArray &bytes, bool isError) {
+                seen += isError ? bytes.toUpper() : bytes;
+            });
+            connect(&exec, &Exec::finished, [&](const Result<int> &result) { status = result; });
+            auto *const stream = server->next();
+            exec.write("x");
+            exec.closeInput();
+            stream->protocol = "v5.channel.k8s.io";
+            Q_EMIT stream->opened();
+            QCOMPARE(stream->sent, (QByteArrayList{QByteArray("\0x", 2), QByteArray("\xff\0", 2)}));
+            Q_EMIT stream->received("\1out");
+            Q_EMIT stream->received("\2err");
+            stream->respond(
+                hasStatus ? "\3"
+                            R"({"details":{"causes":[{"reason":"ExitCode","message":"3"}]}})"
+                          : "");
+            QCOMPARE(seen, "outERR");
+            QCOMPARE(status.value_or(-1), hasStatus ? 3 : -1);
+        }
+    }
+};
+
+QD_TEST_MAIN(TestKubeClient)
+#include "tst_kube_client.moc"

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/offline/demo_client.h"
+#include "console/models/cluster/raft_history.h"
+#include "console/models/overview/attention.h"
+#include "console/models/overview/map_tiles.h"
+#include "console/ui/window/demo_connector.h"
+#include "tests/support/proof.h"
+
+using namespace qd;
+using namespace qd::models;
+
+namespace {
+
+ClusterState healthyCluster()
+{
+    ClusterState state{.now = QDateTime::fromSecsSinceEpoch(1'700'000'000)};
+    for (const QString id : {"a", "b"}) {
+        state.nodes.append({.id = id, .name = "node-" + id, .state = Node::State::Ready});
+        state.usage[id] = {
+            .node = id,
+            .memoryBytes = 89,
+            .memoryCapacityBytes = id == u"a" ? 100 : 300,
+            .diskBytes = 10,
+            .diskCapacityBytes = 100};
+    }
+    state.units = {{.name = "ok.service", .machineId = "a", .activeState = "active"}};
+    state.unitCounts["a"][Tone::Good] = 1;
+    state.certificates["c"] = {"c", "laptop", "console", {}, "valid", state.now.addDays(15)};
+    return state;
+}
+
+QStringList linesOf(const QList<Finding> &findings)
+{
+    QStringList lines;
+    for (const Finding &each : findings)
+        lines.append(QStringList{each.title, each.detail, each.kind, each.key}.join(u'|'));
+    return lines;
+}
+
+QList<Finding> findingsOf(const ClusterState &state)
+{
+    return Attention::findings(state, Attention::problems(state));
+}
+
+QStringList titlesOf(const ClusterState &state)
+{
+    QStringList titles;
+    for (const Finding &each : findingsOf(state))
+        titles.append(each.title);
+    return titles;
+}
+
+} // namespace
+
+class TestOverview : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void healthyClusterHasNoFindings()
+    {
+        QCOMPARE(titlesOf(healthyCluster()), QStringList());
+        QVERIFY(Attention::operations(healthyCluster()).isEmpty());
+    }
+
+    void errorsComeFirstAndCausesBeforeEffects()
+    {
+        ClusterState state = healthyCluster();
+        state.units[0].activeState = "failed";
+        state.nodes[0].cordon = Node::Cordon::Cordoned;
+        state.usage["a"].memoryBytes = 90;
+        state.usage["a"].diskBytes = 98;
+        state.nodes[1].state = Node::State::Lost;
+        state.staleness.cause = session::Staleness::Cause::NoQuorum;
+        state.alarms.append(Alarm());
+        state.certificates["c"].expiry = state.now.addDays(3);
+        state.updateGroups["g"] = {.name = "stable", .state = UpdateGroup::State::Halted};
+        state.nodeUpdates["a"] = {.nodeName = "node-a", .state = NodeUpdate::State::RolledBack};
+        QCOMPARE(
+            titlesOf(state),
+            QStringList(
+                {"The cluster has no quorum", "Raft alarm", "node-b is unreachable",
+                 "node-a is low on disk space", "The update of group stable has halted",
+                 "ok.service has failed", "node-a is cordoned", "node-a is low on memory",
+                 "node-a rolled back an update", "The certificate of laptop expires soon"}));
+    }
+
+    void workloadsShowTheirExitCodeAndLinkToTheCause()
+    {
+        ClusterState state = healthyCluster();
+        state.units = {
+            {.name = "a.service",
+             .machineName = "node-a",
+             .restarts = 9,
+             .exitCode = 2,
+             .crashLooping = true},
+            {.name = "b.service", .desired = Unit::Target::Launched, .reason = "no ssd"}};
+        state.pods["a"] = {
+            .id = "node-a",
+            .pods = {
+                {"shop/web", PodState::Health::Failing, "CrashLoopBackOff", {}, 7, 1},
+                {"shop/fine", PodState::Health::Ready}}};
+        QCOMPARE(
+            linesOf(findingsOf(state)),
+            QStringList(
+                {"a.service is crash-looping|Exit code 2 · Restarts: 9 · node-a|unit|a.service",
+                 "Pod shop/web is failing|CrashLoopBackOff · Exit code 1 · Restarts: 7 · node-a|"
+                 "kube|pods/shop/web",
+                 "b.service is not scheduled|no ssd|placement|b.service"}));
+    }
+
+    void theAgentsProblemsReplaceTheLocalRules()
+    {
+        ClusterState state = healthyCluster();
+        state.units[0].activeState = "failed";
+        state.reported = {health::problemOf(
+            "unit.local", health::Severity::Error, {"x.service", "x.service", "a", "node-a"},
+            "Exit code 3")};
+        QCOMPARE(
+            linesOf(findingsOf(state)),
+            {"x.service has failed on node-a|Exit code 3|nodeUnit|x.service"});
+        QCOMPARE(findingsOf(state).first().node, "a");
+        QVERIFY(findingsOf(state).first().remedy.endsWith("reset-failed x.service --node node-a"));
+    }
+
+    void rolloutsAreReportedByStage()
+    {
+        ClusterState state = healthyCluster();
+        FleetTask &task = state.tasks["t"];
+        task = {.id = "web@.service", .kind = FleetTask::Kind::Rollout};
+        task.moves = {{.state = UnitMove::State::Moved}, {}};
+        QCOMPARE(titlesOf(state), QStringList());
+        QCOMPARE(Attention::operations(state).value(0).done, 1);
+        task.awaitsPromotion = true;
+        QCOMPARE(titlesOf(state), {"web@.service awaits promotion"});
+        task.stage = FleetTask::Stage::Stopped;
+        QCOMPARE(titlesOf(state), {"Rollout of web@.service has halted"});
+        task.goesBack = true;
+        QCOMPARE(titlesOf(state), {"web@.service was rolled back"});
+        QVERIFY(Attention::operations(state).isEmpty());
+    }
+
+    void mapIsToScaleAndGroupsUnlistedWorkloads()
+    {
+        ClusterState state = healthyCluster();
+        state.unitCounts["a"][Tone::Good] = 90;
+        state.pods["a"] = {.node = "a", .ready = 10, .completed = 5};
+        const charts::MapData map = buildClusterMap(state, true);
+        QCOMPARE(map.nodes[1].weight, 3 * map.nodes[0].weight);
+        QCOMPARE(map.nodes[0].count, 100);
+        QCOMPARE(map.nodes[0].children.size(), 2);
+        QCOMPARE(map.nodes[0].children[0].count, 99);
+    }
+
+    void staleNodeIsNeverHealthy()
+    {
+        ClusterState state = healthyCluster();
+        state.staleness.status.silentNodes = {{"a", 5}};
+        QCOMPARE(titlesOf(state), {"node-a is not responding"});
+        const charts::MapData map = buildClusterMap(state, true);
+        QCOMPARE(map.nodes[0].tone, Tone::Bad);
+        QCOMPARE(map.nodes[0].used, -1);
+        QCOMPARE(map.nodes[0].children[0].tone, Tone::Neutral);
+        QCOMPARE(map.nodes[1].tone, Tone::Good);
+        state.staleness.cause = session::Staleness::Cause::NoQuorum;
+        QCOMPARE(buildClusterMap(state, true).nodes[1].tone, Tone::Neutral);
+    }
+
+    void silentWorkerIsNeverHealthy()
+    {
+        ClusterState state = healthyCluster();
+        state.reported = {health::problemOf(
+            "node.silent", health::Severity::Error, health::Subject::ofNode("a", "node-a"), "")};
+        noteSilentWorkers(state);
+        QVERIFY(!isReporting(state.nodes[0], state.staleness));
+        QVERIFY(isReporting(state.nodes[1], state.staleness));
+        QCOMPARE(buildClusterMap(state, true).nodes[0].tone, Tone::Bad);
+    }
+
+    void unitCountsFollowEachChange()
+    {
+        demo::DemoClient client(QStringLiteral("normal"));
+        UnitsModel units;
+        units.attach(client.subscribe(QStringLiteral("units")));
+        QTRY_COMPARE(units.phase(), LiveTable::Ready);
+        const qsizetype before = units.problems(100).size();
+        Unit unit{.name = "new.service", .machineId = "x", .activeState = "failed"};
+        client.setUnit(unit);
+        units.flush();
+        QCOMPARE(units.countsByNode().at("x")[Tone::Bad], 1);
+        QCOMPARE(units.problems(100).size(), before + 1);
+        unit.machineId = "y";
+        client.setUnit(unit);
+        units.flush();
+        QCOMPARE(units.countsByNode().at("x")[Tone::Bad], 0);
+        client.removeUnit(unit.name);
+        units.flush();
+        QCOMPARE(units.countsByNode().at("y")[Tone::Bad], 0);
+        QCOMPARE(units.problems(100).size(), before);
+    }
+
+    void nodesSortByUsage()
+    {
+        demo::DemoClient client(QStringLiteral("normal"));
+        NodesModel nodes;
+        nodes.attach(client.subscribe(QStringLiteral("nodes")));
+        QTRY_COMPARE(nodes.phase(), LiveTable::Ready);
+        nodes.sortBy(NodesModel::Memory, true);
+        const QString id = nodes.idOf("node-3");
+        NodeUsage usage{.node = id, .memoryBytes = 1, .memoryCapacityBytes = 4};
+        nodes.setUsage({{id, usage}});
+        nodes.flush();
+        QCOMPARE(nodes.keyAt(0), id);
+        QCOMPARE(nodes.cellAt(0, NodesModel::Memory), "25%");
+        usage.stale = true;
+        nodes.setUsage({{id, usage}});
+        nodes.flush();
+        QCOMPARE(nodes.cellsOf(id).at(NodesModel::Memory), QString());
+    }
+
+    void raftLanesIncludePastElections()
+    {
+        demo::DemoClient client(QStringLiteral("normal"));
+        const demo::DemoClock clock;
+        RaftModel model;
+        RaftHistory history(model, clock);
+        model.attach(client.subscribe(QStringLiteral("raft")));
+        QTRY_COMPARE(history.lanes().size(), 3);
+        const auto event = [&](qint64 minutesAgo, const char *node, const char *message) {
+            const qint64 time = clock.wallUs() / 1000 - minutesAgo * 60'000;
+            return QVariantMap{{"time", time}, {"node", node}, {"message", message}};
+        };
+        history.setPastElections({event(5, "node-2", "(term 4)"), event(60, "node-1", "(term 3)")});
+        QCOMPARE(history.elections().size(), 1);
+        QCOMPARE(history.elections()[0].toMap()["term"], 4);
+        const QVariantMap span = history.lanes()[0].toMap()["spans"].toList()[0].toMap();
+        QCOMPARE(
+            QVariantList({span["role"], span["from"], span["to"]}),
+            QVariantList({"leader", 0.0, 0.5}));
+    }
+};
+
+QD_TEST_MAIN(TestOverview)
+#include "tst_overview.moc"

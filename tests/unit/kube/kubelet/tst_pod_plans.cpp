@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/native/root_directory.h"
+#include "agent/kube/kubelet/engine/pod_machine.h"
+#include "agent/kube/kubelet/pod_files.h"
+#include "tests/support/proof.h"
+
+#include <QDir>
+#include <QRandomGenerator>
+#include <QTemporaryDir>
+#include <QTest>
+
+using namespace qd;
+using namespace qd::kube;
+using namespace qd::kube::kubelet;
+
+namespace {
+
+QJsonObject quotedJson(QByteArray text)
+{
+    return parseJsonObject(text.replace('\'', '"')).value();
+}
+
+QJsonObject podWith(const QByteArray &spec)
+{
+    return quotedJson("{'metadata':{'name':'p','namespace':'n','uid':'u'},'spec':" + spec + "}");
+}
+
+const NodeFacts kNode{"node", "search lan\nnameserver 192.0.2.1\noptions ndots:1 rotate\n", ~0ULL};
+
+} // namespace
+
+class TestPodPlans : public QObject {
+    Q_OBJECT
+
+    State m_state;
+
+    Result<ContainerPlan> plan(const QByteArray &fields, const QByteArray &image = "{'Cmd':['c']}")
+    {
+        const QJsonObject pod = podWith(
+            "{'volumes':[{'name':'v','emptyDir':{}}],'containers':[{'name':'a'," + fields + "}]}");
+        return planContainer(
+            {m_state, pod, {}, {}}, allContainers(pod).first(), quotedJson(image), kNode);
+    }
+
+    QString refusal(const QByteArray &fields, const QByteArray &image = "{'Cmd':['c']}")
+    {
+        const auto planned = plan(fields, image);
+        return planned ? QString() : planned.error().text();
+    }
+
+private Q_SLOTS:
+    void initTestCase()
+    {
+        const auto put = [this](Kind kind, const QByteArray &name, const QByteArray &fields) {
+            m_state.put(makeObject(
+                kind,
+                quotedJson("{'metadata':{'namespace':'n','name':'" + name + "'}," + fields + "}"),
+                1));
+        };
+        put(Kind::ConfigMap, "c", "'data':{'k':'v'}");
+        put(Kind::Service, "my-db",
+            "'spec':{'clusterIP':'10.100.1.1','ports':[{'port':5,'name':'a-b'}]}");
+        put(Kind::Secret, "pull",
+            "'data':{'.dockerconfigjson':'" +
+                QByteArray(R"({"auths":{"r":{"username":"a","password":"b"}}})").toBase64() + "'}");
+    }
+
+    void expandsVariables()
+    {
+        const Variables variables{{"A", "1"}, {"B", "$(A)"}};
+        QCOMPARE(
+            expandVariables("$(A) $$(A) $$$(A) $(B) $(C) $A $(A $", variables),
+            "1 $(A) $1 $(A) $(C) $A $(A $");
+        QRandomGenerator random(1);
+        for (int i = 0; i < 2000; ++i) {
+            QString text;
+            for (int length = random.bounded(12); length > 0; --length)
+                text += "$()A"[random.bounded(4)];
+            QCOMPARE(expandVariables(QString(text).replace("$", "$$"), variables), text);
+        }
+    }
+
+    void boundsTheEnvironment()
+    {
+        QByteArray env = "{'name':'A','value':'xxxxxxxx'}";
+        env += QByteArray(",{'name':'A','value':'$(A)$(A)$(A)$(A)'}").repeated(40);
+        QCOMPARE(refusal("'env':[" + env + "]"), "the environment is larger than 2 MiB");
+    }
+
+    void buildsTheEnvironment()
+    {
+        const auto process =
+            plan(
+                "'envFrom':[{'prefix':'P_','configMapRef':{'name':'c'}}],'args':['$(X)'],"
+                "'resources':{'limits':{'cpu':'1500m'}},"
+                "'env':[{'name':'X','value':'$(P_k):$(MY_DB_SERVICE_PORT_A_B)'},"
+                "{'name':'CPU','valueFrom':{'resourceFieldRef':{'resource':'limits.cpu'}}},"
+                "{'name':'O','valueFrom':{'secretKeyRef':{'name':'x','key':'k','optional':true}}}]",
+                "{'Entrypoint':['e'],'Cmd':['c'],'Env':['X=image']}")
+                .value()
+                .launch.process;
+        QCOMPARE(process.arguments.join(' '), "e v:5");
+        QCOMPARE(
+            process.environment.filter(QRegularExpression("^(X|O|CPU|MY_DB_PORT)=")).join(' '),
+            "X=v:5 CPU=2 MY_DB_PORT=tcp://10.100.1.1:5");
+        QCOMPARE(refusal("'envFrom':[{'secretRef':{'name':'x'}}]"), "secret \"x\" not found");
+        QCOMPARE(
+            refusal("'env':[{'name':'A','valueFrom':{'configMapKeyRef':{'name':'c','key':'z'}}}]"),
+            "couldn't find key z in ConfigMap n/c");
+    }
+
+    void enforcesRunAsNonRoot()
+    {
+        const QByteArray nonRoot = "'securityContext':{'runAsNonRoot':true}";
+        for (const char *user : {"", "0", "00:5", "root", "+0", "app"})
+            QVERIFY2(
+                refusal(nonRoot, QByteArray("{'Cmd':['c'],'User':'") + user + "'}")
+                    .contains("runAsNonRoot"),
+                user);
+        QCOMPARE(refusal(nonRoot, "{'Cmd':['c'],'User':'7:0'}"), "");
+        QVERIFY(
+            refusal("'securityContext':{'runAsNonRoot':true,'runAsUser':0}").contains("breaks"));
+    }
+
+    void combinesCapabilities()
+    {
+        const auto granted = [this](const QByteArray &lists) {
+            return plan("'securityContext':{'capabilities':" + lists + "}")
+                .value()
+                .launch.process.capabilities;
+        };
+        QCOMPARE(granted("{'drop':['all'],'add':['NET_ADMIN']}"), QStringList{"CAP_NET_ADMIN"});
+        QCOMPARE(granted("{'drop':['CAP_SETFCAP','SETPCAP']}").size(), 12);
+        QCOMPARE(granted("{'add':['ALL'],'drop':['KILL']}").size(), 40);
+    }
+
+    void keepsPathsInsideVolumes()
+    {
+        QVERIFY(
+            refusal(
+                "'env':[{'name':'A','value':'..'}],'volumeMounts':[{'name':'v','mountPath':'/v',"
+                "'subPathExpr':'$(A)/x'}]")
+                .contains("must be a relative path"));
+        for (const QByteArray path : {"../x", "/x", "./..data", "a/../../x", "."})
+            QVERIFY(!projectVolume(
+                {m_state, podWith("{}"), {}, {}},
+                quotedJson(
+                    "{'configMap':{'name':'c','items':[{'key':'k','path':'" + path + "'}]}}")));
+        const QTemporaryDir directory;
+        QVERIFY(QDir(directory.path()).mkdir("volume") && QDir(directory.path()).mkdir("outside"));
+        QVERIFY(QFile::link(directory.filePath("outside"), directory.filePath("volume/absolute")));
+        QVERIFY(QFile::link("../outside", directory.filePath("volume/relative")));
+        const auto root = nativeruntime::RootDirectory::open(directory.filePath("volume"));
+        QVERIFY(!root->openOrCreate("absolute/x") && !root->openOrCreate("relative/x"));
+        QVERIFY(root->openOrCreate("a/b") && QFileInfo(directory.filePath("volume/a/b")).isDir());
+        QVERIFY(QDir(directory.filePath("outside")).isEmpty());
+    }
+
+    void writesResolvConf()
+    {
+        const auto text = [](const QByteArray &spec) {
+            return planPodSandbox(podWith(spec), kNode).resolvConf.value_or("");
+        };
+        const QString cluster = "search n.svc.cluster.local svc.cluster.local cluster.local lan\n"
+                                "nameserver 10.100.0.10\noptions ndots:5\n";
+        QCOMPARE(text("{}"), cluster);
+        QCOMPARE(text("{'hostNetwork':true,'dnsPolicy':'ClusterFirstWithHostNet'}"), cluster);
+        QCOMPARE(
+            text("{'hostNetwork':true,'dnsConfig':{'options':[{'name':'ndots','value':'3'}]}}"),
+            "search lan\nnameserver 192.0.2.1\noptions rotate ndots:3\n");
+        QCOMPARE(
+            text("{'dnsPolicy':'None','dnsConfig':{'nameservers':['192.0.2.9']}}"),
+            "nameserver 192.0.2.9\n");
+    }
+
+    void classifiesQualityOfService()
+    {
+        const auto of = [](const QByteArray &resources) {
+            return qosClass(podWith("{'containers':[{'resources':" + resources + "}]}"));
+        };
+        QCOMPARE(of("{}"), "BestEffort");
+        QCOMPARE(of("{'limits':{'cpu':'1'}}"), "Burstable");
+        QCOMPARE(
+            of("{'limits':{'cpu':'1','memory':'1Gi'},'requests':{'cpu':'1000m'}}"), "Guaranteed");
+    }
+
+    void readsPullSecrets()
+    {
+        const QJsonObject pod =
+            podWith("{'imagePullSecrets':[{'name':'missing'},{'name':'pull'},{'name':'pull'}]}");
+        const std::pair<QString, QString> login{"r", "YTpi"};
+        QCOMPARE(pullCredentials({m_state, pod, {}, {}}), QList({login, login}));
+    }
+
+    void readsOnlyItsOwnStoredFormat()
+    {
+        const QTemporaryDir directory;
+        const PodPaths paths({directory.path(), {}, {}}, "u");
+        QVERIFY(savePod(paths, podWith("{}")));
+        const auto load = [&paths](const QByteArray &text) {
+            QFile file(paths.state + "/pod.json");
+            file.open(QIODevice::WriteOnly | QIODevice::Unbuffered);
+            file.write(text);
+            return loadPod(paths);
+        };
+        QCOMPARE(loadPod(paths).value(), podWith("{}"));
+        QVERIFY(load(R"({"version":1,"pod":{"metadata":{"uid":"u"}}})"));
+        QCOMPARE(load(R"({"version":2})").error().code, code::unsupported);
+        QVERIFY(!load(""));
+    }
+};
+
+QD_TEST_MAIN(TestPodPlans)
+#include "tst_pod_plans.moc"

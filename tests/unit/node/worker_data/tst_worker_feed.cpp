@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// A worker's store over TLS, and fleet on a worker.
+#include "agent/node/workers/feed.h"
+#include "agent/node/workers/remote_store.h"
+#include "tests/support/proof.h"
+#include "tests/unit/fleet/fleet_cluster.h"
+#include "tests/unit/shared/rpc/small_cluster.h"
+
+using namespace qd;
+using namespace qd::test;
+
+namespace {
+
+const QString kWorkerId = idOf(4);
+constexpr int kPatienceMs = 30'000;
+
+struct FixedMembers final : control::Membership {
+    QList<control::Member> all{{.nodeId = kWorkerId, .name = "worker", .worker = true}};
+    QList<control::Member> members() const override { return all; }
+    void admit(const control::NewMember &, std::function<void(Result<control::Admitted>)>) override
+    {
+    }
+    void remove(const QString &, std::function<void(Result<void>)>) override {}
+    void promote(const QString &, std::function<void(Result<void>)>) override {}
+    void transferLeadership(const QString &, std::function<void(Result<QString>)>) override {}
+};
+
+struct FeedingVoter {
+    LogStore store;
+    rpc::Methods methods;
+    control::Feature feed;
+    std::unique_ptr<rpc::Server> server;
+};
+
+/// Two voters and a worker that is connected to one of them.
+struct FedWorker {
+    SystemClock clock;
+    SharedLog log{clock};
+    SmallCluster pki;
+    FixedMembers members;
+    std::map<QString, std::unique_ptr<FeedingVoter>> voters;
+    workers::RemoteStore remote{kWorkerId, clock};
+
+    FedWorker()
+    {
+        for (const QString &id : {idOf(1), idOf(2)}) {
+            auto &voter = voters[id];
+            voter.reset(new FeedingVoter{LogStore(log), {}, {}, {}});
+            voter->feed = workers::startFeed(voter->methods, voter->store, members, clock);
+            voter->server = pki.serve(voter->methods, id);
+            members.all.append({id, id, "127.0.0.1", voter->server->port()});
+        }
+        security::Subject subject = nodeSubject(kWorkerId);
+        subject.identity.kind = security::Identity::Kind::Worker;
+        remote.setCredentials(pki.credentials(subject));
+        remote.setVoters(members.all);
+        remote.start();
+    }
+    FeedingVoter &current() { return *voters.at(remote.voterId()); }
+    LogStore &other() { return voters.at(idOf(remote.voterId() == idOf(1) ? 2 : 1))->store; }
+    Result<store::Event> read(const QString &key)
+    {
+        return await<store::Event>(
+            [&](const auto &done) { remote.get({.key = key, .quorum = true}, done); });
+    }
+    Result<store::Event> write(const store::WriteRequest &request)
+    {
+        return await<store::Event>([&](const auto &done) { remote.write(request, done); });
+    }
+};
+
+/// Follows /skydns, which every worker receives.
+struct SkyMirror {
+    QMap<QString, QByteArray> values;
+    store::Mirror mirror;
+
+    explicit SkyMirror(store::StoreClient &store)
+        : mirror(
+              store, {.key = "/skydns"},
+              {[this](const store::Node *root) {
+                   values.clear();
+                   for (size_t i = 0; root && i < root->children.size(); ++i)
+                       values.insert(root->children[i].key, root->children[i].value);
+               },
+               [this](const store::Event &event) { values[event.node.key] = event.node.value; },
+               {}})
+    {
+        mirror.start();
+    }
+};
+
+void startAsWorker(FleetNode &node)
+{
+    fleet::Service::Setup setup{.machineId = node.id(), .presenceTtl = node.ttl};
+    setup.isWorker = setup.keepsUnitsWhenCutOff = true;
+    node.service = std::make_unique<fleet::Service>(
+        setup, node.store, std::make_unique<FakeBackend>(node.machine), node.clock,
+        fleet::MachineNames());
+    node.service->start();
+}
+
+} // namespace
+
+class WorkerFeed : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void eventsPrecedeTheResponseToALaterRead()
+    {
+        FedWorker worker;
+        QCOMPARE(worker.remote.getLocal({.key = "/skydns"}).error().code, code::unreachable);
+        const SkyMirror sky(worker.remote);
+        QTRY_VERIFY_WITH_TIMEOUT(sky.mirror.isReady(), kPatienceMs);
+        for (int i = 0; i < 20; ++i) {
+            // The last values are larger than a frame and than the stream's credit.
+            const QByteArray value(i < 18 ? i : 1'500'000, char('a' + i));
+            worker.other().put("/skydns/key", value);
+            const auto seen = await<QByteArray>([&](const auto &done) {
+                worker.remote.get({.key = "/registry", .quorum = true}, [&sky, done](const auto &) {
+                    done(sky.values.value("/skydns/key"));
+                });
+            });
+            QVERIFY(seen && *seen == value);
+        }
+    }
+
+    void theVoterRefusesWhatThePolicyDenies()
+    {
+        FedWorker worker;
+        QTRY_VERIFY_WITH_TIMEOUT(worker.remote.isConnected(), kPatienceMs);
+        worker.other().put("/_qd/tokens/secret", "x");
+        worker.other().put("/registry/secrets/default/db", "x");
+        QCOMPARE(worker.read("/_qd/tokens/secret").error().code, code::denied);
+        QCOMPARE(worker.read("/registry/secrets/default/db").error().code, QString("etcd.100"));
+        const QString foreign = Keys().capacity(idOf(1));
+        QCOMPARE(worker.write(fleet::putRequest(foreign, "{}")).error().code, code::denied);
+        QVERIFY(!worker.other().value(foreign));
+        QVERIFY(worker.write(fleet::putRequest(Keys().capacity(kWorkerId), "{}")));
+        QCOMPARE(worker.read(Keys().capacity(kWorkerId))->node.value, QByteArray("{}"));
+    }
+
+    void failsOver_data()
+    {
+        QTest::addColumn<QString>("fault");
+        for (const char *fault : {"crash", "partition", "snapshot"})
+            QTest::newRow(fault) << QString(fault);
+    }
+    void failsOver()
+    {
+        QFETCH(QString, fault);
+        FedWorker worker;
+        const SkyMirror sky(worker.remote);
+        QTRY_VERIFY_WITH_TIMEOUT(sky.mirror.isReady(), kPatienceMs);
+        LogStore &other = worker.other();
+        if (fault == "crash")
+            worker.current().server.reset();
+        else if (fault == "partition")
+            worker.current().store.setConnected(false);
+        else
+            worker.current().store.restoreFromSnapshot();
+        other.put("/skydns/key", "missed");
+        QTRY_VERIFY_WITH_TIMEOUT(worker.read("/skydns/key").has_value(), kPatienceMs);
+        QTRY_COMPARE_WITH_TIMEOUT(sky.values.value("/skydns/key"), "missed", kPatienceMs);
+    }
+
+    void unitsOutlastAnOutageButNotTheirWorker()
+    {
+        Cluster cluster(1, 4);
+        cluster.nodes.push_back(std::make_unique<FleetNode>(2, cluster.log, cluster.clock, 4));
+        FleetNode &voter = cluster[1];
+        FleetNode &worker = cluster[2];
+        startAsWorker(worker);
+        QTRY_VERIFY(cluster.allThere());
+        QVERIFY(submit(voter, kHello));
+        voter.store.put(Keys().target(kHello), worker.id().toLatin1());
+        voter.store.put(Keys().targetState(kHello), "launched");
+        QTRY_COMPARE(cluster.running(kHello), QList<int>{2});
+
+        voter.store.setConnected(false);
+        worker.store.setConnected(false);
+        cluster.pass(10'000, 10);
+        worker.kill();
+        startAsWorker(worker);
+        cluster.pass(5'000, 10);
+        voter.store.setConnected(true); // every presence has expired, and the voter is back first
+        QTRY_VERIFY_WITH_TIMEOUT(voter.service->isEngineLeader(), kPatienceMs);
+        QTRY_VERIFY(voter.service->state().machines().contains(voter.id()));
+        cluster.pass(1'000, 1);
+        worker.store.setConnected(true);
+        QTRY_VERIFY_WITH_TIMEOUT(cluster.allThere(), kPatienceMs);
+        QCOMPARE(cluster.running(kHello), QList<int>{2});
+        QVERIFY(!worker.machine.done.contains("stop " + kHello));
+        QVERIFY(!voter.machine.done.contains("start " + kHello));
+        QVERIFY(!worker.service->isEngineLeader());
+
+        worker.crash();
+        for (int i = 0; i < 60 && cluster.running(kHello).isEmpty(); ++i)
+            cluster.pass(500, 1);
+        QCOMPARE(cluster.running(kHello), QList<int>{1});
+    }
+};
+
+QD_TEST_MAIN(WorkerFeed)
+#include "tst_worker_feed.moc"
