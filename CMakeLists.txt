@@ -1,10 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
-project(Quarterdeck VERSION 0.1.0 LANGUAGES CXX
+project(Quarterdeck VERSION 0.2.0 LANGUAGES CXX
         DESCRIPTION "Runs and operates a CoreOS-style cluster")
-
-if(POLICY CMP0174)
-    cmake_policy(SET CMP0174 NEW) # an empty keyword argument is an empty string
-endif()
 
 include(CMakeDependentOption)
 option(QD_AGENT "Build the programs of a node; without them, only the console and qdctl" ON)
@@ -16,9 +12,6 @@ include(QdCompiler)
 include(QdTargets)
 
 find_package(Qt6 6.4 REQUIRED COMPONENTS Core Network DBus Qml Quick QuickControls2 Test QuickTest)
-if(Qt6_VERSION VERSION_GREATER_EQUAL 6.5)
-    add_compile_options(-Wno-deprecated-declarations) # Qt 6.4 lacks the replacements
-endif()
 # Qt gives each test target two folder definitions of its own (for QFINDTESTDATA, which we do not use);
 # they would make the shared precompiled header unfit.
 set_property(TARGET Qt6::Test PROPERTY INTERFACE_COMPILE_DEFINITIONS QT_TESTLIB_LIB)

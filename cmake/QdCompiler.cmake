@@ -4,8 +4,9 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_AUTOMOC ON)
+set(CMAKE_AUTOMOC_COMPILER_PREDEFINES OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-set(CMAKE_CXX_FLAGS_DEBUG "-Og -g1")
+set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g0")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
 option(QD_WERROR "Treat warnings as errors" OFF)
@@ -15,9 +16,9 @@ set(QD_SANITIZE "" CACHE STRING "Sanitizers, as the value of -fsanitize=")
 
 find_program(QD_CCACHE ccache)
 if(QD_CCACHE)
-    set(CMAKE_CXX_COMPILER_LAUNCHER
-        ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
-        CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${QD_CCACHE})
+    # Depend mode saves a run of the preprocessor. Clones share no results: a precompiled header holds absolute paths.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1
+        CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${QD_CCACHE})
 endif()
 
 find_program(QD_MOLD mold)
@@ -25,24 +26,24 @@ if(QD_MOLD)
     add_link_options(-fuse-ld=mold)
 endif()
 
-add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers -fpch-preprocess
-    -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# Qt 6.4 lacks the replacements for what newer versions deprecate, and libstdc++ 12 uses its own deprecated functions.
+add_compile_options(-Wno-deprecated-declarations)
 if(QD_WERROR)
-    # Newer Qt versions deprecate calls for which Qt 6.4 has no replacement.
-    add_compile_options(-Werror -Wno-error=deprecated-declarations)
-    # When optimizing, GCC 12 reports that moving a successful Result<void> reads its unset error.
-    add_compile_options($<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-Wno-error=maybe-uninitialized>)
+    add_compile_options(-Werror)
 endif()
-if(QD_UNITY)
-    # GCC takes the sources of a unity batch for headers.
-    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # GCC takes the sources of a unity batch for headers. When optimizing, GCC 12 reports that moving a successful
+    # Result<void> reads its unset error.
+    add_compile_options(-fpch-preprocess -Wno-subobject-linkage -Wno-maybe-uninitialized)
+else()
+    add_compile_options("SHELL:-Xclang -fno-pch-timestamp") # for ccache
 endif()
 add_compile_definitions(QT_NO_KEYWORDS QT_NO_CAST_TO_ASCII QT_NO_FOREACH QT_NO_URL_CAST_FROM_STRING
                         QD_VERSION="${PROJECT_VERSION}" BOOST_ALLOW_DEPRECATED_HEADERS)
 
 if(QD_SANITIZE)
-    add_compile_options(-fsanitize=${QD_SANITIZE} -fno-omit-frame-pointer)
+    add_compile_options(-fsanitize=${QD_SANITIZE} -fno-omit-frame-pointer -g1)
     add_link_options(-fsanitize=${QD_SANITIZE})
-    # GCC 12 reports false positives of these under the sanitizers.
-    add_compile_options(-Wno-maybe-uninitialized -Wno-stringop-overflow)
+    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>) # false positives of GCC 12
 endif()

@@ -4,5 +4,4 @@ set(declarations ${CMAKE_CURRENT_BINARY_DIR}/declarations.cxx)
 add_custom_command(OUTPUT ${declarations} DEPENDS ${headers} list_declarations.cmake VERBATIM
     COMMAND ${CMAKE_COMMAND} -DOUTPUT=${declarations} -P ${CMAKE_CURRENT_SOURCE_DIR}/list_declarations.cmake)
 qd_library(qd_api SOURCES ${declarations} LINKS qd_base qd_codec qd_model Qt6::Core)
-set_target_properties(qd_api PROPERTIES AUTOMOC OFF)
 qd_program(qd-generate SOURCES main.cpp LINKS qd_api)
