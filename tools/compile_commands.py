@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Derives clang flags for each source file from the compile_commands.json of a unity build with GCC.
+"""Derives clang-tidy's flags for each source file from the compile_commands.json of a unity build.
 
-CMake lists generated unity files instead of the sources they include, and clang cannot read GCC's precompiled headers.
+CMake lists generated unity files instead of the sources they include, and clang-tidy cannot read the precompiled
+headers of another compiler or version.
 """
 import json
 import os
@@ -13,8 +14,8 @@ from typing import Collection, Iterator, Optional, Sequence
 
 SOURCE_INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+\.(?:cpp|cxx))"', re.MULTILINE)
 # Compiler warnings are the build's concern; clang would fail on warning options that only GCC knows.
-DROPPED_FLAGS = {"-c", "-MD", "-MMD", "-Werror", "-Winvalid-pch", "-fpch-preprocess"}
-DROPPED_FLAGS_WITH_VALUE = {"-o", "-MF", "-MT"}
+DROPPED_FLAGS = {"-c", "-MD", "-MMD", "-Werror", "-Winvalid-pch", "-fpch-preprocess", "-fno-pch-timestamp"}
+DROPPED_FLAGS_WITH_VALUE = {"-o", "-MF", "-MT", "-include-pch"}
 
 
 @dataclass(frozen=True)
@@ -49,7 +50,7 @@ def _without_compiled_header(header: Path, build_dir: Path) -> Path:
 
 
 def _clang_flags(arguments: Sequence[str], file: str, directory: Path, build_dir: Path) -> Iterator[str]:
-    words = iter(arguments[1:])
+    words = (word for word in arguments[1:] if word != "-Xclang")
     for word in words:
         if word in DROPPED_FLAGS_WITH_VALUE:
             next(words)

@@ -34,7 +34,7 @@ def run(*command: Union[str, Path]) -> str:
 
 def check_request(version: str, cluster: Path) -> None:
     if not re.fullmatch(r"(0|[1-9][0-9]{0,8})(\.(0|[1-9][0-9]{0,8})){2}", version):
-        raise ReleaseError(f'invalid version "{version}"; expected MAJOR.MINOR.PATCH, such as 0.2.0')
+        raise ReleaseError(f'invalid version "{version}"; expected MAJOR.MINOR.PATCH, such as 1.0.0')
     if not (cluster / "cluster.json").exists():
         raise ReleaseError(f"there is no local cluster in {cluster}; ./qd run starts one")
     key = cluster / "release-key.pem"
@@ -77,7 +77,7 @@ def write_image(path: Path, version: str, programs: Programs) -> None:
 
 
 def source_component(built: Path) -> str:
-    """Such as "quarterdeck 0.1.0+1a2b3c4d": the programs' own version, and the commit if it is known."""
+    """Such as "quarterdeck 0.2.0+1a2b3c4d": the programs' own version, and the commit if it is known."""
     component = "quarterdeck " + run(built / "quarterdeck-unitd", "--version").split()[-1]
     try:
         return component + "+" + run("git", "-C", Path(__file__).parent, "rev-parse", "--short", "HEAD")

@@ -76,7 +76,7 @@ class OnANode(UpdateCase):
         app = check[-1]
         self.assertEqual((check.get("protocol"), check.get("installsource")), ("3.0", "ondemandupdate"))
         self.assertEqual([app.get(name) for name in ("version", "track", "board", "machineid")],
-                         ["0.1.0", "stable", "quarterdeck-local", self.status(1)["id"]])
+                         ["0.2.0", "stable", "quarterdeck-local", self.status(1)["id"]])
         self.assertEqual(sorted(child.tag for child in app), ["event", "ping", "updatecheck"])
         self.assertIn(f"=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=2.0.0\nNEW_SIZE={len(self.omaha.file)}",
                       self.client("-status").stdout)
