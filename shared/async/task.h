@@ -263,4 +263,10 @@ inline Task<> sleepFor(std::chrono::milliseconds duration)
     });
 }
 
+/// Resumes from the event loop, for example to leave the signal in which the task was spawned.
+inline Task<> yield()
+{
+    return sleepFor(std::chrono::milliseconds(0));
+}
+
 } // namespace qd

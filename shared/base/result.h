@@ -76,4 +76,28 @@ inline tl::unexpected<Error> fail(Error error)
     return tl::unexpected<Error>(std::move(error));
 }
 
+/// Drops a Result on purpose: `ignore(removeFile(path))`, or `task.spawn(this, ignore)`.
+inline constexpr auto ignore = []<class T>(const Result<T> &) {};
+
 } // namespace qd
+
+/// If the argument, a Result, holds an error, returns that error from the calling function.
+#define QD_TRY(...) QD_FORWARD_ERROR(return, __VA_ARGS__)
+/// The same in a coroutine: `QD_CO_TRY(co_await step());`
+#define QD_CO_TRY(...) QD_FORWARD_ERROR(co_return, __VA_ARGS__)
+
+/// Declares `const auto name` and forwards its error. `name` is still a Result: use `*name` or
+/// `name->`. These are two statements, so an `if` or a loop around them needs braces.
+#define QD_TRY_ASSIGN(name, ...)                                                                   \
+    const auto name = __VA_ARGS__;                                                                 \
+    QD_TRY(name)
+#define QD_CO_TRY_ASSIGN(name, ...)                                                                \
+    const auto name = __VA_ARGS__;                                                                 \
+    QD_CO_TRY(name)
+
+#define QD_FORWARD_ERROR(keyword, ...)                                                             \
+    do {                                                                                           \
+        const auto &qdTried = __VA_ARGS__;                                                         \
+        if (!qdTried)                                                                              \
+            keyword ::qd::fail(qdTried.error());                                                   \
+    } while (false)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/client/mirror.h"
 
+#include "agent/store/client/operations.h"
+
 #include <QPointer>
 #include <QTimer>
 #include <algorithm>
@@ -33,13 +35,11 @@ void Mirror::start()
 
 void Mirror::startFrom(const Result<Event> &listing)
 {
-    constexpr int keyNotFound = 100;
-    if (!listing && !m_options.emptyOnError && listing.error().code != etcdErrorCode(keyNotFound)) {
+    if (!m_options.emptyOnError && !isOkOrKeyNotFound(listing)) {
         listAfter(m_options.retryDelayMs);
         return;
     }
-    m_index = listing ? listing->etcdIndex
-                      : listing.error().detail.value(QStringLiteral("index")).toULongLong();
+    m_index = storeIndex(listing);
     m_ready = true;
     m_callbacks.reset(listing ? &listing->node : nullptr);
     watch();

@@ -3,6 +3,7 @@
 
 #include "shared/base/log.h"
 #include "shared/formats/codec/error_codec.h"
+#include "shared/net/rpc/unknown_method.h"
 
 namespace qd::rpc {
 
@@ -186,8 +187,7 @@ void Methods::run(const CallPtr &call) const
 {
     const auto it = m_methods.constFind(call->method());
     if (it == m_methods.constEnd()) {
-        call->reply(
-            fail(code::notFound, QStringLiteral("There is no method \"%1\".").arg(call->method())));
+        call->reply(fail(unknownMethodError(QStringLiteral("method"), call->method())));
         return;
     }
     if (const auto ok = allowed(*it, call->caller(), call->method()); !ok) {
@@ -224,7 +224,7 @@ Result<CollectionPtr> Methods::collection(const QString &name, const QCborMap &p
 {
     const auto it = m_collections.constFind(name);
     if (it == m_collections.constEnd())
-        return fail(code::notFound, QStringLiteral("There is no collection \"%1\".").arg(name));
+        return fail(unknownMethodError(QStringLiteral("collection"), name));
     return (*it)(params);
 }
 
