@@ -3,7 +3,7 @@
 
 #include "console/client/capture/recorder.h"
 #include "console/client/capture/replay_client.h"
-#include "console/models/clusters/guarded_client.h"
+#include "console/models/common/guarded_client.h"
 #include "console/models/common/preferences.h"
 
 #include <QFileInfo>

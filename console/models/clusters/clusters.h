@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/models/console_session.h"
+#include "console/models/clusters/console_session.h"
 
 #include <QUrl>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/events/event_lanes.h"
 
-#include "console/models/events/event_rules.h"
+#include "console/models/common/event_rules.h"
 
 #include <QSet>
 #include <algorithm>

@@ -3,7 +3,7 @@
 
 #include "console/client/api/log_rows.h"
 #include "console/client/logs/log_times.h"
-#include "console/models/events/event_rules.h"
+#include "console/models/common/event_rules.h"
 #include "shared/os/replace_file.h"
 #include "shared/protocol/api/methods/events.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/models/cluster/cluster_models.h"
+#include "console/models/common/cluster_models.h"
 
 #include "shared/protocol/model/placement.h"
 

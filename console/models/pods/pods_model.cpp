@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/pods_model.h"
 
-#include "console/models/clusters/guarded_client.h"
+#include "console/models/common/guarded_client.h"
 #include "shared/formats/kube/status.h"
 
 #include <QDir>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/client/api/node_units_api.h"
-#include "console/models/cluster/cluster_models.h"
-#include "console/models/journal/log_window.h"
+#include "console/models/common/cluster_models.h"
+#include "console/models/common/log_window.h"
 #include "node_unit_models.h"
 #include "unit_activity.h"
 #include "unit_pictures.h"

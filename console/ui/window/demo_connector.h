@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/offline/demo_client.h"
-#include "console/models/connector.h"
+#include "console/models/clusters/connector.h"
 #include "shared/base/clock.h"
 
 #include <QPointer>

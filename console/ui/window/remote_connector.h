@@ -3,7 +3,7 @@
 
 #include "console/client/session/pairing.h"
 #include "console/client/session/user_profiles.h"
-#include "console/models/connector.h"
+#include "console/models/clusters/connector.h"
 
 namespace qd::window {
 

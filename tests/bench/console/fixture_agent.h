@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/session/pairing.h"
-#include "console/models/connector.h"
+#include "console/models/clusters/connector.h"
 
 #include <QProcess>
 #include <QTemporaryDir>

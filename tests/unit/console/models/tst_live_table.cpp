@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/offline/demo_data.h"
-#include "console/models/cluster/cluster_models.h"
+#include "console/models/common/cluster_models.h"
 #include "model_watch.h"
 #include "shared/base/random.h"
 #include "shared/formats/codec/codec.h"

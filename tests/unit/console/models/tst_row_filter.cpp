@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/kube/object_store.h"
-#include "console/models/cluster/cluster_models.h"
+#include "console/models/common/cluster_models.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>

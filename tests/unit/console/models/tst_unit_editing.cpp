@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What an editor of unit files knows: what can be written where, what a line is for, what a change
 // is; and how it is written without losing what others wrote.
+#include "console/models/clusters/console_session.h"
 #include "console/models/common/line_diff.h"
-#include "console/models/console_session.h"
 #include "console/models/units/unit_completion.h"
 #include "console/ui/window/demo_connector.h"
 #include "tests/support/proof.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/shell/undo_stack.h"
+#include "console/models/common/undo_stack.h"
 
 #include <QPointer>
 #include <algorithm>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/cluster/staleness_model.h"
+#include "console/models/common/staleness_model.h"
 
 #include "console/client/api/quorum_watch.h"
 

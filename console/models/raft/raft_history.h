@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "cluster_models.h"
+#include "console/models/common/cluster_models.h"
 #include "shared/base/clock.h"
 
 #include <QTimer>

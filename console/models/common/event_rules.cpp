@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/events/event_rules.h"
+#include "console/models/common/event_rules.h"
 
 #include <QRegularExpression>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/clusters/guarded_client.h"
+#include "console/models/common/guarded_client.h"
 
 #include "console/client/session/refusal.h"
 #include "shared/protocol/api/catalog.h"

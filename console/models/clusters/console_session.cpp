@@ -5,7 +5,7 @@
 #include "console/client/capture/replay_client.h"
 #include "console/client/session/renewal.h"
 #include "console/models/clusters/clusters.h"
-#include "console/models/clusters/guarded_client.h"
+#include "console/models/common/guarded_client.h"
 #include "console/models/common/preferences.h"
 #include "console/models/common/while_alive.h"
 #include "console/models/script/script_documents.h"
