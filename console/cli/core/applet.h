@@ -7,8 +7,13 @@
 #include <functional>
 #include <optional>
 
+/// Registers the function that follows, `Applet name()` or `QList<Applet> name()`, which must be in
+/// namespace qd::cli and in commands/AREA/*.cpp. Help and completion list commands by ascending
+/// `order`, an integer literal; equal numbers are sorted by the function's name.
+#define QD_COMMAND(order)
+
 /// qdctl: the client without a window. An applet is one command; each stands in a file of its own
-/// under applets/ and says of itself what its help prints.
+/// under commands/ and says of itself what its help prints.
 namespace qd::cli {
 
 /// What the program answers the shell (architecture.md 10).

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/access.h"
 
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 #include "console/client/session/calls.h"
@@ -213,6 +212,7 @@ void rotateCa(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(120)
 QList<Applet> accessApplets()
 {
     Applet list;

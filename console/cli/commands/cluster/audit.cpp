@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/log_listing.h"
 #include "console/client/api/log_rows.h"
 #include "shared/protocol/api/methods/events.h"
@@ -44,6 +43,7 @@ void listAudit(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(440)
 Applet auditApplet()
 {
     Applet applet;

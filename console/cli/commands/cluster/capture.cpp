@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/capture/recorder.h"
 
@@ -34,6 +33,7 @@ void recordCapture(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(430)
 Applet captureApplet()
 {
     Applet applet;

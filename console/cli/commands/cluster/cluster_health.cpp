@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/health.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/live_rows.h"
@@ -224,6 +223,7 @@ void watchHealth(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(50)
 Applet clusterHealthApplet()
 {
     Applet applet;

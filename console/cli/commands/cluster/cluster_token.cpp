@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/task_progress.h"
 #include "console/client/session/calls.h"
@@ -57,6 +56,7 @@ void issue(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(60)
 Applet clusterTokenApplet()
 {
     Applet applet;

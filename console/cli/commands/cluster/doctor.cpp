@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/doctor/bundle.h"
 #include "console/client/doctor/examine.h"
@@ -99,6 +98,7 @@ void runDoctor(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(450)
 Applet doctorApplet()
 {
     Applet applet;

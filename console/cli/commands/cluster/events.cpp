@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/events.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/log_listing.h"
 #include "console/client/api/log_rows.h"
 
@@ -33,6 +32,7 @@ void listEvents(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(420)
 Applet eventsApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/session/pairing.h"
 #include "console/client/session/user_profiles.h"
@@ -142,6 +141,7 @@ void pair(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(10)
 Applet pairApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 #include "console/client/session/user_profiles.h"
@@ -63,6 +62,7 @@ void list(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(20)
 Applet profileListApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/session/user_profiles.h"
 
@@ -48,6 +47,7 @@ void remove(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(40)
 Applet profileRemoveApplet()
 {
     Applet applet;

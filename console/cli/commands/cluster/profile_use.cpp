@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/session/user_profiles.h"
 
@@ -32,6 +31,7 @@ void useProfile(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(30)
 Applet profileUseApplet()
 {
     return {

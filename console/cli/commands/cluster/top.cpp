@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/table.h"
 #include "console/cli/core/use_text.h"
@@ -121,6 +120,7 @@ void top(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(560)
 Applet topApplet()
 {
     Applet out;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
+#include "console/cli/commands/raft/raft_promote.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/table.h"
 #include "console/client/api/membership_waits.h"
@@ -62,6 +62,7 @@ void printWorkerTokens(Invocation &run, const QList<api::WorkerToken> &tokens)
 
 } // namespace
 
+QD_COMMAND(110)
 QList<Applet> workerApplets()
 {
     Applet promote = raftPromoteApplet();

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/container_options.h"
 #include "console/cli/core/exec_input.h"
 #include "console/cli/core/workload_output.h"
@@ -58,22 +57,6 @@ void printContainers(Invocation &run, const QList<Container> &containers)
         table.printFirstColumn(run.out());
     else
         table.print(run.out());
-}
-
-Applet containerListApplet()
-{
-    Applet applet;
-    applet.words = QStringList{"container", "list"};
-    applet.summary = "List the containers of all nodes, running or not.";
-    applet.details = "A node that cannot be reached is reported as a warning on standard error.";
-    applet.options = {
-        singleOption("node", "NAME", "only the containers of this node"),
-        anyRuntimeOption("only the containers of this runtime: native, docker or rkt"),
-        {"quiet", {}, "print only the IDs", u'q'}};
-    applet.examples =
-        QStringList{"qdctl container list", "qdctl container list --node node-2 --json"};
-    applet.run = [](Invocation &run) { listWorkloads(run, api::kContainerList, printContainers); };
-    return applet;
 }
 
 void printUntilOutputFails(Invocation &run, session::ContainerStream &stream, bool isTerminal)
@@ -249,11 +232,27 @@ Applet containerVerbApplet(const ContainerVerb &verb)
 
 } // namespace
 
+QD_COMMAND(580)
+Applet containerListApplet()
+{
+    Applet applet;
+    applet.words = QStringList{"container", "list"};
+    applet.summary = "List the containers of all nodes, running or not.";
+    applet.details = "A node that cannot be reached is reported as a warning on standard error.";
+    applet.options = {
+        singleOption("node", "NAME", "only the containers of this node"),
+        anyRuntimeOption("only the containers of this runtime: native, docker or rkt"),
+        {"quiet", {}, "print only the IDs", u'q'}};
+    applet.examples =
+        QStringList{"qdctl container list", "qdctl container list --node node-2 --json"};
+    applet.run = [](Invocation &run) { listWorkloads(run, api::kContainerList, printContainers); };
+    return applet;
+}
+
+QD_COMMAND(600)
 QList<Applet> containerApplets()
 {
     return {
-        containerListApplet(),
-        containerRunApplet(),
         containerLogsApplet(),
         containerExecApplet(),
         containerInspectApplet(),

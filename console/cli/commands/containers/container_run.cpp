@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/container_options.h"
 #include "console/cli/core/workload_output.h"
 
@@ -203,6 +202,7 @@ QList<Option> containerRunOptions()
 
 } // namespace
 
+QD_COMMAND(590)
 Applet containerRunApplet()
 {
     Applet applet;

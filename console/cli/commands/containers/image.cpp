@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/use_text.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/api/workload_streams.h"
@@ -293,6 +292,7 @@ Applet imageLogoutApplet()
 
 } // namespace
 
+QD_COMMAND(620)
 QList<Applet> imageApplets()
 {
     return {imageListApplet(),  imagePullApplet(),  imageImportApplet(), imageRemoveApplet(),

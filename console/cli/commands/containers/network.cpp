@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/network.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
 #include "shared/protocol/api/methods/network_policy.h"
@@ -191,6 +190,7 @@ void checkConnection(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(630)
 QList<Applet> networkApplets()
 {
     Applet status;

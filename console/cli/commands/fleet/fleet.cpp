@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/control_view.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/program.h"
@@ -88,6 +87,7 @@ void start(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(380)
 Applet fleetApplet()
 {
     Applet applet;

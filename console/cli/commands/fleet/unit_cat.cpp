@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/unit_progress.h"
 
@@ -20,6 +19,7 @@ void cat(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(350)
 Applet unitCatApplet()
 {
     Applet applet;

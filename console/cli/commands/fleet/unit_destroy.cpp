@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/unit_progress.h"
@@ -43,6 +42,7 @@ void destroy(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(340)
 Applet unitDestroyApplet()
 {
     Applet applet;

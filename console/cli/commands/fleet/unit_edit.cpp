@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/editor.h"
 #include "console/cli/core/unit_file.h"
 #include "console/cli/core/unit_progress.h"
@@ -44,6 +43,7 @@ void editClusterUnit(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(300)
 Applet unitEditApplet()
 {
     return {

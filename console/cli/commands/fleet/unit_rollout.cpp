@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/task_progress.h"
 #include "console/cli/core/unit_file.h"
 #include "console/cli/core/unit_progress.h"
@@ -83,6 +82,7 @@ void rollout(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(310)
 Applet unitRolloutApplet()
 {
     Applet out;

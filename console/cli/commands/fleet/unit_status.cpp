@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/journal_text.h"
 #include "console/cli/core/stale_output.h"
@@ -111,6 +110,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(360)
 Applet unitStatusApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/unit_file.h"
 
 namespace qd::cli {
@@ -56,6 +55,7 @@ void submit(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(290)
 Applet unitSubmitApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/unit_progress.h"
 #include "console/client/session/calls.h"
@@ -222,6 +221,7 @@ Applet verbApplet(const QString &verb, const QString &summary)
 
 } // namespace
 
+QD_COMMAND(320)
 QList<Applet> unitVerbApplets()
 {
     return {

@@ -121,6 +121,7 @@ void printCandidates(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(730)
 QList<Applet> completionApplets()
 {
     const Applet script{

@@ -32,6 +32,7 @@ void writeManPages(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(720)
 QList<Applet> helpApplets()
 {
     const Applet help{

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/cloud_config.h"
 
-#include "console/cli/core/applets.h"
 #include "console/cli/core/update_output.h"
 #include "shared/os/text_file.h"
 
@@ -106,6 +105,7 @@ void printCloudConfigKeys(Invocation &run, const api::Items<api::CloudConfigKey>
 
 } // namespace
 
+QD_COMMAND(700)
 QList<Applet> cloudConfigApplets()
 {
     const Argument node{"NODE", "node name or ID"};

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/exec_input.h"
 #include "console/cli/core/input_feed.h"
 #include "console/cli/core/named_node.h"
@@ -49,6 +48,7 @@ void openNodeShell(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(550)
 Applet nodeShellApplet()
 {
     Applet applet;

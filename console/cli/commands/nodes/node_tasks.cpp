@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/task_progress.h"
 #include "console/client/session/calls.h"
@@ -155,6 +154,7 @@ Applet rebalanceApplet()
 
 } // namespace
 
+QD_COMMAND(100)
 QList<Applet> nodeTaskApplets()
 {
     using Api = session::ClusterApi;

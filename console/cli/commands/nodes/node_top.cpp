@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/use_text.h"
 #include "console/cli/core/workload_output.h"
 #include "shared/protocol/api/methods/metrics.h"
@@ -35,6 +34,7 @@ void printNodeUsage(Invocation &run, const QList<NodeUsage> &nodes)
 
 } // namespace
 
+QD_COMMAND(80)
 Applet nodeTopApplet()
 {
     Applet applet;

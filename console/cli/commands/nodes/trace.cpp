@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/container_options.h"
 #include "console/cli/core/workload_output.h"
 #include "shared/base/terminal_filter.h"
@@ -186,6 +185,7 @@ Applet traceApplet(const QString &verb, const QString &summary)
 
 } // namespace
 
+QD_COMMAND(610)
 QList<Applet> traceApplets()
 {
     Applet live = traceApplet("live", "Trace the processes of a node and its containers.");

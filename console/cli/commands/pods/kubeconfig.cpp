@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/session/kube_access.h"
 #include "console/client/session/user_profiles.h"
@@ -109,6 +108,7 @@ void runCredential(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(640)
 QList<Applet> kubeconfigApplets()
 {
     Applet kubeconfig;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/pod.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/stale_output.h"
 #include "console/cli/core/workload_output.h"
 #include "console/cli/engine/rolling_update.h"
@@ -242,6 +241,7 @@ void rollingUpdate(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(650)
 QList<Applet> podApplets()
 {
     const Option ns = singleOption("namespace", "NAME", "the namespace (default: default)", u'n');

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/raft_alarms.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 
@@ -44,6 +43,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(140)
 Applet raftAlarmsApplet()
 {
     Applet applet;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
+#include "console/cli/commands/raft/raft_promote.h"
+
 #include "console/cli/core/named_node.h"
 #include "console/client/api/membership_waits.h"
 
@@ -24,6 +25,7 @@ void promote(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(150)
 Applet raftPromoteApplet()
 {
     Applet applet;

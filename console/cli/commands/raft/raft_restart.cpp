@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/future_progress.h"
 #include "console/cli/core/named_node.h"
 #include "console/client/api/rolling_restart.h"
@@ -70,6 +69,7 @@ void restart(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(170)
 Applet raftRestartApplet()
 {
     Applet applet;

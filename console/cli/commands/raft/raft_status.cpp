@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 #include "console/client/api/raft_alarms.h"
@@ -128,6 +127,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(130)
 Applet raftStatusApplet()
 {
     Applet applet;

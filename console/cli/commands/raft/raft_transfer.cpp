@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 
 namespace qd::cli {
@@ -28,6 +27,7 @@ void transfer(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(160)
 Applet raftTransferApplet()
 {
     Applet applet;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/commands/scripts/script_options.h"
-#include "console/cli/core/applets.h"
+#include "console/cli/core/applet.h"
 #include "console/client/session/user_profiles.h"
 #include "console/scripting/line_reader.h"
 #include "console/scripting/repl_input.h"
@@ -122,6 +122,7 @@ private:
 
 } // namespace
 
+QD_COMMAND(400)
 Applet replApplet()
 {
     Applet applet;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/commands/scripts/script_options.h"
-#include "console/cli/core/applets.h"
+#include "console/cli/core/applet.h"
 #include "shared/os/text_file.h"
 
 #include <QCoreApplication>
@@ -124,6 +124,7 @@ scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run, LineEditor *e
     return supervisor;
 }
 
+QD_COMMAND(390)
 Applet runApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/stale_output.h"
 #include "console/scripting/fall.h"
@@ -99,6 +98,7 @@ void host(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(410)
 Applet scriptHostApplet()
 {
     Applet applet;

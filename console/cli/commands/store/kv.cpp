@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/kv.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 #include "console/cli/core/table.h"
@@ -157,6 +156,7 @@ void printKvStatus(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(330)
 QList<Applet> kvApplets()
 {
     const Argument prefix{

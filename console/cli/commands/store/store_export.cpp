@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/api/store_file.h"
 #include "shared/os/replace_file.h"
@@ -43,6 +42,7 @@ void exportKeys(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(240)
 Applet storeExportApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 
@@ -37,6 +36,7 @@ void get(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(180)
 Applet storeGetApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 #include "console/cli/core/table.h"
@@ -58,6 +57,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(230)
 Applet storeHistoryApplet()
 {
     Applet applet;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/store_import.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/future_progress.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
@@ -117,6 +116,7 @@ void import(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(250)
 Applet storeImportApplet()
 {
     Applet applet;

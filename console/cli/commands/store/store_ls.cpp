@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 
@@ -60,6 +59,7 @@ void list(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(200)
 Applet storeLsApplet()
 {
     Applet applet;

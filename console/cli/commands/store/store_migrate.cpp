@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/live_rows.h"
 #include "console/client/session/calls.h"
@@ -107,6 +106,7 @@ void migrateStore(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(270)
 Applet storeMigrateApplet()
 {
     Applet applet;

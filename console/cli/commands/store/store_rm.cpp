@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 
@@ -24,6 +23,7 @@ void remove(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(210)
 Applet storeRmApplet()
 {
     Applet applet;

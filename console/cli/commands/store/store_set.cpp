@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 #include "shared/os/text_file.h"
@@ -63,6 +62,7 @@ void set(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(190)
 Applet storeSetApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 
@@ -59,6 +58,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(260)
 Applet storeStatsApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 
 namespace qd::cli {
@@ -49,6 +48,7 @@ void watch(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(220)
 Applet storeWatchApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/journal_place.h"
 #include "console/cli/core/journal_query.h"
@@ -241,6 +240,7 @@ void open(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(370)
 Applet journalApplet()
 {
     Applet applet;

@@ -79,6 +79,7 @@ void printWorkloadLog(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(710)
 Applet logsApplet()
 {
     return {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/node_unit_text.h"
 #include "console/cli/core/table.h"
@@ -387,14 +386,12 @@ QList<Applet> fileVerbs()
         verbApplet("preset", "Enable or disable units according to the node's presets.", false),
         verbApplet("mask", "Mask units, so that they cannot be started.", false),
         verbApplet("unmask", "Unmask units, so that they can be started again.", false),
-        targetApplet("set-default", "Set the target that a node boots into.", false),
-        systemctlCatApplet(),
-        systemctlEditApplet(),
-        verbApplet("revert", "Revert units to their vendor version, discarding all edits.", false)};
+        targetApplet("set-default", "Set the target that a node boots into.", false)};
 }
 
 } // namespace
 
+QD_COMMAND(460)
 QList<Applet> systemctlApplets()
 {
     Applet units = applet("list-units", "List the units in a node's unit engine.", listUnits);
@@ -432,6 +429,12 @@ QList<Applet> systemctlApplets()
     shown.examples = QStringList{"qdctl systemctl status ssh.service --node node-2"};
     return QList<Applet>{units, timers, sockets, mounts, jobs, shown, killApplet()} + jobVerbs() +
            fileVerbs();
+}
+
+QD_COMMAND(490)
+Applet systemctlRevertApplet()
+{
+    return verbApplet("revert", "Revert units to their vendor version, discarding all edits.", false);
 }
 
 } // namespace qd::cli

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // systemctl's questions whose answers are words, for scripts: a property, a state, an exit status.
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/table.h"
 #include "console/cli/core/unit_progress.h"
@@ -152,6 +151,7 @@ void listFiles(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(500)
 QList<Applet> systemctlAskApplets()
 {
     Applet shown;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/edit_frame.h"
 #include "console/cli/core/editor.h"
 #include "console/cli/core/named_node.h"
@@ -152,6 +151,7 @@ void cat(Invocation &run, const NodeUnitsApi &engine, QStringList units, bool is
 
 } // namespace
 
+QD_COMMAND(470)
 Applet systemctlCatApplet()
 {
     Applet out;
@@ -168,6 +168,7 @@ Applet systemctlCatApplet()
     return out;
 }
 
+QD_COMMAND(480)
 Applet systemctlEditApplet()
 {
     Applet out;

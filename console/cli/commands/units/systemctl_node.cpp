@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // systemctl's verbs about a node as a whole, or its engine.
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/unit_progress.h"
 
@@ -86,6 +85,7 @@ Applet snapshotApplet()
 
 } // namespace
 
+QD_COMMAND(520)
 QList<Applet> systemctlNodeApplets()
 {
     Applet reboot = applet("reboot", "Reboot a node without taking the reboot lock.");

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/unit_progress.h"
 
@@ -22,6 +21,7 @@ void set(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(530)
 Applet systemctlSetApplet()
 {
     Applet applet;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // How a node's units hang together, and how it came up: the console's graph and chart as text.
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/table.h"
 #include "console/cli/core/unit_progress.h"
@@ -145,6 +144,7 @@ void startup(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(510)
 QList<Applet> systemctlWebApplets()
 {
     Applet web;

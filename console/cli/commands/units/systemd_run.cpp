@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/input_feed.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/use_text.h"
@@ -143,6 +142,7 @@ void start(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(540)
 Applet systemdRunApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 
 namespace qd::cli {
@@ -142,6 +141,7 @@ Applet rebootApplet()
 
 } // namespace
 
+QD_COMMAND(570)
 QList<Applet> locksmithApplets()
 {
     Applet show = applet("status", "Show the holders of the reboot lock.", status);

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/update_output.h"
 #include "console/cli/core/use_text.h"
 #include "console/client/api/release_upload.h"
@@ -190,6 +189,7 @@ Applet channelPromoteApplet()
 
 } // namespace
 
+QD_COMMAND(660)
 QList<Applet> releaseApplets()
 {
     return {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/update_output.h"
 #include "shared/async/task.h"
 #include "shared/protocol/api/methods/reboots.h"
@@ -176,6 +175,7 @@ void printRebootQueues(Invocation &run, const api::Listing<RebootQueue> &queues)
 
 } // namespace
 
+QD_COMMAND(690)
 QList<Applet> updateApplets()
 {
     return {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/update_output.h"
 #include "shared/protocol/api/methods/releases.h"
 
@@ -140,10 +139,10 @@ Applet groupVerbApplet(const QString &name, const api::Method<api::Name, UpdateG
 
 } // namespace
 
+QD_COMMAND(680)
 QList<Applet> rolloutApplets()
 {
     return {
-        updateStatusApplet(),
         groupVerbApplet("update pause", api::kGroupPause),
         groupVerbApplet("update resume", api::kGroupResume),
         groupVerbApplet("update cancel-rollout", api::kGroupCancel),

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/live_rows.h"
 #include "console/cli/core/update_output.h"
 #include "shared/async/task.h"
@@ -276,6 +275,7 @@ void runUpdateStatus(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(670)
 Applet updateStatusApplet()
 {
     Applet applet = makeApplet(
