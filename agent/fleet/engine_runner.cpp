@@ -7,8 +7,6 @@
 
 #include "shared/base/log.h"
 
-#include <QPointer>
-
 namespace qd::fleet {
 
 namespace {
@@ -26,14 +24,10 @@ EngineRunner::EngineRunner(
     , m_mirror(mirror)
     , m_clock(clock)
     , m_names(std::move(names))
+    , m_soon([this] { round(); }, kSoonMs)
 {
     m_timer.setInterval(m_setup.intervalMs);
     connect(&m_timer, &QTimer::timeout, this, &EngineRunner::tick);
-    m_graceOver.setSingleShot(true);
-    connect(&m_graceOver, &QTimer::timeout, this, &EngineRunner::round);
-    m_soon.setSingleShot(true);
-    m_soon.setInterval(kSoonMs);
-    connect(&m_soon, &QTimer::timeout, this, &EngineRunner::round);
     connect(&m_mirror, &StoreMirror::changed, this, [this](bool decisive) {
         noticeOutage();
         m_lastChangeMs = m_clock.monotonicMs();
@@ -41,8 +35,8 @@ EngineRunner::EngineRunner(
         if (m_podsSinceMs && lease && lease->version < kVersionWithPods)
             claim(); // now, because a tick in step with the holder's would always lose the race
         if (!decisive) {
-            if (isMovingUnits() && !m_soon.isActive())
-                m_soon.start();
+            if (isMovingUnits())
+                m_soon.schedule();
             return;
         }
         if (isStarting()) {
@@ -62,10 +56,9 @@ void EngineRunner::start()
     m_startedMs = m_graceFromMs = m_lastChangeMs = m_clock.monotonicMs();
     m_timer.start();
     m_graceOver.start(m_setup.graceMs);
-    store::WriteRequest version =
-        putRequest(m_mirror.state().keys().engineVersion(), QByteArray::number(kVersion));
-    version.prevExist = false;
-    m_store.write(version, [](const Result<store::Event> &) {});
+    const auto version =
+        store::createRequest(m_mirror.state().keys().engineVersion(), QByteArray::number(kVersion));
+    m_store.write(version, ignore);
     tick();
 }
 
@@ -80,7 +73,7 @@ void EngineRunner::stop()
     m_leadsUntilMs = 0;
     store::WriteRequest request = deleteRequest(m_mirror.state().keys().lease());
     request.prevIndex = m_leaseIndex;
-    m_store.write(request, [](const Result<store::Event> &) {});
+    m_store.write(request, ignore);
 }
 
 void EngineRunner::enablePods()
@@ -94,8 +87,8 @@ void EngineRunner::enablePods()
 
 void EngineRunner::planSoon()
 {
-    if (leads() && !m_soon.isActive())
-        m_soon.start();
+    if (leads())
+        m_soon.schedule();
 }
 
 void EngineRunner::tick()
@@ -122,8 +115,6 @@ void EngineRunner::claim()
     // A holder that supports pods gets half a lease to write the new version itself.
     const bool outranks =
         m_podsSinceMs && m_clock.monotonicMs() - *m_podsSinceMs >= m_setup.leaseSeconds * 500LL;
-    store::WriteRequest request =
-        putRequest(key, encode(LeaseDocument{m_setup.machineId, version}), m_setup.leaseSeconds);
     const auto held = m_store.getLocal(store::GetRequest{key, false, false, false});
     if (held) {
         const LeaseDocument lease = readLease(held->node.value);
@@ -131,16 +122,14 @@ void EngineRunner::claim()
         if (lease.machineId != m_setup.machineId && !wasRemoved(lease.machineId) &&
             lease.version >= (outranks ? version : kVersion))
             return;
-        request.prevIndex = held->node.modifiedIndex;
-    } else {
-        request.prevExist = false;
     }
+    const auto request = store::ifUnchanged(
+        putRequest(key, encode(LeaseDocument{m_setup.machineId, version}), m_setup.leaseSeconds),
+        held ? held->node.modifiedIndex : 0);
     m_claiming = true;
     const qint64 sent = m_clock.monotonicMs();
-    const QPointer<EngineRunner> self(this);
-    m_store.write(request, [self, sent](const Result<store::Event> &event) {
-        if (self)
-            self->claimed(event, sent);
+    store::write(m_store, request).spawn(this, [this, sent](const Result<store::Event> &event) {
+        claimed(event, sent);
     });
 }
 
@@ -378,11 +367,7 @@ void EngineRunner::replace(store::WriteRequest request, bool isNew)
     const auto known = m_store.getLocal(store::GetRequest{request.key, false, false, false});
     if (known.has_value() == isNew || (known && known->node.modifiedIndex > m_mirror.index()))
         return;
-    if (isNew)
-        request.prevExist = false;
-    else
-        request.prevIndex = known->node.modifiedIndex;
-    send(request);
+    send(store::ifUnchanged(std::move(request), isNew ? 0 : known->node.modifiedIndex));
 }
 
 void EngineRunner::writeTargets(const QList<TargetWrite> &writes)
@@ -401,8 +386,7 @@ void EngineRunner::writeTarget(QList<TargetWrite> ofOneUnit)
     store::WriteRequest request;
     if (write.kind == TargetWrite::Assign) {
         qCInfo(lcFleet).noquote() << "engine:" << write.unit << "scheduled to" << write.machine;
-        request = putRequest(key, write.machine.toLatin1());
-        request.prevExist = false;
+        request = store::createRequest(key, write.machine.toLatin1());
     } else {
         qCInfo(lcFleet).noquote() << "engine:" << write.unit << "leaves" << write.machine;
         request = deleteRequest(key);
@@ -439,24 +423,22 @@ void EngineRunner::writeReasons(const EngineRound &round)
 void EngineRunner::send(const store::WriteRequest &request, std::function<void(bool)> then)
 {
     ++m_inFlight;
-    const QPointer<EngineRunner> self(this);
-    m_store.write(request, [self, then = std::move(then)](const Result<store::Event> &event) {
-        if (!self)
-            return;
-        --self->m_inFlight;
-        if (event)
-            self->m_writtenIndex = std::max(self->m_writtenIndex, event->node.modifiedIndex);
-        else
-            self->m_failed = true;
-        if (!event)
-            qCDebug(lcFleet).noquote() << "engine:" << event.error().text();
-        if (then)
-            then(event.has_value());
-        // The mirror has perhaps shown all of it already, while others were on their way. After a
-        // failure the next tick tries again.
-        if (self->m_inFlight == 0 && !self->m_failed)
-            self->m_mirror.whenSeen(self->m_writtenIndex, self, [self] { self->round(); });
-    });
+    store::write(m_store, request)
+        .spawn(this, [this, then = std::move(then)](const Result<store::Event> &event) {
+            --m_inFlight;
+            if (event)
+                m_writtenIndex = std::max(m_writtenIndex, event->node.modifiedIndex);
+            else
+                m_failed = true;
+            if (!event)
+                qCDebug(lcFleet).noquote() << "engine:" << event.error().text();
+            if (then)
+                then(event.has_value());
+            // The mirror has perhaps shown all of it already, while others were on their way. After
+            // a failure the next tick tries again.
+            if (m_inFlight == 0 && !m_failed)
+                m_mirror.whenSeen(m_writtenIndex, this, [this] { round(); });
+        });
 }
 
 } // namespace qd::fleet

@@ -5,6 +5,7 @@
 #include "agent/fleet/engine/tasks/kept_view.h"
 #include "agent/fleet/store_mirror.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::fleet {
 
@@ -89,8 +90,8 @@ private:
     PodSource m_podSource;
     std::optional<qint64> m_podsSinceMs;
     QTimer m_timer;
-    QTimer m_graceOver;
-    QTimer m_soon;                    ///< a unit that was moved may run by now
+    SingleShotTimer m_graceOver{[this] { round(); }};
+    SingleShotTimer m_soon;           ///< a unit that was moved may run by now
     QSet<QString> m_seen;             ///< machines that have been there since the start
     std::optional<Planner> m_planner; ///< as long as this engine leads
     QMap<QString, QString> m_told;    ///< how the planner calls the machines

@@ -62,15 +62,12 @@ FleetAgent::FleetAgent(
     m_roundTimer.setInterval(m_setup.roundMs);
     m_tickTimer.setInterval(m_setup.tickMs);
     m_resyncTimer.setInterval(kResyncMs);
-    m_soon.setSingleShot(true);
-    m_soon.setInterval(20);
     connect(&m_roundTimer, &QTimer::timeout, this, &FleetAgent::round);
     connect(&m_tickTimer, &QTimer::timeout, this, &FleetAgent::tick);
     connect(&m_resyncTimer, &QTimer::timeout, this, [this] {
         reconcileAll();
         sampleAll();
     });
-    connect(&m_soon, &QTimer::timeout, this, &FleetAgent::sample);
     connect(&m_backend, &UnitBackend::stirred, this, [this] {
         const QSet<QString> units = m_backend.takeChanged();
         for (const QString &unit : units)
@@ -589,21 +586,20 @@ void FleetAgent::finishUnload(const QString &unit)
 
 void FleetAgent::takeBackStates(const QString &unit)
 {
-    const auto whatever = [](const Result<store::Event> &) {}; // else they run out
     const QString shared = keys().legacyState(unit);
     store::WriteRequest request = deleteRequest(shared);
     request.prevValue = m_publisher.take(shared); // the next machine may have written it
     if (!request.prevValue->isEmpty())
-        m_store.write(request, whatever);
+        m_store.write(request, ignore); // else it runs out
     removeExit(unit);
     const QString own = keys().state(unit, m_setup.machineId);
     m_publisher.take(own);
-    const QPointer<FleetAgent> self(this);
-    m_store.write(deleteRequest(own), [self, unit](const Result<store::Event> &gone) {
-        if (self && gone)
-            self->m_mirror.whenSeen(
-                gone->node.modifiedIndex, self, [self, unit] { self->tidyAfter(unit); });
-    });
+    store::write(m_store, deleteRequest(own))
+        .spawn(this, [this, unit](const Result<store::Event> &gone) {
+            if (gone)
+                m_mirror.whenSeen(
+                    gone->node.modifiedIndex, this, [this, unit] { tidyAfter(unit); });
+        });
 }
 
 /// Of a unit that has been destroyed nothing is left but folders: units come and go for years.
@@ -612,7 +608,7 @@ void FleetAgent::tidyAfter(const QString &unit)
     if (m_mirror.state().job(unit) != nullptr)
         return;
     for (const QString &folder : {keys().states(unit), keys().job(unit)})
-        m_store.write(deleteEmptyRequest(folder), [](const Result<store::Event> &) {});
+        m_store.write(deleteEmptyRequest(folder), ignore);
 }
 
 /// Stops it. If it is to run, it is started again: after its lease has lapsed with the next one.
@@ -690,14 +686,11 @@ void FleetAgent::keepResult(const QString &unit, const StateDocument &state)
     StateDocument result = state;
     if (result.sinceUs == 0) // the engine has forgotten when
         result.sinceUs = state.start.endedUs;
-    const QPointer<FleetAgent> self(this);
-    m_store.write(
-        putRequest(key, encode(result)), [self, key, unit](const Result<store::Event> &kept) {
-            if (!self)
-                return;
-            self->m_inFlight.remove(key);
+    store::write(m_store, putRequest(key, encode(result)))
+        .spawn(this, [this, key, unit](const Result<store::Event> &kept) {
+            m_inFlight.remove(key);
             if (!kept)
-                self->m_toSample.insert(unit); // retried with the next tick
+                m_toSample.insert(unit); // retried with the next tick
         });
 }
 
@@ -708,7 +701,7 @@ void FleetAgent::forget(const QString &unit)
     m_publisher.take(key);
     store::WriteRequest request = deleteRequest(key);
     request.prevValue = m_setup.machineId.toLatin1();
-    m_store.write(request, [](const Result<store::Event> &) {});
+    m_store.write(request, ignore);
 }
 
 } // namespace qd::fleet

@@ -7,6 +7,7 @@
 #include "agent/fleet/store_mirror.h"
 #include "agent/host/systemd/unit_backend.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::fleet {
 
@@ -45,7 +46,6 @@ public:
     void suspend();
     /// The machine is there again, as of this index of the store.
     void unfence();
-    bool isFenced() const { return m_fenced; }
     /// Unloads everything, on a shutdown that is meant (F83); `done` when nothing runs any more.
     void handOver(std::function<void()> done);
     bool has(const QString &unit) const { return m_found.contains(unit); }
@@ -117,7 +117,7 @@ private:
     QTimer m_roundTimer;
     QTimer m_tickTimer;
     QTimer m_resyncTimer;
-    QTimer m_soon;
+    SingleShotTimer m_soon{[this] { sample(); }, 20};
     QMap<QString, FoundUnit> m_found;
     QMap<QString, qint64>
         m_endsAfter; ///< unit that unloads -> the first look that can tell its end

@@ -48,8 +48,7 @@ void FleetAgent::sampleSoon(const QString &unit)
     if (!m_found.contains(unit))
         return;
     m_toSample.insert(unit);
-    if (!m_soon.isActive())
-        m_soon.start();
+    m_soon.schedule();
 }
 
 void FleetAgent::sampleAll()
@@ -100,8 +99,8 @@ void FleetAgent::sampled(qint64 number, const QMap<QString, BackendState> &state
         else
             publish(unit);
     }
-    if (!m_toSample.isEmpty() && !m_soon.isActive())
-        m_soon.start();
+    if (!m_toSample.isEmpty())
+        m_soon.schedule();
 }
 
 void FleetAgent::publish(const QString &unit)
@@ -157,7 +156,7 @@ void FleetAgent::removeExit(const QString &unit)
         return;
     const QString key = keys().exitRecord(unit, m_setup.machineId);
     m_publisher.take(key);
-    m_store.write(deleteRequest(key), [](const Result<store::Event> &) {}); // or it expires
+    m_store.write(deleteRequest(key), ignore); // or it expires
 }
 
 /// A request is acknowledged when the state shows its effect: the job is over or has begun a run.

@@ -5,15 +5,10 @@
 #include "agent/fleet/store_mirror.h"
 #include "shared/base/log.h"
 
-#include <QPointer>
-
 namespace qd::fleet {
 
 namespace {
 constexpr int kLookMs = 250;
-// etcd's errors when a lease is renewed that has run out, or that has another holder:
-constexpr int kKeyNotFound = 100;
-constexpr int kCompareFailed = 101;
 } // namespace
 
 LeaseHolder::LeaseHolder(
@@ -51,7 +46,7 @@ void LeaseHolder::giveBack(const QString &unit)
         m_timer.stop();
     store::WriteRequest request = deleteRequest(m_keys.unitLease(unit));
     request.prevValue = m_setup.machineId.toLatin1();
-    m_store.write(request, [](const Result<store::Event> &) {}); // else it runs out
+    m_store.write(request, ignore); // else it runs out
 }
 
 bool LeaseHolder::allows(const QString &unit) const
@@ -98,31 +93,27 @@ void LeaseHolder::ask(const QString &unit, qint64 nowMs)
         m_leases.refused(unit);
         return;
     }
-    store::WriteRequest request = isRenewal ? refreshRequest(key, self, m_setup.terms.ttl)
-                                            : putRequest(key, self, m_setup.terms.ttl);
-    if (!isRenewal)
-        request.prevExist = false;
-    const QPointer<LeaseHolder> here(this);
-    m_store.write(request, [here, unit, nowMs](const Result<store::Event> &event) {
-        if (!here || !here->m_leases.awaits(unit, nowMs))
-            return;
-        if (isStorePaused(here->m_store, event) && here->m_leases.isHeld(unit))
-            here->confirm(unit, nowMs);
-        else
-            here->answered(unit, event);
-    });
+    const auto request = isRenewal ? refreshRequest(key, self, m_setup.terms.ttl)
+                                   : store::createRequest(key, self, m_setup.terms.ttl);
+    store::write(m_store, request)
+        .spawn(this, [this, unit, nowMs](const Result<store::Event> &event) {
+            if (!m_leases.awaits(unit, nowMs))
+                return;
+            if (isStorePaused(m_store, event) && m_leases.isHeld(unit))
+                confirm(unit, nowMs);
+            else
+                answered(unit, event);
+        });
 }
 
 /// A store that is out of space or frozen stops expiring keys, so the lease may still have time
 /// left.
 void LeaseHolder::confirm(const QString &unit, qint64 askedMs)
 {
-    const QPointer<LeaseHolder> here(this);
-    m_store.get(
-        store::GetRequest{m_keys.unitLease(unit), false, false, true},
-        [here, unit, askedMs](const Result<store::Event> &event) {
-            if (here && here->m_leases.awaits(unit, askedMs))
-                here->confirmed(unit, event);
+    store::quorumGet(m_store, m_keys.unitLease(unit))
+        .spawn(this, [this, unit, askedMs](const Result<store::Event> &event) {
+            if (m_leases.awaits(unit, askedMs))
+                confirmed(unit, event);
         });
 }
 
@@ -131,7 +122,7 @@ void LeaseHolder::confirmed(const QString &unit, const Result<store::Event> &eve
     if (!event)
         return answered(unit, event);
     if (event->node.value != m_setup.machineId.toLatin1())
-        return answered(unit, fail(store::etcdErrorCode(kCompareFailed), QString()));
+        return answered(unit, fail(code::compareFailed, QString()));
     m_leases.refused(unit); // the next look tries to renew it again
     const auto end = m_leases.extension(unit, event->node.ttl.value_or(0), m_clock.monotonicMs());
     if (!end)
@@ -160,7 +151,7 @@ void LeaseHolder::deferTakeovers()
 void LeaseHolder::answered(const QString &unit, const Result<store::Event> &event)
 {
     if (!event &&
-        (isEtcdError(event.error(), kKeyNotFound) || isEtcdError(event.error(), kCompareFailed))) {
+        (event.error().code == code::keyNotFound || event.error().code == code::compareFailed)) {
         m_leases.lost(unit);
         (void)arm(m_leases.ends());
         return;

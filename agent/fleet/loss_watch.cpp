@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/loss_watch.h"
 
-#include "agent/fleet/store_mirror.h"
+#include "agent/store/client/operations.h"
 #include "shared/base/log.h"
-
-#include <QPointer>
 
 namespace qd::fleet {
 
@@ -57,13 +55,13 @@ void LossWatch::takeAway(const QString &machineId)
 /// As it is known here: what has been written since shows that somebody lives.
 void LossWatch::remove(const store::Node &known, const QString &machineId)
 {
-    store::WriteRequest request = deleteRequest(known.key);
+    store::WriteRequest request = store::deleteRequest(known.key);
     request.prevIndex = known.modifiedIndex;
-    const QPointer<LossWatch> self(this);
-    m_store.write(request, [self, machineId](const Result<store::Event> &event) {
-        if (self && !event)
-            self->m_silence.forget(machineId);
-    });
+    store::write(m_store, request)
+        .spawn(this, [this, machineId](const Result<store::Event> &event) {
+            if (!event)
+                m_silence.forget(machineId);
+        });
 }
 
 } // namespace qd::fleet

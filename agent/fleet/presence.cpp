@@ -3,9 +3,8 @@
 
 #include "agent/fleet/store_freeze.h"
 #include "agent/fleet/store_mirror.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
-
-#include <QJsonDocument>
 
 namespace qd::fleet {
 
@@ -54,8 +53,7 @@ QByteArray Presence::currentDocument() const
 {
     if (!m_programs)
         return encode(m_self);
-    return encode(m_self).chopped(1) +
-           ",\"Programs\":" + QJsonDocument(m_programs()).toJson(QJsonDocument::Compact) + '}';
+    return encode(m_self).chopped(1) + ",\"Programs\":" + compactJson(m_programs()) + '}';
 }
 
 void Presence::setAble(bool able)
@@ -98,7 +96,7 @@ void Presence::endPause()
     m_pauseEnded = true;
     const QString key = m_keys.pause(m_self.id);
     if (m_store.getLocal(store::GetRequest{key, false, false, false}))
-        m_store.write(deleteRequest(key), [](const Result<store::Event> &) {}); // else it runs out
+        m_store.write(deleteRequest(key), ignore); // else it runs out
 }
 
 void Presence::beat()
@@ -116,29 +114,26 @@ void Presence::beat()
     const store::WriteRequest request = m_there && document == m_written
                                             ? refreshRequest(key, document, ttl)
                                             : putRequest(key, document, ttl);
-    const QPointer<Presence> self(this);
-    m_store.write(request, [self, sent, until, document](const Result<store::Event> &event) {
-        if (!self)
-            return;
-        self->m_inFlight = false;
-        const bool isPaused = isStorePaused(self->m_store, event);
-        if (isPaused || (!event && !self->m_there))
-            Q_EMIT self->storeUnwritable();
-        if (isPaused)
-            return self->confirm();
-        self->m_failed = !event;
-        if (!event) {
-            qCDebug(lcFleet).noquote() << "presence:" << event.error().text();
-            // A store that answers so has forgotten the machine: it is to hear of it whole.
-            if (event.error().code.startsWith(QLatin1String("etcd.")) &&
-                !std::exchange(self->m_written, {}).isEmpty())
-                self->beat();
-            return;
-        }
-        self->m_written = document;
-        self->confirmed(sent, event->node.modifiedIndex);
-        self->noteExtension(until);
-    });
+    store::write(m_store, request)
+        .spawn(this, [this, sent, until, document](const Result<store::Event> &event) {
+            m_inFlight = false;
+            const bool isPaused = isStorePaused(m_store, event);
+            if (isPaused || (!event && !m_there))
+                Q_EMIT storeUnwritable();
+            if (isPaused)
+                return confirm();
+            m_failed = !event;
+            if (!event) {
+                qCDebug(lcFleet).noquote() << "presence:" << event.error().text();
+                // A store that answers so has forgotten the machine: it is to hear of it whole.
+                if (isEtcdError(event.error()) && !std::exchange(m_written, {}).isEmpty())
+                    beat();
+                return;
+            }
+            m_written = document;
+            confirmed(sent, event->node.modifiedIndex);
+            noteExtension(until);
+        });
 }
 
 void Presence::extend(qint64 untilMs)
@@ -169,16 +164,12 @@ void Presence::noteExtension(qint64 untilMs)
 void Presence::confirm()
 {
     m_inFlight = true;
-    const QPointer<Presence> self(this);
-    m_store.get(
-        store::GetRequest{m_keys.machineObject(m_self.id), false, false, true},
-        [self, sent = m_clock.monotonicMs()](const Result<store::Event> &event) {
-            if (!self)
-                return;
-            self->m_inFlight = false;
-            self->m_failed = true; // the key's TTL runs again as soon as there is space
+    store::quorumGet(m_store, m_keys.machineObject(m_self.id))
+        .spawn(this, [this, sent = m_clock.monotonicMs()](const Result<store::Event> &event) {
+            m_inFlight = false;
+            m_failed = true; // the key's TTL runs again as soon as there is space
             if (event)
-                self->confirmed(sent, 0); // the read has brought this member up to date
+                confirmed(sent, 0); // the read has brought this member up to date
         });
 }
 
@@ -198,12 +189,10 @@ void Presence::tellCapacity()
     m_toldCapacity = true;
     if (m_capacity == Resources())
         return;
-    const QPointer<Presence> self(this);
-    m_store.write(
-        putRequest(m_keys.capacity(m_self.id), encode(m_capacity)),
-        [self](const Result<store::Event> &event) {
-            if (self && !event)
-                self->m_toldCapacity = false; // the next look tries again
+    store::write(m_store, putRequest(m_keys.capacity(m_self.id), encode(m_capacity)))
+        .spawn(this, [this](const Result<store::Event> &event) {
+            if (!event)
+                m_toldCapacity = false; // the next look tries again
         });
 }
 
@@ -216,8 +205,7 @@ void Presence::renewLost()
 void Presence::pause()
 {
     m_pauseEnded = true; // the next agent ends this one
-    m_store.write(
-        putRequest(m_keys.pause(m_self.id), {}, m_ttl), [](const Result<store::Event> &) {});
+    m_store.write(putRequest(m_keys.pause(m_self.id), {}, m_ttl), ignore);
 }
 
 void Presence::leave(std::function<void()> done)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/restore_hold.h"
 
-#include "agent/fleet/store_mirror.h"
+#include "agent/store/client/operations.h"
 #include "shared/base/log.h"
 
 #include <QFile>
@@ -14,8 +14,6 @@ namespace qd::fleet {
 namespace {
 
 constexpr int kHoldRetryMs = 1'000;
-constexpr int kNoSuchKey = 100;
-constexpr int kNotADirectory = 104;
 
 QStringList launchedUnits(const store::Node &jobs, const Keys &keys)
 {
@@ -59,18 +57,12 @@ void RestoreHold::start()
 
 Task<quint64> RestoreHold::holdLaunchedUnits()
 {
-    auto reading = fromCallback<store::Event>([this](const auto &done) {
-        m_store.get(store::GetRequest{m_keys.job({}), true, false, true}, done);
-    });
-    const auto jobs = co_await reading;
-    if (!jobs && !isEtcdError(jobs.error(), kNoSuchKey))
+    const QString directory = m_keys.job({});
+    const auto jobs = co_await store::quorumList(m_store, directory);
+    if (!isOkOrKeyNotFound(jobs))
         co_return fail(jobs.error());
-    auto probing = fromCallback<store::Event>([this](const auto &done) {
-        m_store.get({.key = "/registry/namespaces/default", .quorum = true}, done);
-    });
-    const auto probe = co_await probing;
-    if (!probe && !isEtcdError(probe.error(), kNoSuchKey) &&
-        !isEtcdError(probe.error(), kNotADirectory))
+    const auto probe = co_await store::quorumGet(m_store, "/registry/namespaces/default");
+    if (!isOkOrKeyNotFound(probe) && probe.error().code != code::notADirectory)
         co_return fail(probe.error());
     // The field distinguishes our objects from those of a Kubernetes that uses the store as etcd.
     const bool usesPods = probe && probe->node.value.contains("\"storageVersion\"");
@@ -78,10 +70,8 @@ Task<quint64> RestoreHold::holdLaunchedUnits()
     const QStringList names = usesPods ? units + QStringList(kHeldPods) : units;
     quint64 index = 0;
     for (const QString &name : names) {
-        auto writing = fromCallback<store::Event>([&](const auto &done) {
-            m_store.write(putRequest(m_keys.held(name), "restored"), done);
-        });
-        const auto event = co_await writing;
+        const auto request = store::putRequest(m_keys.held(name), "restored");
+        const auto event = co_await store::write(m_store, request);
         if (!event)
             co_return fail(event.error());
         index = event->node.modifiedIndex;

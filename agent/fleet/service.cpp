@@ -251,7 +251,7 @@ Result<QString> Service::placeOf(const QString &unit) const
 {
     const ClusterState::Job *job = m_mirror.state().job(unit);
     if (job == nullptr)
-        return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
+        return noUnit(unit);
     QString machine = job->target;
     if (job->need.global && job->desired != Unit::Target::Inactive)
         machine = machineWithGlobal(unit, job->need);
@@ -279,7 +279,7 @@ Result<Placement> Service::explain(const QString &unit) const
 {
     const ClusterState::Job *job = state().job(unit);
     if (job == nullptr)
-        return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
+        return noUnit(unit);
     Placement out = fleet::explain({unit, job->need}, snapshotOf(view()));
     out.machineId = job->target;
     out.reason = state().row(unit, m_names)->reason;

@@ -2,6 +2,7 @@
 #include "agent/fleet/silent_workers.h"
 
 #include "agent/fleet/engine/documents.h"
+#include "agent/store/client/operations.h"
 
 namespace qd::fleet {
 namespace {
@@ -58,10 +59,9 @@ QStringList SilentWorkers::machineIds() const
 
 Task<std::optional<store::Node>> SilentWorkers::readPresence(QString machineId)
 {
-    const store::GetRequest request{.key = Keys().machineObject(machineId), .quorum = true};
-    auto read = fromCallback<store::Event>([&](const auto &done) { m_store.get(request, done); });
-    const auto presence = co_await read;
-    if (!presence && presence.error().code != store::etcdErrorCode(100))
+    const QString key = Keys().machineObject(machineId);
+    const auto presence = co_await store::quorumGet(m_store, key);
+    if (!isOkOrKeyNotFound(presence))
         co_return fail(presence.error());
     const bool isPaused = m_store.getLocal({.key = Keys().pause(machineId)}).has_value();
     co_return presence && !isPaused ? std::optional(presence->node) : std::nullopt;
@@ -69,24 +69,20 @@ Task<std::optional<store::Node>> SilentWorkers::readPresence(QString machineId)
 
 Task<> SilentWorkers::mark(const QString &machineId, const store::Node &presence)
 {
-    return write(
-        {.key = kSilentDirectory + u'/' + machineId,
-         .value = QByteArray::number(presence.modifiedIndex),
-         .ttl = presence.ttl.value_or(0) + kMarkMarginSeconds,
-         .ttlGiven = true});
+    return write(store::putRequest(
+        kSilentDirectory + u'/' + machineId, QByteArray::number(presence.modifiedIndex),
+        presence.ttl.value_or(0) + kMarkMarginSeconds));
 }
 
 Task<> SilentWorkers::unmark(const QString &machineId)
 {
-    return write(
-        {.kind = store::WriteRequest::Kind::Delete, .key = kSilentDirectory + u'/' + machineId});
+    return write(store::deleteRequest(kSilentDirectory + u'/' + machineId));
 }
 
 Task<> SilentWorkers::write(store::WriteRequest request)
 {
-    auto sent = fromCallback<store::Event>([&](const auto &done) { m_store.write(request, done); });
-    const auto written = co_await sent;
-    if (!written && written.error().code != store::etcdErrorCode(100))
+    const auto written = co_await store::write(m_store, request);
+    if (!isOkOrKeyNotFound(written))
         co_return fail(written.error());
     co_return {};
 }

@@ -3,7 +3,6 @@
 
 #include "agent/fleet/store_mirror.h"
 
-#include <QPointer>
 #include <utility>
 
 namespace qd::fleet {
@@ -66,12 +65,9 @@ void StatePublisher::flush(const QString &key)
     entry->sent = entry->value;
     entry->isStored = false;
     m_inFlight.insert(key);
-    const QPointer<StatePublisher> self(this);
-    m_store.write(
-        putRequest(key, entry->value, m_ttlSeconds),
-        [self, key, now = m_clock.monotonicMs()](const Result<store::Event> &event) {
-            if (self)
-                self->written(key, now, event);
+    store::write(m_store, putRequest(key, entry->value, m_ttlSeconds))
+        .spawn(this, [this, key, now = m_clock.monotonicMs()](const Result<store::Event> &event) {
+            written(key, now, event);
         });
 }
 
@@ -106,7 +102,7 @@ void StatePublisher::removeIfOutdated(const QString &key, Entry &entry)
     }
     store::WriteRequest request = deleteRequest(key);
     request.prevValue = stored->node.value;
-    m_store.write(request, [](const Result<store::Event> &) {}); // repeated with the next retry
+    m_store.write(request, ignore); // repeated with the next retry
 }
 
 qint64 StatePublisher::renewalMs() const
@@ -154,26 +150,24 @@ void StatePublisher::renewBatch(QStringList keys)
         refreshRequest(keys.last(), m_entries.value(keys.last()).sent, m_ttlSeconds);
     request.renews = keys.first(keys.size() - 1);
     ++m_renewalsInFlight;
-    const QPointer<StatePublisher> self(this);
     const qint64 now = m_clock.monotonicMs();
-    m_store.write(request, [self, keys = std::move(keys), now](const Result<store::Event> &event) {
-        if (!self)
-            return;
-        --self->m_renewalsInFlight;
-        // An etcd error means that one of the keys is gone or has changed: rewrite them all.
-        const bool isRejected = !event && event.error().code.startsWith(QLatin1String("etcd."));
-        for (const QString &key : keys) {
-            const auto entry = self->m_entries.find(key);
-            if (entry == self->m_entries.end())
-                continue;
-            if (event) {
-                entry->renewedMs = now;
-            } else if (isRejected) {
-                entry->isStored = false;
-                self->flush(key);
+    store::write(m_store, request)
+        .spawn(this, [this, keys = std::move(keys), now](const Result<store::Event> &event) {
+            --m_renewalsInFlight;
+            // An etcd error means that one of the keys is gone or has changed: rewrite them all.
+            const bool isRejected = !event && isEtcdError(event.error());
+            for (const QString &key : keys) {
+                const auto entry = m_entries.find(key);
+                if (entry == m_entries.end())
+                    continue;
+                if (event) {
+                    entry->renewedMs = now;
+                } else if (isRejected) {
+                    entry->isStored = false;
+                    flush(key);
+                }
             }
-        }
-    });
+        });
 }
 
 } // namespace qd::fleet

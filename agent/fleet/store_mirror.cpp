@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/store_mirror.h"
 
+#include "agent/store/client/key_mirror.h"
 #include "shared/base/log.h"
 
 namespace qd::fleet {
@@ -17,12 +18,11 @@ StoreMirror::StoreMirror(store::StoreClient &store, const Keys &keys, QObject *p
                [](const Error &error) {
                    qCInfo(lcFleet).noquote() << "fleet's watch ended:" << error.message;
                }})
-{
-    m_announce.setSingleShot(true);
-    connect(&m_announce, &QTimer::timeout, this, [this] {
+    , m_announce([this] {
         Q_EMIT changed(std::exchange(m_decisive, false));
         settle();
-    });
+    })
+{
 }
 
 StoreMirror::~StoreMirror() = default;
@@ -36,17 +36,13 @@ void StoreMirror::start()
 void StoreMirror::reset(const store::Node *root)
 {
     m_state.clear();
-    if (root)
-        take(*root);
+    if (root) {
+        store::forEachNode(*root, [this](const store::Node &node) {
+            if (!node.dir)
+                m_state.apply(node.key, node.value);
+        });
+    }
     announce(true);
-}
-
-void StoreMirror::take(const store::Node &node)
-{
-    if (!node.dir)
-        m_state.apply(node.key, node.value);
-    for (const store::Node &child : node.children)
-        take(child);
 }
 
 void StoreMirror::onEvent(const store::Event &event)
@@ -60,16 +56,14 @@ void StoreMirror::onEvent(const store::Event &event)
 void StoreMirror::announce(bool decisive)
 {
     m_decisive = m_decisive || decisive;
-    if (!m_announce.isActive())
-        m_announce.start(0);
+    m_announce.schedule();
 }
 
 void StoreMirror::whenSeen(
     quint64 index, QObject *context, std::function<void()> then, int patienceMs)
 {
     m_waiters.push_back({index, context, std::move(then), true});
-    if (!m_announce.isActive())
-        m_announce.start(0);
+    m_announce.schedule();
     if (patienceMs <= 0)
         return;
     m_waiters.back().patient = false;
@@ -97,17 +91,6 @@ void StoreMirror::settle()
     }
 }
 
-store::WriteRequest putRequest(const QString &key, const QByteArray &value, int ttl)
-{
-    store::WriteRequest out;
-    out.key = key;
-    out.value = value;
-    if (ttl > 0)
-        out.ttl = ttl;
-    out.ttlGiven = ttl > 0;
-    return out;
-}
-
 store::WriteRequest refreshRequest(const QString &key, const QByteArray &value, int ttl)
 {
     store::WriteRequest out = putRequest(key, {}, ttl);
@@ -116,24 +99,11 @@ store::WriteRequest refreshRequest(const QString &key, const QByteArray &value, 
     return out;
 }
 
-store::WriteRequest deleteRequest(const QString &key)
-{
-    store::WriteRequest out;
-    out.kind = store::WriteRequest::Kind::Delete;
-    out.key = key;
-    return out;
-}
-
 store::WriteRequest deleteEmptyRequest(const QString &folder)
 {
     store::WriteRequest out = deleteRequest(folder);
     out.dir = true;
     return out;
-}
-
-bool isEtcdError(const Error &error, int number)
-{
-    return error.code == store::etcdErrorCode(number);
 }
 
 } // namespace qd::fleet

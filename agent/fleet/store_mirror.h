@@ -3,10 +3,11 @@
 
 #include "agent/fleet/engine/cluster_state.h"
 #include "agent/store/client/mirror.h"
+#include "agent/store/client/operations.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QObject>
 #include <QPointer>
-#include <QTimer>
 #include <vector>
 
 namespace qd::fleet {
@@ -42,7 +43,6 @@ Q_SIGNALS:
 
 private:
     void reset(const store::Node *root);
-    void take(const store::Node &node);
     void onEvent(const store::Event &event);
     void announce(bool decisive);
     void settle();
@@ -57,18 +57,15 @@ private:
     ClusterState m_state;
     store::Mirror m_mirror;
     std::vector<Waiter> m_waiters;
-    QTimer m_announce;
+    SingleShotTimer m_announce;
     bool m_decisive = false;
 };
 
-/// A write without conditions, to begin a request with. `ttl` in seconds; 0: for ever.
-store::WriteRequest putRequest(const QString &key, const QByteArray &value, int ttl = 0);
+using store::deleteRequest;
+using store::putRequest;
 /// More time for a key that has this value; it wakes no watcher.
 store::WriteRequest refreshRequest(const QString &key, const QByteArray &value, int ttl);
-store::WriteRequest deleteRequest(const QString &key);
 /// A folder goes when nothing is in it; else it stays (etcd's error 108).
 store::WriteRequest deleteEmptyRequest(const QString &folder);
-/// Whether the error is etcd's of this number.
-bool isEtcdError(const Error &error, int number);
 
 } // namespace qd::fleet

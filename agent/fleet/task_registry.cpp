@@ -10,17 +10,8 @@ namespace {
 
 constexpr int kTries = 20; ///< each lost race means that another one has won it
 constexpr int kRememberSeconds = 3'600;
-constexpr int kKeyNotFound = 100;
-constexpr int kCompareFailed = 101;
-constexpr int kExists = 105;
 
 using Stage = FleetTask::Stage;
-
-bool lostRace(const Error &error)
-{
-    return isEtcdError(error, kKeyNotFound) || isEtcdError(error, kCompareFailed) ||
-           isEtcdError(error, kExists);
-}
 
 /// TaskRegistry::change() does not store this if there is no task.
 FleetTask noTask()
@@ -53,52 +44,42 @@ void TaskRegistry::settle(const FleetTask &task, quint64 index, const Done &done
 
 void TaskRegistry::change(const QString &id, const Edit &edit, const Done &done, int triesLeft)
 {
-    store::GetRequest request;
-    request.key = m_mirror.state().keys().task(id);
-    request.quorum = true;
-    const QPointer<TaskRegistry> self(this);
-    m_store.get(request, [self, id, edit, done, triesLeft](const Result<store::Event> &event) {
-        if (!self)
-            return;
-        if (!event && !isEtcdError(event.error(), kKeyNotFound))
-            return done(fail(event.error()));
-        const auto before = event ? readTask(event->node.value) : std::nullopt;
-        const quint64 index = event ? event->node.modifiedIndex : 0;
-        const FleetTask wanted = edit(before);
-        const bool nothingToCancel = !before && wanted.stage == Stage::Cancelled;
-        if (before == wanted || nothingToCancel)
-            return self->settle(wanted, index, done);
-        self->write(wanted, index, done, [self, id, edit, done, triesLeft] {
-            if (triesLeft > 1)
-                self->change(id, edit, done, triesLeft - 1);
-            else
-                done(fail(
-                    code::conflict,
-                    QStringLiteral("Too many concurrent changes to the task. Try again.")));
+    const QString key = m_mirror.state().keys().task(id);
+    store::quorumGet(m_store, key)
+        .spawn(this, [this, id, edit, done, triesLeft](const Result<store::Event> &event) {
+            if (!isOkOrKeyNotFound(event))
+                return done(fail(event.error()));
+            const auto before = event ? readTask(event->node.value) : std::nullopt;
+            const quint64 index = event ? event->node.modifiedIndex : 0;
+            const FleetTask wanted = edit(before);
+            const bool nothingToCancel = !before && wanted.stage == Stage::Cancelled;
+            if (before == wanted || nothingToCancel)
+                return settle(wanted, index, done);
+            write(wanted, index, done, [this, id, edit, done, triesLeft] {
+                if (triesLeft > 1)
+                    change(id, edit, done, triesLeft - 1);
+                else
+                    done(fail(
+                        code::conflict,
+                        QStringLiteral("Too many concurrent changes to the task. Try again.")));
+            });
         });
-    });
 }
 
 /// `index`: of what is replaced; 0: there is nothing. `again`: it is another by now.
 void TaskRegistry::write(
     const FleetTask &task, quint64 index, const Done &done, const std::function<void()> &again)
 {
-    store::WriteRequest request = taskRequest(m_mirror.state().keys(), task);
-    if (index > 0)
-        request.prevIndex = index;
-    else
-        request.prevExist = false;
-    const QPointer<TaskRegistry> self(this);
-    m_store.write(request, [self, task, done, again](const Result<store::Event> &written) {
-        if (!self)
-            return;
-        if (written)
-            self->settle(task, written->node.modifiedIndex, done);
-        else if (lostRace(written.error()))
-            again();
-        else
-            done(fail(written.error()));
-    });
+    const auto request = store::ifUnchanged(taskRequest(m_mirror.state().keys(), task), index);
+    store::write(m_store, request)
+        .spawn(this, [this, task, done, again](const Result<store::Event> &written) {
+            if (written)
+                settle(task, written->node.modifiedIndex, done);
+            else if (isLostRace(written.error()))
+                again();
+            else
+                done(fail(written.error()));
+        });
 }
 
 void TaskRegistry::cordon(const QString &machineId, Done done)

@@ -8,10 +8,6 @@ namespace qd::fleet {
 
 namespace {
 
-constexpr int kKeyNotFound = 100;
-constexpr int kCompareFailed = 101;
-constexpr int kExists = 105;
-
 QByteArray wordOf(Unit::Target target)
 {
     switch (target) {
@@ -34,17 +30,17 @@ Unit::Target targetOf(const QByteArray &word)
     return Unit::Target::Inactive;
 }
 
-tl::unexpected<Error> noUnit(const QString &unit)
-{
-    return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
-}
-
 tl::unexpected<Error> noTemplate(const QString &unit)
 {
     return fail(code::badInput, QStringLiteral("cannot activate template \"%1\"").arg(unit));
 }
 
 } // namespace
+
+tl::unexpected<Error> noUnit(const QString &unit)
+{
+    return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
+}
 
 Result<Unit::Target> targetAfter(Verb verb, Unit::Target now, const QString &unit)
 {
@@ -79,41 +75,35 @@ UnitRegistry::UnitRegistry(store::StoreClient &store, StoreMirror &mirror, QObje
 
 void UnitRegistry::read(const QString &unit, Read done)
 {
-    store::GetRequest request;
-    request.key = keys().job(unit);
-    request.recursive = true;
-    request.quorum = true;
     const QString object = keys().jobObject(unit);
     const QString state = keys().targetState(unit);
-    const QPointer<UnitRegistry> self(this);
-    m_store.get(request, [self, object, state, done](const Result<store::Event> &event) {
-        if (!self)
-            return;
-        if (!event && !isEtcdError(event.error(), kKeyNotFound)) {
-            done(fail(event.error()));
-            return;
-        }
-        Stored out;
-        for (const store::Node &key : event ? event->node.children : std::vector<store::Node>()) {
-            if (key.key == object) {
-                out.hash = readJob(key.value).value_or(JobDocument()).hash;
-                out.objectIndex = key.modifiedIndex;
-            } else if (key.key == state) {
-                out.desired = targetOf(key.value);
+    store::quorumList(m_store, keys().job(unit))
+        .spawn(this, [object, state, done](const Result<store::Event> &event) {
+            if (!isOkOrKeyNotFound(event)) {
+                done(fail(event.error()));
+                return;
             }
-        }
-        done(out.hash.isEmpty() ? std::nullopt : std::optional(out));
-    });
+            Stored out;
+            for (const store::Node &key :
+                 event ? event->node.children : std::vector<store::Node>()) {
+                if (key.key == object) {
+                    out.hash = readJob(key.value).value_or(JobDocument()).hash;
+                    out.objectIndex = key.modifiedIndex;
+                } else if (key.key == state) {
+                    out.desired = targetOf(key.value);
+                }
+            }
+            done(out.hash.isEmpty() ? std::nullopt : std::optional(out));
+        });
 }
 
 void UnitRegistry::write(
     const store::WriteRequest &request, std::function<void(Result<quint64>)> done)
 {
-    const QPointer<UnitRegistry> self(this);
-    m_store.write(request, [self, done = std::move(done)](const Result<store::Event> &event) {
-        if (self)
+    store::write(m_store, request)
+        .spawn(this, [done = std::move(done)](const Result<store::Event> &event) {
             done(event ? Result<quint64>(event->node.modifiedIndex) : fail(event.error()));
-    });
+        });
 }
 
 void UnitRegistry::settle(quint64 index, Done done)
@@ -157,14 +147,13 @@ void UnitRegistry::create(
     const bool isNew = replaces.known && replaces.known->isEmpty();
     if (replaces.known && !isNew)
         return replaceIfMay(unit, hash, replaces, std::move(done));
-    store::WriteRequest request = putRequest(keys().jobObject(unit), encodeJob(unit, hash));
-    request.prevExist = false;
+    const auto request = store::createRequest(keys().jobObject(unit), encodeJob(unit, hash));
     write(request, [this, unit, hash, isNew, replaces, done](const Result<quint64> &written) {
         if (written)
             setTarget(unit, Unit::Target::Inactive, std::nullopt, done);
-        else if (isNew && isEtcdError(written.error(), kExists))
+        else if (isNew && written.error().code == code::keyExists)
             done(fail(code::conflict, QStringLiteral("Unit %1 already exists.").arg(unit)));
-        else if (isEtcdError(written.error(), kExists))
+        else if (written.error().code == code::keyExists)
             replaceIfMay(unit, hash, replaces, done);
         else
             done(fail(written.error()));
@@ -206,7 +195,7 @@ void UnitRegistry::replaceIfMay(
         write(request, [this, unit, done](const Result<quint64> &written) {
             if (written)
                 settle(*written, done);
-            else if (isEtcdError(written.error(), kCompareFailed))
+            else if (written.error().code == code::compareFailed)
                 done(fail(
                     code::conflict,
                     QStringLiteral("%1 was changed concurrently. Try again.").arg(unit)));
@@ -262,13 +251,12 @@ void UnitRegistry::desire(const QString &unit, Unit::Target target, Done done)
 /// run once more.
 void UnitRegistry::forgetRun(const QString &unit)
 {
-    const auto whatever = [](const Result<store::Event> &) {};
     if (m_mirror.state().keepsResult(unit))
-        m_store.write(deleteRequest(keys().result(unit)), whatever);
+        m_store.write(deleteRequest(keys().result(unit)), ignore);
     // Else an agent that was away meanwhile would take the run before for the one that is wanted.
     const ClusterState::Job *const job = m_mirror.state().job(unit);
     if (job != nullptr && job->need.runOnce && !job->launchedOn.isEmpty())
-        m_store.write(deleteRequest(keys().heartbeat(unit)), whatever);
+        m_store.write(deleteRequest(keys().heartbeat(unit)), ignore);
 }
 
 void UnitRegistry::instantiate(Verb verb, const QString &unit, Done done)
@@ -283,13 +271,12 @@ void UnitRegistry::instantiate(Verb verb, const QString &unit, Done done)
     keepText(unit, *text, [this, verb, unit, done](const Result<QString> &hash) {
         if (!hash)
             return done(fail(hash.error()));
-        store::WriteRequest request = putRequest(keys().jobObject(unit), encodeJob(unit, *hash));
-        request.prevExist = false;
+        const auto request = store::createRequest(keys().jobObject(unit), encodeJob(unit, *hash));
         write(request, [this, verb, unit, done](const Result<quint64> &written) {
             const auto target = verb == Verb::Load ? Unit::Target::Loaded : Unit::Target::Launched;
             if (written)
                 setTarget(unit, target, std::nullopt, done);
-            else if (isEtcdError(written.error(), kExists))
+            else if (written.error().code == code::keyExists)
                 apply(verb, unit, done); // another caller has just created it
             else
                 done(fail(written.error()));
@@ -314,9 +301,9 @@ void UnitRegistry::setTarget(
             remove(keys().held(unit), done);
         else if (written)
             settle(*written, done);
-        else if (asNew && isEtcdError(written.error(), kExists))
+        else if (asNew && written.error().code == code::keyExists)
             done({}); // another was quicker: its word stands
-        else if (isEtcdError(written.error(), kKeyNotFound))
+        else if (written.error().code == code::keyNotFound)
             done(noUnit(unit));
         else
             done(fail(written.error()));
@@ -330,18 +317,16 @@ void UnitRegistry::destroy(const QString &unit, Done done)
     request.recursive = true;
     write(request, [this, unit, done](const Result<quint64> &written) {
         if (!written) {
-            const bool absent = isEtcdError(written.error(), kKeyNotFound);
-            done(absent ? noUnit(unit) : fail(written.error()));
+            done(isKeyNotFound(written) ? noUnit(unit) : fail(written.error()));
             return;
         }
-        const auto whatever = [](const Result<store::Event> &) {};
-        m_store.write(deleteRequest(keys().reason(unit)), whatever);
-        m_store.write(deleteEmptyRequest(keys().states(unit)), whatever);
+        m_store.write(deleteRequest(keys().reason(unit)), ignore);
+        m_store.write(deleteEmptyRequest(keys().states(unit)), ignore);
         forgetRun(unit);
         if (m_mirror.state().isHeld(unit))
-            m_store.write(deleteRequest(keys().held(unit)), whatever);
+            m_store.write(deleteRequest(keys().held(unit)), ignore);
         if (!m_mirror.state().requestOf(unit).id.isEmpty())
-            m_store.write(deleteRequest(keys().request(unit)), whatever);
+            m_store.write(deleteRequest(keys().request(unit)), ignore);
         settle(*written, done);
     });
 }

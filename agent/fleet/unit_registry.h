@@ -11,6 +11,9 @@ enum class Verb { Load, Start, Stop, Unload, Restart };
 /// The desired state that the verb leads to from this one; code::conflict when it does not apply.
 Result<Unit::Target> targetAfter(Verb verb, Unit::Target now, const QString &unit);
 
+/// The error for a unit that does not exist.
+tl::unexpected<Error> noUnit(const QString &unit);
+
 /// The units that the store keeps: where an operator's word becomes keys. Decisions rest on what
 /// the cluster has agreed on, not on this node's copy; writes are guarded against others' at the
 /// same time. `done` comes when this node's mirror shows the outcome.

@@ -11,7 +11,6 @@ namespace {
 
 /// A node that is away for longer does not run the request.
 constexpr int kRunRequestTtlSeconds = 300;
-constexpr int kKeyIsAbsent = 100;
 
 /// Whether the request would change something on a node whose agent ignores requests.
 bool needsNewerAgent(const ClusterState::Job &job, RunRequest::Action action)
@@ -115,9 +114,7 @@ void UnitRegistry::remove(const QString &key, const Done &done)
         if (written)
             settle(*written, done);
         else
-            done(
-                isEtcdError(written.error(), kKeyIsAbsent) ? Result<void>()
-                                                           : fail(written.error()));
+            done(isKeyNotFound(written) ? Result<void>() : fail(written.error()));
     });
 }
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/documents.h"
 
+#include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <algorithm>
 
 namespace qd::fleet {
@@ -210,7 +208,7 @@ QByteArray encode(const FleetTask &task)
     // Older agents would update every unit. They ignore a task whose kind they do not know.
     if (task.isInCanaryPhase())
         object.insert(QLatin1String("kind"), kCanaryKind);
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
+    return compactJson(object);
 }
 
 std::optional<FleetTask> readTask(const QByteArray &json)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/exit_record.h"
 
-#include <QJsonDocument>
-#include <QJsonObject>
+#include "shared/base/json_text.h"
 
 namespace qd::fleet {
 
@@ -19,7 +18,7 @@ QByteArray encode(const ExitRecord &record)
         {"version", kExitRecordVersion},   {"restarts", record.restarts},
         {"result", record.result},         {"exitCode", record.exitCode},
         {"exitSignal", record.exitSignal}, {"crashLooping", record.crashLooping}};
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
+    return compactJson(object);
 }
 
 std::optional<ExitRecord> readExitRecord(const QByteArray &json)

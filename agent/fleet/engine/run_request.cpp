@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/run_request.h"
 
-#include <QJsonDocument>
-#include <QJsonObject>
+#include "shared/base/json_text.h"
 
 namespace qd::fleet {
 
@@ -34,7 +33,7 @@ QByteArray encode(const RunRequest &request)
         {QStringLiteral("Version"), kRunRequestVersion},
         {QStringLiteral("ID"), request.id},
         {QStringLiteral("Action"), actionName(request.action)}};
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
+    return compactJson(object);
 }
 
 RunRequest readRunRequest(const QByteArray &json)

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine/unit_leases.h"
 
+#include "shared/base/json_text.h"
 #include "shared/formats/unitfile/unit_file.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <algorithm>
 #include <utility>
 
@@ -45,7 +43,7 @@ QByteArray encode(const LeaseEnds &ends)
     QJsonObject out;
     for (auto it = ends.begin(); it != ends.end(); ++it)
         out.insert(it.key(), QJsonArray{it->stopMs, it->killMs});
-    return QJsonDocument(out).toJson(QJsonDocument::Compact);
+    return compactJson(out);
 }
 
 LeaseEnds readLeaseEnds(const QByteArray &json)

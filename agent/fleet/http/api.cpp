@@ -7,13 +7,13 @@
 #include "agent/fleet/http/resources.h"
 #include "agent/fleet/http/unit_request.h"
 #include "agent/fleet/scheduler/requirements.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/net/http/client.h"
 #include "shared/net/http/media_type.h"
 #include "shared/net/http/url.h"
 
-#include <QJsonDocument>
 #include <QUrlQuery>
 
 namespace qd::fleet::v1 {
@@ -280,7 +280,7 @@ void Api::explain(const Request &request, const QString &name, const Reply &repl
     const auto placement = m_service.explain(name);
     if (!placement)
         return refuse(reply, 404, QStringLiteral("unit does not exist"));
-    send(reply, 200, QJsonDocument(codec::toJson(*placement)).toJson(QJsonDocument::Compact));
+    send(reply, 200, compactJson(codec::toJson(*placement)));
 }
 
 void Api::send(const Reply &reply, int status, const QByteArray &json) const

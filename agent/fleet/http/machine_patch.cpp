@@ -2,6 +2,7 @@
 #include "agent/fleet/http/machine_patch.h"
 
 #include "agent/fleet/http/json_member.h"
+#include "shared/base/invalid.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
@@ -31,8 +32,7 @@ Result<MetadataChange> readChange(const QJsonObject &object)
     const QString value =
         given.isObject() ? jsonMember(given.toObject(), "value").toString() : given.toString();
     if (!removes && value.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("invalid value: add and replace require a value"));
+        return invalid(QStringLiteral("invalid value: add and replace require a value"));
     return MetadataChange{path.captured(1), path.captured(2), removes ? QString() : value};
 }
 
@@ -46,8 +46,7 @@ Result<QList<MetadataChange>> readMachinePatch(const QByteArray &json)
     QList<MetadataChange> out;
     const QJsonArray all = document.array();
     if (all.size() > kMaxMetadataChanges)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("a patch may have at most %1 operations").arg(kMaxMetadataChanges));
     for (const QJsonValue &each : all) {
         const auto change = readChange(each.toObject());

@@ -2,6 +2,7 @@
 #include "agent/fleet/http/unit_request.h"
 
 #include "agent/fleet/http/json_member.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/unit_file.h"
 
 #include <QJsonArray>
@@ -20,8 +21,7 @@ Result<QString> wordIn(const QJsonObject &object, const char *name)
     if (value.isUndefined() || value.isNull())
         return QString();
     if (!value.isString())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("unable to decode body: %1 is not a string").arg(QLatin1String(name)));
     return value.toString();
 }
@@ -29,8 +29,7 @@ Result<QString> wordIn(const QJsonObject &object, const char *name)
 Result<unitfile::Option> readOption(const QJsonValue &value)
 {
     if (!value.isObject())
-        return fail(
-            code::badInput, QStringLiteral("unable to decode body: an option is not an object"));
+        return invalid(QStringLiteral("unable to decode body: an option is not an object"));
     unitfile::Option out;
     for (const auto &[name, target] :
          {std::pair{"section", &out.section}, std::pair{"name", &out.name},
@@ -89,9 +88,7 @@ Result<std::optional<QByteArray>> readOptions(const QJsonValue &value)
         file.options += bySection.value(section);
     const QByteArray text = unitfile::serialize(file);
     if (!says(text, file.options))
-        return fail(
-            code::badInput,
-            QStringLiteral("invalid options: they cannot be written as a unit file"));
+        return invalid(QStringLiteral("invalid options: they cannot be written as a unit file"));
     return std::optional(text);
 }
 
@@ -104,10 +101,9 @@ Result<std::optional<Unit::Target>> readTarget(const QString &word)
         if (word == wordOf(target))
             return std::optional(target);
     }
-    return fail(
-        code::badInput, QStringLiteral("invalid value \"%1\" for desiredState: inactive, loaded or "
-                                       "launched")
-                            .arg(word));
+    return invalid(QStringLiteral("invalid value \"%1\" for desiredState: inactive, loaded or "
+                                  "launched")
+                       .arg(word));
 }
 
 } // namespace
@@ -130,12 +126,11 @@ Result<UnitRequest> readUnitRequest(const QByteArray &json)
     QJsonParseError problem;
     const QJsonDocument document = QJsonDocument::fromJson(json, &problem);
     if (!document.isObject())
-        return fail(
-            code::badInput,
-            QStringLiteral("unable to decode body: %1")
-                .arg(
-                    problem.error == QJsonParseError::NoError ? QStringLiteral("not a JSON object")
-                                                              : problem.errorString()));
+        return invalid(QStringLiteral("unable to decode body: %1")
+                           .arg(
+                               problem.error == QJsonParseError::NoError
+                                   ? QStringLiteral("not a JSON object")
+                                   : problem.errorString()));
     const QJsonObject object = document.object();
     const auto name = wordIn(object, "name");
     if (!name)

@@ -54,16 +54,15 @@ void LeaseEnder::look()
 /// Stopped first in any case: what is only killed is started again where its file says so.
 void LeaseEnder::end(const QString &unit, bool isKilled)
 {
-    const auto whatever = [](const Result<void> &) {}; // the next look tells
     const bool isAsked = m_stopped.contains(unit);
     if (!isAsked)
         qCWarning(lcFleet).noquote()
             << "guard: the lease of" << unit << "has expired; stopping the unit";
     m_stopped.insert(unit);
     if (!isAsked || isKilled)
-        m_backend.stop(unit, whatever);
+        m_backend.stop(unit, ignore); // the next look tells
     if (isKilled)
-        m_backend.kill(unit, whatever);
+        m_backend.kill(unit, ignore);
 }
 
 } // namespace qd::fleet

@@ -16,12 +16,10 @@ LeaseTimers::LeaseTimers(
     , m_read(std::move(read))
     , m_backend(backend)
     , m_clock(clock)
+    , m_soon([this] { aim(); }, kSoonMs)
 {
-    m_soon.setSingleShot(true);
-    m_soon.setInterval(kSoonMs);
     connect(&m_timer, &QTimer::timeout, this, &LeaseTimers::look);
     connect(&m_aimTimer, &QTimer::timeout, this, &LeaseTimers::aim);
-    connect(&m_soon, &QTimer::timeout, this, &LeaseTimers::aim);
     connect(&m_backend, &UnitBackend::stirred, &m_soon, qOverload<>(&QTimer::start));
     m_timer.start(kLookMs);
     m_aimTimer.start(kAimMs);

@@ -5,8 +5,8 @@
 #include "agent/fleet/leases/kill_timer.h"
 #include "agent/host/systemd/unit_backend.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
-#include <QTimer>
 #include <map>
 
 namespace qd::fleet {
@@ -35,7 +35,7 @@ private:
     const Clock &m_clock;
     QTimer m_timer;
     QTimer m_aimTimer;
-    QTimer m_soon;
+    SingleShotTimer m_soon;
     std::map<QString, KillTimer> m_timers; ///< by unit
 };
 

@@ -3,6 +3,7 @@
 
 #include "agent/fleet/engine/diagnosis.h"
 #include "agent/fleet/engine/tasks/forecast.h"
+#include "shared/base/invalid.h"
 #include "shared/protocol/model/pod_move.h"
 
 namespace qd::fleet {
@@ -18,10 +19,9 @@ std::optional<qint64> numberOf(const Call &call, const char *name, qint64 number
 {
     if (number >= 0 && number <= most)
         return number;
-    call.reply(fail(
-        code::badInput, QStringLiteral("\"%1\" must be a whole number, at most %2.")
-                            .arg(QLatin1String(name))
-                            .arg(most)));
+    call.reply(invalid(QStringLiteral("\"%1\" must be a whole number, at most %2.")
+                           .arg(QLatin1String(name))
+                           .arg(most)));
     return std::nullopt;
 }
 
@@ -125,10 +125,9 @@ void TaskMethods::rollout(const Call &call)
         return call.reply(fail(
             code::notFound, QStringLiteral("Template or global unit %1 not found.").arg(name)));
     if (isTemplate(name) && call->text)
-        return call.reply(fail(
-            code::badInput,
-            QStringLiteral("%1 is a template. Submit its new unit file, then roll it out.")
-                .arg(name)));
+        return call.reply(
+            invalid(QStringLiteral("%1 is a template. Submit its new unit file, then roll it out.")
+                        .arg(name)));
     const auto pause = numberOf(call, "pause", call->pause, kMostSeconds);
     const auto atOnce = pause ? numberOf(call, "atOnce", call->atOnce, kMostAtOnce) : std::nullopt;
     const auto canary = atOnce ? numberOf(call, "canary", call->canary, kMostAtOnce) : std::nullopt;
@@ -177,11 +176,10 @@ template <class Call>
 void TaskMethods::rolloutOfCopies(const Call &call, FleetTask task)
 {
     if (!task.rollback)
-        return call.reply(fail(
-            code::badInput,
-            QStringLiteral(
-                "Rollback cannot be disabled for %1: a global unit has only one version.")
-                .arg(task.id)));
+        return call.reply(
+            invalid(QStringLiteral(
+                        "Rollback cannot be disabled for %1: a global unit has only one version.")
+                        .arg(task.id)));
     const auto text = newTextOf(call, task.id);
     if (!text)
         return;

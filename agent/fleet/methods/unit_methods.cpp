@@ -11,11 +11,6 @@ namespace {
 
 constexpr int kStatusLines = 10;
 
-tl::unexpected<Error> noUnit(const QString &unit)
-{
-    return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));
-}
-
 } // namespace
 
 UnitMethods::UnitMethods(Setup setup, Service &service, Route route, QObject *parent)

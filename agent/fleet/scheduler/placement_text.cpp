@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/scheduler/placement_text.h"
 
-#include <QLocale>
-
 namespace qd::fleet {
 
 namespace {
@@ -71,11 +69,6 @@ QString waitsText(const Findings &findings)
         spelled.append(QStringLiteral("and %1 more").arg(groups.size() - kSpelledOut));
     return QStringLiteral("Unschedulable: no agents able to run job (%1).")
         .arg(spelled.join(QStringLiteral("; ")));
-}
-
-QString memoryText(qint64 bytes)
-{
-    return QLocale::c().formattedDataSize(bytes, 1);
 }
 
 QString cpuText(qint64 thousandths)

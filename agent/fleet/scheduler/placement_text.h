@@ -20,8 +20,6 @@ QString placedText(
 /// Why nowhere.
 QString waitsText(const Findings &findings);
 
-/// "1.5 GiB"
-QString memoryText(qint64 bytes);
 /// "0.5"
 QString cpuText(qint64 thousandths);
 

@@ -2,6 +2,7 @@
 #include "agent/fleet/scheduler/scheduler.h"
 
 #include "agent/fleet/scheduler/placement_text.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/unitfile/unit_name.h"
 #include "shared/protocol/model/node.h"
 
@@ -92,7 +93,7 @@ QString roomObstacle(const Workload &workload, const Machine &machine, const Ten
     const auto [memory, cpu] = freeResources(machine, there);
     if (uses.memory > memory)
         return QStringLiteral("not enough memory: %1 needed, %2 of %3 free")
-            .arg(memoryText(uses.memory), memoryText(memory), memoryText(all.memory));
+            .arg(formatSize(uses.memory), formatSize(memory), formatSize(all.memory));
     if (uses.cpu > cpu)
         return QStringLiteral("not enough CPU: %1 needed, %2 of %3 free")
             .arg(cpuText(uses.cpu), cpuText(cpu), cpuText(all.cpu));
