@@ -2,6 +2,7 @@
 // The part of UpdateEngine that makes one attempt: report, check, download and activate.
 #include "agent/update/client/update_engine.h"
 #include "shared/async/async.h"
+#include "shared/base/string_utils.h"
 
 #include <QCryptographicHash>
 
@@ -290,8 +291,7 @@ Task<> UpdateEngine::install(Source &source, omaha::Update offer)
 
     Record::Target target;
     target.version = offer.version;
-    target.headerSha256 =
-        QString::fromLatin1(QCryptographicHash::hash(*header, QCryptographicHash::Sha256).toHex());
+    target.headerSha256 = sha256Hex(*header);
     if (m_status.record.target.headerSha256 == target.headerSha256)
         target.syncedBytes = std::min(m_status.record.target.syncedBytes, manifest->imageBytes);
     for (;; target.syncedBytes = 0) {

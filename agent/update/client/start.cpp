@@ -3,10 +3,8 @@
 
 #include "agent/cluster/control/cluster_collection.h"
 #include "agent/update/client/update_engine.h"
+#include "shared/base/json_text.h"
 #include "shared/net/http/change_reporter.h"
-
-#include <QJsonDocument>
-#include <QJsonObject>
 
 namespace qd::update::client {
 namespace {
@@ -28,7 +26,7 @@ QByteArray statusLine(const UpdateEngine &engine, qint64 attempt = 0)
         {"mayCheck", mayCheck(status, engine.settings()).has_value()},
         {"attempt", attempt},
         {"finishedAttempts", engine.finishedAttempts()}};
-    return QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n';
+    return compactJson(object) + '\n';
 }
 
 const QByteArray kJsonField = "Content-Type: application/json\r\n";
@@ -36,7 +34,7 @@ const QByteArray kJsonField = "Content-Type: application/json\r\n";
 http::Response errorResponse(int status, const Error &error)
 {
     const QJsonObject object{{"code", error.code}, {"message", error.text()}};
-    return {status, kJsonField, QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n'};
+    return {status, kJsonField, compactJson(object) + '\n'};
 }
 
 /// The engine with its two interfaces: the control methods and the local socket.

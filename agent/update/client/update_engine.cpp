@@ -2,6 +2,7 @@
 #include "agent/update/client/update_engine.h"
 
 #include "shared/async/async.h"
+#include "shared/os/proc.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
@@ -57,8 +58,8 @@ UpdateEngine::UpdateEngine(Setup setup)
 
 void UpdateEngine::load()
 {
-    if (const auto id = readFileBytes(QStringLiteral("/proc/sys/kernel/random/boot_id"), 64))
-        m_bootId = u'{' + QString::fromLatin1(id->trimmed()) + u'}';
+    if (const QByteArray id = kernelBootId(); !id.isEmpty())
+        m_bootId = u'{' + QString::fromLatin1(id) + u'}';
     const auto stored = readFileBytes(m_recordPath, kMaxRecordBytes).and_then(parseRecord);
     if (stored) {
         m_saved = m_status.record = *stored;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/disk/disk_io.h"
 
-#include <QFile>
-#include <fcntl.h>
+#include "shared/os/files.h"
+
 #include <openssl/evp.h>
 
 namespace qd::update {
@@ -24,7 +24,7 @@ tl::unexpected<Error> diskError(const char *action, const QString &disk, int err
 
 Result<FileDescriptor> openDisk(const QString &disk, int flags)
 {
-    FileDescriptor file(::open(QFile::encodeName(disk).constData(), flags | O_CLOEXEC, 0600));
+    FileDescriptor file = openFile(disk, flags);
     if (!file.isValid())
         return diskError("Cannot open", disk, errno);
     return file;

@@ -2,14 +2,13 @@
 #include "agent/update/disk/release_file.h"
 
 #include "agent/update/disk/version.h"
+#include "shared/base/invalid.h"
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
-#include <QRegularExpression>
 #include <QtEndian>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -70,17 +69,14 @@ QByteArray contentsOf(const MemoryBio &bio)
 
 Result<void> validateManifest(const Manifest &manifest)
 {
-    static const QRegularExpression boardForm(R"(\A[a-z0-9][a-z0-9_-]{0,63}\z)");
-    static const QRegularExpression hashForm(R"(\A[0-9a-f]{64}\z)");
     if (const auto version = parseVersion(manifest.version); !version)
         return fail(version.error());
-    if (!boardForm.match(manifest.board).hasMatch())
-        return fail(
-            code::badInput, QStringLiteral("Invalid board \"%1\"").arg(manifest.board.left(64)));
+    if (!matchesWhole(manifest.board, "[a-z0-9][a-z0-9_-]{0,63}"))
+        return invalid(QStringLiteral("Invalid board \"%1\"").arg(manifest.board.left(64)));
     if (manifest.imageBytes < 1 || manifest.imageBytes > kMaxImageBytes)
-        return fail(code::badInput, QStringLiteral("The image must have from 1 byte to 4 GiB"));
-    if (!hashForm.match(QString::fromLatin1(manifest.imageSha256)).hasMatch())
-        return fail(code::badInput, QStringLiteral("Invalid image hash"));
+        return invalid(QStringLiteral("The image must have from 1 byte to 4 GiB"));
+    if (!matchesWhole(QString::fromLatin1(manifest.imageSha256), "[0-9a-f]{64}"))
+        return invalid(QStringLiteral("Invalid image hash"));
     return {};
 }
 
@@ -163,7 +159,7 @@ Result<QByteArray> signHeader(const Manifest &manifest, const QByteArray &privat
 {
     if (const auto valid = validateManifest(manifest); !valid)
         return fail(valid.error());
-    const QByteArray text = QJsonDocument(manifest.toJson()).toJson(QJsonDocument::Compact);
+    const QByteArray text = compactJson(manifest.toJson());
     if (text.size() > kMaxManifestBytes)
         return fail(
             code::limit,
@@ -176,8 +172,7 @@ Result<QByteArray> signHeader(const Manifest &manifest, const QByteArray &privat
 
     const SigningKey key = readSigningKey(privateKey, PEM_read_bio_PrivateKey);
     if (!key)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("The signing key is not an unencrypted Ed25519 private key in PEM"));
     const DigestContext context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
     QByteArray signature(kSignatureBytes, 0);

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/disk/version.h"
 
-#include <QRegularExpression>
+#include "shared/base/string_utils.h"
 
 namespace qd::update {
 
 Result<QVersionNumber> parseVersion(const QString &text)
 {
-    static const QRegularExpression form(R"(\A(0|[1-9][0-9]{0,8})(\.(0|[1-9][0-9]{0,8})){2}\z)");
-    if (!form.match(text).hasMatch())
+    if (!matchesWhole(text, R"((0|[1-9][0-9]{0,8})(\.(0|[1-9][0-9]{0,8})){2})"))
         return fail(
             code::badInput,
             QStringLiteral("Invalid version \"%1\"; expected three numbers, such as 1.2.0")

@@ -1,24 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/lock/reboot_lock.h"
 
-#include <QPointer>
+#include "agent/store/client/key_mirror.h"
+#include "agent/store/client/operations.h"
 
 namespace qd::update {
 
 namespace {
 
 constexpr int kTries = 20; ///< each lost race means that another one has won it
-const QString kNoKey = store::etcdErrorCode(100);
-const QString kCompareFailed = store::etcdErrorCode(101);
-const QString kKeyExists = store::etcdErrorCode(105);
-
-store::GetRequest linearizable(const QString &key)
-{
-    store::GetRequest out;
-    out.key = key;
-    out.quorum = true;
-    return out;
-}
 
 Result<RebootLock::State> stateOf(const QString &key, const Result<store::Event> &event)
 {
@@ -32,8 +22,6 @@ Result<RebootLock::State> stateOf(const QString &key, const Result<store::Event>
 
 void collect(const store::Node &node, const QString &holder, QStringList &groups)
 {
-    for (const store::Node &child : node.children)
-        collect(child, holder, groups);
     const auto group = node.dir ? std::nullopt : groupOf(node.key);
     const auto semaphore = group ? parseSemaphore(node.value) : Result<Semaphore>(Semaphore());
     if (group && semaphore && semaphore->holds(holder))
@@ -48,48 +36,27 @@ RebootLock::RebootLock(store::StoreClient &store, QObject *parent)
 {
 }
 
-void RebootLock::get(const store::GetRequest &request, store::EventHandler done)
-{
-    m_store.get(
-        request,
-        [self = QPointer(this), done = std::move(done)](const Result<store::Event> &event) {
-            if (self)
-                done(event);
-        });
-}
-
-void RebootLock::write(const store::WriteRequest &request, store::EventHandler done)
-{
-    m_store.write(
-        request,
-        [self = QPointer(this), done = std::move(done)](const Result<store::Event> &event) {
-            if (self)
-                done(event);
-        });
-}
-
 void RebootLock::look(const QString &key, Done<State> done)
 {
-    get(linearizable(key), [this, key, done = std::move(done)](const Result<store::Event> &event) {
-        if (!event && event.error().code == kNoKey)
-            make(key, done);
-        else
-            done(stateOf(key, event));
-    });
+    store::quorumGet(m_store, key)
+        .spawn(this, [this, key, done = std::move(done)](const Result<store::Event> &event) {
+            if (isKeyNotFound(event))
+                make(key, done);
+            else
+                done(stateOf(key, event));
+        });
 }
 
 void RebootLock::make(const QString &key, Done<State> done)
 {
-    store::WriteRequest request;
-    request.key = key;
-    request.value = toJson({});
-    request.prevExist = false;
-    write(request, [this, key, done = std::move(done)](const Result<store::Event> &event) {
-        if (!event && event.error().code == kKeyExists)
-            look(key, done); // somebody else was quicker
-        else
-            done(stateOf(key, event));
-    });
+    const auto request = store::createRequest(key, toJson({}));
+    store::write(m_store, request)
+        .spawn(this, [this, key, done = std::move(done)](const Result<store::Event> &event) {
+            if (!event && event.error().code == code::keyExists)
+                look(key, done); // somebody else was quicker
+            else
+                done(stateOf(key, event));
+        });
 }
 
 void RebootLock::change(const QString &key, Edit edit, Done<Change> done, int triesLeft)
@@ -100,22 +67,21 @@ void RebootLock::change(const QString &key, Edit edit, Done<Change> done, int tr
             const auto wanted = before ? edit(before->semaphore) : fail(before.error());
             if (!wanted)
                 return done(fail(wanted.error()));
-            store::WriteRequest request;
-            request.key = key;
-            request.value = toJson(*wanted);
+            store::WriteRequest request = store::putRequest(key, toJson(*wanted));
             request.prevIndex = before->index;
             const Change meant{*before, State{key, *wanted}};
-            write(
-                request, [this, key, edit, done, triesLeft, before,
-                          meant](const Result<store::Event> &event) {
-                    const bool raced = !event && event.error().code == kCompareFailed;
-                    if (raced && triesLeft > 1)
-                        return change(key, edit, done, triesLeft - 1);
-                    if (!event && event.error().code == code::unknownOutcome && triesLeft > 1)
-                        return settle(meant, edit, done, triesLeft - 1);
-                    const auto after = stateOf(key, event);
-                    done(after ? Result<Change>(Change{*before, *after}) : fail(after.error()));
-                });
+            store::write(m_store, request)
+                .spawn(
+                    this, [this, key, edit, done, triesLeft, before,
+                           meant](const Result<store::Event> &event) {
+                        const bool raced = !event && event.error().code == code::compareFailed;
+                        if (raced && triesLeft > 1)
+                            return change(key, edit, done, triesLeft - 1);
+                        if (!event && event.error().code == code::unknownOutcome && triesLeft > 1)
+                            return settle(meant, edit, done, triesLeft - 1);
+                        const auto after = stateOf(key, event);
+                        done(after ? Result<Change>(Change{*before, *after}) : fail(after.error()));
+                    });
         });
 }
 
@@ -138,11 +104,12 @@ void RebootLock::settle(
 void RebootLock::peek(const QString &group, Done<State> done)
 {
     const QString key = semaphoreKey(group);
-    get(linearizable(key), [key, done = std::move(done)](const Result<store::Event> &event) {
-        if (!event && event.error().code == kNoKey)
-            return done(State{key, Semaphore(), 0});
-        done(stateOf(key, event));
-    });
+    store::quorumGet(m_store, key)
+        .spawn(this, [key, done = std::move(done)](const Result<store::Event> &event) {
+            if (isKeyNotFound(event))
+                return done(State{key, Semaphore(), 0});
+            done(stateOf(key, event));
+        });
 }
 
 void RebootLock::read(const QString &group, Done<State> done)
@@ -182,8 +149,8 @@ void RebootLock::setMax(const QString &group, qint64 max, Done<Change> done)
 
 void RebootLock::check(const Claim &claim, Done<void> done)
 {
-    get(linearizable(claim.key),
-        [this, claim, done = std::move(done)](const Result<store::Event> &now) {
+    store::quorumGet(m_store, claim.key)
+        .spawn(this, [this, claim, done = std::move(done)](const Result<store::Event> &now) {
             const auto since = m_store.history(claim.key, false);
             done(stillHeld(claim, now, since ? *since : store::History()));
         });
@@ -191,16 +158,16 @@ void RebootLock::check(const Claim &claim, Done<void> done)
 
 void RebootLock::groupsOf(const QString &holder, Done<QStringList> done)
 {
-    store::GetRequest request = linearizable(kLockFolder);
-    request.recursive = true;
-    get(request, [holder, done = std::move(done)](const Result<store::Event> &event) {
-        QStringList groups;
-        if (event)
-            collect(event->node, holder, groups);
-        else if (event.error().code != kNoKey)
-            return done(fail(event.error()));
-        done(groups);
-    });
+    store::quorumList(m_store, kLockFolder)
+        .spawn(this, [holder, done = std::move(done)](const Result<store::Event> &event) {
+            QStringList groups;
+            if (event)
+                store::forEachNode(
+                    event->node, [&](const auto &node) { collect(node, holder, groups); });
+            else if (!isKeyNotFound(event))
+                return done(fail(event.error()));
+            done(groups);
+        });
 }
 
 } // namespace qd::update

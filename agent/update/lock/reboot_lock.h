@@ -42,8 +42,6 @@ public:
 
 private:
     using Edit = std::function<Result<Semaphore>(const Semaphore &)>;
-    void get(const store::GetRequest &request, store::EventHandler done);
-    void write(const store::WriteRequest &request, store::EventHandler done);
     void look(const QString &key, Done<State> done);
     void make(const QString &key, Done<State> done);
     void change(const QString &key, Edit edit, Done<Change> done, int triesLeft);

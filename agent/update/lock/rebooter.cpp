@@ -21,10 +21,8 @@ Rebooter::Rebooter(QString machineId, World world, QObject *parent)
     , m_machineId(std::move(machineId))
     , m_world(world)
     , m_lock(world.store)
+    , m_again([this] { giveBack(); }, kFirstPauseMs)
 {
-    m_again.setSingleShot(true);
-    m_again.setInterval(kFirstPauseMs);
-    connect(&m_again, &QTimer::timeout, this, &Rebooter::giveBack);
 }
 
 void Rebooter::reboot(const QString &group, int delayMs, Done done)

@@ -3,9 +3,9 @@
 
 #include "agent/update/lock/reboot_lock.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QObject>
-#include <QTimer>
 
 namespace qd::update {
 
@@ -74,7 +74,7 @@ private:
     QString m_machineId;
     World m_world;
     RebootLock m_lock;
-    QTimer m_again;
+    SingleShotTimer m_again;
     bool m_isOfBefore = false;
     bool m_isGivingBack = false;
     bool m_isReleaseDeferred = false;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/lock/semaphore.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
+#include "shared/base/json_text.h"
+
 #include <QUrl>
 #include <algorithm>
 
@@ -18,12 +17,6 @@ const QString kGroups = kLockFolder + QStringLiteral("/groups/");
 QString escaped(const QString &group)
 {
     return QString::fromLatin1(QUrl::toPercentEncoding(group, " ").replace(' ', '+'));
-}
-
-QByteArray textOf(const QString &word)
-{
-    const QByteArray list = QJsonDocument(QJsonArray{word}).toJson(QJsonDocument::Compact);
-    return list.mid(1, list.size() - 2);
 }
 
 Error lost(const Claim &claim, const QString &how)
@@ -88,13 +81,9 @@ Result<Semaphore> parseSemaphore(const QByteArray &json)
 
 QByteArray toJson(const Semaphore &semaphore)
 {
-    QByteArray holders = "null";
-    if (semaphore.holders) {
-        QByteArrayList words;
-        for (const QString &holder : *semaphore.holders)
-            words.append(textOf(holder));
-        holders = '[' + words.join(',') + ']';
-    }
+    const QByteArray holders = semaphore.holders
+                                   ? compactJson(QJsonArray::fromStringList(*semaphore.holders))
+                                   : QByteArray("null");
     return "{\"semaphore\":" + QByteArray::number(semaphore.free) +
            ",\"max\":" + QByteArray::number(semaphore.max) + ",\"holders\":" + holders + '}';
 }

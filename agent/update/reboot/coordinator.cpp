@@ -6,7 +6,7 @@
 #include "agent/update/reboot/procedure.h"
 #include "agent/update/settings/window.h"
 #include "shared/net/rpc/serve.h"
-#include "shared/os/text_file.h"
+#include "shared/os/proc.h"
 #include "shared/protocol/api/methods/reboots.h"
 #include "shared/protocol/model/pod_move.h"
 
@@ -20,12 +20,6 @@ bool rebootsByItself(const Settings &settings)
 {
     return settings.strategy != Strategy::Off && !settings.isLocksmithStopped &&
            settings.rebootError.isEmpty();
-}
-
-QString currentBootId()
-{
-    const auto id = readFileBytes(QStringLiteral("/proc/sys/kernel/random/boot_id"), 64);
-    return QString::fromLatin1(id.value_or("")).trimmed();
 }
 
 } // namespace
@@ -42,16 +36,15 @@ RebootProcedure::RebootProcedure(
     , m_membership(membership)
     , m_self(context.machineId)
     , m_name(context.nodeName)
-    , m_bootId(currentBootId())
+    , m_bootId(QString::fromLatin1(kernelBootId()))
     , m_board(context, rebooter.lock(), fleet, membership)
     , m_files(context.workloads.runDirectory)
-{
-    m_alarm.setSingleShot(true);
-    connect(&m_alarm, &QTimer::timeout, this, [this] {
+    , m_alarm([this] {
         m_isWoken = false;
         if (const auto resume = std::exchange(m_resume, nullptr))
             resume({});
-    });
+    })
+{
     const auto applySettings = [this] {
         m_files.setWatching(rebootsByItself(m_settings.current()));
         setStatus(m_status.phase, m_status.reason);
@@ -64,7 +57,7 @@ RebootProcedure::RebootProcedure(
     connect(&fleet, &fleet::Service::tasksChanged, this, &RebootProcedure::wake);
     applySettings();
     rebooter.deferRelease(true);
-    m_run = run().spawn(this, [](const Result<void> &) {});
+    m_run = run().spawn(this, ignore);
 }
 
 RebootProcedure::~RebootProcedure()

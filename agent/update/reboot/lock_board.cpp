@@ -5,6 +5,7 @@
 #include "agent/cluster/control/interfaces.h"
 #include "agent/cluster/control/node_links.h"
 #include "agent/fleet/service.h"
+#include "agent/store/client/operations.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/membership.h"
 #include "shared/protocol/api/methods/reboots.h"
@@ -16,11 +17,6 @@ namespace {
 constexpr int kVoterProbeMs = 5'000;
 constexpr qint64 kMaxVoterLag = 1'000; ///< log entries
 constexpr int kBoardRefreshMs = 2'000;
-
-bool isMissingKey(const Error &error)
-{
-    return error.code == store::etcdErrorCode(100);
-}
 
 bool isHealthyVoter(const Result<QCborMap> &response, quint64 raftIndex)
 {
@@ -44,11 +40,9 @@ LockBoard::LockBoard(
     , m_fleet(fleet)
     , m_membership(membership)
     , m_self(context.machineId)
-    , m_locks(m_store, {kLockFolder}, callbacksFor(kLockFolder))
-    , m_tickets(m_store, {kTicketDirectory}, callbacksFor(kTicketDirectory))
+    , m_locks(m_store, kLockFolder, mirrorHandlers())
+    , m_tickets(m_store, kTicketDirectory, mirrorHandlers())
 {
-    m_refresh.setSingleShot(true);
-    connect(&m_refresh, &QTimer::timeout, this, &LockBoard::refresh);
     rpc::serve(context.methods, api::kRebootQueues, m_queues);
     rpc::serve(context.methods, api::kRebootLockQueues, [this](const auto &call) {
         refresh();
@@ -59,23 +53,17 @@ LockBoard::LockBoard(
     m_tickets.start();
 }
 
-store::Mirror::Callbacks LockBoard::callbacksFor(const QString &key)
+store::KeyMirror::Handlers LockBoard::mirrorHandlers()
 {
-    const auto replace = [this](const QString &removed, const store::Node *added) {
-        if (!removed.isEmpty())
-            m_mirrored.remove(removed);
-        if (added)
-            m_mirrored.add(*added);
+    const auto put = [this](const store::Node &node) {
+        if (!node.dir)
+            m_mirrored.add(node);
+    };
+    const auto announce = [this] {
         m_refresh.start(0);
         Q_EMIT changed();
     };
-    const auto apply = [replace](const store::Event &event) {
-        if (store::isRemoval(event))
-            replace(event.node.key, nullptr);
-        else
-            replace({}, &event.node);
-    };
-    return {[key, replace](const store::Node *root) { replace(key, root); }, apply, {}};
+    return {put, [this](const QString &key) { m_mirrored.remove(key); }, announce};
 }
 
 RebootFacts LockBoard::withMembers(RebootFacts facts) const
@@ -96,10 +84,8 @@ Task<RebootFacts> LockBoard::read()
     RebootFacts facts;
     const QStringList keys{kTicketDirectory, kLockFolder};
     for (const QString &key : keys) {
-        const store::GetRequest request{key, true, false, true};
-        auto get = fromCallback<store::Event>([&](auto done) { m_store.get(request, done); });
-        const auto event = co_await get;
-        if (!event && !isMissingKey(event.error()))
+        const auto event = co_await store::quorumList(m_store, key);
+        if (!isOkOrKeyNotFound(event))
             co_return fail(event.error());
         if (event) {
             facts.add(event->node);
@@ -133,16 +119,10 @@ Task<RebootFacts> LockBoard::probeVoters(RebootFacts facts)
     co_return facts;
 }
 
-Task<store::Event> LockBoard::write(store::WriteRequest request)
-{
-    return fromCallback<store::Event>(
-        [this, request = std::move(request)](auto done) { m_store.write(request, done); });
-}
-
 Task<quint64> LockBoard::writeTicket(QString machine, Ticket ticket)
 {
-    const auto request = fleet::putRequest(kTicketDirectory + u'/' + machine, encodeTicket(ticket));
-    const auto event = co_await write(request);
+    const auto request = store::putRequest(kTicketDirectory + u'/' + machine, encodeTicket(ticket));
+    const auto event = co_await store::write(m_store, request);
     if (!event)
         co_return fail(event.error());
     co_return event->node.modifiedIndex;
@@ -150,9 +130,9 @@ Task<quint64> LockBoard::writeTicket(QString machine, Ticket ticket)
 
 Task<> LockBoard::deleteTicket(QString machine)
 {
-    const auto request = fleet::deleteRequest(kTicketDirectory + u'/' + machine);
-    const auto event = co_await write(request);
-    if (!event && !isMissingKey(event.error()))
+    const auto request = store::deleteRequest(kTicketDirectory + u'/' + machine);
+    const auto event = co_await store::write(m_store, request);
+    if (!isOkOrKeyNotFound(event))
         co_return fail(event.error());
     co_return {};
 }
@@ -182,7 +162,7 @@ void LockBoard::refresh()
     m_knownMembers = known;
     for (auto machine = known.keyBegin(); machine != known.keyEnd(); ++machine) {
         if (!now.members.contains(*machine) && m_store.isLeader() && !m_eviction.isRunning())
-            m_eviction = evict(*machine).spawn(this, [](const Result<void> &) {});
+            m_eviction = evict(*machine).spawn(this, ignore);
     }
     if (!known.isEmpty())
         m_refresh.start(kBoardRefreshMs);

@@ -2,10 +2,11 @@
 #pragma once
 
 #include "agent/cluster/control/feature.h"
-#include "agent/store/client/mirror.h"
+#include "agent/store/client/key_mirror.h"
 #include "agent/update/lock/reboot_lock.h"
 #include "agent/update/reboot/engine/admission.h"
 #include "shared/async/task.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::fleet {
 class Service;
@@ -40,9 +41,8 @@ Q_SIGNALS:
     void changed();
 
 private:
-    store::Mirror::Callbacks callbacksFor(const QString &key);
+    store::KeyMirror::Handlers mirrorHandlers();
     RebootFacts withMembers(RebootFacts facts) const;
-    Task<store::Event> write(store::WriteRequest request);
     void refresh();
     Task<> evict(QString machine);
 
@@ -57,9 +57,9 @@ private:
     quint64 m_raftIndex = 0;               ///< of the last quorum read
     QMap<QString, QString> m_knownMembers; ///< holders and waiters that were members, with names
     rpc::Collection<RebootQueue> m_queues{&RebootQueue::key};
-    store::Mirror m_locks;
-    store::Mirror m_tickets;
-    QTimer m_refresh;
+    store::KeyMirror m_locks;
+    store::KeyMirror m_tickets;
+    SingleShotTimer m_refresh{[this] { refresh(); }};
     TaskHandle m_eviction;
 };
 

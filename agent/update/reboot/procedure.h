@@ -4,6 +4,7 @@
 #include "agent/update/reboot/coordinator.h"
 #include "agent/update/reboot/lock_board.h"
 #include "agent/update/reboot/run_files.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::update {
 
@@ -88,7 +89,7 @@ private:
     qint64 m_retryMs = 0;
     RebootStatus m_status;
 
-    QTimer m_alarm;
+    SingleShotTimer m_alarm;
     bool m_isWoken = false;
     std::function<void(Result<void>)> m_resume;
     TaskHandle m_run;

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/reboot/run_files.h"
 
-#include "shared/os/file_descriptor.h"
+#include "shared/base/string_utils.h"
+#include "shared/os/files.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>
-#include <QRegularExpression>
 #include <csignal>
 #include <cstring>
-#include <fcntl.h>
 #include <unistd.h>
 #include <utmp.h>
 
@@ -30,9 +29,7 @@ bool saveRunFile(const QString &path, const QByteArray &content)
 /// The group utmp can write that file, so a line must not name any other device or file.
 void writeToTerminal(const QString &line, const QByteArray &text)
 {
-    static const QRegularExpression terminal(
-        QStringLiteral(R"(\A(pts/\d+|tty[A-Za-z]*\d+|hvc\d+|console)\z)"));
-    if (!terminal.match(line).hasMatch())
+    if (!matchesWhole(line, R"(pts/\d+|tty[A-Za-z]*\d+|hvc\d+|console)"))
         return;
     const QByteArray path = "/dev/" + line.toLatin1();
     const FileDescriptor device(
@@ -64,8 +61,7 @@ bool RunFiles::isPackageManagerBusy() const
 {
     const QString directory = QFileInfo(m_run).path() + QStringLiteral("/var/lib/dpkg/");
     for (const char *name : {"lock-frontend", "lock"}) {
-        const QByteArray path = QFile::encodeName(directory + QLatin1String(name));
-        const FileDescriptor file(::open(path.constData(), O_RDONLY | O_CLOEXEC));
+        const FileDescriptor file = openFile(directory + QLatin1String(name));
         struct flock lock {};
         lock.l_type = F_WRLCK;
         if (file.isValid() && fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK)

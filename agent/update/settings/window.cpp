@@ -1,28 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/settings/window.h"
 
+#include "shared/base/invalid.h"
+#include "shared/options/go_duration.h"
+
 #include <QRegularExpression>
 
 namespace qd::update {
 
 std::optional<qint64> parseDurationSeconds(const QString &text)
 {
-    static const QRegularExpression part(
-        R"(\G(\d{1,9}(?:\.\d{0,9})?|\.\d{1,9})(ns|us|µs|ms|s|m|h))");
-    static const QMap<QString, double> nanoseconds{
-        {"ns", 1}, {"us", 1e3}, {"µs", 1e3}, {"ms", 1e6}, {"s", 1e9}, {"m", 60e9}, {"h", 3600e9}};
-    if (text.size() > kMaxDurationLength)
+    static const QRegularExpression longFraction(R"(\.\d{10})");
+    if (text.size() > kMaxDurationLength || text.contains(longFraction))
         return std::nullopt;
-    double total = 0;
-    qsizetype position = 0;
-    do {
-        const auto match = part.match(text, position);
-        if (!match.hasMatch())
-            return std::nullopt;
-        total += match.captured(1).toDouble() * nanoseconds.value(match.captured(2));
-        position = match.capturedEnd();
-    } while (position < text.size());
-    return qRound64(total / 1e9);
+    const auto ms = options::parseGoDurationMs(text);
+    return ms ? std::optional(qRound64(*ms / 1000)) : std::nullopt;
 }
 
 Result<std::optional<Window>> Window::parse(const QString &start, const QString &length)
@@ -32,26 +24,24 @@ Result<std::optional<Window>> Window::parse(const QString &start, const QString 
     if (start.isEmpty() && length.isEmpty())
         return std::optional<Window>();
     if (start.isEmpty() || length.isEmpty())
-        return fail(code::badInput, "A reboot window needs both a start and a length");
+        return invalid("A reboot window needs both a start and a length");
     const auto match = pattern.match(start.trimmed().toLower());
     Window window;
     window.start = QTime(match.captured(2).toInt(), match.captured(3).toInt());
     if (!match.captured(1).isEmpty())
         window.dayOfWeek = int(days.indexOf(match.captured(1))) + 1;
     if (!match.hasMatch() || !window.start.isValid() || window.dayOfWeek == 0)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral(R"(Invalid window start "%1"; expected "04:00" or "Thu 04:00")")
                 .arg(start));
     window.lengthSeconds = parseDurationSeconds(length.trimmed()).value_or(0);
     if (window.lengthSeconds <= 0)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral(R"(Invalid window length "%1"; expected "45m" or "1h30m")").arg(length));
     if (window.lengthSeconds >= (window.dayOfWeek ? 7 : 1) * 86'400)
-        return fail(
-            code::badInput, window.dayOfWeek ? "A weekly window must be shorter than 7 days"
-                                             : "A daily window must be shorter than 24 hours");
+        return invalid(
+            window.dayOfWeek ? "A weekly window must be shorter than 7 days"
+                             : "A daily window must be shorter than 24 hours");
     return std::optional(window);
 }
 

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/tools/agent_call.h"
 
-#include "shared/os/file_descriptor.h"
-#include "shared/os/unix_address.h"
+#include "shared/net/http/blocking_exchange.h"
+#include "shared/net/http/fetch.h"
 
 #include <QJsonDocument>
-#include <cerrno>
-#include <poll.h>
 
 namespace qd::update::tools {
 namespace {
@@ -14,23 +12,15 @@ namespace {
 constexpr qsizetype kMaxAgentLineBytes = 65'536;
 constexpr int kAgentTimeoutMs = 120'000;
 
-/// With HTTP/1.0, the response is not chunked and ends with the connection.
-Result<FileDescriptor> sendToAgent(const QByteArray &method, const QByteArray &path)
+Result<http::BlockingExchange> sendToAgent(const QByteArray &method, const QByteArray &path)
 {
     const QString name = qEnvironmentVariable("QD_RUN", "/run/quarterdeck") + "/update.sock";
-    const auto address = unixAddress(name.toLocal8Bit());
-    const QByteArray request = method + ' ' + path + " HTTP/1.0\r\nContent-Length: 0\r\n\r\n";
-    FileDescriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (address &&
-        ::connect(socket.get(), reinterpret_cast<const sockaddr *>(&*address), sizeof *address) ==
-            0 &&
-        ::send(socket.get(), request.data(), size_t(request.size()), MSG_NOSIGNAL) ==
-            request.size())
-        return socket;
-    const int reason = address ? errno : ENAMETOOLONG;
-    return fail(
-        reason == EACCES ? code::denied : code::unreachable,
-        QStringLiteral("Cannot connect to %1: %2").arg(name, qt_error_string(reason)));
+    const QByteArray request =
+        http::formatRequest(method, path, "localhost", "Connection: close\r\n", QByteArray());
+    auto exchange = http::BlockingExchange::start(name, request, kAgentTimeoutMs);
+    if (!exchange)
+        exchange.error().message.prepend("Cannot connect to " + name + ": ");
+    return exchange;
 }
 
 } // namespace
@@ -39,40 +29,34 @@ Result<void> streamFromAgent(
     const QByteArray &method, const QByteArray &path, int idleMs,
     const std::function<bool(const QJsonObject &)> &received)
 {
-    const auto socket = sendToAgent(method, path);
-    if (!socket)
-        return fail(socket.error());
+    auto exchange = sendToAgent(method, path);
+    QD_TRY(exchange);
     QByteArray input;
-    QByteArray statusLine;
     QJsonObject last;
     while (input.size() <= kMaxAgentLineBytes) {
         if (const qsizetype end = input.indexOf('\n'); end >= 0) {
             const QByteArray line = input.left(end);
             input.remove(0, end + 1);
-            if (statusLine.isEmpty())
-                statusLine = line;
             if (!line.startsWith('{'))
-                continue; // the head
+                continue;
             last = QJsonDocument::fromJson(line).object();
-            if (!statusLine.contains(" 200 "))
+            if (exchange->status() != 200)
                 return fail(last.value("code").toString(), last.value("message").toString());
             if (!received(last))
                 return {};
             continue;
         }
-        pollfd readable{socket->get(), POLLIN, 0};
-        if (::poll(&readable, 1, last.isEmpty() ? kAgentTimeoutMs : idleMs) == 0) {
+        const auto part = exchange->read(last.isEmpty() ? kAgentTimeoutMs : idleMs);
+        if (!part && part.error().code == code::deadline) {
             if (last.isEmpty())
                 return fail(code::deadline, QStringLiteral("The agent does not respond"));
             if (!received(last))
                 return {};
             continue;
         }
-        char buffer[4096];
-        const ssize_t count = ::read(socket->get(), buffer, sizeof buffer);
-        if (count <= 0)
+        if (!part || part->isEmpty())
             return fail(code::unreachable, QStringLiteral("The update engine has stopped"));
-        input.append(buffer, count);
+        input += *part;
     }
     return fail(code::limit, QStringLiteral("The agent's response is too large"));
 }

@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/tools/commands.h"
-#include "shared/os/file_descriptor.h"
+#include "agent/update/tools/verb_table.h"
+#include "shared/base/json_text.h"
+#include "shared/net/http/blocking_exchange.h"
+#include "shared/net/http/fetch.h"
 #include "shared/os/text_file.h"
-#include "shared/os/unix_address.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
-#include <cerrno>
 #include <cstdio>
-#include <sys/socket.h>
 #include <unistd.h>
 
 namespace qd::update::tools {
 namespace {
 
-constexpr timeval kCalicoTimeout{120, 0};
+constexpr int kCalicoTimeoutMs = 120'000;
 constexpr qsizetype kMaxCalicoInputBytes = 256 << 10;
 constexpr qsizetype kMaxCalicoOutputBytes = 64 << 20;
 
@@ -43,39 +40,19 @@ RULE:
       [from [ports LIST] [tag TAG] [cidr CIDR]] [to [ports LIST] [tag TAG] [cidr CIDR]]
 )";
 
-int calicoFailure(const QString &message, int status = 1)
-{
-    std::fprintf(stderr, "%s\n", qUtf8Printable(message));
-    return status;
-}
-
-/// With HTTP/1.0, the response ends with the connection.
 int postToCalicoSocket(const QByteArray &body)
 {
     const QString path = qEnvironmentVariable("QD_RUN", "/run/quarterdeck") + "/calico.sock";
-    const auto address = unixAddress(path.toLocal8Bit());
     const QByteArray request =
-        "POST / HTTP/1.0\r\nContent-Length: " + QByteArray::number(body.size()) + "\r\n\r\n" + body;
-    const FileDescriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    const int fd = socket.get();
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kCalicoTimeout, sizeof kCalicoTimeout);
-    if (!address ||
-        ::connect(fd, reinterpret_cast<const sockaddr *>(&*address), sizeof *address) != 0 ||
-        ::send(fd, request.data(), size_t(request.size()), MSG_NOSIGNAL) != request.size()) {
-        const QString reason = qt_error_string(address ? errno : ENAMETOOLONG);
-        return calicoFailure("Cannot reach the agent at " + path + ": " + reason);
-    }
-    QByteArray response;
-    ssize_t count = 0;
-    char buffer[4096];
-    while (response.size() <= kMaxCalicoOutputBytes &&
-           (count = ::read(fd, buffer, sizeof buffer)) > 0)
-        response.append(buffer, count);
-    const qsizetype end = response.indexOf("\r\n\r\n");
-    if (end < 0 || count != 0)
-        return calicoFailure("No complete response from the agent; the outcome is unknown.");
-    std::fputs(response.constData() + end + 4, stdout); // errors too, as in the original
-    return response.mid(9, 3) == "200" ? 0 : 1;
+        http::formatRequest("POST", "/", "localhost", "Connection: close\r\n", body);
+    auto exchange = http::BlockingExchange::start(path, request, kCalicoTimeoutMs);
+    if (!exchange)
+        return printFailure("Cannot reach the agent at " + path + ": " + exchange.error().message);
+    const auto response = exchange->readAll(kCalicoTimeoutMs, kMaxCalicoOutputBytes);
+    if (!response)
+        return printFailure("No complete response from the agent; the outcome is unknown.");
+    std::fputs(response->constData(), stdout); // errors too, as in the original
+    return exchange->status() == 200 ? 0 : 1;
 }
 
 } // namespace
@@ -94,17 +71,17 @@ int runCalicoctl(const QStringList &arguments)
     const bool changesInterface = arguments.value(1) == u"add" || arguments.value(1) == u"remove" ||
                                   arguments.value(2) == u"ip";
     if (geteuid() != 0 && (command == u"node" || (command == u"container" && changesInterface)))
-        return calicoFailure("This command must be run as root.", 2);
+        return printFailure("This command must be run as root.", 2);
     if (!qEnvironmentVariableIsEmpty("ETCD_AUTHORITY"))
         std::fputs("Ignoring ETCD_AUTHORITY: calicoctl uses this node's agent.\n", stderr);
     QJsonObject request{{"arguments", QJsonArray::fromStringList(arguments)}};
     if (command == u"profile" && arguments.mid(2) == QStringList{"rule", "update"}) {
         const auto input = readStdinText(kMaxCalicoInputBytes);
         if (!input)
-            return calicoFailure(input.error().text());
+            return printFailure(input.error().text());
         request.insert(u"input", QString::fromUtf8(*input));
     }
-    return postToCalicoSocket(QJsonDocument(request).toJson(QJsonDocument::Compact));
+    return postToCalicoSocket(compactJson(request));
 }
 
 } // namespace qd::update::tools

@@ -2,16 +2,18 @@
 #include "agent/update/lock/reboot_lock.h"
 #include "agent/update/tools/agent_call.h"
 #include "agent/update/tools/commands.h"
+#include "agent/update/tools/verb_table.h"
 #include "shared/async/task.h"
 #include "shared/net/http/client_tls.h"
+#include "shared/net/http/network_reply.h"
 #include "shared/options/go_parser.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QCoreApplication>
 #include <QJsonDocument>
 #include <QNetworkAccessManager>
 #include <QNetworkProxy>
-#include <QNetworkReply>
 #include <QRegularExpression>
 #include <cstdio>
 #include <unistd.h>
@@ -60,12 +62,6 @@ using LocksmithFlags = QMap<QString, QString>;
 bool isSwitchOn(const LocksmithFlags &flags, const char *name)
 {
     return QStringList{"1", "t", "true"}.contains(flags.value(name), Qt::CaseInsensitive);
-}
-
-int locksmithFailure(const QString &message, int status = 1)
-{
-    std::fprintf(stderr, "%s\n", qUtf8Printable(message));
-    return status;
 }
 
 /// Where etcdctl would look, because a node's etcd API is not always on 127.0.0.1.
@@ -151,13 +147,8 @@ private:
         if (isSwitchOn(m_flags, "debug"))
             std::fprintf(stderr, "%s %s\n", method.constData(), qUtf8Printable(endpoint + path));
         QNetworkReply *const reply = m_network.sendCustomRequest(request, method, body);
-        QObject::connect(reply, &QNetworkReply::readyRead, reply, [reply] {
-            if (reply->bytesAvailable() > kMaxEtcdResponseBytes)
-                reply->abort();
-        });
-        QObject::connect(reply, &QNetworkReply::finished, reply, [=, this] {
-            reply->deleteLater();
-            auto event = eventOf(*reply, endpoint);
+        http::readReply(reply, kMaxEtcdResponseBytes, [=, this](const http::FinishedReply &got) {
+            auto event = eventOf(got, endpoint);
             if (event || event.error().code != code::unreachable || m_endpoints.size() < 2)
                 return done(event);
             m_endpoints.removeFirst();
@@ -167,18 +158,16 @@ private:
         });
     }
 
-    static Result<store::Event> eventOf(QNetworkReply &reply, const QString &endpoint)
+    static Result<store::Event> eventOf(const http::FinishedReply &reply, const QString &endpoint)
     {
-        const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-        const QJsonObject object =
-            reply.isOpen() ? QJsonDocument::fromJson(reply.readAll()).object() : QJsonObject();
+        const QJsonObject object = QJsonDocument::fromJson(reply.body).object();
         const QString message = object["message"].toString();
-        if (status >= 400 && status < 500 && !message.isEmpty())
+        if (reply.status >= 400 && reply.status < 500 && !message.isEmpty())
             return fail(store::etcdErrorCode(object["errorCode"].toInt()), message);
         if (!object["node"].isObject()) {
-            const QString cause = reply.error() == QNetworkReply::NoError
+            const QString cause = reply.error == QNetworkReply::NoError
                                       ? QStringLiteral("not a response of etcd")
-                                      : reply.errorString();
+                                      : reply.errorText;
             return fail(code::unreachable, endpoint + ": " + (message.isEmpty() ? cause : message));
         }
         store::Event event;
@@ -255,7 +244,7 @@ Task<> rebootWithLock(RebootLock *lock, QString group, QString machine)
     if (!wasHeld)
         slot = co_await changeSlot(lock, group, machine, false);
     if (!slot)
-        locksmithFailure(slot.error().text());
+        printFailure(slot.error().text());
     co_return fail(queued.error().during("Error rebooting"));
 }
 
@@ -265,10 +254,8 @@ Task<> lockCommand(RebootLock *lock, QString group, QString command, QString arg
         co_return co_await printLockStatus(lock, group);
     if (command == u"set-max")
         co_return co_await setLockMax(lock, group, argument);
-    if (argument.isEmpty()) {
-        const auto file = readFileBytes(QStringLiteral("/etc/machine-id"), 64);
-        argument = QString::fromLatin1(file.value_or("")).trimmed();
-    }
+    if (argument.isEmpty())
+        argument = QString::fromLatin1(readOrEmpty("/etc/machine-id", 64)).trimmed();
     if (argument.isEmpty())
         co_return fail(code::io, "Cannot read machine-id");
     if (command == u"reboot")
@@ -282,11 +269,11 @@ int runLockCommand(const LocksmithFlags &flags, const QString &command, const QS
     const auto tls = http::clientTls(
         {flags.value("etcd-certfile"), flags.value("etcd-keyfile"), flags.value("etcd-cafile")});
     if (!tls)
-        return locksmithFailure("Error initializing etcd client: " + tls.error().text());
+        return printFailure("Error initializing etcd client: " + tls.error().text());
     EtcdHttpStore etcd(flags, *tls);
     RebootLock lock(etcd);
     const auto finish = [](const Result<void> &done) {
-        QCoreApplication::exit(done ? 0 : locksmithFailure(done.error().text()));
+        QCoreApplication::exit(done ? 0 : printFailure(done.error().text()));
     };
     QTimer::singleShot(0, &lock, [&] {
         lockCommand(&lock, flags.value("group"), command, argument).spawn(&lock, finish);
@@ -335,7 +322,7 @@ int runLocksmithctl(const QStringList &arguments)
     LocksmithFlags flags;
     const auto operands = parseLocksmithFlags(arguments, flags);
     if (!operands)
-        return locksmithFailure(operands.error().text(), 2);
+        return printFailure(operands.error().text(), 2);
     const QString command = operands->value(0, QStringLiteral("help"));
     if (isSwitchOn(flags, "version")) {
         std::puts("locksmithctl version " QD_VERSION);
@@ -346,20 +333,20 @@ int runLocksmithctl(const QStringList &arguments)
         return 0;
     }
     if (!maxArguments.contains(command))
-        return locksmithFailure(
+        return printFailure(
             "locksmithctl: unknown subcommand: \"" + command +
                 "\"\nRun 'locksmithctl help' for usage.",
             2);
     if (operands->size() - 1 > maxArguments[command])
-        return locksmithFailure("locksmithctl: too many arguments for " + command, 2);
+        return printFailure("locksmithctl: too many arguments for " + command, 2);
     if (operands->size() > 1 && operands->last().isEmpty()) // it must not mean this machine
-        return locksmithFailure("locksmithctl: empty argument for " + command, 2);
+        return printFailure("locksmithctl: empty argument for " + command, 2);
     if (command == u"reboot" && geteuid() != 0)
-        return locksmithFailure(QStringLiteral("Must be root to initiate reboot."));
+        return printFailure(QStringLiteral("Must be root to initiate reboot."));
     if (command != u"send-need-reboot")
         return runLockCommand(flags, command, operands->value(1));
     const auto sent = callAgent("POST", "/need-reboot");
-    return sent ? 0 : locksmithFailure("Error sending the signal: " + sent.error().text());
+    return sent ? 0 : printFailure("Error sending the signal: " + sent.error().text());
 }
 
 } // namespace qd::update::tools

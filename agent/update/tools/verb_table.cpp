@@ -39,11 +39,6 @@ void printVerbUsage(FILE *out, const QString &program, const QList<Verb> &verbs)
             qUtf8Printable(verb.usage));
 }
 
-void printVerbError(const QString &program, const QString &message)
-{
-    fprintf(stderr, "%s: %s\n", qUtf8Printable(program), qUtf8Printable(message));
-}
-
 } // namespace
 
 Result<int> VerbArguments::number(const QString &name, int minimum, int maximum) const
@@ -68,25 +63,31 @@ int runVerb(const QString &program, const QList<Verb> &verbs, const QStringList 
     const auto verb = std::ranges::find(verbs, name, &Verb::name);
     if (verb == verbs.end()) {
         if (!name.isEmpty())
-            printVerbError(program, QStringLiteral("Unknown command \"%1\"").arg(name));
+            printFailure(program + ": " + QStringLiteral("Unknown command \"%1\"").arg(name));
         printVerbUsage(stderr, program, verbs);
         return 2;
     }
     const auto parsed = parseVerbArguments(*verb, arguments.mid(1));
     if (!parsed) {
-        printVerbError(program, parsed.error().text());
+        printFailure(program + ": " + parsed.error().text());
         printVerbUsage(stderr, program, {*verb});
         return 2;
     }
     const auto done = verb->run(*parsed);
     if (!done)
-        printVerbError(program, done.error().text());
+        printFailure(program + ": " + done.error().text());
     return done ? 0 : 1;
 }
 
 void printLine(const QString &line)
 {
     printf("%s\n", qUtf8Printable(line));
+}
+
+int printFailure(const QString &message, int status)
+{
+    fprintf(stderr, "%s\n", qUtf8Printable(message));
+    return status;
 }
 
 } // namespace qd::update::tools

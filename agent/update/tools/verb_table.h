@@ -33,5 +33,7 @@ struct Verb {
 int runVerb(const QString &program, const QList<Verb> &verbs, const QStringList &arguments);
 
 void printLine(const QString &line);
+/// Prints a line to standard error, and returns `status`.
+int printFailure(const QString &message, int status = 1);
 
 } // namespace qd::update::tools

@@ -2,6 +2,7 @@
 #include "agent/update/client/engine/status.h"
 
 #include "agent/update/disk/version.h"
+#include "shared/base/invalid.h"
 
 #include <QUrl>
 
@@ -155,12 +156,10 @@ Result<void>
 checkManifest(const Status &status, const omaha::Update &offer, const Manifest &manifest)
 {
     if (manifest.board != status.board)
-        return fail(
-            code::badInput, QStringLiteral("The release is for board %1, but this node is %2")
-                                .arg(manifest.board, status.board));
+        return invalid(QStringLiteral("The release is for board %1, but this node is %2")
+                           .arg(manifest.board, status.board));
     if (manifest.version != offer.version)
-        return fail(
-            code::badInput, QStringLiteral("The file contains version %1").arg(manifest.version));
+        return invalid(QStringLiteral("The file contains version %1").arg(manifest.version));
     if (kHeaderBytes + manifest.imageBytes != offer.sizeBytes)
         return fail(
             code::limit, QStringLiteral("The release has %1 bytes, but the server announced %2")

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/reboot/engine/ticket.h"
 
-#include <QJsonDocument>
-#include <QJsonObject>
+#include "shared/base/json_text.h"
 
 namespace qd::update {
 
@@ -29,7 +28,7 @@ QByteArray encodeTicket(const Ticket &ticket)
         {"requested", ticket.isRequested},
         {"bootId", ticket.bootId},
         {"since", ticket.since.toUTC().toString(Qt::ISODate)}};
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
+    return compactJson(object);
 }
 
 std::optional<Ticket> decodeTicket(const QByteArray &json, quint64 index)
