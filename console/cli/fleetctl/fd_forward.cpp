@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/fleetctl/fd_forward.h"
 
+#include "shared/os/files.h"
 #include "shared/os/unix_address.h"
 
 #include <QFile>
@@ -32,13 +33,7 @@ bool pass(int from, int to)
 {
     char bytes[64 * 1024];
     const ssize_t count = ::read(from, bytes, sizeof bytes);
-    for (ssize_t done = 0; done < count;) {
-        const ssize_t written = ::write(to, bytes + done, size_t(count - done));
-        if (written < 0)
-            return false;
-        done += written;
-    }
-    return count > 0;
+    return count > 0 && writeAll(to, QByteArrayView(bytes, count));
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/fleetctl/flags.h"
 
+#include "shared/base/invalid.h"
 #include "shared/options/go_parser.h"
 
 namespace qd::fleetctl {
@@ -47,8 +48,7 @@ Result<Flags> Flags::take(const QList<Flag> &known, QStringList *words, bool any
         if (token.kind == Kind::UnknownOption)
             return fail(code::badInput, QStringLiteral("unknown flag: %1").arg(token.text));
         if (token.kind == Kind::MissingValue)
-            return fail(
-                code::badInput, QStringLiteral("flag needs an argument: %1").arg(token.text));
+            return invalid(QStringLiteral("flag needs an argument: %1").arg(token.text));
         if (token.kind != Kind::Option) {
             if (token.kind == Kind::Operand)
                 rest.append(token.text);
@@ -57,8 +57,7 @@ Result<Flags> Flags::take(const QList<Flag> &known, QStringList *words, bool any
             continue;
         }
         if (!isValidFor(known.at(token.specIndex), token.value))
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("invalid argument \"%1\" for --%2").arg(token.value, token.name));
         out.m_values.insert(token.name, token.value);
         out.m_said.append(token.name);
@@ -78,8 +77,7 @@ Result<void> Flags::heedEnvironment(const QList<Flag> &known)
             continue;
         // FLEETCTL_VERSION often holds a version number for other purposes.
         if (!isValidFor(flag, value) && flag.name != u"version")
-            return fail(
-                code::badInput, QStringLiteral("invalid value \"%1\" for %2").arg(value, name));
+            return invalid(QStringLiteral("invalid value \"%1\" for %2").arg(value, name));
         m_values.insert(flag.name, value);
         m_said.append(flag.name);
     }

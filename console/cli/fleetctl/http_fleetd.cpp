@@ -2,7 +2,7 @@
 #include "console/cli/fleetctl/http_fleetd.h"
 
 #include "shared/base/host_port.h"
-#include "shared/net/http/exchange.h"
+#include "shared/net/http/fetch.h"
 
 #include <QLocalSocket>
 #include <QNetworkProxy>
@@ -72,13 +72,12 @@ QByteArray requestText(
 {
     const QByteArray host =
         isLocal(endpoint) ? QByteArray("domain-sock") : formatHost(endpoint.host()).toUtf8();
-    QByteArray out = method + " /fleet/v1" + path.toUtf8() + " HTTP/1.1\r\nHost: " + host +
-                     "\r\nUser-Agent: fleetctl/" QD_VERSION "\r\nConnection: close\r\n";
-    if (!body.isEmpty())
-        out +=
-            "Content-Type: application/json\r\nContent-Length: " + QByteArray::number(body.size()) +
-            "\r\n";
-    return out + "\r\n" + body;
+    const QByteArray target = "/fleet/v1" + path.toUtf8();
+    const QByteArray fields = "User-Agent: fleetctl/" QD_VERSION "\r\nConnection: close\r\n";
+    if (body.isEmpty())
+        return http::formatRequest(method, target, host, fields);
+    return http::formatRequest(
+        method, target, host, fields + "Content-Type: application/json\r\n", body);
 }
 
 Result<std::unique_ptr<HttpFleetd>> HttpFleetd::at(Setup setup)

@@ -3,8 +3,8 @@
 
 #include "console/cli/fleetctl/columns.h"
 #include "console/cli/fleetctl/unit_source.h"
+#include "shared/base/string_utils.h"
 
-#include <QLocale>
 #include <algorithm>
 
 namespace qd::fleetctl {
@@ -174,9 +174,9 @@ QString roomText(const QString &free, const QString &all)
 
 QString memoryText(const MachineVerdict &verdict)
 {
-    const auto text = [](qint64 bytes) { return QLocale::c().formattedDataSize(bytes, 1); };
-    return verdict.memory == 0 ? kNothing
-                               : roomText(text(verdict.memoryFree), text(verdict.memory));
+    return verdict.memory == 0
+               ? kNothing
+               : roomText(formatSize(verdict.memoryFree), formatSize(verdict.memory));
 }
 
 QString cpuText(const MachineVerdict &verdict)

@@ -2,21 +2,13 @@
 #include "console/cli/fleetctl/machine_view.h"
 
 #include "console/cli/fleetctl/remote_run.h"
-
-#include <QFile>
+#include "shared/os/files.h"
 
 namespace qd::fleetctl {
 
 namespace {
 
 constexpr int kNoStatus = 255;
-
-QString idOfThisMachine()
-{
-    QFile file(QStringLiteral("/etc/machine-id"));
-    return file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readAll()).trimmed()
-                                          : QString();
-}
 
 } // namespace
 
@@ -40,7 +32,7 @@ int MachineView::journal(const StoredUnit &unit, const JournalWish &wish)
 
 int MachineView::runAt(const QString &machineId, const QStringList &words)
 {
-    if (machineId == idOfThisMachine()) {
+    if (machineId == QString::fromLatin1(readOrEmpty("/etc/machine-id")).trimmed()) {
         const int status = runLocally(words);
         if (status >= 0)
             return status;

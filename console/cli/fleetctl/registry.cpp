@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/fleetctl/registry.h"
 
+#include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/formats/unitfile/fleet_section.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <QUrl>
 
 namespace qd::fleetctl {
@@ -169,8 +167,7 @@ Result<Placement> Registry::explain(const QString &name)
 
 Result<void> Registry::put(const QString &name, const QJsonObject &body)
 {
-    const auto reply =
-        ask("PUT", pathOf(name), QJsonDocument(body).toJson(QJsonDocument::Compact) + '\n');
+    const auto reply = ask("PUT", pathOf(name), compactJson(body) + '\n');
     if (!reply)
         return fail(reply.error());
     return reply->status == 404 ? fail(errorOf(*reply)) : Result<void>();

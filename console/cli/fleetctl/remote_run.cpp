@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/fleetctl/remote_run.h"
 
-#include "console/cli/fleetctl/terminal.h"
 #include "console/cli/fleetctl/wait.h"
 #include "shared/base/terminal_filter.h"
+#include "shared/os/terminal.h"
 
 #include <QProcess>
 #include <QRegularExpression>
@@ -25,6 +25,12 @@ std::function<void(const QByteArray &)> to(FILE *file)
         fwrite(bytes.constData(), 1, size_t(bytes.size()), file);
         fflush(file);
     };
+}
+
+ssh::TerminalSize inputTerminalSize()
+{
+    const QSize size = windowSize(STDIN_FILENO);
+    return size.width() > 0 ? ssh::TerminalSize{size.width(), size.height()} : ssh::TerminalSize();
 }
 
 /// Passes on what comes at standard input, no faster than the far side takes it.
@@ -63,12 +69,12 @@ Result<int> runRemotely(
     const bool isSession = output == RemoteOutput::Session;
     ssh::Surroundings around;
     around.lendsAgent = lendsAgent;
-    if (isAtTerminal()) {
+    if (::isatty(STDIN_FILENO) == 1) {
         // A dumb terminal turns off the colours and the pager of systemd's tools.
         around.terminal = isEscaped
                               ? QStringLiteral("dumb")
                               : qEnvironmentVariable("TERM", QStringLiteral("xterm-256color"));
-        around.size = terminalSize();
+        around.size = inputTerminalSize();
     }
     const auto channel = connection.run(command, around);
     QObject::connect(
@@ -80,9 +86,11 @@ Result<int> runRemotely(
     std::optional<RawTerminal> raw;
     QTimer sizes;
     if (!around.terminal.isEmpty()) {
-        raw.emplace(isEscaped);
+        raw.emplace(
+            isEscaped ? RawTerminal::Mode::RawInput : RawTerminal::Mode::Raw,
+            RawTerminal::OnSignal::Restore);
         QObject::connect(&sizes, &QTimer::timeout, [&channel, size = around.size]() mutable {
-            if (const ssh::TerminalSize now = terminalSize(); now != size)
+            if (const ssh::TerminalSize now = inputTerminalSize(); now != size)
                 channel->resize(size = now);
         });
         sizes.start(kSizeMs);

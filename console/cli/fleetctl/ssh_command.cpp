@@ -3,6 +3,7 @@
 
 #include "console/cli/fleetctl/remote_run.h"
 #include "console/cli/fleetctl/unit_source.h"
+#include "shared/base/invalid.h"
 
 namespace qd::fleetctl {
 
@@ -46,11 +47,9 @@ Result<QString> addressOfEither(Registry &registry, const QString &word)
     const auto unit = addressOfUnit(registry, word);
     const bool isUnit = unit && !unit->isEmpty();
     if (machine && isUnit)
-        return fail(
-            code::badInput,
-            QStringLiteral("ambiguous argument, both machine and unit found for `%1`.\n"
-                           "Please specify one with --machine or --unit.")
-                .arg(word));
+        return invalid(QStringLiteral("ambiguous argument, both machine and unit found for `%1`.\n"
+                                      "Please specify one with --machine or --unit.")
+                           .arg(word));
     if (machine || isUnit)
         return machine ? machine : unit;
     for (const auto *answer : {&machine, &unit}) {
