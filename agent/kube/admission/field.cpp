@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
 
+#include "shared/base/json_text.h"
 #include "shared/formats/kube/labels.h"
 
 #include <QHostAddress>
-#include <QJsonDocument>
 
 namespace qd::kube::admission {
 namespace {
@@ -86,9 +86,7 @@ void Field::report(const char *reason, const QString &message) const
 QString Field::quoted() const
 {
     constexpr qsizetype kMaxQuotedLength = 300;
-    const QString list =
-        QString::fromUtf8(QJsonDocument(QJsonArray{m_value}).toJson(QJsonDocument::Compact));
-    const QString value = list.mid(1, list.size() - 2);
+    const QString value = QString::fromUtf8(compactJson(m_value));
     return value.size() <= kMaxQuotedLength ? value : value.left(kMaxQuotedLength) + "...";
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 
-#include <QRegularExpression>
 #include <limits>
 
 namespace qd::kube::admission {
@@ -34,7 +34,6 @@ void checkChoice(const Field &field, std::initializer_list<const char *> choices
 
 void checkFieldReference(const Field &reference, bool forEnvironment)
 {
-    static const QRegularExpression entry(R"(\Ametadata\.(labels|annotations)\['[^']+'\]\z)");
     if (!reference.isPresent())
         return;
     const Field path = reference["fieldPath"];
@@ -45,7 +44,8 @@ void checkFieldReference(const Field &reference, bool forEnvironment)
                   "status.podIP",  "status.podIPs"};
     else
         paths += {"metadata.labels", "metadata.annotations"};
-    if (path.require() && !entry.match(path.text()).hasMatch())
+    if (path.require() &&
+        !matchesWhole(path.text(), R"(metadata\.(labels|annotations)\['[^']+'\])"))
         path.expectOneOf(paths);
 }
 
@@ -208,9 +208,8 @@ void checkHandler(const Field &handler)
             action["port"].expectPortOrName();
     }
     handler["httpGet.scheme"].expectOneOf({"HTTP", "HTTPS"});
-    static const QRegularExpression headerName(R"(\A[-A-Za-z0-9]+\z)");
     for (const Field &header : handler["httpGet.httpHeaders"].elements()) {
-        if (!headerName.match(header["name"].text()).hasMatch())
+        if (!matchesWhole(header["name"].text(), R"([-A-Za-z0-9]+)"))
             header["name"].invalid(
                 "a valid HTTP header must consist of alphanumeric characters or '-'");
     }
@@ -314,12 +313,11 @@ void checkNameResolution(const Field &spec)
         spec["dnsConfig.nameservers"].require();
     for (const Field &server : spec["dnsConfig.nameservers"].elements())
         server.expectIp();
-    static const QRegularExpression word(R"(\A[-\w.]*\z)");
     std::vector<Field> words = spec["dnsConfig.searches"].elements();
     for (const Field &option : spec["dnsConfig.options"].elements())
         words.insert(words.end(), {option["name"], option["value"]});
     for (const Field &field : words) {
-        if (!word.match(field.text()).hasMatch())
+        if (!matchesWhole(field.text(), R"([-\w.]*)"))
             field.invalid("must consist of alphanumeric characters, '-', '_' or '.'");
     }
     for (const Field &alias : spec["hostAliases"].elements()) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 
-#include <QRegularExpression>
 #include <limits>
 
 namespace qd::kube::admission {
@@ -33,12 +33,11 @@ void checkWorkloadSelector(Kind kind, const Field &spec)
 /// Returns whether the amount, a number or a percentage, is zero.
 bool checkRolloutAmount(const Field &amount)
 {
-    static const QRegularExpression percent(R"(\A[0-9]{1,6}%\z)");
     if (!amount.value().isString()) {
         amount.expectAtLeast(0);
         return amount.number() == 0;
     }
-    if (percent.match(amount.text()).hasMatch())
+    if (matchesWhole(amount.text(), R"([0-9]{1,6}%)"))
         return amount.text().chopped(1).toInt() == 0;
     amount.invalid("a valid percent string must be a numeric string followed by an ending '%'");
     return false;

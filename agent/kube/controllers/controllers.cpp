@@ -2,15 +2,16 @@
 #include "agent/kube/controllers/controllers.h"
 
 #include "agent/kube/controllers/engine/manager.h"
+#include "shared/async/retry.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/formats/kube/status.h"
-
-#include <QTimer>
 
 namespace qd::kube::controllers {
 namespace {
 
 /// Deadlines are in wall-clock time and may be years away; a timer's interval is an int.
 constexpr qint64 kMaxWakeIntervalMs = 3'600'000;
+constexpr std::chrono::milliseconds kTakeOverRetryDelay{500};
 
 Task<ObjectPtr> perform(Context context, Action action)
 {
@@ -49,22 +50,16 @@ public:
     explicit ControllerTerm(const Context &context)
         : m_context(context)
     {
-        m_timer.setSingleShot(true);
         m_timer.setTimerType(Qt::PreciseTimer);
-        connect(&m_timer, &QTimer::timeout, this, &ControllerTerm::advance);
-        takeOver().spawn(this, [](const Result<void> &) {});
+        takeOver().spawn(this, ignore);
     }
 
 private:
     Task<> takeOver()
     {
         // The constructor runs in a signal of the cache, in which nothing may be started.
-        for (qint64 delayMs = 0;; delayMs = 500) {
-            co_await sleepFor(std::chrono::milliseconds(delayMs));
-            const auto synced = co_await m_context.cache.sync();
-            if (synced)
-                break;
-        }
+        co_await yield();
+        co_await retry(kTakeOverRetryDelay, &Cache::sync, &m_context.cache);
         m_manager.emplace(m_context.state(), m_context.clock);
         connect(&m_context.cache, &Cache::changed, this, [this](const Change &change) {
             m_manager->observe(change);
@@ -101,7 +96,7 @@ private:
 
     Context m_context;
     std::optional<Manager> m_manager;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { advance(); }};
 };
 
 class ControllerDriver : public QObject {

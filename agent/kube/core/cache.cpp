@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/packed_object.h"
 #include "agent/kube/core/storage.h"
+#include "agent/store/client/operations.h"
 
 #include <QHostAddress>
 
@@ -61,16 +62,12 @@ Task<> Cache::reach(quint64 revision)
 
 Task<> Cache::sync()
 {
-    constexpr int kKeyNotFound = 100;
-    auto read = fromCallback<store::Event>(
-        [this](const auto &done) { m_store.get({.key = storage::kRoot, .quorum = true}, done); });
-    const auto result = co_await read;
-    if (!result && result.error().code != store::etcdErrorCode(kKeyNotFound))
+    const auto result = co_await store::quorumGet(m_store, storage::kRoot);
+    if (!isOkOrKeyNotFound(result))
         co_return fail(Error(result.error()).as(code::noLeader));
     // The store delivers a watch's events before the response to a later read. Without a watch,
     // wait for a listing that was taken after this read.
-    const quint64 index =
-        result ? result->etcdIndex : result.error().detail.value("index").toULongLong();
+    const quint64 index = store::storeIndex(result);
     while (!m_isFollowing) {
         co_await wakeAt(0); // at the next listing
         if (m_revision < index)

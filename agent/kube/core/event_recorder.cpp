@@ -116,7 +116,7 @@ void EventRecorder::record(
          {"type", type == EventType::Normal ? "Normal" : "Warning"},
          {"reportingComponent", component}});
     if (!m_draining.isRunning())
-        m_draining = drain().spawn(this, [](const Result<void> &) {});
+        m_draining = drain().spawn(this, ignore);
 }
 
 Task<> EventRecorder::drain()

@@ -5,6 +5,7 @@
 #include "agent/kube/dns/server.h"
 #include "agent/kube/proxy/engine/rules.h"
 #include "agent/network/overlay/node_status.h"
+#include "agent/store/client/key_mirror.h"
 #include "shared/base/log.h"
 
 namespace qd::kube::dns {
@@ -18,7 +19,7 @@ public:
     ClusterDns(const Context &context, const control::FeatureContext &agent)
         : m_context(context)
         , m_events(agent.events)
-        , m_skyMirror(agent.store, {.key = kSkyDirectory}, skyCallbacks())
+        , m_skyMirror(agent.store, kSkyDirectory, skyHandlers())
     {
         connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
             m_tracker.note(change);
@@ -78,34 +79,19 @@ private:
             m_zone.set(service);
     }
 
-    store::Mirror::Callbacks skyCallbacks()
+    store::KeyMirror::Handlers skyHandlers()
     {
-        const auto reset = [this](const store::Node *root) {
-            m_zone.sky() = {};
-            if (root)
-                putSkyKeys(*root);
+        const auto put = [this](const store::Node &node) {
+            m_zone.sky().put(node.key, node.value, node.expirationUs);
         };
-        const auto changed = [this](const store::Event &event) {
-            if (store::isRemoval(event))
-                m_zone.sky().remove(event.node.key);
-            else
-                putSkyKeys(event.node);
-        };
-        return {reset, changed, {}};
-    }
-
-    void putSkyKeys(const store::Node &node)
-    {
-        m_zone.sky().put(node.key, node.value, node.expirationUs);
-        for (const store::Node &child : node.children)
-            putSkyKeys(child);
+        return {put, [this](const QString &key) { m_zone.sky().remove(key); }};
     }
 
     Context m_context;
     control::EventSink &m_events;
     proxy::ServiceTracker m_tracker;
     Zone m_zone;
-    store::Mirror m_skyMirror;
+    store::KeyMirror m_skyMirror;
     std::unique_ptr<Server> m_server;
 };
 

@@ -226,7 +226,7 @@ Task<QByteArray> Server::forward(QByteArray query, bool isTcp)
         co_return cached;
     // No client waits for these. They only show whether a silent resolver is back.
     for (const QString &resolver : m_upstreams.takeDueProbes(m_clock.monotonicMs()))
-        ask(resolver, query, isTcp).spawn(this, [](const Result<QByteArray> &) {});
+        ask(resolver, query, isTcp).spawn(this, ignore);
     const QStringList resolvers = m_upstreams.order();
     for (const QString &resolver : resolvers) {
         const auto response = co_await ask(resolver, query, isTcp);

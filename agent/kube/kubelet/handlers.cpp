@@ -2,7 +2,9 @@
 #include "agent/kube/kubelet/handlers.h"
 
 #include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "shared/base/invalid.h"
 #include "shared/net/http/exchange.h"
+#include "shared/net/http/fetch.h"
 
 #include <QNetworkProxy>
 #include <QUrl>
@@ -56,9 +58,7 @@ handlerAddress(const QJsonObject &handler, const QJsonObject &container, const Q
             number = integerAt(named, "containerPort");
     }
     if (number < 1 || number > std::numeric_limits<quint16>::max())
-        return fail(
-            code::badInput,
-            QStringLiteral("port \"%1\" not found").arg(port.toVariant().toString()));
+        return invalid(QStringLiteral("port \"%1\" not found").arg(port.toVariant().toString()));
     const QString host = stringAt(handler, "host");
     if (host.isEmpty() && podIp.isEmpty())
         return fail(code::unknownOutcome, "the pod has no address");
@@ -79,7 +79,7 @@ QByteArray probeRequest(const QJsonObject &get, const QString &authority, const 
         fields += name + ": " +
                   stringAt(header, "value").toUtf8().replace('\r', ' ').replace('\n', ' ') + "\r\n";
     }
-    return "GET " + target + " HTTP/1.1\r\n" + defaults.values().join() + fields + "\r\n";
+    return http::formatRequest("GET", target, {}, defaults.values().join() + fields);
 }
 
 Task<> requestHttp(QJsonObject get, http::Exchange::Place place, qint64 seconds)

@@ -175,7 +175,7 @@ void Kubelet::accept(const Object &pod)
     } else if (m_node.runtime.services() && isPodUid(pod.uid)) {
         add(pod.json);
     } else {
-        refuse(std::make_shared<Object>(pod)).spawn(this, [](const Result<void> &) {});
+        refuse(std::make_shared<Object>(pod)).spawn(this, ignore);
     }
 }
 
@@ -199,12 +199,12 @@ void Kubelet::requestSync()
 {
     m_needsSync = true;
     if (!m_syncing.isRunning())
-        m_syncing = synchronize().spawn(this, [](const Result<void> &) {});
+        m_syncing = synchronize().spawn(this, ignore);
 }
 
 Task<> Kubelet::synchronize()
 {
-    co_await sleepFor(std::chrono::milliseconds(0)); // leaves the cache's signal
+    co_await yield(); // leaves the cache's signal
     while (std::exchange(m_needsSync, false)) {
         const auto synced = co_await m_node.context.cache.sync();
         if (synced) {
@@ -248,7 +248,7 @@ void Kubelet::reconcile()
 /// A node that cannot run containers leaves its pods pending, but lets them be deleted.
 Task<> Kubelet::refuse(ObjectPtr pod)
 {
-    co_await sleepFor(std::chrono::milliseconds(0)); // leaves the cache's signal
+    co_await yield(); // leaves the cache's signal
     if (!pod->deleting) {
         if (stringAt(pod->json, "status.phase") == u"Pending")
             m_node.context.events.record(

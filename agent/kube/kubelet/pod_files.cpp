@@ -8,6 +8,7 @@
 #include "agent/kube/core/settings.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
@@ -21,9 +22,6 @@
 
 namespace qd::kube::kubelet {
 namespace {
-
-using nativeruntime::makeDirectory;
-using nativeruntime::systemError;
 
 constexpr qsizetype kMaxUidLength = 64;
 constexpr qint64 kSharedMemoryBytes = 64 << 20;
@@ -110,8 +108,7 @@ Result<void> prepareHostPath(const QString &path, const QString &type)
         return fail(parsed.error());
     const QByteArray name = nativePath(path);
     if (type == u"FileOrCreate" && !QFileInfo::exists(path))
-        FileDescriptor(open(name.constData(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644))
-            .reset();
+        openFile(path, O_WRONLY | O_CREAT | O_EXCL, 0644).reset();
     else if (
         (type.isEmpty() || type == u"DirectoryOrCreate") && !QFileInfo::exists(path) &&
         !QDir().mkpath(path))
@@ -168,12 +165,8 @@ writeVersion(const QString &directory, const ProjectedFiles &files, const QJsonO
             done = done.and_then([&] { return makeDirectory(path, 0755); });
             path += u'/' + name;
         }
-        const FileDescriptor out(open(
-            nativePath(path).constData(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
-            0600));
-        if (done && (!out.isValid() ||
-                     !monitor::writeFully(
-                         out.get(), {file->content.constData(), size_t(file->content.size())})))
+        const FileDescriptor out = openFile(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
+        if (done && (!out.isValid() || !writeAll(out.get(), file->content)))
             return systemError(u"Cannot write", path);
         done = done.and_then([&] {
             return setAccess(path, mode_t(file->mode) & ACCESSPERMS, S_IRUSR | S_IRGRP, pod);

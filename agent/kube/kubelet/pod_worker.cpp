@@ -10,6 +10,7 @@
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
 
@@ -29,11 +30,6 @@ constexpr qsizetype kMessageLogBytes = 2048;
 constexpr qint64 kMessageLogSeconds = 15;
 /// Of the pod's name, in the name of a container's unit.
 constexpr qsizetype kUnitPodNameLength = 63;
-
-QString randomId()
-{
-    return QString::fromLatin1(SystemRandom::bytes(16).toHex());
-}
 
 Run toRun(const nativeruntime::Instance &instance)
 {
@@ -96,9 +92,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
     if (!m_sandboxId.isEmpty())
         m_sandbox->adopt();
     node.context.firewall->attach(pod, m_sandbox->address());
-    m_timer.setSingleShot(true);
     m_timer.setTimerType(Qt::PreciseTimer);
-    m_timer.callOnTimeout(this, &PodWorker::advance);
     schedule();
 }
 
@@ -253,7 +247,7 @@ Task<> PodWorker::createSandbox()
     m_node.context.firewall->attach(m_machine.pod(), m_sandbox->address());
     if (done)
         done = co_await m_node.context.firewall->admit(m_uid);
-    const QString id = randomId();
+    const QString id = randomHex(16);
     done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
     if (!done) {
         co_await releaseSandbox(true);
@@ -335,7 +329,7 @@ Task<> PodWorker::start(Action action)
     if (!plan)
         co_return failWithReason(configError, plan.error());
     nativeruntime::Record run;
-    run.id = randomId();
+    run.id = randomHex(16);
     const auto mounts = co_await inWorker(
         m_services.workers, prepareRunMounts, m_paths, pod, action.container, run.id, *plan);
     if (!mounts)

@@ -7,6 +7,7 @@
 #include "agent/kube/core/context.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/pod_files.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::kube::kubelet {
 
@@ -90,7 +91,7 @@ private:
     QJsonObject m_saved;
     bool m_areVolumesStale = true;
     bool m_isDeletionSent = false;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { advance(); }};
     TaskHandle m_refreshing;
     TaskHandle m_saving;
     TaskHandle m_reporting;

@@ -26,8 +26,6 @@ StaticPods::StaticPods(
     , m_directory(directory.isEmpty() ? QString() : QDir(directory).absolutePath())
     , m_changed(std::move(changed))
 {
-    m_scanDelay.setSingleShot(true);
-    m_scanDelay.callOnTimeout(this, &StaticPods::scan);
     const auto scanSoon = [this] {
         if (!m_scanDelay.isActive())
             m_scanDelay.start(kScanDelay);
@@ -133,12 +131,12 @@ void StaticPods::requestMirroring()
 {
     m_needsMirroring = true;
     if (m_hasScanned && !m_mirroring.isRunning())
-        m_mirroring = mirrorAll().spawn(this, [](const Result<void> &) {});
+        m_mirroring = mirrorAll().spawn(this, ignore);
 }
 
 Task<> StaticPods::mirrorAll()
 {
-    co_await sleepFor(std::chrono::milliseconds(0)); // leaves the cache's signal
+    co_await yield(); // leaves the cache's signal
     while (std::exchange(m_needsMirroring, false)) {
         auto done = co_await removeStaleMirrors();
         if (done && m_mayActivate && !m_pods.isEmpty() && !m_context.cache.isActive())

@@ -4,9 +4,9 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/feature.h"
 #include "agent/kube/core/context.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QFileSystemWatcher>
-#include <QTimer>
 
 namespace qd::kube::kubelet {
 
@@ -46,7 +46,7 @@ private:
     bool m_needsMirroring = false;
     QMap<QString, QStringList> m_problems; ///< as last reported, by file or pod
     QFileSystemWatcher m_watcher;
-    QTimer m_scanDelay;
+    SingleShotTimer m_scanDelay{[this] { scan(); }};
     TaskHandle m_mirroring;
 };
 

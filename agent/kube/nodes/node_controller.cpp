@@ -3,6 +3,7 @@
 
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
+#include "shared/async/run_all.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/model/pod_move.h"
@@ -27,24 +28,13 @@ Result<void> unlessGone(const Result<T> &result)
 }
 
 /// Runs the tasks concurrently, and fails if any of them does. Cancelling it cancels them.
-Task<> runAll(std::vector<Task<>> tasks)
+Task<> runAllOrFail(std::vector<Task<>> tasks)
 {
-    Result<void> outcome;
-    size_t running = tasks.size();
-    QObject owner;
-    auto finished = fromCallback<void>([&](const auto &done) {
-        for (Task<> &task : tasks) {
-            std::move(task).spawn(&owner, [&outcome, &running, done](const Result<void> &result) {
-                if (!result)
-                    outcome = result;
-                if (--running == 0)
-                    done(outcome);
-            });
-        }
-    });
-    if (running > 0)
-        co_await finished;
-    co_return outcome;
+    auto all = runAll(std::move(tasks));
+    const auto results = co_await all;
+    for (const Result<void> &result : *results)
+        QD_CO_TRY(result);
+    co_return {};
 }
 
 } // namespace
@@ -69,9 +59,7 @@ NodeController::NodeController(
     , m_leadership(leadership)
     , m_fleet(fleet)
 {
-    m_timer.setSingleShot(true);
     m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &NodeController::startPass);
     connect(&leadership, &Leadership::changed, this, &NodeController::followLeadership);
     connect(&context.cache, &Cache::changed, this, &NodeController::followCache);
     connect(&fleet, &fleet::Service::stateChanged, this, &NodeController::followFleet);
@@ -300,7 +288,7 @@ Task<> NodeController::runPass(QSet<QString> names)
         tasks.push_back(writeEndpoints());
     if (std::exchange(m_needsActivation, false))
         tasks.push_back(m_context.api.activate());
-    auto all = runAll(std::move(tasks));
+    auto all = runAllOrFail(std::move(tasks));
     co_return co_await all;
 }
 
@@ -313,7 +301,7 @@ Task<> NodeController::carryOut(ObjectPtr node, NodePlan plan)
         tasks.push_back(markNotReady(pod));
     for (const Eviction &eviction : plan.evictions)
         tasks.push_back(evict(eviction));
-    auto all = runAll(std::move(tasks));
+    auto all = runAllOrFail(std::move(tasks));
     const auto done = co_await all;
     if (!done || !plan.removeNode)
         co_return done;

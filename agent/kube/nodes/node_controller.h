@@ -7,6 +7,7 @@
 #include "agent/kube/core/context.h"
 #include "agent/kube/core/leadership.h"
 #include "agent/kube/nodes/engine/node_plan.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::kube::nodes {
 
@@ -68,7 +69,7 @@ private:
     qint64 m_retryAtMs = 0;
     QSet<QString> m_removed; ///< machine IDs that still have a Node
     QTimer m_removalTimer;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { startPass(); }};
     TaskHandle m_pass;
 };
 

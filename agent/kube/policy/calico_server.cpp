@@ -2,6 +2,8 @@
 #include "agent/kube/policy/calico_server.h"
 
 #include "agent/kube/policy/host.h"
+#include "agent/store/client/key_mirror.h"
+#include "agent/store/client/operations.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
@@ -105,11 +107,15 @@ Task<QString> CalicoServer::run(CalicoCommand command, QString denial, std::func
             co_return fail(subnets.error());
         command.localSubnets = *subnets;
     }
-    const auto listing = co_await readCurrent(m_store, kCalicoRoot);
-    if (listing)
-        collectKeys(listing->node, command.keys);
-    else if (!isMissingKey(listing.error()))
+    const auto listing = co_await store::quorumList(m_store, kCalicoRoot);
+    if (!isOkOrKeyNotFound(listing))
         co_return fail(listing.error().during("Cannot read Calico's keys"));
+    if (listing) {
+        store::forEachNode(listing->node, [&command](const store::Node &node) {
+            if (!node.dir)
+                command.keys.insert(node.key, {node.value, node.modifiedIndex});
+        });
+    }
     const auto plan = planCalicoCommand(command);
     if (!plan)
         co_return fail(plan.error());
@@ -133,17 +139,12 @@ Task<QString> CalicoServer::run(CalicoCommand command, QString denial, std::func
 
 Task<quint64> CalicoServer::write(store::WriteRequest request, QList<store::WriteRequest> *undo)
 {
-    auto sent = fromCallback<store::Event>([&](const auto &done) { m_store.write(request, done); });
-    const auto event = co_await sent;
+    const auto event = co_await store::write(m_store, request);
     if (!event)
         co_return fail(event.error().during("Cannot write " + request.key));
     if (undo && !request.dir) {
-        store::WriteRequest reverse;
-        reverse.key = request.key;
-        if (event->prevNode)
-            reverse.value = event->prevNode->value;
-        else
-            reverse.kind = store::WriteRequest::Kind::Delete;
+        auto reverse = event->prevNode ? store::putRequest(request.key, event->prevNode->value)
+                                       : store::deleteRequest(request.key);
         if (request.kind == store::WriteRequest::Kind::Put)
             reverse.prevIndex = event->node.modifiedIndex;
         undo->prepend(reverse);

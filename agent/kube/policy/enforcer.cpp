@@ -47,13 +47,6 @@ Enforcer::Enforcer(
           kPolicyTable)
 {
     m_worker.setMaxThreadCount(1);
-    m_timer.setSingleShot(true);
-    m_timer.callOnTimeout(this, [this] {
-        if (!m_running.isRunning())
-            m_running = run().spawn(this, [](const Result<void> &) {});
-    });
-    m_retryTimer.setSingleShot(true);
-    m_retryTimer.callOnTimeout(this, &Enforcer::schedule);
     connect(&sources, &Sources::changed, this, &Enforcer::schedule);
     if (m_isMarked) {
         PolicyEndpoint row;

@@ -6,6 +6,7 @@
 #include "agent/kube/policy/sources.h"
 #include "agent/network/firewall/nftables.h"
 #include "agent/network/overlay/firewall_keeper.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/model/cluster_event.h"
 #include "shared/protocol/model/policy_endpoint.h"
 
@@ -63,10 +64,13 @@ private:
     quint64 m_requested = 0; ///< counts the changes
     quint64 m_completed = 0; ///< the count at the start of the last finished pass
     Result<void> m_outcome;  ///< of installing the rules in that pass
-    kube::proxy::Nftables m_nftables;
+    network::Nftables m_nftables;
     std::unique_ptr<network::KernelMonitor> m_monitor; ///< on a Calico host
-    QTimer m_timer;
-    QTimer m_retryTimer;
+    SingleShotTimer m_timer{[this] {
+        if (!m_running.isRunning())
+            m_running = run().spawn(this, ignore);
+    }};
+    SingleShotTimer m_retryTimer{[this] { schedule(); }};
     QThreadPool m_worker;
     TaskHandle m_running;
 };

@@ -3,6 +3,7 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/network_config.h"
+#include "agent/network/firewall/iptables.h"
 #include "agent/network/overlay/driver/netlink.h"
 
 #include <QFile>
@@ -87,21 +88,12 @@ Result<bool> filterBridge()
 Result<void> setCalicoForwarding(bool isOn)
 {
     for (const char *direction : {"-i", "-o"}) {
-        const auto rule = [direction](const char *verb) {
-            return runLine(QStringLiteral("iptables --wait %1 FORWARD %2 cali+ -m comment "
-                                          "--comment quarterdeck-policy -j ACCEPT")
-                               .arg(verb, direction));
-        };
-        if (rule("-C").has_value() == isOn)
-            continue;
-        if (auto changed = rule(isOn ? "-A" : "-D"); !changed)
-            return changed;
+        const QString rule =
+            QStringLiteral("FORWARD %1 cali+ -m comment --comment quarterdeck-policy -j ACCEPT")
+                .arg(direction);
+        QD_TRY(network::setFirewallRule(rule, isOn));
     }
-    QFile setting(QStringLiteral("/proc/sys/net/ipv4/ip_forward"));
-    if (isOn &&
-        (!setting.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || setting.write("1") < 0))
-        return fail(code::io, "Cannot enable IP forwarding: " + setting.errorString());
-    return {};
+    return isOn ? network::enableForwarding() : Result<void>();
 }
 
 Result<void> syncCalicoRoutes(const Calico &calico, const QString &host, const QList<Ipv4> &nodes)

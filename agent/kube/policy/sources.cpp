@@ -1,38 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/sources.h"
 
+#include "agent/store/client/operations.h"
+#include "shared/async/retry.h"
+
 namespace qd::policy {
-
-void collectKeys(const store::Node &node, Keys &keys)
-{
-    if (!node.dir)
-        keys.insert(node.key, {node.value, node.modifiedIndex});
-    for (const store::Node &child : node.children)
-        collectKeys(child, keys);
-}
-
-Task<store::Event> readCurrent(store::StoreClient &store, const QString &key)
-{
-    return fromCallback<store::Event>([&](const auto &done) {
-        store.get({.key = key, .recursive = true, .quorum = true}, done);
-    });
-}
-
-bool isMissingKey(const Error &error)
-{
-    return error.code == store::etcdErrorCode(100);
-}
 
 Sources::Sources(store::StoreClient &store, kube::Cache &cache)
     : m_store(store)
     , m_cache(cache)
-    , m_policyMirror(store, {.key = kPolicyKeys}, callbacksFor(kPolicyKeys))
-    , m_calicoMirror(store, {.key = kCalicoRoot}, callbacksFor(kCalicoRoot))
+    , m_policyMirror(store, kPolicyKeys, handlers())
+    , m_calicoMirror(store, kCalicoRoot, handlers())
 {
     connect(&cache, &kube::Cache::changed, this, &Sources::noteChange);
     for (const auto &[key, pod] : cache.state().all(kube::Kind::Pod))
         m_pods.insert(key, readPod(pod->json));
-    load().spawn(this, [](const Result<void> &) {});
+    load().spawn(this, ignore);
 }
 
 Task<> Sources::load()
@@ -40,20 +23,16 @@ Task<> Sources::load()
     constexpr std::chrono::milliseconds kRetryDelay{300};
     for (store::Mirror *mirror = &m_policyMirror; mirror;) {
         const QString key = mirror->listRequest().key;
-        const auto listing = co_await readCurrent(m_store, key);
-        if (listing || isMissingKey(listing.error())) {
+        const auto listing = co_await store::quorumList(m_store, key);
+        if (isOkOrKeyNotFound(listing)) {
             mirror->startFrom(listing);
             mirror = mirror == &m_policyMirror ? &m_calicoMirror : nullptr;
         } else {
             co_await sleepFor(kRetryDelay);
         }
     }
-    while (!m_isCurrent) {
-        const auto synced = co_await m_cache.sync();
-        m_isCurrent = synced.has_value();
-        if (!synced)
-            co_await sleepFor(kRetryDelay);
-    }
+    co_await retry(kRetryDelay, &kube::Cache::sync, &m_cache);
+    m_isCurrent = true;
     Q_EMIT changed();
     co_return {};
 }
@@ -73,42 +52,28 @@ void Sources::noteChange(const kube::Change &change)
     Q_EMIT changed();
 }
 
-store::Mirror::Callbacks Sources::callbacksFor(const QString &root)
+store::KeyMirror::Handlers Sources::handlers()
 {
-    const auto reset = [this, root](const store::Node *node) {
-        removeBelow(root);
-        if (node)
-            put(*node);
-        Q_EMIT changed();
-    };
-    const auto apply = [this, root](const store::Event &event) {
-        if (store::isRemoval(event)) // perhaps of a directory above the root
-            removeBelow(event.node.key.size() < root.size() ? root : event.node.key);
-        else
-            put(event.node);
-        Q_EMIT changed();
-    };
-    return {reset, apply, {}};
+    return {
+        std::bind_front(&Sources::put, this), std::bind_front(&Sources::removeBelow, this),
+        [this] { Q_EMIT changed(); }};
 }
 
 void Sources::put(const store::Node &node)
 {
-    Keys keys;
-    collectKeys(node, keys);
-    if (node.key.startsWith(kCalicoRoot)) {
-        m_calicoKeys.insert(keys);
-        m_calico.reset();
+    if (node.dir)
         return;
+    if (node.key.startsWith(kCalicoRoot)) {
+        m_calicoKeys.insert(node.key, {node.value, node.modifiedIndex});
+        m_calico.reset();
+    } else {
+        m_policies.insert(node.key, readNetworkPolicy(node.key, node.value));
     }
-    for (auto key = keys.cbegin(); key != keys.cend(); ++key)
-        m_policies.insert(key.key(), readNetworkPolicy(key.key(), key->bytes));
 }
 
 void Sources::removeBelow(const QString &key)
 {
-    const auto isBelow = [&key](const QString &each) {
-        return each == key || each.startsWith(key + u'/');
-    };
+    const auto isBelow = [&key](const QString &each) { return store::isAtOrBelow(each, key); };
     m_policies.removeIf([&](decltype(m_policies)::iterator each) { return isBelow(each.key()); });
     if (m_calicoKeys.removeIf([&](Keys::iterator each) { return isBelow(each.key()); }) > 0)
         m_calico.reset();

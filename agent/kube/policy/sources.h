@@ -3,14 +3,9 @@
 
 #include "agent/kube/core/cache.h"
 #include "agent/kube/policy/engine/model.h"
+#include "agent/store/client/key_mirror.h"
 
 namespace qd::policy {
-
-/// Adds the values at and below `node`.
-void collectKeys(const store::Node &node, Keys &keys);
-/// A recursive read through a quorum. Awaiting it gives the store's response.
-Task<store::Event> readCurrent(store::StoreClient &store, const QString &key);
-bool isMissingKey(const Error &error);
 
 /// The inputs of the model, kept current. NetworkPolicies are read from their keys, because the
 /// cache omits an object that it cannot decode.
@@ -36,7 +31,7 @@ Q_SIGNALS:
 private:
     Task<> load();
     void noteChange(const kube::Change &change);
-    store::Mirror::Callbacks callbacksFor(const QString &root);
+    store::KeyMirror::Handlers handlers();
     void put(const store::Node &node);
     void removeBelow(const QString &key);
 
@@ -47,8 +42,8 @@ private:
     QMap<QString, NetworkPolicy> m_policies; ///< by store key
     Keys m_calicoKeys;
     mutable std::optional<Calico> m_calico; ///< parsed on demand
-    store::Mirror m_policyMirror;
-    store::Mirror m_calicoMirror;
+    store::KeyMirror m_policyMirror;
+    store::KeyMirror m_calicoMirror;
 };
 
 } // namespace qd::policy

@@ -5,13 +5,15 @@
 #include "agent/kube/proxy/conntrack.h"
 #include "agent/kube/proxy/engine/table.h"
 #include "agent/kube/proxy/range_guard.h"
+#include "agent/network/firewall/chain.h"
+#include "agent/network/firewall/iptables.h"
 #include "agent/network/firewall/nftables.h"
-#include "agent/network/overlay/driver/firewall.h"
 #include "agent/network/overlay/driver/socket_address.h"
-#include "agent/network/overlay/engine/firewall_rules.h"
 #include "agent/network/overlay/firewall_keeper.h"
 #include "shared/async/async.h"
+#include "shared/async/retry.h"
 #include "shared/base/log.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::kube::proxy {
 namespace {
@@ -68,8 +70,6 @@ public:
         })
     {
         m_conntrackWorker.setMaxThreadCount(1);
-        m_timer.setSingleShot(true);
-        connect(&m_timer, &QTimer::timeout, this, &Proxy::wake);
         connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
             if (m_tracker.note(change) || (!m_hasStarted && change.kind() == Kind::Namespace))
                 m_timer.start(0);
@@ -87,19 +87,15 @@ private:
         if (!std::exchange(m_hasStarted, true)) {
             m_guard.start();
             m_context.hostFirewall->add(QStringLiteral("services"), admitLocalServices);
-            catchUp().spawn(this, [](const auto &) {});
+            catchUp().spawn(this, ignore);
         }
         if (!m_updating.isRunning())
-            m_updating = update().spawn(this, [](const auto &) {});
+            m_updating = update().spawn(this, ignore);
     }
 
     Task<> catchUp()
     {
-        for (;;) {
-            if (const auto synced = co_await m_context.cache.sync())
-                break;
-            co_await sleepFor(kSyncRetryDelay);
-        }
+        co_await retry(kSyncRetryDelay, &Cache::sync, &m_context.cache);
         m_isCurrent = true;
         m_needsAll = m_needsAll || !m_ownsTable;
         m_timer.start(0);
@@ -229,11 +225,11 @@ private:
     Ipv4 m_nodeIp;
     ServiceTracker m_tracker;
     Table m_table;
-    Nftables m_nftables;
+    network::Nftables m_nftables;
     RangeGuard m_guard;
     std::map<NodePort, FileDescriptor> m_reserved; ///< invalid while the port is taken
     QThreadPool m_conntrackWorker;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { wake(); }};
     TaskHandle m_updating;
     bool m_hasStarted = false;
     bool m_isCurrent = false; ///< the cache has caught up since the agent started

@@ -22,29 +22,22 @@ RangeGuard::RangeGuard(
     , m_membership(agent.membership)
     , m_events(agent.events)
     , m_nodesChanged(std::move(nodesChanged))
+    , m_timer([this] { check(); }, kRangeCheckDelayMs)
 {
     m_worker.setMaxThreadCount(1);
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, this, &RangeGuard::check);
 }
 
 void RangeGuard::start()
 {
     connect(&m_context.cache, &Cache::changed, this, [this](const Change &change) {
         if (change.kind() == Kind::Node && (!change.before || !change.after))
-            checkSoon();
+            m_timer.schedule();
     });
-    if (auto monitor = network::KernelMonitor::open([this] { checkSoon(); }))
+    if (auto monitor = network::KernelMonitor::open([this] { m_timer.schedule(); }))
         m_monitor = std::move(*monitor);
     else
         qCWarning(lcNode).noquote() << monitor.error().text();
     check();
-}
-
-void RangeGuard::checkSoon()
-{
-    if (!m_timer.isActive())
-        m_timer.start(kRangeCheckDelayMs);
 }
 
 void RangeGuard::check()

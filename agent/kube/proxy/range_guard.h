@@ -4,9 +4,9 @@
 #include "agent/cluster/control/feature.h"
 #include "agent/kube/core/context.h"
 #include "agent/network/overlay/driver/kernel_monitor.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QThreadPool>
-#include <QTimer>
 #include <set>
 
 namespace qd::kube::proxy {
@@ -25,7 +25,6 @@ public:
     bool isNodeAddress(network::Ipv4 address) const { return m_nodes.contains(address); }
 
 private:
-    void checkSoon();
     void check();
     void report(const QString &conflict);
 
@@ -35,7 +34,7 @@ private:
     std::function<void()> m_nodesChanged;
     std::set<network::Ipv4> m_nodes;
     std::unique_ptr<network::KernelMonitor> m_monitor;
-    QTimer m_timer;
+    SingleShotTimer m_timer;
     QThreadPool m_worker;
 };
 

@@ -4,6 +4,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/registry/engine/decision.h"
+#include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::registry {
@@ -17,13 +18,6 @@ constexpr qint64 kEventTtlSeconds = 3600;
 /// Well above the time for which a write can be in flight.
 constexpr qint64 kAllocationLockSeconds = 20;
 const QString kAllocationLock = storage::kRoot + "/ranges/lock";
-
-/// The key was not in the state that a conditional write expected.
-bool isLostRace(const Error &error)
-{
-    return error.code == store::etcdErrorCode(100) || error.code == store::etcdErrorCode(101) ||
-           error.code == store::etcdErrorCode(105);
-}
 
 struct Committed {
     Written written;
@@ -135,10 +129,7 @@ private:
         {
             if (index != 0)
                 store.write(
-                    {.kind = store::WriteRequest::Kind::Delete,
-                     .key = kAllocationLock,
-                     .prevIndex = index},
-                    [](const Result<store::Event> &) {});
+                    store::ifUnchanged(store::deleteRequest(kAllocationLock), index), ignore);
         }
     };
 
@@ -155,9 +146,7 @@ private:
     /// The store index of the write, once the cache has reached it.
     Task<quint64> send(store::WriteRequest request)
     {
-        auto write =
-            fromCallback<store::Event>([&](const auto &done) { m_store.write(request, done); });
-        const auto event = co_await write;
+        const auto event = co_await store::write(m_store, request);
         if (!event)
             co_return fail(event.error());
         co_await m_cache.reach(event->node.modifiedIndex);
@@ -166,11 +155,7 @@ private:
 
     Task<quint64> lockAllocations()
     {
-        const store::WriteRequest request{
-            .key = kAllocationLock,
-            .ttl = kAllocationLockSeconds,
-            .ttlGiven = true,
-            .prevExist = false};
+        const auto request = store::createRequest(kAllocationLock, {}, kAllocationLockSeconds);
         const qint64 deadlineMs = m_clock.monotonicMs() + 2000 * kAllocationLockSeconds;
         for (quint64 pauseMs = 4;; pauseMs = std::min<quint64>(2 * pauseMs, 250)) {
             const auto index = co_await send(request);
@@ -184,25 +169,17 @@ private:
 
     static Result<store::WriteRequest> requestFor(const Inputs &in, const Decision &decision)
     {
-        store::WriteRequest request{.key = storage::pathOf(in.key)};
-        if (in.current)
-            request.prevIndex = in.current->resourceVersion;
-        else
-            request.prevExist = false;
-        if (decision.action == Action::Delete) {
-            request.kind = store::WriteRequest::Kind::Delete;
-            return request;
-        }
-        request.value = storage::encode(decision.object);
-        if (request.value.size() > kMaxObjectBytes)
+        const QString path = storage::pathOf(in.key);
+        const quint64 index = in.current ? in.current->resourceVersion : 0;
+        if (decision.action == Action::Delete)
+            return store::ifUnchanged(store::deleteRequest(path), index);
+        const QByteArray value = storage::encode(decision.object);
+        if (value.size() > kMaxObjectBytes)
             return fail(
                 code::limit,
                 QStringLiteral("The object is larger than %1 bytes").arg(kMaxObjectBytes));
-        if (in.key.kind == Kind::Event) {
-            request.ttl = kEventTtlSeconds;
-            request.ttlGiven = true;
-        }
-        return request;
+        const qint64 ttl = in.key.kind == Kind::Event ? kEventTtlSeconds : 0;
+        return store::ifUnchanged(store::putRequest(path, value, ttl), index);
     }
 
     Committed resultOf(const Inputs &in, const Decision &decision, quint64 index) const

@@ -2,7 +2,9 @@
 #include "agent/kube/scheduling/scheduler.h"
 
 #include "agent/kube/scheduling/engine/pod_queue.h"
+#include "shared/async/retry.h"
 #include "shared/base/log.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::scheduling {
@@ -20,13 +22,11 @@ public:
         , m_leadership(leadership)
         , m_fleet(fleet)
     {
-        m_soon.setSingleShot(true);
-        connect(&m_soon, &QTimer::timeout, this, &PodScheduler::run);
         connect(&context.cache, &Cache::changed, this, &PodScheduler::apply);
         connect(&leadership, &Leadership::changed, this, &PodScheduler::followLeadership);
         connect(&fleet.engine(), &fleet::EngineRunner::planned, this, [this] {
             if (m_queue)
-                runSoon();
+                m_soon.schedule();
         });
         for (const Kind kind : {Kind::Node, Kind::Pod}) {
             for (const auto &entry : context.state().all(kind))
@@ -43,13 +43,7 @@ private:
         m_ledger.apply(change);
         if (m_queue)
             m_queue->apply(change);
-        runSoon();
-    }
-
-    void runSoon()
-    {
-        if (!m_soon.isActive())
-            m_soon.start(0);
+        m_soon.schedule();
     }
 
     void followLeadership()
@@ -62,19 +56,11 @@ private:
             m_queue.emplace(m_ledger);
             for (const ObjectPtr &pod : m_context.state().podsOnNode({}))
                 m_queue->add(pod);
-            runSoon();
+            m_soon.schedule();
         });
     }
 
-    Task<> catchUp()
-    {
-        for (;;) {
-            const auto synced = co_await m_context.cache.sync();
-            if (synced)
-                co_return {};
-            co_await sleepFor(kRetryDelay);
-        }
-    }
+    Task<> catchUp() { return retry(kRetryDelay, &Cache::sync, &m_context.cache); }
 
     void run()
     {
@@ -93,7 +79,7 @@ private:
             ++m_inFlight;
             write(*decision).spawn(this, [this](const Result<void> &) {
                 --m_inFlight;
-                runSoon();
+                m_soon.schedule();
             });
         }
         publishNews(); // fleet's next round must see the assumed pods
@@ -148,7 +134,7 @@ private:
     Ledger m_ledger;
     std::optional<PodQueue> m_queue;
     TaskHandle m_takeover;
-    QTimer m_soon;
+    SingleShotTimer m_soon{[this] { run(); }};
     int m_inFlight = 0;
 };
 

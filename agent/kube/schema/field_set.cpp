@@ -150,7 +150,7 @@ FieldSet claimChildren(const Place &place, const QJsonValue &value, QString &err
     FieldSet result;
     if (place.isAtomic())
         return result;
-    const Field *list = place.isList() ? place.collection : nullptr;
+    const Field *list = place.list();
     const QJsonObject children = list ? itemsByStep(*list, value) : value.toObject();
     if (list && children.size() != value.toArray().size())
         error = list->name + ": duplicate entries for key [" + list->keys.join(u',') + u']';

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/schema/table.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
-
-#include <QCryptographicHash>
 
 namespace qd::kube::schema {
 namespace {
@@ -164,9 +163,7 @@ QJsonObject pathItemOf(const Resource &resource, const QString &schema, const QJ
 
 QByteArray openApiIndex()
 {
-    static const QString hash = QString::fromLatin1(
-        QCryptographicHash::hash(QByteArray(kFieldTable) + QD_VERSION, QCryptographicHash::Sha256)
-            .toHex());
+    static const QString hash = sha256Hex(QByteArray(kFieldTable) + QD_VERSION);
     QJsonObject paths;
     for (const Resource &resource : resources()) {
         const QString path = documentPathOf(resource);

@@ -2,9 +2,9 @@
 #include "agent/kube/schema/patch.h"
 
 #include "agent/kube/schema/schema.h"
+#include "shared/base/json_text.h"
 #include "shared/formats/kube/status.h"
 
-#include <QJsonDocument>
 #include <QSet>
 #include <algorithm>
 
@@ -217,10 +217,7 @@ private:
 
 QString jsonText(const QJsonValue &value)
 {
-    QJsonArray wrapper;
-    wrapper.append(value);
-    const QByteArray text = QJsonDocument(wrapper).toJson(QJsonDocument::Compact);
-    return QString::fromUtf8(text.constData() + 1, text.size() - 2);
+    return QString::fromUtf8(compactJson(value));
 }
 
 Entries toEntries(const QJsonObject &object)

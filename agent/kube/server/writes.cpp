@@ -3,6 +3,7 @@
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
+#include "shared/async/run_all.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
@@ -75,12 +76,11 @@ Result<DeleteOptions> deleteOptionsOf(Call &call)
 }
 
 /// The state that the workers of a deletecollection share.
-struct Deletions : QObject {
+struct Deletions {
     std::deque<ObjectPtr> pending;
     DeleteOptions options;
     Page removed;
     Result<void> result;
-    int workers = kConcurrentDeletes;
 };
 
 Task<> deletePending(Api &api, Deletions &deletions)
@@ -199,17 +199,13 @@ Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
     deletions.pending.assign(page.objects.begin(), page.objects.end());
     deletions.options = *options;
     deletions.removed.next = page.next;
-    auto finished = fromCallback<void>([&](const auto &done) {
-        for (int worker = 0; worker < kConcurrentDeletes; ++worker) {
-            deletePending(context.api, deletions)
-                .spawn(&deletions, [&deletions, done](const Result<void> &) {
-                    if (--deletions.workers == 0)
-                        done(deletions.result);
-                });
-        }
-    });
-    if (const auto deleted = co_await finished; !deleted)
-        co_return fail(deleted.error());
+    std::vector<Task<>> workers;
+    workers.reserve(kConcurrentDeletes);
+    for (int worker = 0; worker < kConcurrentDeletes; ++worker)
+        workers.push_back(deletePending(context.api, deletions));
+    auto finished = runAll(std::move(workers));
+    co_await finished;
+    QD_CO_TRY(deletions.result);
     const View view(*call->route.resource);
     co_return jsonResponse(200, view.list(deletions.removed, from.revision, context.nowMs()));
 }

@@ -6,6 +6,7 @@
 #include "agent/kube/streams/attachments.h"
 #include "agent/kube/streams/responders.h"
 #include "agent/kube/streams/usage.h"
+#include "shared/async/run_all.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 
@@ -75,7 +76,7 @@ public:
             else if (!object->nodeName.isEmpty())
                 requests[object->nodeName].uids.append(object->uid);
         }
-        auto sampling = fromCallback<UsageTable>([&](auto done) { sampleNodes(requests, done); });
+        auto sampling = sampleNodes(std::move(requests));
         const auto table = co_await sampling;
         QJsonArray items;
         for (const ObjectPtr &object : objects) {
@@ -166,23 +167,21 @@ private:
     }
 
     /// Samples the nodes concurrently. Those that fail are left out.
-    void sampleNodes(
-        const std::map<QString, api::PodUsageRequest> &requests,
-        const std::function<void(Result<UsageTable>)> &done)
+    Task<UsageTable> sampleNodes(std::map<QString, api::PodUsageRequest> requests)
     {
-        if (requests.empty())
-            return done(UsageTable());
-        const auto table = std::make_shared<UsageTable>();
-        const auto pending = std::make_shared<size_t>(requests.size());
+        std::vector<Task<Usages>> tasks;
+        tasks.reserve(requests.size());
+        for (const auto &request : requests)
+            tasks.push_back(sampleNode(request.first, request.second));
+        auto all = runAll(std::move(tasks));
+        auto results = co_await all;
+        UsageTable table;
         for (const auto &request : requests) {
-            const auto collect = [=, nodeName = request.first](const Result<Usages> &usages) {
-                for (const api::ResourceUsage &usage : usages.value_or(Usages()).items)
-                    (*table)[{nodeName, usage.uid}].append(usage);
-                if (--*pending == 0)
-                    done(*table);
-            };
-            sampleNode(request.first, request.second).spawn(this, collect);
+            const Usages usages = results->takeFirst().value_or(Usages());
+            for (const api::ResourceUsage &usage : usages.items)
+                table[{request.first, usage.uid}].append(usage);
         }
+        co_return table;
     }
 
     Context m_context;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/streams/usage.h"
 
-#include "shared/os/text_file.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 
 namespace qd::kube::streams {
 namespace {
@@ -16,35 +17,21 @@ struct UsageSample {
 /// By pod UID and container name, which are both empty for the node.
 using UsageSamples = std::map<std::pair<QString, QString>, UsageSample>;
 
-/// The numbers on the line of a /proc file that starts with `label`.
-QList<qint64> procNumbers(const QByteArray &text, const QByteArray &label)
-{
-    QList<qint64> numbers;
-    for (const QByteArray &line : text.split('\n')) {
-        if (!line.startsWith(label))
-            continue;
-        for (const QByteArray &word : line.sliced(label.size()).simplified().split(' '))
-            numbers.append(word.toLongLong());
-    }
-    return numbers;
-}
-
 std::optional<containers::Counters> nodeCounters()
 {
-    const auto read = [](const char *path) {
-        return readFileBytes(QString::fromLatin1(path), kMaxProcFileBytes).value_or(QByteArray());
-    };
-    const QByteArray memory = read("/proc/meminfo");
-    const QList<qint64> totalKiB = procNumbers(memory, "MemTotal:");
-    const QList<qint64> availableKiB = procNumbers(memory, "MemAvailable:");
+    const QByteArray memory = readOrEmpty("/proc/meminfo", kMaxProcFileBytes);
+    const qint64 totalKiB = numberAfter(memory, "MemTotal:");
+    const qint64 availableKiB = numberAfter(memory, "MemAvailable:");
     // user, nice, system, idle, iowait, irq, softirq
-    const QList<qint64> ticks = procNumbers(read("/proc/stat"), "cpu ");
-    if (totalKiB.isEmpty() || availableKiB.isEmpty() || ticks.size() < 7)
+    const QByteArrayList ticks = wordsAfter(readOrEmpty("/proc/stat", kMaxProcFileBytes), "cpu ");
+    if (totalKiB < 0 || availableKiB < 0 || ticks.size() < 7)
         return std::nullopt;
-    const qint64 busyTicks = ticks[0] + ticks[1] + ticks[2] + ticks[5] + ticks[6];
+    qint64 busyTicks = 0;
+    for (const int column : {0, 1, 2, 5, 6})
+        busyTicks += ticks[column].toLongLong();
     return containers::Counters{
         .cpuUs = busyTicks * (1'000'000 / sysconf(_SC_CLK_TCK)),
-        .memoryBytes = (totalKiB[0] - availableKiB[0]) * 1024};
+        .memoryBytes = (totalKiB - availableKiB) * 1024};
 }
 
 Task<UsageSamples> takeSamples(LocalPods *pods, const Clock *clock, QStringList uids)

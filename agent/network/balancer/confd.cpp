@@ -89,7 +89,7 @@ public:
             return void(runOnce().spawn(
                 this, [](const Result<void> &done) { QCoreApplication::exit(done ? 0 : 1); }));
         for (const TemplateResource &resource : std::as_const(m_resources))
-            follow(resource).spawn(this, [](const Result<void> &) {});
+            follow(resource).spawn(this, ignore);
     }
 
     Result<void> logged(Result<void> outcome) const

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/balancer/confd_files.h"
 
+#include "shared/base/invalid.h"
 #include "shared/base/nesting_limits.h"
 
 #include <grp.h>
@@ -22,9 +23,9 @@ Result<toml::table> parseTomlTable(const QByteArray &text)
         toml::parse(std::string_view(text.constData(), size_t(text.size())));
     if (parsed)
         return std::move(parsed).table();
-    return fail(
-        code::badInput, QStringLiteral("line %1: ").arg(parsed.error().source().begin.line) +
-                            QString::fromStdString(std::string(parsed.error().description())));
+    return invalid(
+        QStringLiteral("line %1: ").arg(parsed.error().source().begin.line) +
+        QString::fromStdString(std::string(parsed.error().description())));
 }
 
 /// The values as text, by key. Only `listKey` may hold a list.
@@ -36,7 +37,7 @@ flattenTomlTable(const toml::table &table, const QStringList &known, const QStri
         const QString name = QString::fromStdString(std::string(key.str()));
         const QString where = QStringLiteral("line %1: ").arg(node.source().begin.line);
         if (!known.contains(name))
-            return fail(code::badInput, where + QStringLiteral("unknown key \"%1\"").arg(name));
+            return invalid(where + QStringLiteral("unknown key \"%1\"").arg(name));
         std::vector<const toml::node *> items{&node};
         if (node.is_array() && name == listKey) {
             items.clear();
@@ -51,9 +52,7 @@ flattenTomlTable(const toml::table &table, const QStringList &known, const QStri
             else if (item->is_integer() && name != u"mode")
                 out[name].append(QString::number(item->as_integer()->get()));
             else
-                return fail(
-                    code::badInput,
-                    where + QStringLiteral("expected a string for \"%1\"").arg(name));
+                return invalid(where + QStringLiteral("expected a string for \"%1\"").arg(name));
         }
     }
     return out;
@@ -67,8 +66,7 @@ resourceNumber(const Flags &values, const char *name, int base, uint highest)
     if (values.text(name).isEmpty())
         return std::nullopt;
     if (!ok || number > highest)
-        return fail(
-            code::badInput, QStringLiteral("invalid %1 \"%2\"").arg(name, values.text(name)));
+        return invalid(QStringLiteral("invalid %1 \"%2\"").arg(name, values.text(name)));
     return number;
 }
 
@@ -81,7 +79,7 @@ Result<TemplateResource> parseTemplateResource(const QByteArray &text)
         return fail(document.error());
     const toml::table *const table = (*document)["template"].as_table();
     if (table == nullptr || document->size() != 1)
-        return fail(code::badInput, "expected exactly one table, [template]");
+        return invalid("expected exactly one table, [template]");
     const auto values = flattenTomlTable(
         *table,
         {"src", "dest", "keys", "prefix", "uid", "gid", "owner", "group", "mode", "check_cmd",
@@ -90,10 +88,10 @@ Result<TemplateResource> parseTemplateResource(const QByteArray &text)
     if (!values)
         return fail(values.error());
     if (values->text("src").isEmpty())
-        return fail(code::badInput, "empty src template");
+        return invalid("empty src template");
     for (const char *required : {"dest", "keys"}) {
         if (values->text(required).isEmpty())
-            return fail(code::badInput, QStringLiteral("\"%1\" is required").arg(required));
+            return invalid(QStringLiteral("\"%1\" is required").arg(required));
     }
     const auto uid = resourceNumber(*values, "uid", 10, UINT_MAX - 1);
     const auto gid = resourceNumber(*values, "gid", 10, UINT_MAX - 1);
@@ -113,13 +111,13 @@ Result<TemplateResource> parseTemplateResource(const QByteArray &text)
     if (const QString name = values->text("owner"); !name.isEmpty() && !out.uid) {
         const passwd *const user = getpwnam(qUtf8Printable(name));
         if (user == nullptr)
-            return fail(code::badInput, QStringLiteral("unknown owner \"%1\"").arg(name));
+            return invalid(QStringLiteral("unknown owner \"%1\"").arg(name));
         out.uid = user->pw_uid;
     }
     if (const QString name = values->text("group"); !name.isEmpty() && !out.gid) {
         const group *const found = getgrnam(qUtf8Printable(name));
         if (found == nullptr)
-            return fail(code::badInput, QStringLiteral("unknown group \"%1\"").arg(name));
+            return invalid(QStringLiteral("unknown group \"%1\"").arg(name));
         out.gid = found->gr_gid;
     }
     return out;

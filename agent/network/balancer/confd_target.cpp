@@ -3,12 +3,13 @@
 
 #include "agent/network/balancer/engine/template_renderer.h"
 #include "agent/network/balancer/engine/template_syntax.h"
+#include "shared/base/invalid.h"
+#include "shared/os/process.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
 #include <QFileInfo>
 #include <QHostInfo>
-#include <QProcess>
 #include <QTemporaryFile>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -54,9 +55,7 @@ Result<QString> renderSource(const QString &path, const KeyValues &values)
     if (!text)
         return fail(text.error());
     if (const int line = firstNonUtf8Line(*text))
-        return fail(
-            code::badInput,
-            QStringLiteral("%1: line %2 is not UTF-8").arg(path, QString::number(line)));
+        return invalid(QStringLiteral("%1: line %2 is not UTF-8").arg(path, QString::number(line)));
     TemplateFunctions functions = confdFunctions(values);
     functions.insert(machineFunctions());
     return renderTemplate(QString::fromUtf8(*text), functions).map_error([&](const Error &why) {
@@ -66,12 +65,13 @@ Result<QString> renderSource(const QString &path, const KeyValues &values)
 
 Result<void> runShell(const QString &command)
 {
-    const int status = QProcess::execute("/bin/sh", {"-c", command});
-    if (status == 0)
-        return {};
-    return fail(
-        code::io, status < 0 ? QStringLiteral("the command was killed or could not start")
-                             : QStringLiteral("exit status %1").arg(status));
+    const auto ran =
+        os::runBlocking({.arguments = {"/bin/sh", "-c", command}, .forwardsOutput = true});
+    if (!ran || ran->exitCode > 128)
+        return fail(code::io, "the command was killed or could not start");
+    if (ran->exitCode != 0)
+        return fail(code::io, QStringLiteral("exit status %1").arg(ran->exitCode));
+    return {};
 }
 
 struct TargetFile {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/balancer/etcd_keys.h"
 
+#include "shared/base/invalid.h"
 #include "shared/base/nesting_limits.h"
-#include "shared/net/http/exchange.h"
+#include "shared/net/http/fetch.h"
 #include "shared/net/http/url.h"
-#include "shared/os/text_file.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
@@ -23,6 +23,12 @@ void collectValues(const QJsonObject &node, KeyValues &out)
         out.insert(node["key"].toString(), node["value"].toString());
     for (const auto &child : node["nodes"].toArray())
         collectValues(child.toObject(), out);
+}
+
+quint64 etcdIndexOf(const http::Response &response)
+{
+    static const QRegularExpression index(R"((?im)^X-Etcd-Index:\s*(\d+))");
+    return index.match(QString::fromLatin1(response.fields)).captured(1).toULongLong();
 }
 
 Error etcdRefusal(int status, const QByteArray &body)
@@ -45,54 +51,6 @@ Error etcdRefusal(int status, const QByteArray &body)
 
 } // namespace
 
-/// One request to the current endpoint. `done` runs from the event loop and may destroy the call.
-class EtcdKeys::Call {
-public:
-    Call(
-        const EtcdKeys &client, const QByteArray &method, const QString &key,
-        const QByteArray &query, int readMs, const std::function<void(Result<Reply>)> &done)
-    {
-        const QUrl &url = client.m_endpoints[client.m_current];
-        const auto finish = [this, done, place = url.toString()](const Result<void> &how) {
-            QTimer::singleShot(
-                0, m_exchange.get(),
-                [done, reply = how ? Result<Reply>(m_reply) : fail(how.error().during(place))] {
-                    done(reply);
-                });
-        };
-        http::Exchange::Ears ears{.end = finish};
-        ears.head = [this](const http::AnswerReader::Head &head) {
-            static const QRegularExpression index(R"((?im)^X-Etcd-Index:\s*(\d+))");
-            m_reply.status = head.status;
-            m_reply.index = index.match(QString::fromLatin1(head.fields)).captured(1).toULongLong();
-        };
-        ears.part = [this, finish](const QByteArray &part) {
-            if (m_reply.body.append(part).size() <= kMaxEtcdListingBytes)
-                return;
-            m_exchange->pause();
-            finish(fail(sizeLimitError(kMaxEtcdListingBytes)));
-        };
-        const bool isPut = method == "PUT";
-        const QByteArray body = isPut ? query : QByteArray();
-        const QByteArray request =
-            method + " /v2/keys" + http::percentEncodedPath(key.toUtf8()) +
-            (isPut ? "" : '?' + query) +
-            " HTTP/1.1\r\nHost: " + url.authority(QUrl::FullyEncoded).toLatin1() + "\r\n" +
-            client.m_authorization +
-            "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: " +
-            QByteArray::number(body.size()) + "\r\n\r\n" + body;
-        http::Exchange::Place place{url.host(), quint16(url.port(2379))};
-        if (url.scheme() == u"https")
-            place.tls = client.m_tls;
-        m_exchange.reset(new http::Exchange(
-            place, request, {kEtcdDialMs, kEtcdReplyMs, readMs}, std::move(ears)));
-    }
-
-private:
-    Reply m_reply;
-    std::unique_ptr<http::Exchange> m_exchange;
-};
-
 Result<EtcdKeys> EtcdKeys::create(const Setup &setup)
 {
     QString given = setup.endpoints.join(u',');
@@ -109,10 +67,8 @@ Result<EtcdKeys> EtcdKeys::create(const Setup &setup)
             QUrl::StrictMode);
         if ((url.scheme() != u"http" && url.scheme() != u"https") || url.host().isEmpty() ||
             url.path().size() > 1 || !url.userInfo().isEmpty())
-            return fail(
-                code::badInput,
-                QStringLiteral("invalid etcd endpoint \"%1\"; expected http://HOST:PORT")
-                    .arg(each));
+            return invalid(QStringLiteral("invalid etcd endpoint \"%1\"; expected http://HOST:PORT")
+                               .arg(each));
         out.m_endpoints.append(url);
     }
     const auto tls = http::clientTls(setup.tls);
@@ -125,16 +81,33 @@ Result<EtcdKeys> EtcdKeys::create(const Setup &setup)
     return out;
 }
 
+/// One request to the current endpoint.
+Task<http::Response> EtcdKeys::call(QByteArray method, QString key, QByteArray query, int readMs)
+{
+    const QUrl url = m_endpoints[m_current];
+    http::Exchange::Place place{url.host(), quint16(url.port(2379))};
+    if (url.scheme() == u"https")
+        place.tls = m_tls;
+    const bool isPut = method == "PUT";
+    const QByteArray request = http::formatRequest(
+        method, "/v2/keys" + http::percentEncodedPath(key.toUtf8()) + (isPut ? "" : '?' + query),
+        url.authority(QUrl::FullyEncoded).toLatin1(),
+        m_authorization + "Content-Type: application/x-www-form-urlencoded\r\n",
+        isPut ? query : QByteArray());
+    auto sent =
+        http::fetch(place, request, {kEtcdDialMs, kEtcdReplyMs, readMs}, kMaxEtcdListingBytes);
+    auto response = co_await sent;
+    if (!response)
+        co_return fail(response.error().during(url.toString()));
+    co_return response;
+}
+
 /// All requests of this client can safely be repeated.
-Task<EtcdKeys::Reply> EtcdKeys::send(QByteArray method, QString key, QByteArray query)
+Task<http::Response> EtcdKeys::send(QByteArray method, QString key, QByteArray query)
 {
     for (qsizetype left = m_endpoints.size();;) {
         const qsizetype used = m_current;
-        std::unique_ptr<Call> call;
-        auto sent = fromCallback<Reply>([&](auto done) {
-            call = std::make_unique<Call>(*this, method, key, query, kEtcdReplyMs, done);
-        });
-        auto reply = co_await sent;
+        auto reply = co_await call(method, key, query, kEtcdReplyMs);
         if (reply && reply->status >= 500)
             reply = fail(etcdRefusal(reply->status, reply->body));
         if (!reply)
@@ -149,7 +122,7 @@ Task<EtcdKeys::Listing> EtcdKeys::list(QString key)
     const auto reply = co_await send("GET", key, "quorum=true&recursive=true");
     if (!reply)
         co_return fail(reply.error());
-    Listing out{{}, reply->status == 200, reply->index};
+    Listing out{{}, reply->status == 200, etcdIndexOf(*reply)};
     if (!out.exists) {
         const Error why = etcdRefusal(reply->status, reply->body);
         co_return why.code == code::notFound ? Result<Listing>(out) : fail(why);
@@ -166,10 +139,10 @@ Task<EtcdKeys::Listing> EtcdKeys::list(QString key)
 Task<> EtcdKeys::nextChange(QStringList keys, quint64 index)
 {
     const QByteArray query = "wait=true&recursive=true&waitIndex=" + QByteArray::number(index + 1);
-    std::vector<std::unique_ptr<Call>> calls;
-    auto first = fromCallback<Reply>([&](auto done) {
+    QObject scope; // cancels the remaining calls
+    auto first = fromCallback<http::Response>([&](auto done) {
         for (const QString &key : keys)
-            calls.push_back(std::make_unique<Call>(*this, "GET", key, query, kEtcdWatchMs, done));
+            call("GET", key, query, kEtcdWatchMs).spawn(&scope, done);
     });
     const auto reply = co_await first;
     if (!reply && reply.error().code != code::deadline)
@@ -186,7 +159,7 @@ Task<> EtcdKeys::set(QString key, QByteArray value, int ttlSeconds)
     const auto reply = co_await send("PUT", key, form);
     if (reply && reply->status >= 300)
         co_return fail(etcdRefusal(reply->status, reply->body));
-    co_return reply.map([](const Reply &) {});
+    co_return reply.map([](const http::Response &) {});
 }
 
 Task<> EtcdKeys::remove(QString key)
@@ -194,7 +167,7 @@ Task<> EtcdKeys::remove(QString key)
     const auto reply = co_await send("DELETE", key, "recursive=true");
     if (reply && reply->status >= 300)
         co_return fail(etcdRefusal(reply->status, reply->body));
-    co_return reply.map([](const Reply &) {});
+    co_return reply.map([](const http::Response &) {});
 }
 
 } // namespace qd::balancer

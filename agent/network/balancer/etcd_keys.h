@@ -4,6 +4,7 @@
 #include "agent/network/balancer/engine/confd_functions.h"
 #include "shared/async/task.h"
 #include "shared/net/http/client_tls.h"
+#include "shared/net/http/message.h"
 
 #include <QJsonObject>
 #include <QUrl>
@@ -41,15 +42,9 @@ public:
     Task<> remove(QString key);
 
 private:
-    struct Reply {
-        int status = 0;
-        quint64 index = 0;
-        QByteArray body;
-    };
-    class Call;
-
     EtcdKeys() = default;
-    Task<Reply> send(QByteArray method, QString key, QByteArray query);
+    Task<http::Response> call(QByteArray method, QString key, QByteArray query, int readMs);
+    Task<http::Response> send(QByteArray method, QString key, QByteArray query);
 
     QList<QUrl> m_endpoints;
     qsizetype m_current = 0;

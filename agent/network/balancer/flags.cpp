@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/balancer/flags.h"
 
+#include "shared/base/invalid.h"
 #include "shared/options/go_parser.h"
 
 #include <QCoreApplication>
@@ -28,15 +29,14 @@ Result<Flags> Flags::parse(const QStringList &arguments, const QList<Flag> &know
     for (options::GoParser parser(arguments); !parser.atEnd();) {
         const options::Token token = parser.next(specs);
         if (token.kind == Kind::MissingValue)
-            return fail(code::badInput, "flag needs an argument: -" + token.name);
+            return invalid("flag needs an argument: -" + token.name);
         if (token.kind == Kind::UnknownOption)
-            return fail(code::badInput, "flag provided but not defined: -" + token.name);
+            return invalid("flag provided but not defined: -" + token.name);
         if (token.kind != Kind::Option)
-            return fail(
-                code::badInput, QStringLiteral("unexpected argument \"%1\"").arg(token.text));
+            return invalid(QStringLiteral("unexpected argument \"%1\"").arg(token.text));
         if (!specs[token.specIndex].takesValue &&
             !(kSwitchOn + kSwitchOff).contains(token.value, Qt::CaseInsensitive))
-            return fail(code::badInput, QStringLiteral("-%1 takes true or false").arg(token.name));
+            return invalid(QStringLiteral("-%1 takes true or false").arg(token.name));
         out[token.name == u"h" ? "help" : token.name].append(token.value);
     }
     return out;
@@ -59,10 +59,8 @@ Result<int> Flags::number(const char *name, int fallback, int lowest, int highes
     const int given = text(name, QString::number(fallback)).toInt(&ok);
     if (ok && given >= lowest && given <= highest)
         return given;
-    return fail(
-        code::badInput,
-        QStringLiteral("invalid -%1 \"%2\"; expected a number from %3 to %4")
-            .arg(name, text(name), QString::number(lowest), QString::number(highest)));
+    return invalid(QStringLiteral("invalid -%1 \"%2\"; expected a number from %3 to %4")
+                       .arg(name, text(name), QString::number(lowest), QString::number(highest)));
 }
 
 void printHelp(const char *introduction, const QList<Flag> &known)
@@ -94,8 +92,7 @@ Result<void> CommandLog::setLevel(const QString &name)
         {"WARN", "WARNING"}, {"FATAL", "ERROR"}, {"PANIC", "ERROR"}};
     const qsizetype at = kSeverityNames.indexOf(aliases.value(name.toUpper(), name.toUpper()));
     if (at < 0)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("invalid log level \"%1\"; expected debug, info, warn or error")
                 .arg(name));
     m_level = Severity(at);

@@ -2,6 +2,7 @@
 #include "agent/network/balancer/commands.h"
 #include "agent/network/balancer/router_api.h"
 #include "agent/network/balancer/router_proxy.h"
+#include "shared/base/invalid.h"
 #include "shared/net/http/server.h"
 #include "shared/net/http/site_guard.h"
 #include "shared/net/http/url.h"
@@ -50,8 +51,7 @@ Result<void> listenAt(http::Server &server, const QString &address, const Result
                                     ? QHostAddress::AnyIPv4
                                     : QHostAddress(address == u"localhost" ? "127.0.0.1" : address);
     if (parsed.isNull())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("invalid interface \"%1\"; expected an IP address").arg(address));
     return port.and_then([&](int number) { return server.listen(parsed, quint16(number)); });
 }
@@ -75,8 +75,7 @@ public:
         m_prefix =
             u'/' + flags.text("etcdKey", "vulcand").split(u'/', Qt::SkipEmptyParts).join(u'/');
         if (m_prefix == u"/" || flags.text("log", "console") != u"console")
-            return fail(
-                code::badInput,
+            return invalid(
                 m_prefix == u"/" ? "-etcdKey must name a directory" : "-log must be console");
         const auto connections = flags.number("maxConnections", 1024, 1, 1'000'000);
         const auto bodyBytes = flags.number("maxBodyBytes", 1 << 20, 0, 1 << 30);
@@ -108,7 +107,7 @@ public:
                     m_api, flags.text("apiInterface", "127.0.0.1"),
                     flags.number("apiPort", 8182, 1, 65535));
             })
-            .map([this] { follow().spawn(this, [](const Result<void> &) {}); });
+            .map([this] { follow().spawn(this, ignore); });
     }
 
 private:

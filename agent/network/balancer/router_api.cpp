@@ -2,9 +2,10 @@
 #include "agent/network/balancer/router_api.h"
 
 #include "agent/network/balancer/engine/routing_table.h"
+#include "shared/base/json_text.h"
+#include "shared/base/string_utils.h"
 
 #include <QJsonArray>
-#include <QJsonDocument>
 
 namespace qd::balancer {
 namespace {
@@ -55,8 +56,7 @@ QMap<QString, QJsonObject> storedObjects(const ApiCollection &collection, const 
 Result<void>
 checkPosted(const ApiCollection &collection, const QJsonObject &object, const RoutingTable &table)
 {
-    static const QRegularExpression name(R"(\A[A-Za-z0-9][\w.:@-]{0,199}\z)");
-    if (!name.match(fieldOf(object, u"Id").toString()).hasMatch())
+    if (!matchesWhole(fieldOf(object, u"Id").toString(), R"([A-Za-z0-9][\w.:@-]{0,199})"))
         return fail(
             code::badInput, collection.type + ".Id must be 1 to 200 letters, digits and _.:@-");
     if (collection.type == u"Backend")
@@ -88,7 +88,7 @@ Task<QJsonObject> postObject(
         co_return fail(ttlMs.error());
     const QString key =
         prefix + collection.directory + u'/' + fieldOf(object, u"Id").toString() + collection.leaf;
-    const QByteArray value = QJsonDocument(object).toJson(QJsonDocument::Compact);
+    const QByteArray value = compactJson(object);
     const auto written = co_await etcd.set(key, value, (*ttlMs + 999) / 1'000);
     co_return written.map([&] { return object; });
 }

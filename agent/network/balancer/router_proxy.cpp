@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/balancer/router_proxy.h"
 
+#include "shared/base/json_text.h"
 #include "shared/net/http/client.h"
-#include "shared/net/http/exchange.h"
+#include "shared/net/http/fetch.h"
 #include "shared/net/http/site_guard.h"
-
-#include <QJsonDocument>
 
 namespace qd::balancer {
 namespace {
@@ -18,8 +17,8 @@ http::Response routerError(int status, const char *message)
     return jsonResponse(status, {{"error", message}});
 }
 
-/// Everything of the forwarded request after its Host header.
-QByteArray forwardedRest(const http::Request &request, const RouterFrontend &frontend)
+/// The forwarded request's header fields, except Host and Content-Length.
+QByteArray forwardedFields(const http::Request &request, const RouterFrontend &frontend)
 {
     QByteArrayList dropped{
         "connection",
@@ -55,9 +54,7 @@ QByteArray forwardedRest(const http::Request &request, const RouterFrontend &fro
     add("X-Forwarded-Proto", "http");
     add("X-Forwarded-Host", request.field("Host"));
     out += "X-Forwarded-For: " + chain + request.client->address() + "\r\nConnection: close\r\n";
-    if (!request.body.isEmpty() || !http::onlyReads(request.method))
-        out += "Content-Length: " + QByteArray::number(request.body.size()) + "\r\n";
-    return out.append("\r\n").append(request.body);
+    return out;
 }
 
 } // namespace
@@ -72,9 +69,11 @@ public:
 
     http::Answer answer;
     http::Method method = http::Method::Get;
-    QByteArray line;
+    QByteArray methodName;
+    QByteArray target;
     QByteArray host; ///< empty: the server's
-    QByteArray rest;
+    QByteArray fields;
+    std::optional<QByteArray> body;
     http::Exchange::Times times;
     QList<QUrl> servers; ///< the first is being tried
 
@@ -88,7 +87,7 @@ public:
         const QByteArray name =
             host.isEmpty() ? url.authority(QUrl::FullyEncoded).toLatin1() : host;
         m_exchange.reset(new http::Exchange(
-            place, line + "Host: " + name + "\r\n" + rest, times,
+            place, http::formatRequest(methodName, target, name, fields, body), times,
             {guarded(&Transfer::begin), guarded(&Transfer::relay), guarded(&Transfer::finish)}));
     }
 
@@ -199,13 +198,15 @@ void RouterProxy::handle(const http::Request &request, const http::Answer &answe
     const auto transfer = std::make_shared<Transfer>(*this);
     transfer->answer = answer;
     transfer->method = request.method;
-    transfer->line.append(request.methodName).append(' ').append(request.path);
-    transfer->line.append(request.query.isEmpty() ? "" : "?")
-        .append(request.query)
-        .append(" HTTP/1.1\r\n");
+    transfer->methodName.append(request.methodName);
+    transfer->target.append(request.path)
+        .append(request.query.isEmpty() ? "" : "?")
+        .append(request.query);
     if (frontend->passesHost)
         transfer->host = request.field("Host").toByteArray();
-    transfer->rest = forwardedRest(request, *frontend);
+    transfer->fields = forwardedFields(request, *frontend);
+    if (!request.body.isEmpty() || !http::onlyReads(request.method))
+        transfer->body = request.body.toByteArray();
     const int readMs = backend.readMs > 0 ? backend.readMs : m_defaults.readMs;
     transfer->times = {backend.dialMs > 0 ? backend.dialMs : m_defaults.dialMs, readMs, readMs};
     transfer->servers = serversInTurn(frontend->backendId, backend);
@@ -215,9 +216,7 @@ void RouterProxy::handle(const http::Request &request, const http::Answer &answe
 
 http::Response jsonResponse(int status, const QJsonObject &object)
 {
-    return {
-        status, "Content-Type: application/json\r\n",
-        QJsonDocument(object).toJson(QJsonDocument::Compact)};
+    return {status, "Content-Type: application/json\r\n", compactJson(object)};
 }
 
 } // namespace qd::balancer

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/firewall/nftables.h"
 
-#include <QProcess>
-#include <QStandardPaths>
-#include <QTimer>
-#include <sys/mman.h>
+#include "shared/os/process.h"
+
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <linux/netlink.h>
 
-namespace qd::kube::proxy {
+namespace qd::network {
 namespace {
 
 // NFNLGRP_NFTABLES and struct nfgenmsg. libnetfilter_conntrack hides the kernel's header.
@@ -34,36 +31,24 @@ bool isAboutTable(const nlmsghdr *message, const QByteArray &name)
 
 Task<> Nftables::apply(QByteArray script)
 {
-    QString program = QStandardPaths::findExecutable(QStringLiteral("nft"));
-    if (program.isEmpty())
-        program = QStandardPaths::findExecutable(QStringLiteral("nft"), {"/usr/sbin", "/sbin"});
+    const QString program = os::findProgram(QStringLiteral("nft"));
     if (program.isEmpty())
         co_return fail(code::notFound, "nft was not found; install the package nftables");
     if (const auto subscribed = subscribe(); !subscribed)
         co_return subscribed;
 
-    // nft reads a file, not a pipe: if the agent died while writing, nft would apply half a script.
-    const FileDescriptor input(memfd_create("nft", MFD_CLOEXEC));
-    if (!input.isValid() || write(input.get(), script.data(), script.size()) != script.size())
-        co_return fail(code::io, "Cannot write the rules: " + qt_error_string(errno));
-    const QScopedPointer<QProcess, QScopedPointerDeleteLater> process(new QProcess);
-    process->setStandardInputFile(QStringLiteral("/proc/self/fd/%1").arg(input.get()));
-    auto ended = fromCallback<void>([&](const auto &done) {
-        const auto finish = [done] { done(Result<void>()); };
-        QObject::connect(process.get(), &QProcess::finished, finish);
-        QObject::connect(process.get(), &QProcess::errorOccurred, finish);
-        QTimer::singleShot(kNftTimeoutMs, process.get(), &QProcess::kill);
-        process->start(program, {"-f", "-"}, QIODevice::ReadOnly);
-        m_childPid = process->processId();
-    });
-    co_await ended;
+    os::Command command{{program, "-f", "-"}, kNftTimeoutMs, std::move(script)};
+    command.started = [this](int pid) { m_childPid = pid; };
+    const auto ran = co_await os::run(command);
     readEvents();
     m_childPid = 0;
-    if (process->error() != QProcess::UnknownError)
-        co_return fail(code::io, "nft: " + process->errorString());
-    if (process->exitCode() == 0)
+    if (!ran)
+        co_return fail(code::io, "nft: " + ran.error().text());
+    if (ran->exitCode == 0)
         co_return {};
-    const QString printed = QString::fromUtf8(process->readAllStandardError());
+    if (ran->exitCode > 128)
+        co_return fail(code::io, "nft: Process crashed");
+    const QString printed = QString::fromUtf8(ran->errors);
     co_return fail(code::io, "nft failed: " + printed.simplified().left(kMaxNftErrorLength));
 }
 
@@ -103,4 +88,4 @@ void Nftables::readEvents()
         m_tampered();
 }
 
-} // namespace qd::kube::proxy
+} // namespace qd::network

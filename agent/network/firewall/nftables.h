@@ -6,7 +6,7 @@
 
 #include <QSocketNotifier>
 
-namespace qd::kube::proxy {
+namespace qd::network {
 
 /// Runs nft, and watches for changes that other programs make to one table.
 class Nftables {
@@ -31,4 +31,4 @@ private:
     qint64 m_childPid = 0; ///< also its netlink port ID; 0 between calls
 };
 
-} // namespace qd::kube::proxy
+} // namespace qd::network

@@ -5,7 +5,9 @@
 #include "agent/network/overlay/driver/used_ranges.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
+#include "agent/store/client/operations.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 
 #include <QFile>
 
@@ -16,8 +18,6 @@ constexpr char kAutostartKey[] = "/coreos.com/network/autostart";
 constexpr char kAutostartFile[] = "/network/autostart";
 constexpr char kInitialRangesFile[] = "/network/initial.json";
 constexpr std::chrono::milliseconds kSettingsRetry{250};
-constexpr int kEtcdKeyNotFound = 100;
-constexpr int kEtcdKeyExists = 105;
 
 Result<ClusterRanges> loadInitialRanges(const QString &stateDirectory)
 {
@@ -30,24 +30,11 @@ Result<ClusterRanges> loadInitialRanges(const QString &stateDirectory)
 /// Keeps an existing value.
 Task<> createKey(store::StoreClient &store, QString key, QByteArray value)
 {
-    const store::WriteRequest request{.key = key, .value = std::move(value), .prevExist = false};
-    auto write = fromCallback<store::Event>([&](const auto &done) { store.write(request, done); });
-    const auto written = co_await write;
-    if (!written && written.error().code != store::etcdErrorCode(kEtcdKeyExists))
+    const auto request = store::createRequest(key, value);
+    const auto written = co_await store::write(store, request);
+    if (!written && written.error().code != code::keyExists)
         co_return fail(written.error().during("Cannot write " + key));
     co_return {};
-}
-
-Task<store::Event> readWithQuorum(store::StoreClient &store, QString key)
-{
-    const store::GetRequest request{.key = std::move(key), .quorum = true};
-    auto read = fromCallback<store::Event>([&](const auto &done) { store.get(request, done); });
-    co_return co_await read;
-}
-
-bool isAnswer(const Result<store::Event> &read)
-{
-    return read || read.error().code == store::etcdErrorCode(kEtcdKeyNotFound);
 }
 
 Task<> createPodNetwork(store::StoreClient &store, QByteArray config)
@@ -112,7 +99,7 @@ ClusterSettings::ClusterSettings(
     if (initial && ((m_runsContainers && node.overlay != u"off") || initial->arePodsRequested))
         m_initialPods = initial->pods;
     m_isRequired = m_initialPods || QFile::exists(m_stateDirectory + kAutostartFile);
-    follow().spawn(this, [](const Result<void> &) {});
+    follow().spawn(this, ignore);
 }
 
 Task<> ClusterSettings::follow()
@@ -130,8 +117,8 @@ Task<> ClusterSettings::follow()
         co_return {};
     // Only a quorum read proves that the key was deleted, and is not merely not replayed yet.
     while (m_isRequired) {
-        const auto read = co_await readWithQuorum(m_store, kAutostartKey);
-        if (isAnswer(read)) {
+        const auto read = co_await store::quorumGet(m_store, kAutostartKey);
+        if (isOkOrKeyNotFound(read)) {
             m_mirror.startFrom(read);
             co_return {};
         }
@@ -163,10 +150,10 @@ void ClusterSettings::setRequired(bool isRequired)
 Task<> ClusterSettings::enablePodNetwork(QString range)
 {
     const QString configKey = kDefaultPrefix + "/config";
-    const auto stored = co_await readWithQuorum(m_store, configKey);
-    const auto services = co_await readWithQuorum(m_store, kServiceRangeKey);
-    if (!isAnswer(stored) || !isAnswer(services))
-        co_return fail(isAnswer(stored) ? services.error() : stored.error());
+    const auto stored = co_await store::quorumGet(m_store, configKey);
+    const auto services = co_await store::quorumGet(m_store, kServiceRangeKey);
+    if (!isOkOrKeyNotFound(stored) || !isOkOrKeyNotFound(services))
+        co_return fail(isOkOrKeyNotFound(stored) ? services.error() : stored.error());
     const QString serviceText = services ? QString::fromLatin1(services->node.value) : QString();
     const auto config = chooseConfig(
         stored ? std::optional(stored->node.value) : std::nullopt, range,

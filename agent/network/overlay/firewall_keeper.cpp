@@ -2,9 +2,9 @@
 #include "agent/network/overlay/firewall_keeper.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/network/overlay/driver/files.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 
 namespace qd::network {
 namespace {
@@ -21,8 +21,6 @@ FirewallKeeper::FirewallKeeper(NodeStatus &status, control::EventSink &events)
     , m_events(events)
 {
     m_worker.setMaxThreadCount(1);
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, this, &FirewallKeeper::checkAll);
 }
 
 Task<> FirewallKeeper::keep(QString name, Section section)
@@ -35,7 +33,7 @@ Task<> FirewallKeeper::keep(QString name, Section section)
 
 void FirewallKeeper::add(const QString &name, Section section)
 {
-    keep(name, std::move(section)).spawn(this, [](const Result<void> &) {});
+    keep(name, std::move(section)).spawn(this, ignore);
 }
 
 Task<> FirewallKeeper::forget(QString name)

@@ -4,9 +4,9 @@
 #include "agent/network/overlay/driver/kernel_monitor.h"
 #include "agent/network/overlay/node_status.h"
 #include "shared/async/task.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QThreadPool>
-#include <QTimer>
 
 namespace qd::control {
 class EventSink;
@@ -49,7 +49,7 @@ private:
     QMap<QString, Section> m_sections;
     QMap<QString, QString> m_errors; ///< by section
     std::unique_ptr<KernelMonitor> m_monitor;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { checkAll(); }};
     int m_running = 0;
     QThreadPool m_worker;
 };

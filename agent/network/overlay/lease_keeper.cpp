@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/lease_keeper.h"
 
+#include "agent/store/client/operations.h"
+
 #include <QSet>
 
 namespace qd::network {
@@ -14,23 +16,13 @@ constexpr int kMemberCheckMs = 5000;
 constexpr qsizetype kMaxUpdates = 20;
 constexpr int kUpdateWindowMs = 60'000;
 
-bool isLostRace(const Error &error)
-{
-    // Key not found, compare failed, key exists.
-    return error.code == store::etcdErrorCode(100) || error.code == store::etcdErrorCode(101) ||
-           error.code == store::etcdErrorCode(105);
-}
-
 } // namespace
 
 LeaseKeeper::LeaseKeeper(Setup setup)
     : m_setup(std::move(setup))
 {
-    for (QTimer *timer : {&m_pause, &m_renewal}) {
-        timer->setSingleShot(true);
-        timer->setTimerType(Qt::PreciseTimer);
-        connect(timer, &QTimer::timeout, this, m_setup.due);
-    }
+    m_pause.setTimerType(Qt::PreciseTimer);
+    m_renewal.setTimerType(Qt::PreciseTimer);
     m_memberCheck.setTimerType(Qt::VeryCoarseTimer);
     connect(&m_memberCheck, &QTimer::timeout, this, &LeaseKeeper::forgetFormerMember);
 }
@@ -65,15 +57,14 @@ Result<std::optional<Subnet>> LeaseKeeper::update(LeaseRequest request)
     if (step->kind == Kind::Release) {
         start(deleteLease(leaseWrite(lease)));
     } else if (step->kind == Kind::Create) {
-        start(write(leaseWrite(lease)));
+        start(store::write(m_setup.store, leaseWrite(lease)));
     } else if (step->kind == Kind::Update) {
         if (allowsUpdate())
-            start(write(leaseWrite(lease)));
+            start(store::write(m_setup.store, leaseWrite(lease)));
     } else if (records.value(m_setup.machineId).record != record) {
-        store::WriteRequest put;
-        put.key = Registry::recordKey(m_setup.machineId);
-        put.value = formatNodeRecord(record);
-        start(write(put));
+        const auto put =
+            store::putRequest(Registry::recordKey(m_setup.machineId), formatNodeRecord(record));
+        start(store::write(m_setup.store, put));
     } else {
         m_problem.clear();
         if (const auto expiresMs = lease.expiresMs) {
@@ -130,39 +121,21 @@ void LeaseKeeper::start(Task<store::Event> writes)
     });
 }
 
-Task<store::Event> LeaseKeeper::write(store::WriteRequest request)
-{
-    return fromCallback<store::Event>([&store = m_setup.store, request = std::move(request)](
-                                          const auto &done) { store.write(request, done); });
-}
-
 store::WriteRequest LeaseKeeper::leaseWrite(const Lease &lease) const
 {
-    store::WriteRequest request;
-    request.key = m_setup.registry.leaseKey(lease.subnet);
-    request.value = formatLeaseValue(lease.holder);
-    request.prevIndex = lease.modifiedIndex;
-    if (lease.modifiedIndex == 0)
-        request.prevExist = false;
-    if (lease.modifiedIndex == 0 || lease.expiresMs) {
-        request.ttl = kLeaseTtlSeconds;
-        request.ttlGiven = true;
-    }
-    return request;
+    const qint64 ttl = lease.modifiedIndex == 0 || lease.expiresMs ? kLeaseTtlSeconds : 0;
+    const QString key = m_setup.registry.leaseKey(lease.subnet);
+    return store::ifUnchanged(
+        store::putRequest(key, formatLeaseValue(lease.holder), ttl), lease.modifiedIndex);
 }
 
 /// flanneld does not understand compareAndDelete events. A renewal therefore does the comparison,
 /// and keeps the lease from changing hands before the plain delete.
 Task<store::Event> LeaseKeeper::deleteLease(store::WriteRequest renewal)
 {
-    store::WriteRequest removal;
-    removal.kind = store::WriteRequest::Kind::Delete;
-    removal.key = renewal.key;
-    auto renew = write(std::move(renewal));
-    auto renewed = co_await renew;
-    if (!renewed)
-        co_return renewed;
-    co_return co_await write(removal);
+    QD_CO_TRY(co_await store::write(m_setup.store, renewal));
+    const auto removal = store::deleteRequest(renewal.key);
+    co_return co_await store::write(m_setup.store, removal);
 }
 
 /// Deletes the node's lease, or if there is none its record. A reservation is the operator's.
@@ -180,11 +153,9 @@ void LeaseKeeper::forget(const QString &nodeId)
         start(deleteLease(leaseWrite(*lease)));
         return;
     }
-    store::WriteRequest removal;
-    removal.kind = store::WriteRequest::Kind::Delete;
-    removal.key = Registry::recordKey(nodeId);
+    auto removal = store::deleteRequest(Registry::recordKey(nodeId));
     removal.prevIndex = stored.modifiedIndex;
-    start(write(removal));
+    start(store::write(m_setup.store, removal));
 }
 
 void LeaseKeeper::forgetFormerMember()

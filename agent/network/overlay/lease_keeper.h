@@ -4,6 +4,7 @@
 #include "agent/cluster/control/interfaces.h"
 #include "agent/network/overlay/engine/allocation.h"
 #include "agent/network/overlay/registry.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::network {
 
@@ -34,7 +35,6 @@ private:
     bool isBusy() const;
     bool allowsUpdate();
     void start(Task<store::Event> writes);
-    Task<store::Event> write(store::WriteRequest request);
     store::WriteRequest leaseWrite(const Lease &lease) const;
     Task<store::Event> deleteLease(store::WriteRequest renewal);
     void forget(const QString &nodeId);
@@ -46,8 +46,8 @@ private:
     std::optional<store::Event> m_lastWrite;
     QList<qint64> m_recentWritesMs;
     QString m_problem;
-    QTimer m_pause;
-    QTimer m_renewal;
+    SingleShotTimer m_pause{m_setup.due};
+    SingleShotTimer m_renewal{m_setup.due};
     QTimer m_memberCheck;
 };
 

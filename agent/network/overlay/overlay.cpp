@@ -3,10 +3,11 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/network/overlay/driver/docker_restart.h"
-#include "agent/network/overlay/driver/files.h"
 #include "agent/network/overlay/driver/firewall.h"
 #include "agent/network/overlay/engine/firewall_rules.h"
+#include "shared/async/retry.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QFile>
@@ -77,9 +78,7 @@ Overlay::Overlay(Setup setup, const UnitLink &units, Publish publish)
         if (section == kOverlaySection && !std::exchange(m_firewallRules, {}).isEmpty())
             schedule();
     });
-    m_timer.setSingleShot(true);
     m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &Overlay::runPass);
     m_findings.waitingFor = QStringLiteral("Starting the overlay network");
     publishState();
     reload();
@@ -110,7 +109,10 @@ void Overlay::applyOptions()
             std::make_unique<Registry>(m_setup.store, m_setup.clock, m_options.prefix, due);
         m_keeper = std::make_unique<LeaseKeeper>(LeaseKeeper::Setup{
             m_setup.store, *m_registry, m_setup.membership, m_setup.clock, m_setup.machineId, due});
-        m_connecting = connectStore().spawn(this, [](const Result<void> &) {});
+        // Only a quorum read proves that a missing key was deleted, and is not merely not replayed
+        // yet.
+        m_connecting =
+            retry(kStoreRetry, &Registry::load, m_registry.get(), true).spawn(this, ignore);
     }
 }
 
@@ -144,17 +146,6 @@ void Overlay::removeNow()
     setPending(false);
     m_units.setStatus(
         UnitLink::Status::Off, QStringLiteral("This node was removed from its cluster."));
-}
-
-/// Only a quorum read proves that a missing key was deleted, and is not merely not replayed yet.
-Task<> Overlay::connectStore()
-{
-    while (true) {
-        const auto loaded = co_await m_registry->load(true);
-        if (loaded)
-            co_return {};
-        co_await sleepFor(kStoreRetry);
-    }
 }
 
 void Overlay::schedule(int delayMs)

@@ -7,6 +7,7 @@
 #include "agent/network/overlay/firewall_keeper.h"
 #include "agent/network/overlay/lease_keeper.h"
 #include "agent/network/overlay/unit_link.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/model/cluster_event.h"
 #include "shared/protocol/model/overlay.h"
 
@@ -66,7 +67,6 @@ private:
     void noteKernelChange();
     void runPass();
     Task<> pass();
-    Task<> connectStore();
     Task<> applyAssignment(Plan plan);
     Task<> removeNetwork();
     Task<> updateDocker();
@@ -109,7 +109,7 @@ private:
     std::unique_ptr<KernelMonitor> m_monitor;
     std::unique_ptr<Registry> m_registry;
     std::unique_ptr<LeaseKeeper> m_keeper;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { runPass(); }};
     TaskHandle m_pass;
     TaskHandle m_connecting;
 };

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/registry.h"
 
+#include "agent/store/client/operations.h"
+
 namespace qd::network {
 namespace {
 
 constexpr QLatin1String kRecordDirectory("/_qd/network/nodes");
-
-bool isAtOrBelow(const QString &key, const QString &directory)
-{
-    return key == directory || directory == u"/" || key.startsWith(directory + u'/');
-}
 
 } // namespace
 
@@ -19,27 +16,16 @@ Registry::Registry(
     , m_clock(clock)
     , m_prefix(std::move(prefix))
     , m_changed(std::move(changed))
-    , m_networkMirror(store, {.key = m_prefix}, callbacksFor(m_prefix))
-    , m_recordMirror(store, {.key = kRecordDirectory}, callbacksFor(kRecordDirectory))
+    , m_networkMirror(store, m_prefix, handlers())
+    , m_recordMirror(store, kRecordDirectory, handlers())
 {
 }
 
-store::Mirror::Callbacks Registry::callbacksFor(const QString &root)
+store::KeyMirror::Handlers Registry::handlers()
 {
-    const auto reset = [this, root](const store::Node *listing) {
-        removeBelow(root);
-        if (listing)
-            put(*listing);
-        m_changed();
-    };
-    const auto changed = [this, root](const store::Event &event) {
-        if (store::isRemoval(event))
-            removeBelow(isAtOrBelow(root, event.node.key) ? root : event.node.key);
-        else
-            put(event.node);
-        m_changed();
-    };
-    return {reset, changed, {}};
+    return {
+        std::bind_front(&Registry::put, this), std::bind_front(&Registry::removeBelow, this),
+        m_changed};
 }
 
 Task<> Registry::load(bool quorum)
@@ -49,11 +35,8 @@ Task<> Registry::load(bool quorum)
             continue;
         store::GetRequest request = mirror->listRequest();
         request.quorum = quorum;
-        auto read =
-            fromCallback<store::Event>([&](const auto &done) { m_store.get(request, done); });
-        const auto listing = co_await read;
-        constexpr int keyNotFound = 100;
-        if (!listing && listing.error().code != store::etcdErrorCode(keyNotFound))
+        const auto listing = co_await store::get(m_store, request);
+        if (!isOkOrKeyNotFound(listing))
             co_return fail(listing.error().during("Cannot read " + request.key));
         mirror->startFrom(listing);
     }
@@ -62,7 +45,7 @@ Task<> Registry::load(bool quorum)
 
 bool Registry::includes(const store::Event &write) const
 {
-    const bool isRecord = isAtOrBelow(write.node.key, kRecordDirectory);
+    const bool isRecord = store::isAtOrBelow(write.node.key, kRecordDirectory);
     return (isRecord ? m_recordMirror : m_networkMirror).index() >= write.node.modifiedIndex;
 }
 
@@ -108,21 +91,18 @@ void Registry::put(const store::Node &node)
             lease.expiresMs = m_clock.monotonicMs() + *node.ttl * 1000;
         lease.expirationUs = node.expirationUs;
         m_leases.insert(*subnet, lease);
-    } else if (
-        node.key == m_prefix || node.key == m_prefix + "/subnets" || node.key == kRecordDirectory) {
-        for (const store::Node &child : node.children)
-            put(child);
     }
 }
 
 void Registry::removeBelow(const QString &key)
 {
-    if (isAtOrBelow(configKey(), key))
+    if (store::isAtOrBelow(configKey(), key))
         m_config.reset();
-    m_leases.removeIf(
-        [&](QMap<Subnet, Lease>::iterator it) { return isAtOrBelow(leaseKey(it.key()), key); });
+    m_leases.removeIf([&](QMap<Subnet, Lease>::iterator it) {
+        return store::isAtOrBelow(leaseKey(it.key()), key);
+    });
     m_records.removeIf([&](QMap<QString, StoredRecord>::iterator it) {
-        return isAtOrBelow(recordKey(it.key()), key);
+        return store::isAtOrBelow(recordKey(it.key()), key);
     });
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/network/overlay/engine/lease.h"
-#include "agent/store/client/mirror.h"
+#include "agent/store/client/key_mirror.h"
 #include "shared/async/task.h"
 #include "shared/base/clock.h"
 
@@ -44,7 +44,7 @@ public:
     static QString recordKey(const QString &nodeId);
 
 private:
-    store::Mirror::Callbacks callbacksFor(const QString &root);
+    store::KeyMirror::Handlers handlers();
     void put(const store::Node &node);
     void removeBelow(const QString &key);
 
@@ -55,8 +55,8 @@ private:
     std::optional<QByteArray> m_config;
     QMap<Subnet, Lease> m_leases;
     QMap<QString, StoredRecord> m_records;
-    store::Mirror m_networkMirror;
-    store::Mirror m_recordMirror;
+    store::KeyMirror m_networkMirror;
+    store::KeyMirror m_recordMirror;
 };
 
 } // namespace qd::network

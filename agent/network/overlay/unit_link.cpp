@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/unit_link.h"
 
-#include "agent/network/overlay/driver/files.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 
 #include <QDir>
 #include <QFile>

@@ -5,10 +5,9 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/schema/schema.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/text_file.h"
-
-#include <QCryptographicHash>
 
 namespace qd::kube::kubelet {
 namespace {
@@ -63,8 +62,7 @@ parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QStr
     removeAt(pod, "status");
     setAt(pod, "spec.nodeName", nodeName);
     // Before the defaults, so that a release with other defaults does not restart the pod.
-    const QString hash = QString::fromLatin1(
-        QCryptographicHash::hash(toCompactJson(pod), QCryptographicHash::Sha256).toHex().left(32));
+    const QString hash = sha256Hex(toCompactJson(pod)).left(32);
     setAt(pod, "metadata.uid", (kStaticUidPrefix + hash).left(kStoredUidLength));
     for (const char *name : {"kubernetes.io/config.hash", "kubernetes.io/config.mirror"})
         setEntry(pod, "metadata.annotations", name, hash);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/calico.h"
 
+#include "shared/base/invalid.h"
 #include "shared/formats/kube/json.h"
 
 #include <QRegularExpression>
@@ -37,7 +38,7 @@ Result<void> readWorkloadFields(Workload &workload, const QByteArray &bytes)
     const auto profiles = readCalicoNames(json->value(u"profile_ids"));
     if (!profiles || !interface.match(kube::stringAt(*json, "name")).hasMatch() ||
         !mac.match(kube::stringAt(*json, "mac")).hasMatch())
-        return fail(code::badInput, "Invalid name, mac or profile_ids.");
+        return invalid("Invalid name, mac or profile_ids.");
     workload.interface = kube::stringAt(*json, "name");
     workload.mac = kube::stringAt(*json, "mac");
     workload.profiles = *profiles;
@@ -46,7 +47,7 @@ Result<void> readWorkloadFields(Workload &workload, const QByteArray &bytes)
     for (const QString &net : kube::stringsAt(*json, "ipv4_nets")) {
         const auto subnet = network::parseSubnet(net);
         if (!subnet || subnet->length != 32)
-            return fail(code::badInput, "Each of ipv4_nets must be a /32.");
+            return invalid("Each of ipv4_nets must be a /32.");
         addresses.append(subnet->address);
     }
     workload.addresses = addresses;
@@ -137,15 +138,13 @@ Result<void> readProfileRules(const QByteArray &json, const QString &name, Profi
     if (!object)
         return fail(object.error());
     if (const QString id = object->value(u"id").toString(name); id != name)
-        return fail(
-            code::badInput, QStringLiteral("Rules JSON \"id\"=%1 doesn't match profile name %2.")
-                                .arg(id.left(80), name));
+        return invalid(QStringLiteral("Rules JSON \"id\"=%1 doesn't match profile name %2.")
+                           .arg(id.left(80), name));
     for (QList<ProfileRule> *rules : {&profile.inbound, &profile.outbound}) {
         const QString field = rules == &profile.inbound ? "inbound_rules" : "outbound_rules";
         const QJsonValue list = object->value(field);
         if (!list.isArray() || list.toArray().size() > kMaxRules)
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("%1 must be a list of at most %2 rules.").arg(field).arg(kMaxRules));
         rules->clear();
         for (const QJsonValue each : list.toArray()) {

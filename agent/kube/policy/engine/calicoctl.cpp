@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/calicoctl_planner.h"
+#include "agent/store/client/requests.h"
 #include "shared/formats/kube/json.h"
 
 namespace qd::policy {
@@ -223,14 +224,9 @@ void CalicoPlanner::printTable(const QStringList &headings, const QList<QStringL
 
 void CalicoPlanner::put(const QString &key, const QByteArray &value)
 {
-    store::WriteRequest write;
-    write.key = key;
-    write.value = value;
-    write.prevIndex = m_command.keys.value(key).index;
-    if (write.prevIndex == 0)
-        write.prevExist = false;
-    if (write.prevIndex == 0 || m_command.keys.value(key).bytes != value)
-        m_plan.writes.append(write);
+    const auto stored = m_command.keys.value(key);
+    if (stored.index == 0 || stored.bytes != value)
+        m_plan.writes.append(store::ifUnchanged(store::putRequest(key, value), stored.index));
 }
 
 void CalicoPlanner::put(const QString &key, const QJsonObject &value)
@@ -241,9 +237,7 @@ void CalicoPlanner::put(const QString &key, const QJsonObject &value)
 void CalicoPlanner::remove(const QString &key)
 {
     const auto below = m_command.keys.lowerBound(key + u'/');
-    store::WriteRequest write;
-    write.kind = store::WriteRequest::Kind::Delete;
-    write.key = key;
+    auto write = store::deleteRequest(key);
     write.dir = write.recursive =
         below != m_command.keys.end() && below.key().startsWith(key + u'/');
     write.prevIndex = m_command.keys.value(key).index;

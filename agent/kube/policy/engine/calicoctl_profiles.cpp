@@ -1,18 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/calicoctl_planner.h"
-
-#include <QJsonArray>
-#include <QJsonDocument>
+#include "shared/base/json_text.h"
 
 namespace qd::policy {
 namespace {
 
 constexpr qsizetype kMaxProfileNameLength = 39;
-
-QByteArray tagsValue(const QStringList &tags)
-{
-    return QJsonDocument(QJsonArray::fromStringList(tags)).toJson(QJsonDocument::Compact);
-}
 
 } // namespace
 
@@ -95,7 +88,7 @@ Result<void> CalicoPlanner::addProfile(const QString &name)
     profile.outbound = {rule};
     rule.source.tag = name;
     profile.inbound = {rule};
-    put(kProfileKeys + name + "/tags", tagsValue({name}));
+    put(kProfileKeys + name + "/tags", compactJson(QJsonArray{name}));
     put(kProfileKeys + name + "/rules", profileRulesJson(name, profile));
     print("Created profile " + name);
     return {};
@@ -135,7 +128,7 @@ Result<void> CalicoPlanner::changeTags(const QString &name, QStringList tags)
     } else {
         return unknownCommand();
     }
-    put(kProfileKeys + name + "/tags", tagsValue(tags));
+    put(kProfileKeys + name + "/tags", compactJson(QJsonArray::fromStringList(tags)));
     return {};
 }
 

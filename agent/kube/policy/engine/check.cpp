@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/check.h"
 
+#include "shared/base/invalid.h"
+
 #include <QRegularExpression>
 
 namespace qd::policy {
@@ -27,8 +29,7 @@ Result<Packet> parseTraffic(const QString &text)
     if (match.hasMatch() && match.captured(1).isEmpty())
         return Packet{0, 0, protocolNumber("icmp"), 0};
     if (port == 0 || port > 65535)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid port \"%1\"; expected 80, 53/udp or icmp").arg(text.left(80)));
     return Packet{
         0, 0, protocolNumber(match.captured(2).isEmpty() ? "tcp" : match.captured(2)), port};
@@ -49,19 +50,17 @@ findEndpoint(const Model &model, const QString &word, const network::Subnet &ser
     QList<Endpoint> found = model.endpoints;
     found.removeIf([&word](const Endpoint &each) { return !isNamedBy(each, word); });
     if (found.size() > 1)
-        return fail(
-            code::badInput,
-            QStringLiteral("\"%1\" is ambiguous: %2 on %3, or %4 on %5")
-                .arg(word, found[0].name, found[0].node, found[1].name, found[1].node));
+        return invalid(QStringLiteral("\"%1\" is ambiguous: %2 on %3, or %4 on %5")
+                           .arg(word, found[0].name, found[0].node, found[1].name, found[1].node));
     Endpoint endpoint = found.value(0);
     if (const auto address = network::parseIpv4(word)) {
         endpoint.addresses = {*address};
         if (found.isEmpty())
             endpoint.name = word;
         if (found.isEmpty() && services.contains(*address))
-            return fail(
-                code::badInput, word + " is a Service's address. Policy applies to its pods: "
-                                       "name one of them, and the target port.");
+            return invalid(
+                word + " is a Service's address. Policy applies to its pods: "
+                       "name one of them, and the target port.");
     }
     if (endpoint.addresses.isEmpty())
         return fail(

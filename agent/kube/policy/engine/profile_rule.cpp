@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/profile_rule.h"
 
+#include "shared/base/string_utils.h"
+
 #include <QJsonArray>
 #include <QRegularExpression>
 
@@ -79,8 +81,7 @@ int protocolNumber(const QString &name)
 
 bool isCalicoName(const QString &text)
 {
-    static const QRegularExpression name(R"(\A(?!\.\.?\z)[A-Za-z0-9_./-]{1,450}\z)");
-    return name.match(text).hasMatch();
+    return matchesWhole(text, R"((?!\.\.?\z)[A-Za-z0-9_./-]{1,450})");
 }
 
 QJsonObject ProfileRule::toJson() const

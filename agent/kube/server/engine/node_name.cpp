@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/node_name.h"
 
-#include <QCryptographicHash>
+#include "shared/base/string_utils.h"
+
 #include <QRegularExpression>
 #include <algorithm>
 
@@ -35,10 +36,9 @@ nodeNameOf(const QString &memberName, const QString &machineId, const QStringLis
     if (!name.isEmpty() && !isShared)
         return name;
     // A hash, because machine IDs that were assigned in sequence differ only at one end.
-    const QByteArray hash =
-        QCryptographicHash::hash(machineId.toUtf8(), QCryptographicHash::Sha256);
+    const QString hash = sha256Hex(machineId.toUtf8());
     const QString stem = toSubdomain(name, kMaxNodeNameLength - kSuffixLength - 1);
-    return (stem.isEmpty() ? "node" : stem) + u'-' + hash.toHex().left(kSuffixLength);
+    return (stem.isEmpty() ? "node" : stem) + u'-' + hash.left(kSuffixLength);
 }
 
 } // namespace qd::kube::server

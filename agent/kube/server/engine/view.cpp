@@ -2,9 +2,8 @@
 #include "agent/kube/server/engine/view.h"
 
 #include "agent/kube/server/engine/table.h"
+#include "shared/base/json_text.h"
 #include "shared/formats/kube/status.h"
-
-#include <QJsonDocument>
 
 namespace qd::kube::server {
 namespace {
@@ -23,11 +22,6 @@ QJsonObject toEventsApi(QJsonObject event)
         event.insert(QLatin1String(to), event.take(QLatin1String(from)));
     event.insert("apiVersion", "events.k8s.io/v1");
     return event;
-}
-
-QByteArray encodeArray(const QJsonArray &array)
-{
-    return QJsonDocument(array).toJson(QJsonDocument::Compact);
 }
 
 } // namespace
@@ -75,7 +69,7 @@ QByteArray View::item(const Object &object, Form form) const
 
 QByteArray View::row(const Object &object, qint64 nowMs) const
 {
-    return R"({"cells":)" + encodeArray(tableCells(object, nowMs)) + R"(,"object":)" +
+    return R"({"cells":)" + compactJson(tableCells(object, nowMs)) + R"(,"object":)" +
            (m_rowObject ? item(object, *m_rowObject) : QByteArray("null")) + '}';
 }
 
@@ -89,7 +83,7 @@ QByteArray View::head(const QJsonObject &metadata, bool isList, bool withColumns
         (m_form == Form::Object ? m_resource->apiVersion().toLatin1() : m_metaVersion) +
         R"(","metadata":)" + toCompactJson(metadata);
     if (m_form == Form::Table && withColumns)
-        text += R"(,"columnDefinitions":)" + encodeArray(tableColumns(m_resource->kind));
+        text += R"(,"columnDefinitions":)" + compactJson(tableColumns(m_resource->kind));
     return text;
 }
 

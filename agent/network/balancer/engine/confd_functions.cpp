@@ -2,12 +2,12 @@
 #include "agent/network/balancer/engine/confd_functions.h"
 
 #include "agent/network/balancer/engine/template_syntax.h"
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QJsonArray>
-#include <QJsonDocument>
 #include <QJsonObject>
 #include <QRegularExpression>
 
@@ -130,17 +130,11 @@ Result<QVariant> decodeJsonValue(const QString &text, bool wantsArray)
     const QByteArray bytes = text.toUtf8();
     if (const auto shallow = checkJsonNesting(bytes); !shallow)
         return fail(shallow.error());
-    QJsonParseError error;
-    const QJsonDocument document = QJsonDocument::fromJson(bytes, &error);
-    if (document.isNull())
-        return fail(
-            code::badInput, QStringLiteral("invalid JSON at offset %1: %2")
-                                .arg(error.offset)
-                                .arg(error.errorString()));
-    if (document.isArray() != wantsArray)
+    QD_TRY_ASSIGN(document, parseJsonDocument(bytes, "invalid JSON at offset {offset}: {reason}"));
+    if (document->isArray() != wantsArray)
         return fail(
             code::badInput, wantsArray ? "expected a JSON array" : "expected a JSON object");
-    return document.toVariant();
+    return document->toVariant();
 }
 
 Result<QVariant> joinStrings(Values a)

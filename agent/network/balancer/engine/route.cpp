@@ -2,6 +2,7 @@
 #include "agent/network/balancer/engine/route.h"
 
 #include "agent/network/balancer/engine/template_syntax.h"
+#include "shared/base/invalid.h"
 
 namespace qd::balancer {
 namespace {
@@ -21,7 +22,7 @@ Result<QString> placeholderPattern(const QString &text, QChar separator)
         else if (type == u"int" || type == u"path")
             out += type == u"int" ? "[0-9]+" : ".*";
         else
-            return fail(code::badInput, "unknown placeholder " + match.captured());
+            return invalid("unknown placeholder " + match.captured());
     }
     return QRegularExpression::anchoredPattern(out + QRegularExpression::escape(text.sliced(at)));
 }
@@ -34,14 +35,12 @@ Result<Route::Condition> Route::condition(const QString &function, const QString
     const qsizetype subject =
         QStringList{"Host", "Path", "Method", "Header"}.indexOf(function.chopped(isRegexp ? 6 : 0));
     if (subject < 0)
-        return fail(code::badInput, "unknown matcher " + function);
+        return invalid("unknown matcher " + function);
     Condition out;
     out.subject = Subject(subject);
     const qsizetype wanted = out.subject == Subject::Header ? 2 : 1;
     if (arguments.size() != wanted)
-        return fail(
-            code::badInput,
-            function + (wanted == 1 ? " takes one argument" : " takes two arguments"));
+        return invalid(function + (wanted == 1 ? " takes one argument" : " takes two arguments"));
     if (wanted == 2)
         out.header = arguments.first().toUtf8();
     const QString &text = arguments.last();
@@ -53,7 +52,7 @@ Result<Route::Condition> Route::condition(const QString &function, const QString
     if (isHost)
         out.pattern.setPatternOptions(QRegularExpression::CaseInsensitiveOption);
     if (!out.pattern.isValid())
-        return fail(code::badInput, "invalid regular expression: " + out.pattern.errorString());
+        return invalid("invalid regular expression: " + out.pattern.errorString());
     out.exactness = isRegexp ? 0 : text.contains(u'<') ? 1 : 2;
     out.length = text.size();
     return out;
@@ -72,8 +71,7 @@ Result<Route> Route::parse(const QString &expression)
     for (qsizetype at = 0;;) {
         const QRegularExpressionMatch match = call.match(expression, at);
         if (!match.hasMatch())
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("expected a matcher such as Path(\"/\") at column %1 of the route")
                     .arg(at + 1));
         QStringList arguments;

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/balancer/engine/routing_table.h"
 
+#include "shared/base/invalid.h"
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
+#include "shared/base/string_utils.h"
+#include "shared/options/go_duration.h"
 #include "shared/os/text_file.h"
 
-#include <QJsonDocument>
 #include <cmath>
 
 namespace qd::balancer {
@@ -34,7 +37,7 @@ Result<void> checkSettings(const QJsonObject &object, const QStringList &known)
 Result<void> checkHttpType(const QJsonObject &object)
 {
     if (fieldOf(object, u"Type") != "http")
-        return fail(code::badInput, "Type must be \"http\"");
+        return invalid("Type must be \"http\"");
     return {};
 }
 
@@ -135,13 +138,10 @@ Result<QJsonObject> decodeRouterObject(const QByteArray &text)
         return fail(sizeLimitError(kMaxRouterValueBytes));
     if (const auto shallow = checkJsonNesting(text); !shallow)
         return fail(shallow.error());
-    QJsonParseError error;
-    const QJsonDocument document = QJsonDocument::fromJson(text, &error);
-    if (!document.isObject())
-        return fail(
-            code::badInput,
-            document.isNull() ? "invalid JSON: " + error.errorString() : "expected a JSON object");
-    return document.object();
+    QD_TRY_ASSIGN(document, parseJsonDocument(text));
+    if (!document->isObject())
+        return invalid("expected a JSON object");
+    return document->object();
 }
 
 Result<RouterBackend> decodeBackend(const QJsonObject &object)
@@ -173,8 +173,7 @@ Result<QUrl> decodeServer(const QJsonObject &object)
     const bool isHttp = url.scheme() == u"http" || url.scheme() == u"https";
     if (!isHttp || url.host().isEmpty() || url.path().size() > 1 || url.hasQuery() ||
         !url.userInfo().isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("invalid URL \"%1\"; expected http://HOST:PORT or https://HOST:PORT")
                 .arg(text));
     return url;
@@ -191,7 +190,7 @@ Result<RouterFrontend> decodeFrontend(const QJsonObject &object)
         return fail(route.error());
     RouterFrontend out{{}, fieldOf(object, u"BackendId").toString(), *route};
     if (out.backendId.isEmpty())
-        return fail(code::badInput, "BackendId is required");
+        return invalid("BackendId is required");
     out.trustsForwardHeaders = fieldOf(settings, u"TrustForwardHeader").toBool();
     out.passesHost = fieldOf(settings, u"PassHostHeader").toBool(true);
     out.maxBodyBytes =
@@ -210,20 +209,11 @@ QJsonValue fieldOf(const QJsonObject &object, QStringView name)
 
 Result<int> parseDurationMs(const QString &text)
 {
-    static const QRegularExpression part(R"(\G(\d{1,9}(?:\.\d{1,9})?)(ms|s|m|h))");
-    static const QMap<QString, int> units{{"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}};
-    double total = 0;
-    qsizetype end = -1;
-    for (const QRegularExpressionMatch &match : part.globalMatch(text)) {
-        total += match.captured(1).toDouble() * units[match.captured(2)];
-        end = match.capturedEnd();
-    }
-    if (end != text.size() || total > 86'400'000)
-        return fail(
-            code::badInput,
-            QStringLiteral("invalid duration \"%1\"; expected one such as 5s, up to 24h")
-                .arg(text));
-    return int(std::ceil(total));
+    const auto ms = options::parseGoDurationMs(text);
+    if (!ms || *ms > 86'400'000 || !matchesWhole(text, R"((\d{1,9}(\.\d{1,9})?(ms|s|m|h))+)"))
+        return invalid(QStringLiteral("invalid duration \"%1\"; expected one such as 5s, up to 24h")
+                           .arg(text));
+    return int(std::ceil(*ms));
 }
 
 } // namespace qd::balancer

@@ -3,6 +3,7 @@
 
 #include "agent/network/balancer/engine/template_lexer.h"
 #include "agent/network/balancer/engine/template_syntax.h"
+#include "shared/base/invalid.h"
 
 #include <QScopeGuard>
 #include <span>
@@ -16,16 +17,14 @@ Result<void> checkArguments(const QByteArray &parameters, const QVariantList &ar
     const bool hasOptional = repeats || parameters.endsWith('?');
     const qsizetype count = parameters.size() - hasOptional;
     if (arguments.size() < count - hasOptional || (arguments.size() > count && !repeats))
-        return fail(
-            code::badInput, QStringLiteral("wrong number of arguments: %1").arg(arguments.size()));
+        return invalid(QStringLiteral("wrong number of arguments: %1").arg(arguments.size()));
     for (qsizetype i = 0; i < arguments.size(); ++i) {
         const char letter = parameters[qMin(i, count - 1)];
         const QVariant wanted = letter == 's'   ? QVariant("")
                                 : letter == 'i' ? QVariant(0LL)
                                                 : QVariant(QVariantList());
         if (letter != 'a' && arguments[i].typeId() != wanted.typeId())
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("argument %1 is a %2; expected a %3")
                     .arg(QString::number(i + 1), kindOfValue(arguments[i]), kindOfValue(wanted)));
     }

@@ -2,6 +2,7 @@
 #include "agent/network/balancer/engine/template_values.h"
 
 #include "agent/network/balancer/engine/template_syntax.h"
+#include "shared/base/invalid.h"
 
 #include <QLocale>
 #include <QRegularExpression>
@@ -57,8 +58,7 @@ Result<int> compareValues(const QVariant &left, const QVariant &right)
         return left == right                                              ? 0
                : QVariant::compare(left, right) == QPartialOrdering::Less ? -1
                                                                           : 1;
-    return fail(
-        code::badInput, "cannot compare " + kindOfValue(left) + " with " + kindOfValue(right));
+    return invalid("cannot compare " + kindOfValue(left) + " with " + kindOfValue(right));
 }
 
 Result<QVariant> equalsAny(Arguments arguments)
@@ -92,7 +92,7 @@ Result<QVariant> lengthOfValue(Arguments arguments)
         return qint64(value.toString().toUtf8().size());
     if (value.typeId() == QMetaType::QVariantList || value.typeId() == QMetaType::QVariantMap)
         return qint64(value.toList().size() + value.toMap().size());
-    return fail(code::badInput, "a " + kindOfValue(value) + " has no length");
+    return invalid("a " + kindOfValue(value) + " has no length");
 }
 
 Result<QVariant> indexValue(Arguments arguments)
@@ -103,11 +103,9 @@ Result<QVariant> indexValue(Arguments arguments)
         if (value.typeId() == QMetaType::QVariantMap && isStringValue(index))
             value = value.toMap().value(index.toString());
         else if (value.typeId() != QMetaType::QVariantList || index.typeId() != QMetaType::LongLong)
-            return fail(
-                code::badInput,
-                "cannot index " + kindOfValue(value) + " with " + kindOfValue(index));
+            return invalid("cannot index " + kindOfValue(value) + " with " + kindOfValue(index));
         else if (at < 0 || at >= value.toList().size())
-            return fail(code::badInput, QStringLiteral("index out of range: %1").arg(at));
+            return invalid(QStringLiteral("index out of range: %1").arg(at));
         else
             value = value.toList().at(at);
     }
@@ -118,12 +116,11 @@ Result<QVariant> sliceValue(Arguments arguments)
 {
     const auto size = lengthOfValue(arguments);
     if (!size || arguments[0].typeId() == QMetaType::QVariantMap || arguments.size() > 3)
-        return fail(code::badInput, "expected a list or string and at most two indexes");
+        return invalid("expected a list or string and at most two indexes");
     const qint64 from = arguments.value(1).toLongLong();
     const qint64 to = arguments.value(2, *size).toLongLong();
     if (from < 0 || from > to || to > size->toLongLong())
-        return fail(
-            code::badInput, QStringLiteral("index out of range: %1 to %2").arg(from).arg(to));
+        return invalid(QStringLiteral("index out of range: %1 to %2").arg(from).arg(to));
     if (isStringValue(arguments[0]))
         return QString::fromUtf8(arguments[0].toString().toUtf8().sliced(from, to - from));
     return arguments[0].toList().sliced(from, to - from);
@@ -171,8 +168,7 @@ Result<QString> formatVerb(char verb, int precision, const QVariant &value)
         return cased(QString::number(value.toLongLong(), base));
     if ((verb == 'f' || verb == 'e') && isNumberValue(value))
         return QString::number(value.toDouble(), verb, precision < 0 ? 6 : precision);
-    return fail(
-        code::badInput, QStringLiteral("cannot format a %1 with %").arg(kindOfValue(value)) + verb);
+    return invalid(QStringLiteral("cannot format a %1 with %").arg(kindOfValue(value)) + verb);
 }
 
 Result<QVariant> printFormatted(Arguments arguments)
@@ -191,7 +187,7 @@ Result<QVariant> printFormatted(Arguments arguments)
         }
         if (next == arguments.size() || match.captured(4).isEmpty() ||
             out.size() > kMaxRenderedSize)
-            return fail(code::badInput, "no value for " + match.captured());
+            return invalid("no value for " + match.captured());
         const QVariant &value = arguments[next++];
         auto text = formatVerb(
             match.captured(4).at(0).toLatin1(),
@@ -212,7 +208,7 @@ Result<QVariant> printFormatted(Arguments arguments)
         out += *text;
     }
     if (next < arguments.size())
-        return fail(code::badInput, "more values than verbs");
+        return invalid("more values than verbs");
     return out + format.sliced(at);
 }
 

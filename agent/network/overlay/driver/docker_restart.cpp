@@ -2,7 +2,7 @@
 #include "agent/network/overlay/driver/docker_restart.h"
 
 #include "agent/host/systemd/client.h"
-#include "agent/network/overlay/driver/files.h"
+#include "shared/os/files.h"
 
 #include <QDateTime>
 #include <QFileInfo>

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/driver/files.h"
 
+#include "shared/os/files.h"
 #include "shared/os/replace_file.h"
-#include "shared/os/text_file.h"
 
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
 
 namespace qd::network {
-
-QByteArray readOrEmpty(const QString &path)
-{
-    return readFileBytes(path, kMaxOverlayFileBytes).value_or(QByteArray());
-}
 
 Result<bool> updateFile(const QString &path, const QByteArray &content)
 {

@@ -5,11 +5,6 @@
 
 namespace qd::network {
 
-inline constexpr qsizetype kMaxOverlayFileBytes = 16 << 20;
-
-/// Empty if the file is missing or unreadable.
-QByteArray readOrEmpty(const QString &path);
-
 /// Replaces the file atomically, creating its directory; empty content removes it. Returns
 /// whether anything changed.
 Result<bool> updateFile(const QString &path, const QByteArray &content);

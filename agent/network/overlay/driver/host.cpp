@@ -4,8 +4,10 @@
 #include "agent/network/overlay/driver/files.h"
 #include "agent/network/overlay/driver/firewall.h"
 #include "agent/network/overlay/driver/used_ranges.h"
+#include "shared/async/async.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 
-#include <QDir>
 #include <QFile>
 #include <filesystem>
 
@@ -76,27 +78,23 @@ Host::Host(HostPaths paths)
 template <class T, class Work>
 Task<T> Host::onWorker(Work work)
 {
-    const auto promise = std::make_shared<QPromise<Result<T>>>();
-    promise->start();
-    m_worker.start([promise, work = std::move(work)] {
-        const auto netlink = Netlink::open();
-        promise->addResult(netlink ? work(**netlink) : Result<T>(fail(netlink.error())));
-        promise->finish();
+    return inWorker(m_worker, [work = std::move(work)]() -> Result<T> {
+        QD_TRY_ASSIGN(netlink, Netlink::open());
+        return work(**netlink);
     });
-    return fromFuture(promise->future());
 }
 
 Task<> Host::checkNoFlanneld()
 {
     return onWorker<void>([](Netlink &) -> Result<void> {
-        for (const QString &pid : QDir("/proc").entryList({"[1-9]*"}, QDir::Dirs, QDir::NoSort)) {
+        for (const pid_t pid : allProcesses()) {
             std::error_code unreadable;
-            if (readOrEmpty("/proc/" + pid + "/comm") == "flanneld\n" &&
+            if (procFile(pid, "comm") == "flanneld\n" &&
                 std::filesystem::equivalent(
-                    "/proc/" + pid.toStdString() + "/ns/net", "/proc/self/ns/net", unreadable)) {
+                    "/proc/" + std::to_string(pid) + "/ns/net", "/proc/self/ns/net", unreadable)) {
                 return fail(
                     code::conflict,
-                    "flanneld (PID " + pid +
+                    "flanneld (PID " + QString::number(pid) +
                         ") runs on this node. Stop it, or start the agent with --overlay off");
             }
         }

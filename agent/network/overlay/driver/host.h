@@ -4,7 +4,6 @@
 #include "agent/network/overlay/driver/data_path.h"
 #include "shared/async/task.h"
 
-#include <QPromise>
 #include <QThreadPool>
 
 namespace qd::network {

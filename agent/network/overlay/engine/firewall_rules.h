@@ -3,25 +3,9 @@
 
 #include "agent/network/overlay/engine/environment_files.h"
 
-#include <QByteArrayList>
-
 namespace qd::network {
 
-/// An iptables chain, and the jump to it.
-struct Chain {
-    QByteArray table;
-    QByteArray parent;
-    QByteArray name;
-    QByteArrayList rules; ///< as iptables-save prints them; none: the chain must not exist
-    /// The jump must precede the parent's rules that contain this text. Otherwise it is appended.
-    QByteArray precedes = {};
-};
-
-/// The input for `iptables-restore --noflush` that turns `saved`, the output of iptables-save,
-/// into the chain. Empty if nothing needs to change.
-QByteArray chainChanges(const QByteArray &saved, const Chain &chain);
-
-/// Likewise for all the overlay's chains (no `local`: no chains).
+/// chainChanges() for all the overlay's chains (no `local`: no chains).
 ///
 /// The rules are in iptables, not in a separate nftables table, because only an ACCEPT in the
 /// same chain overrides the policies of Docker and ufw. DOCKER-USER always comes first.

@@ -2,6 +2,7 @@
 #include "agent/network/overlay/engine/flannel_options.h"
 
 #include "agent/network/overlay/engine/json_object.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/environment.h"
 
 #include <QDir>
@@ -76,9 +77,7 @@ Result<FlannelOptions> parseFlannelOptions(const QByteArray &text)
         if (!set) {
             ignored.append(it.key());
         } else if (const char *expected = set(options, *it)) {
-            return fail(
-                code::badInput,
-                "Invalid " + it.key() + u' ' + quoted(*it) + "; expected " + expected);
+            return invalid("Invalid " + it.key() + u' ' + quoted(*it) + "; expected " + expected);
         }
     }
     if (!ignored.isEmpty()) {

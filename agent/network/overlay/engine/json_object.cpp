@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/engine/json_object.h"
 
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
 #include "shared/base/visible.h"
 #include "shared/os/text_file.h"
-
-#include <QJsonDocument>
 
 namespace qd::network {
 
@@ -15,17 +14,10 @@ Result<QJsonObject> parseJsonObject(const QByteArray &text)
         return fail(sizeLimitError(kMaxValueBytes));
     if (const auto shallow = checkJsonNesting(text); !shallow)
         return fail(shallow.error());
-    QJsonParseError error{};
-    const QJsonDocument document = QJsonDocument::fromJson(text, &error);
-    if (error.error != QJsonParseError::NoError) {
-        return fail(
-            code::badInput, QStringLiteral("invalid JSON at byte %1: %2")
-                                .arg(error.offset)
-                                .arg(error.errorString()));
-    }
-    if (!document.isObject())
+    QD_TRY_ASSIGN(document, parseJsonDocument(text, "invalid JSON at byte {offset}: {reason}"));
+    if (!document->isObject())
         return fail(code::badInput, QStringLiteral("expected a JSON object"));
-    return document.object();
+    return document->object();
 }
 
 QJsonValue takeMember(QJsonObject &object, const char *name)

@@ -2,10 +2,10 @@
 #include "agent/network/overlay/engine/lease.h"
 
 #include "agent/network/overlay/engine/json_object.h"
+#include "shared/base/json_text.h"
 
 #include <QCryptographicHash>
 #include <QJsonArray>
-#include <QJsonDocument>
 
 namespace qd::network {
 namespace {
@@ -150,7 +150,7 @@ QByteArray formatNodeRecord(const NodeRecord &record)
         {"version", kFormatVersion},
         {"publicIp", formatIpv4(record.publicIp)},
         {"subnet", record.subnet.text()}};
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
+    return compactJson(object);
 }
 
 std::optional<NodeRecord> parseNodeRecord(const QByteArray &json)

@@ -2,6 +2,7 @@
 #include "agent/network/overlay/engine/network_config.h"
 
 #include "agent/network/overlay/engine/json_object.h"
+#include "shared/base/invalid.h"
 
 #include <array>
 
@@ -15,11 +16,6 @@ constexpr qsizetype kMaxIgnoredNames = 5;
 constexpr std::array<Subnet, 3> kReservedRanges{
     Subnet{0, 8}, Subnet{0x7f000000, 8}, Subnet{0xe0000000, 3}};
 
-tl::unexpected<Error> invalidSetting(const QString &message)
-{
-    return fail(code::badInput, message);
-}
-
 /// As in flannel, 0 selects the default.
 Result<int> takeInteger(QJsonObject &object, const char *name, int fallback, int min, int max)
 {
@@ -28,7 +24,7 @@ Result<int> takeInteger(QJsonObject &object, const char *name, int fallback, int
     if (number == 0)
         return fallback;
     if (number < min || number > max) {
-        return invalidSetting(
+        return invalid(
             QStringLiteral("%1 must be an integer from %2 to %3").arg(name).arg(min).arg(max));
     }
     return number;
@@ -38,18 +34,18 @@ Result<Subnet> takeNetwork(QJsonObject &object)
 {
     const QJsonValue value = takeMember(object, "Network");
     if (!value.isString())
-        return invalidSetting(R"(Network is required, for example {"Network": "10.244.0.0/16"})");
+        return invalid(R"(Network is required, for example {"Network": "10.244.0.0/16"})");
     const auto parsed = parseSubnet(value.toString());
     if (!parsed) {
-        return invalidSetting(
+        return invalid(
             "Network " + quoted(value.toString()) + " is not an IPv4 range such as 10.244.0.0/16");
     }
     const Subnet network = parsed->masked();
     if (network.length > kMaxNetworkLength)
-        return invalidSetting("Network " + network.text() + " is too small; the minimum is a /28");
+        return invalid("Network " + network.text() + " is too small; the minimum is a /28");
     for (const Subnet &reserved : kReservedRanges) {
         if (reserved.overlaps(network)) {
-            return invalidSetting(
+            return invalid(
                 "Network " + network.text() + " overlaps the reserved range " + reserved.text());
         }
     }
@@ -62,15 +58,15 @@ takeBound(QJsonObject &object, const char *name, Ipv4 fallback, const NetworkCon
     const QJsonValue value = takeMember(object, name);
     const auto address = value.isUndefined() ? Ipv4(0) : parseIpv4(value.toString());
     if (!address)
-        return invalidSetting(QStringLiteral("%1 must be an IPv4 address").arg(name));
+        return invalid(QStringLiteral("%1 must be an IPv4 address").arg(name));
     if (*address == 0)
         return fallback;
     if (!config.network.contains(*address))
-        return invalidSetting(QStringLiteral("%1 is not in the range of the Network").arg(name));
+        return invalid(QStringLiteral("%1 is not in the range of the Network").arg(name));
     if (Subnet{*address, config.subnetLength}.masked().address != *address) {
-        return invalidSetting(QStringLiteral("%1 is not on a SubnetLen boundary (/%2)")
-                                  .arg(name)
-                                  .arg(config.subnetLength));
+        return invalid(QStringLiteral("%1 is not on a SubnetLen boundary (/%2)")
+                           .arg(name)
+                           .arg(config.subnetLength));
     }
     return *address;
 }
@@ -91,7 +87,7 @@ Result<void> takeRange(QJsonObject &object, NetworkConfig &config)
     if (!min || !max)
         return fail(min ? max.error() : min.error());
     if (*min > *max)
-        return invalidSetting("SubnetMin is above SubnetMax");
+        return invalid("SubnetMin is above SubnetMax");
     config.subnetMin = *min;
     config.subnetMax = *max;
     return {};
@@ -119,7 +115,7 @@ Result<Backend> takeBackendType(QJsonObject &object)
             code::unsupported, "the back end " + quoted(name) + " needs " + clouds.value(name) +
                                    " and is not supported" + advice);
     }
-    return invalidSetting(quoted(name) + ": unknown backend type" + advice);
+    return invalid(quoted(name) + ": unknown backend type" + advice);
 }
 
 void warnAboutRest(const QJsonObject &rest, const QString &prefix, NetworkConfig &config)
@@ -137,7 +133,7 @@ Result<void> takeBackend(QJsonObject &object, NetworkConfig &config)
 {
     const QJsonValue value = takeMember(object, "Backend");
     if (!value.isUndefined() && !value.isObject())
-        return invalidSetting(R"(Backend must be an object, for example {"Type": "vxlan"})");
+        return invalid(R"(Backend must be an object, for example {"Type": "vxlan"})");
     QJsonObject settings = value.toObject();
     const auto backend = takeBackendType(settings);
     if (!backend)

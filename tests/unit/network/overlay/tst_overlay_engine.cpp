@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/firewall/chain.h"
 #include "agent/network/overlay/engine/allocation.h"
 #include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/network/overlay/engine/firewall_rules.h"

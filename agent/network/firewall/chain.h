@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QByteArrayList>
+
+namespace qd::network {
+
+/// An iptables chain, and the jump to it.
+struct Chain {
+    QByteArray table;
+    QByteArray parent;
+    QByteArray name;
+    QByteArrayList rules; ///< as iptables-save prints them; none: the chain must not exist
+    /// The jump must precede the parent's rules that contain this text. Otherwise it is appended.
+    QByteArray precedes = {};
+};
+
+/// The input for `iptables-restore --noflush` that turns `saved`, the output of iptables-save,
+/// into the chain. Empty if nothing needs to change.
+QByteArray chainChanges(const QByteArray &saved, const Chain &chain);
+
+} // namespace qd::network
