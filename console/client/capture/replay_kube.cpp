@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The Kubernetes API of a capture: get, list and watch.
 #include "console/client/capture/replay_client.h"
+#include "console/client/kube/offline_api.h"
 #include "shared/formats/kube/json.h"
-#include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
 
-#include <QJsonArray>
 #include <QPointer>
 #include <QTimer>
 
@@ -17,21 +16,9 @@ class ReplayKubeStream final : public kubeclient::Stream {
 public:
     ReplayKubeStream(ReplayClient *client, const kubeclient::Request &request)
         : m_client(client)
+        , m_selection(request)
+        , m_source(m_selection.isRead ? "kube." + m_selection.plural : QString())
     {
-        QStringList path = request.path.split(u'/').mid(request.path.startsWith("/apis/") ? 4 : 3);
-        if (path.size() > 2 && path.first() == QLatin1String("namespaces")) {
-            m_fields.append("metadata.namespace=" + path[1]);
-            path.remove(0, 2);
-        }
-        if (request.method == "GET" && path.size() <= 2)
-            m_source = "kube." + path.value(0);
-        m_name = path.value(1);
-        if (!m_name.isEmpty())
-            m_fields.append("metadata.name=" + m_name);
-        for (const auto &[name, value] : request.query)
-            m_query.insert(name, value);
-        m_fields += m_query.value("fieldSelector").split(u',', Qt::SkipEmptyParts);
-        m_labels = kube::Selector::parse(m_query.value("labelSelector")).value_or(m_labels);
         QTimer::singleShot(0, this, &ReplayKubeStream::respond);
     }
 
@@ -40,21 +27,14 @@ private:
     QJsonObject objectOf(const QByteArray &row) const
     {
         const QJsonObject object = decodeRow(row).toJsonObject();
-        const bool matches =
-            std::all_of(m_fields.begin(), m_fields.end(), [&](const QString &term) {
-                return kube::stringAt(object, term.section(u'=', 0, 0).toStdString()) ==
-                       term.section(u'=', -1);
-            });
-        return matches && m_labels.matches(kube::stringMapAt(object, "metadata.labels"))
-                   ? object
-                   : QJsonObject();
+        return m_selection.matches(object) ? object : QJsonObject();
     }
 
     void respond()
     {
         if (!m_client)
             return Q_EMIT ended(notCaptured());
-        if (m_query.contains("watch"))
+        if (m_selection.query.contains("watch"))
             return startWatch();
         const Capture::Change state = m_client->capture().at(m_source, m_client->position());
         if (m_source == QLatin1String("kube.statefulsets")) // as a Quarterdeck cluster responds
@@ -66,13 +46,11 @@ private:
             if (const QJsonObject object = objectOf(row); !object.isEmpty())
                 items.append(object);
         }
-        if (!m_name.isEmpty() && items.isEmpty())
-            return Q_EMIT ended(kube::statusError(404, "NotFound", m_name + " not found"));
-        const QJsonObject list{
-            {"items", items},
-            {"metadata", QJsonObject{{"resourceVersion", QString::number(m_client->position())}}}};
+        const auto response = m_selection.responseOf(items, QString::number(m_client->position()));
+        if (!response)
+            return Q_EMIT ended(response.error());
         QTimer::singleShot(0, this, [this] { Q_EMIT ended({}); });
-        Q_EMIT received(kube::toCompactJson(m_name.isEmpty() ? list : items.first().toObject()));
+        Q_EMIT received(*response);
     }
 
     /// An informer retries after code::io, and so recovers at a position that has the rows.
@@ -86,7 +64,8 @@ private:
 
     void startWatch()
     {
-        m_known = m_client->capture().at(m_source, m_query["resourceVersion"].toLongLong()).rows;
+        const qint64 listed = m_selection.query.value("resourceVersion").toLongLong();
+        m_known = m_client->capture().at(m_source, listed).rows;
         connect(m_client, &ReplayClient::moved, this, &ReplayKubeStream::sendEvents);
         QTimer::singleShot(0, this, &ReplayKubeStream::sendEvents);
         Q_EMIT opened();
@@ -115,30 +94,19 @@ private:
     }
 
     QPointer<ReplayClient> m_client;
+    kubeclient::Selection m_selection;
     QString m_source;
-    QString m_name;
-    QHash<QString, QString> m_query;
-    QStringList m_fields;
-    kube::Selector m_labels;
     Capture::Rows m_known;
-};
-
-struct ReplayKube final : kubeclient::Transport {
-    QPointer<ReplayClient> client;
-
-    std::unique_ptr<kubeclient::Stream> open(const kubeclient::Request &request) override
-    {
-        return std::make_unique<ReplayKubeStream>(client, request);
-    }
 };
 
 } // namespace
 
 std::shared_ptr<kubeclient::Transport> ReplayClient::kubeTransport()
 {
-    const auto transport = std::make_shared<ReplayKube>();
-    transport->client = this;
-    return transport;
+    return kubeclient::offlineTransport(
+        [client = QPointer(this)](const kubeclient::Request &request) {
+            return std::make_unique<ReplayKubeStream>(client, request);
+        });
 }
 
 } // namespace qd::capture
