@@ -18,6 +18,7 @@
 #include "console/scripting/handover.h"
 #include "console/scripting/kube_stream.h"
 #include "shared/base/clock.h"
+#include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/catalog.h"
 
@@ -25,7 +26,6 @@
 #include <QDateTime>
 #include <QDeadlineTimer>
 #include <QJsonArray>
-#include <QJsonDocument>
 #include <QJsonObject>
 #include <QThread>
 #include <QTimer>
@@ -151,7 +151,7 @@ Error interruptedError()
 template <class Json>
 QString textOf(const Json &json)
 {
-    return QString::fromUtf8(QJsonDocument(json).toJson(QJsonDocument::Compact));
+    return QString::fromUtf8(compactJson(json));
 }
 
 } // namespace

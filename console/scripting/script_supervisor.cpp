@@ -2,8 +2,8 @@
 #include "console/scripting/script_supervisor.h"
 
 #include "console/scripting/fall.h"
+#include "shared/base/json_text.h"
 
-#include <QJsonDocument>
 #include <QJsonObject>
 #include <QTimer>
 
@@ -28,7 +28,7 @@ const QString kKind = QStringLiteral("kind");
 QByteArray encodeOutput(const QString &line, OutputKind kind)
 {
     const QJsonObject object{{kText, line}, {kKind, int(kind)}};
-    return QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n';
+    return compactJson(object) + '\n';
 }
 
 void dispatchReplCommand(ScriptHost &host, const QByteArray &line)
@@ -91,8 +91,7 @@ void ScriptSupervisor::startRepl(const QStringList &arguments)
 
 void ScriptSupervisor::evaluate(const QString &input)
 {
-    m_process.write(
-        QJsonDocument(QJsonObject{{kText, input}}).toJson(QJsonDocument::Compact) + '\n');
+    m_process.write(compactJson(QJsonObject{{kText, input}}) + '\n');
 }
 
 void ScriptSupervisor::endInput()

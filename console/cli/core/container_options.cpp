@@ -2,6 +2,7 @@
 #include "console/cli/core/container_options.h"
 
 #include "console/cli/core/workload_output.h"
+#include "shared/base/invalid.h"
 
 #include <QRegularExpression>
 #include <cerrno>
@@ -38,10 +39,8 @@ Result<QStringList> environmentOf(const Values &values)
             continue;
         const QByteArray name = entry.toUtf8();
         if (!qEnvironmentVariableIsSet(name))
-            return fail(
-                code::badInput,
-                QStringLiteral("--env %1: the variable is not set here; use NAME=VALUE.")
-                    .arg(entry));
+            return invalid(QStringLiteral("--env %1: the variable is not set here; use NAME=VALUE.")
+                               .arg(entry));
         entry += u'=' + qEnvironmentVariable(name);
     }
     return environment;
@@ -56,8 +55,7 @@ Result<qint64> parseMemorySize(const QString &text)
     const int power = int(QStringList{"", "k", "m", "g", "t"}.indexOf(match.captured(2).toLower()));
     const double bytes = std::ceil(std::ldexp(match.captured(1).toDouble(), 10 * power));
     if (!match.hasMatch() || bytes > std::ldexp(1, 60))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid --memory \"%1\"; expected a size such as 512m or 2g.")
                 .arg(text));
     return qint64(bytes);
@@ -67,10 +65,8 @@ Result<qint64> parseMillicores(const QString &text)
 {
     static const QRegularExpression cores(R"(\A([0-9]{1,6}|[0-9]{0,6}\.[0-9]{1,3})\z)");
     if (!cores.match(text).hasMatch())
-        return fail(
-            code::badInput,
-            QStringLiteral("Invalid --cpus \"%1\"; expected a number such as 2 or 0.25.")
-                .arg(text));
+        return invalid(QStringLiteral("Invalid --cpus \"%1\"; expected a number such as 2 or 0.25.")
+                           .arg(text));
     return qRound64(text.toDouble() * 1000);
 }
 

@@ -3,7 +3,6 @@
 
 #include <cerrno>
 #include <fcntl.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace qd::cli {
@@ -17,9 +16,8 @@ constexpr qsizetype kMaxUnsentBytes = 128 * 1024;
 QSize terminalSize()
 {
     for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO}) {
-        winsize size{};
-        if (ioctl(descriptor, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 && size.ws_row > 0)
-            return {size.ws_col, size.ws_row};
+        if (const QSize size = windowSize(descriptor); !size.isEmpty())
+            return size;
     }
     return {80, 24};
 }
@@ -50,11 +48,8 @@ void ExecInput::startReading(bool isRaw)
     // FD_CLOEXEC. An inherited descriptor never has it.
     if (fcntl(STDIN_FILENO, F_GETFD) != 0)
         return m_stream.closeInput();
-    if (termios mode{}; isRaw && tcgetattr(STDIN_FILENO, &mode) == 0) {
-        m_savedMode = mode;
-        cfmakeraw(&mode);
-        (void)tcsetattr(STDIN_FILENO, TCSANOW, &mode);
-    }
+    if (isRaw && !m_rawMode)
+        m_rawMode.emplace();
     m_notifier = std::make_unique<QSocketNotifier>(STDIN_FILENO, QSocketNotifier::Read);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, &ExecInput::read);
 }
@@ -92,8 +87,7 @@ void ExecInput::stop()
     m_isStopped = true;
     m_notifier.reset();
     m_sizeTimer.stop();
-    if (const auto mode = std::exchange(m_savedMode, std::nullopt))
-        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &*mode);
+    m_rawMode.reset();
 }
 
 } // namespace qd::cli

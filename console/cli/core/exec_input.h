@@ -2,10 +2,10 @@
 #pragma once
 
 #include "console/client/api/workload_streams.h"
+#include "shared/os/terminal.h"
 
 #include <QSize>
 #include <QSocketNotifier>
-#include <termios.h>
 
 namespace qd::cli {
 
@@ -30,7 +30,7 @@ private:
 
     session::ContainerStream &m_stream;
     std::unique_ptr<QSocketNotifier> m_notifier;
-    std::optional<termios> m_savedMode;
+    std::optional<RawTerminal> m_rawMode;
     QSize m_size;
     QTimer m_sizeTimer;
     bool m_isStopped = false;

@@ -5,7 +5,6 @@
 #include <array>
 #include <cerrno>
 #include <fcntl.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace qd::cli {
@@ -25,12 +24,8 @@ InputFeed::~InputFeed()
 void InputFeed::becomeTerminal()
 {
     constexpr int kLookMs = 250;
-    termios now{};
-    if (m_before || tcgetattr(STDIN_FILENO, &now) != 0)
+    if (m_rawMode || !m_rawMode.emplace().isTerminal())
         return;
-    m_before = now;
-    cfmakeraw(&now);
-    (void)tcsetattr(STDIN_FILENO, TCSANOW, &now);
     connect(&m_looks, &QTimer::timeout, this, &InputFeed::tellSize);
     m_looks.start(kLookMs);
     tellSize();
@@ -39,18 +34,17 @@ void InputFeed::becomeTerminal()
 void InputFeed::leaveTerminal()
 {
     m_looks.stop();
-    if (m_before)
-        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &*m_before);
-    m_before.reset();
+    m_rawMode.reset();
 }
 
 void InputFeed::tellSize()
 {
-    winsize window{};
-    if (m_isOver || ioctl(STDIN_FILENO, TIOCGWINSZ, &window) != 0)
+    const QSize window = windowSize(STDIN_FILENO);
+    if (m_isOver || !window.isValid())
         return;
     const std::array<quint16, 4> frame{
-        0xffff, 0xffff, qToBigEndian(window.ws_row), qToBigEndian(window.ws_col)};
+        0xffff, 0xffff, qToBigEndian(quint16(window.height())),
+        qToBigEndian(quint16(window.width()))};
     const QByteArray size(reinterpret_cast<const char *>(frame.data()), sizeof frame);
     if (size != std::exchange(m_size, size))
         m_to.write(size);

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "console/client/session/client.h"
+#include "shared/os/terminal.h"
 
 #include <QSocketNotifier>
 #include <QTimer>
 #include <memory>
 #include <optional>
-#include <termios.h>
 
 namespace qd::cli {
 
@@ -33,9 +33,9 @@ private:
     qint64 m_allowed = 0;
     bool m_isOver = false;
     std::unique_ptr<QSocketNotifier> m_notifier;
-    std::optional<termios> m_before; ///< of the terminal, while it is another's
-    QByteArray m_size;               ///< that was told last
-    QTimer m_looks;                  ///< at how large it is
+    std::optional<RawTerminal> m_rawMode;
+    QByteArray m_size; ///< that was told last
+    QTimer m_looks;    ///< at how large it is
 };
 
 } // namespace qd::cli

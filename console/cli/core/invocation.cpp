@@ -49,6 +49,15 @@ void Invocation::finish(int status)
     Q_EMIT finished(status);
 }
 
+void Invocation::succeed(const QJsonObject &object, const QString &line)
+{
+    if (json())
+        m_out.json(object);
+    else
+        m_out.line(line);
+    finish();
+}
+
 void Invocation::fail(const Error &error)
 {
     if (m_over)

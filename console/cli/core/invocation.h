@@ -4,6 +4,7 @@
 #include "console/cli/core/arguments.h"
 #include "console/cli/core/output.h"
 #include "console/client/api/cluster_api.h"
+#include "console/client/session/calls.h"
 #include "shared/formats/codec/codec.h"
 
 #include <QJsonArray>
@@ -33,6 +34,14 @@ public:
     session::ClusterApi api() { return session::ClusterApi(*m_client); }
     bool json() const { return m_line.values.has(QStringLiteral("json")); }
 
+    template <class Request, class Reply>
+    QFuture<Result<Reply>> call(
+        const api::Method<Request, Reply> &method, const Request &request = {},
+        const session::CallOptions &options = {})
+    {
+        return session::call(*m_client, method, request, options);
+    }
+
     /// `use` gets the value; an error ends the applet.
     template <class T, class Use>
     void then(const QFuture<Result<T>> &future, Use use)
@@ -61,6 +70,8 @@ public:
     bool showProgress(const ProgressReport &progress);
 
     void finish(int status = exit_status::done);
+    /// Prints `object` with --json, otherwise `line`, and finishes with success.
+    void succeed(const QJsonObject &object, const QString &line);
     void fail(const Error &error);
     void wrongUsage(const QString &sentence);
     bool isOver() const { return m_over; }
@@ -90,14 +101,20 @@ private:
     bool m_over = false;
 };
 
-/// {"revision": n, "items": [...]}
 template <class T>
-QJsonObject listJson(qint64 revision, const QList<T> &items)
+QJsonArray jsonArrayOf(const QList<T> &items)
 {
     QJsonArray array;
     for (const T &item : items)
         array.append(codec::toJson(item));
-    return {{QStringLiteral("revision"), revision}, {QStringLiteral("items"), array}};
+    return array;
+}
+
+/// {"revision": n, "items": [...]}
+template <class T>
+QJsonObject listJson(qint64 revision, const QList<T> &items)
+{
+    return {{QStringLiteral("revision"), revision}, {QStringLiteral("items"), jsonArrayOf(items)}};
 }
 
 /// Follows a stream of lines of JSON until it ends: in order, by an error, or by Ctrl+C (status 0).

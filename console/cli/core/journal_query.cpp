@@ -2,6 +2,7 @@
 #include "console/cli/core/journal_query.h"
 
 #include "console/client/logs/log_times.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/time_span.h"
 #include "shared/formats/unitfile/values.h"
 
@@ -43,8 +44,7 @@ Result<qint64> linesWanted(const Values &values, bool follow)
     bool ok = false;
     const qint64 lines = text.toLongLong(&ok);
     if (!ok || lines < 0)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid --lines \"%1\"; expected an integer or all.").arg(text));
     return lines;
 }
@@ -190,8 +190,7 @@ Result<std::optional<logs::Vacuum>> journalVacuum(const Values &values)
     if (!has("rotate") && !has("vacuum-size") && !has("vacuum-time") && !has("vacuum-files"))
         return std::optional<logs::Vacuum>();
     const auto wrong = [&values](const QString &name) {
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid value \"%1\" for --%2.").arg(values.text(name), name));
     };
     const QString size = QStringLiteral("vacuum-size");

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/output.h"
 
+#include "shared/base/json_text.h"
 #include "shared/base/terminal_filter.h"
+#include "shared/os/terminal.h"
 
-#include <QJsonDocument>
 #include <cerrno>
 #include <cstdio>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace qd::cli {
@@ -42,8 +42,8 @@ Output::Sink to(FILE *file, const std::shared_ptr<int> &error = {})
 
 int stderrColumns()
 {
-    winsize size{};
-    return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+    const int columns = windowSize(STDERR_FILENO).width();
+    return columns > 0 ? columns : 80;
 }
 
 } // namespace
@@ -78,7 +78,7 @@ void Output::json(const QJsonObject &object)
 
 void Output::jsonLine(const QJsonObject &object)
 {
-    m_out(QJsonDocument(m_mark ? m_mark(object) : object).toJson(QJsonDocument::Compact) + '\n');
+    m_out(compactJson(m_mark ? m_mark(object) : object) + '\n');
 }
 
 void Output::error(const QString &sentence)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/row_filter.h"
 
+#include "shared/base/invalid.h"
+
 #include <QJsonObject>
 #include <algorithm>
 
@@ -47,9 +49,8 @@ Result<RowFilter> RowFilter::parse(const QStringList &terms)
             pattern = QRegularExpression::anchoredPattern(QRegularExpression::escape(pattern));
         term.pattern = QRegularExpression(pattern, QRegularExpression::CaseInsensitiveOption);
         if (!term.pattern.isValid())
-            return fail(
-                code::badInput, QStringLiteral("Invalid --filter \"%1\": %2")
-                                    .arg(text, term.pattern.errorString()));
+            return invalid(QStringLiteral("Invalid --filter \"%1\": %2")
+                               .arg(text, term.pattern.errorString()));
         filter.m_terms.append(term);
     }
     return filter;
@@ -60,9 +61,8 @@ Result<void> RowFilter::checkColumns(const QStringList &headings) const
     for (const Term &term : m_terms) {
         const auto isNamed = [&term](const QString &name) { return isSameField(name, term.field); };
         if (!term.field.isEmpty() && std::ranges::none_of(headings, isNamed))
-            return fail(
-                code::badInput, QStringLiteral("Unknown field \"%1\" in --filter. Available: %2")
-                                    .arg(term.field, headings.join(", ")));
+            return invalid(QStringLiteral("Unknown field \"%1\" in --filter. Available: %2")
+                               .arg(term.field, headings.join(", ")));
     }
     return {};
 }

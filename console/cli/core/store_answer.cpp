@@ -46,13 +46,7 @@ session::StoreWrite conditionsOf(const Values &values)
 
 QJsonObject answerJson(const session::StoreAnswer &answer)
 {
-    QJsonObject out{
-        {QStringLiteral("action"), answer.action},
-        {QStringLiteral("entry"), codec::toJson(answer.entry)},
-        {QStringLiteral("index"), answer.index}};
-    if (answer.previous)
-        out.insert(QStringLiteral("previous"), codec::toJson(*answer.previous));
-    return out;
+    return eventJson({answer.action, answer.entry, answer.previous, answer.index});
 }
 
 QJsonObject eventJson(const session::StoreEvent &event)

@@ -14,16 +14,15 @@ void callAndPrint(
     Invocation &run, const api::Method<Request, Reply> &method, const Request &request, Print print,
     const session::CallOptions &options = {})
 {
-    run.then(
-        session::call(run.client(), method, request, options), [&run, print](const auto &...reply) {
-            if (!run.json())
-                print(run, reply...);
-            else if constexpr (sizeof...(reply) == 0)
-                run.out().json({});
-            else
-                run.out().json(api::jsonOf(api::toMap(reply...)));
-            run.finish();
-        });
+    run.then(run.call(method, request, options), [&run, print](const auto &...reply) {
+        if (!run.json())
+            print(run, reply...);
+        else if constexpr (sizeof...(reply) == 0)
+            run.out().json({});
+        else
+            run.out().json(api::jsonOf(api::toMap(reply...)));
+        run.finish();
+    });
 }
 
 /// A `print` for a reply without fields.

@@ -30,10 +30,9 @@ QStringList warningsAbout(const QStringList &warnings, const Node &node, const Q
 template <class Row>
 QJsonObject listingJson(const api::ClusterListing<Row> &listing)
 {
-    QJsonArray items;
-    for (const Row &row : listing.items)
-        items.append(codec::toJson(row));
-    return {{"items", items}, {"warnings", QJsonArray::fromStringList(listing.warnings)}};
+    return {
+        {"items", jsonArrayOf(listing.items)},
+        {"warnings", QJsonArray::fromStringList(listing.warnings)}};
 }
 
 /// Runs a list command with the filters --node and --runtime. `print` is not called for --json.
@@ -43,7 +42,7 @@ void listWorkloads(
     void (*print)(Invocation &, const QList<Row> &))
 {
     const auto list = [&run, &method, print](const Node &node, const QList<Node> &all) {
-        run.then(session::call(run.client(), method), [&run, print, node, all](auto listing) {
+        run.then(run.call(method), [&run, print, node, all](auto listing) {
             const QString runtime = run.values().text("runtime");
             listing.items.removeIf([&](const Row &row) {
                 return (!node.id.isEmpty() && row.node != node.id) ||

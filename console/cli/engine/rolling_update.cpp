@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/engine/rolling_update.h"
 
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
 
-#include <QCryptographicHash>
 #include <algorithm>
 
 namespace qd::cli {
@@ -68,10 +69,7 @@ bool isBeingDeleted(const QJsonObject &controller)
 
 QString shortHash(const QJsonObject &object)
 {
-    return QString::fromLatin1(
-        QCryptographicHash::hash(kube::toCompactJson(object), QCryptographicHash::Sha256)
-            .toHex()
-            .left(8));
+    return sha256Hex(kube::toCompactJson(object)).left(8);
 }
 
 QString requestHashOf(const RollingUpdate &update)
@@ -90,8 +88,7 @@ Result<QJsonObject> controllerWithImage(const RollingUpdate &update, const QJson
     if (containers.size() != 1)
         return fail(code::badInput, "Image update is not supported for multi-container pods");
     if (containers[0].value(u"image") == update.image)
-        return fail(
-            code::badInput, "Specified --image must be distinct from existing container image");
+        return invalid("Specified --image must be distinct from existing container image");
     containers[0].insert(u"image", update.image);
     setAt(spec, "template.spec.containers", QJsonArray{containers[0]});
     const QString hash = shortHash(spec);
@@ -111,10 +108,9 @@ Result<QJsonObject> checkedManifest(const QJsonObject &next, const QJsonObject &
     if (next.value(u"kind") != "ReplicationController")
         return fail(code::badInput, "The file does not specify a valid ReplicationController");
     if (controllerName(next) == controllerName(old)) {
-        return fail(
-            code::badInput,
+        return invalid(
             "The file cannot have the same name as the existing ReplicationController " +
-                controllerName(old));
+            controllerName(old));
     }
     const QJsonValue replicas = kube::valueAt(next, "spec.replicas");
     if (!replicas.isUndefined() && !replicas.isNull() && replicas.toInt(-1) < 0)
@@ -127,10 +123,9 @@ Result<QJsonObject> checkedManifest(const QJsonObject &next, const QJsonObject &
         if (selector.contains(it.key()) && selector.value(it.key()) != *it)
             return next;
     }
-    return fail(
-        code::badInput,
+    return invalid(
         "The file must specify a matching key with non-equal value in Selector for " +
-            controllerName(old));
+        controllerName(old));
 }
 
 Result<UpdateStep> firstStep(const RollingUpdate &update, const QJsonObject &old)

@@ -4,9 +4,7 @@
 #include "console/client/api/snapshot.h"
 #include "console/client/api/store_reading.h"
 #include "console/client/session/calls.h"
-#include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/methods/fleet.h"
-#include "shared/protocol/api/methods/reboot_lock.h"
 
 namespace qd::session {
 namespace {
@@ -33,42 +31,14 @@ QFuture<Result<Listing<Node>>> ClusterApi::nodes() const
     return call(m_client, api::kNodeList);
 }
 
-QFuture<Result<Listing<RaftStatus>>> ClusterApi::raftStatus() const
-{
-    return call(m_client, api::kRaftStatus);
-}
-
 QFuture<Result<void>> ClusterApi::nodeRemove(const QString &nodeId) const
 {
     return call(m_client, api::kNodeRemove, {nodeId});
 }
 
-QFuture<Result<FleetTask>> ClusterApi::nodeCordon(const QString &nodeId) const
-{
-    return call(m_client, api::kNodeCordon, {nodeId});
-}
-
-QFuture<Result<FleetTask>> ClusterApi::nodeUncordon(const QString &nodeId) const
-{
-    return call(m_client, api::kNodeUncordon, {nodeId});
-}
-
-QFuture<Result<FleetTask>>
-ClusterApi::nodeDrain(const QString &nodeId, qint64 deadlineS, int atOnce) const
-{
-    return call(m_client, api::kNodeDrain, {nodeId, deadlineS, atOnce});
-}
-
 QFuture<Result<FleetTask>> ClusterApi::fleetPlan(const QString &id, const QString &text) const
 {
     return call(m_client, api::kFleetPlan, {id, unlessEmpty(text)});
-}
-
-QFuture<Result<void>> ClusterApi::fleetRebalancePolicy(qint64 threshold, qint64 pauseS) const
-{
-    return mapResult(
-        call(m_client, api::kFleetRebalance, {QStringLiteral("policy"), threshold, pauseS}),
-        [](const auto &) {});
 }
 
 QFuture<Result<FleetTask>> ClusterApi::fleetRebalance() const
@@ -91,39 +61,6 @@ QFuture<Result<void>> ClusterApi::raftPromote(const QString &nodeId) const
 QFuture<Result<QString>> ClusterApi::raftTransfer(const QString &nodeId) const
 {
     return mapResult(call(m_client, api::kRaftTransfer, {nodeId}), &api::NodeId::nodeId);
-}
-
-QFuture<Result<RebootSlots>> ClusterApi::rebootLock(const QString &group) const
-{
-    return call(m_client, api::kRebootLockGet, {group});
-}
-
-QFuture<Result<qint64>>
-ClusterApi::rebootLockTake(const QString &holder, const QString &group) const
-{
-    return mapResult(call(m_client, api::kRebootLockLock, {group, holder}), &api::LockClaim::fence);
-}
-
-QFuture<Result<RebootSlots>>
-ClusterApi::rebootLockRelease(const QString &holder, const QString &group) const
-{
-    return call(m_client, api::kRebootLockUnlock, {group, holder});
-}
-
-QFuture<Result<RebootMaximum>> ClusterApi::rebootLockSetMax(qint64 max, const QString &group) const
-{
-    return mapResult(call(m_client, api::kRebootLockSetMax, {group, max}), [](const auto &change) {
-        return RebootMaximum{change.old, change.lock};
-    });
-}
-
-QFuture<Result<void>>
-ClusterApi::rebootUnderLock(const QString &nodeId, int delayS, const QString &group) const
-{
-    CallOptions options;
-    options.node = nodeId;
-    options.deadlineMs += delayS * 1000;
-    return call(m_client, api::kRebootLockReboot, {group, delayS}, options);
 }
 
 QFuture<Result<StoreAnswer>> ClusterApi::storeRead(const StoreGet &request) const
@@ -173,19 +110,9 @@ ClusterApi::storeWatch(const QString &key, bool recursive, std::optional<qint64>
 
 QFuture<Result<Listing<Unit>>> ClusterApi::units() const
 {
-    return snapshot(m_client, api::kUnits.name)
-        .then([](const Result<Snapshot> &all) -> Result<Listing<Unit>> {
-            if (!all)
-                return fail(all.error());
-            Listing<Unit> out{all->revision, {}};
-            for (const QCborMap &row : all->rows) {
-                const auto unit = codec::fromCbor<Unit>(row);
-                if (!unit)
-                    return fail(unit.error());
-                out.items.append(*unit);
-            }
-            return out;
-        });
+    return snapshot(m_client, api::kUnits.name).then([](const Result<Snapshot> &all) {
+        return decodeSnapshot<Unit>(all);
+    });
 }
 
 QFuture<Result<Unit>> ClusterApi::unitSubmit(
@@ -203,16 +130,6 @@ QFuture<Result<Unit>> ClusterApi::unitLoad(const QString &name) const
 QFuture<Result<Unit>> ClusterApi::unitStart(const QString &name) const
 {
     return unitOf(call(m_client, api::kUnitStart, {name}));
-}
-
-QFuture<Result<Unit>> ClusterApi::unitStop(const QString &name) const
-{
-    return unitOf(call(m_client, api::kUnitStop, {name}));
-}
-
-QFuture<Result<Unit>> ClusterApi::unitUnload(const QString &name) const
-{
-    return unitOf(call(m_client, api::kUnitUnload, {name}));
 }
 
 QFuture<Result<void>> ClusterApi::unitDestroy(const QString &name) const
@@ -243,11 +160,6 @@ QFuture<Result<FleetTask>> ClusterApi::unitRollback(const QString &name) const
 QFuture<Result<UnitSource>> ClusterApi::unitCat(const QString &name) const
 {
     return call(m_client, api::kUnitCat, {name});
-}
-
-QFuture<Result<UnitDetails>> ClusterApi::unitStatus(const QString &name) const
-{
-    return call(m_client, api::kUnitStatus, {name});
 }
 
 QFuture<Result<Placement>> ClusterApi::unitExplain(const QString &name) const

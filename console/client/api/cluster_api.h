@@ -52,13 +52,9 @@ struct UnitRollout {
     qint64 minHealthyS = kDefaultMinHealthySeconds;
 };
 
-struct RebootMaximum {
-    qint64 old = 0;
-    RebootSlots now;
-};
-
-/// The control protocol's methods as typed functions, a function a method. Every future finishes;
-/// errors are those of the agent, or code::badInput for an answer that does not fit its type.
+/// Calls that convert their request or reply, or that the console's models share. For any other
+/// method, use session::call() with its declaration. Every future finishes; errors are those of the
+/// agent, or code::badInput for an answer that does not fit its type.
 class ClusterApi {
 public:
     explicit ClusterApi(Client &client)
@@ -69,23 +65,13 @@ public:
     using Future = QFuture<Result<T>>;
 
     Future<Listing<Node>> nodes() const;
-    Future<Listing<RaftStatus>> raftStatus() const;
     /// For good. Code "raft.quorum": too few of the others are there.
     Future<void> nodeRemove(const QString &nodeId) const;
-    /// The machine takes no new units; what runs there stays.
-    Future<FleetTask> nodeCordon(const QString &nodeId) const;
-    Future<FleetTask> nodeUncordon(const QString &nodeId) const;
-    /// The same, and its units go elsewhere; the collection `fleetTasks` tells how far it is.
-    /// `deadlineS`: from now, 0: none. `atOnce`: so many units of one template at a time.
-    Future<FleetTask> nodeDrain(const QString &nodeId, qint64 deadlineS = 0, int atOnce = 1) const;
     /// What a drain (`id`: a machine's), a rollout (a template's name, or a global unit's with its
     /// new text) or a rebalance (kRebalance) would do now.
     Future<FleetTask> fleetPlan(const QString &id, const QString &text = {}) const;
     /// The units of all machines are spread anew, one after the other.
     Future<FleetTask> fleetRebalance() const;
-    /// From now on that begins by itself when a machine has so much more load than another (0:
-    /// never), with a pause between the moves.
-    Future<void> fleetRebalancePolicy(qint64 threshold, qint64 pauseS) const;
     /// Of a machine: it takes units again.
     Future<FleetTask> fleetCancel(const QString &taskId) const;
     /// A learner votes. Code "raft.behind": it is too far behind.
@@ -114,8 +100,6 @@ public:
         const std::optional<QString> &known = {}) const;
     Future<Unit> unitLoad(const QString &name) const;
     Future<Unit> unitStart(const QString &name) const;
-    Future<Unit> unitStop(const QString &name) const;
-    Future<Unit> unitUnload(const QString &name) const;
     Future<void> unitDestroy(const QString &name) const;
     /// A template's instances are restarted with its text, or a global unit's copies with a new
     /// one; the collection `fleetTasks` tells how far it is.
@@ -123,21 +107,9 @@ public:
     Future<FleetTask> unitPromote(const QString &name) const;
     Future<FleetTask> unitRollback(const QString &name) const;
     Future<UnitSource> unitCat(const QString &name) const;
-    Future<UnitDetails> unitStatus(const QString &name) const;
     /// Why it is where it is, and what each machine says to it now.
     Future<Placement> unitExplain(const QString &name) const;
     Future<QList<UnitDiagnostic>> unitCheck(const QString &name, const QString &text) const;
-
-    /// The reboot lock of a group (empty: of the machines of no group). Without a holder the node
-    /// that is connected to is meant. Refusals come in locksmith's words.
-    Future<RebootSlots> rebootLock(const QString &group = {}) const;
-    /// The answer is the fencing index.
-    Future<qint64> rebootLockTake(const QString &holder, const QString &group = {}) const;
-    Future<RebootSlots> rebootLockRelease(const QString &holder, const QString &group = {}) const;
-    Future<RebootMaximum> rebootLockSetMax(qint64 max, const QString &group = {}) const;
-    /// Takes a slot for the node, waits, and reboots it if the slot is its own still.
-    Future<void>
-    rebootUnderLock(const QString &nodeId, int delayS = 0, const QString &group = {}) const;
 
     /// `kind`: "node" or "console"; `role` of a console.
     Future<IssuedToken> clusterToken(const QString &kind, const QString &role = {}) const;

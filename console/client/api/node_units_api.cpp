@@ -5,6 +5,7 @@
 #include "console/client/api/unit_web.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/codec/codec.h"
+#include "shared/net/rpc/unknown_method.h"
 
 namespace qd::session {
 namespace {
@@ -12,9 +13,7 @@ namespace {
 /// An agent that knows none of this says that there is no such method, or collection.
 Error explained(const Error &error)
 {
-    const bool isUnknown = error.message.contains(QLatin1String("no method")) ||
-                           error.message.contains(QLatin1String("no collection"));
-    if (error.code != code::notFound || !isUnknown)
+    if (!rpc::isUnknownMethod(error))
         return error;
     return {
         code::unsupported,
@@ -46,16 +45,10 @@ QFuture<Result<QList<T>>> rowsOf(Client &client, const QString &collection, cons
 {
     return snapshot(client, collection, params)
         .then([](const Result<Snapshot> &all) -> Result<QList<T>> {
-            if (!all)
-                return fail(explained(all.error()));
-            QList<T> out;
-            for (const QCborMap &row : all->rows) {
-                const auto noun = codec::fromCbor<T>(row);
-                if (!noun)
-                    return fail(noun.error());
-                out.append(*noun);
-            }
-            return out;
+            auto listing = decodeSnapshot<T>(all);
+            if (!listing)
+                return fail(explained(listing.error()));
+            return std::move(listing->items);
         });
 }
 

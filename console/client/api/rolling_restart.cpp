@@ -56,8 +56,8 @@ public:
     QFuture<Answer> start()
     {
         QFuture<Answer> future = m_promise.future();
-        ClusterApi(m_client).raftStatus().then(
-            this, [this](const Result<Listing<RaftStatus>> &listed) {
+        call(m_client, api::kRaftStatus)
+            .then(this, [this](const Result<Listing<RaftStatus>> &listed) {
                 if (!listed)
                     return finish(fail(listed.error()));
                 m_rows = listed->items;

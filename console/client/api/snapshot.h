@@ -2,6 +2,8 @@
 #pragma once
 
 #include "console/client/session/client.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/protocol/api/methods/cluster.h"
 
 namespace qd::session {
 
@@ -16,5 +18,18 @@ struct Snapshot {
 QFuture<Result<Snapshot>> snapshot(
     Client &client, const QString &collection, const QCborMap &params = {},
     int deadlineMs = 30'000);
+
+/// Decodes the rows of a snapshot. A row that is not a T fails all of it.
+template <class T>
+Result<api::Listing<T>> decodeSnapshot(const Result<Snapshot> &all)
+{
+    QD_TRY(all);
+    api::Listing<T> out{all->revision, {}};
+    for (const QCborMap &row : all->rows) {
+        QD_TRY_ASSIGN(item, codec::fromCbor<T>(row));
+        out.items.append(*item);
+    }
+    return out;
+}
 
 } // namespace qd::session

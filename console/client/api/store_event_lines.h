@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/api/store_events.h"
+#include "shared/protocol/model/etcd_error.h"
 
 namespace qd::session {
 
@@ -16,7 +17,7 @@ bool isRemoval(const StoreEvent &event);
 /// taken over another one's state: what it was about is to be read anew.
 inline bool hasMissedEvents(const Error &error)
 {
-    return error.code == QLatin1String("etcd.401") || error.code == QLatin1String("etcd.400");
+    return error.code == code::eventIndexCleared || error.code == code::watcherCleared;
 }
 
 } // namespace qd::session

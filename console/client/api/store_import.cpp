@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/store_import.h"
 
+#include "shared/protocol/model/etcd_error.h"
+
 #include <QJsonArray>
 #include <QPromise>
 
 namespace qd::session {
 namespace {
 
-const QString kNoSuchKey = QStringLiteral("etcd.100");
-const QString kKeyThere = QStringLiteral("etcd.105");
-const QString kEtcd = QStringLiteral("etcd.");
-
 /// Whether it is a matter of that key alone, and the next one may be written: a value may be longer
 /// than a call takes.
 bool concernsTheKey(const Error &error)
 {
-    return error.code.startsWith(kEtcd) || error.code == code::limit;
+    return isEtcdError(error) || error.code == code::limit;
 }
 
 /// One import: a child of the client, gone when it is over.
@@ -57,7 +55,7 @@ private:
     void take(const StoreWrite &write, const Result<StoreAnswer> &answer)
     {
         ++m_at;
-        const bool there = !answer && write.dir && answer.error().code == kKeyThere;
+        const bool there = !answer && write.dir && answer.error().code == code::keyExists;
         if (answer) {
             ++m_outcome.written;
         } else if (concernsTheKey(answer.error())) {
@@ -95,7 +93,7 @@ plannedImport(Client &client, const StoreFile &file, const QString &target)
     request.quorum = true;
     return ClusterApi(client).storeRead(request).then(
         [file, target](const Result<StoreAnswer> &read) -> Result<QList<ImportStep>> {
-            if (!read && read.error().code != kNoSuchKey)
+            if (!isOkOrKeyNotFound(read))
                 return fail(read.error());
             QList<StoreEntry> there;
             if (read)

@@ -63,8 +63,6 @@ void JsonLineStream::upload(std::unique_ptr<QFile> file)
 {
     m_file = std::move(file);
     m_remainingBytes = m_file->size();
-    m_uploadTimer.setSingleShot(true);
-    connect(&m_uploadTimer, &QTimer::timeout, this, &JsonLineStream::uploadChunk);
     connect(&bytes(), &ByteStream::drained, &m_uploadTimer, qOverload<>(&QTimer::start));
     m_uploadTimer.start();
 }

@@ -3,12 +3,12 @@
 
 #include "console/client/session/client.h"
 #include "shared/base/error_equality.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/json_lines.h"
 #include "shared/protocol/api/methods/containers.h"
 #include "shared/protocol/api/methods/images.h"
 
 #include <QFile>
-#include <QTimer>
 
 /// The client side of the streamed container and image methods. Destroying an object cancels its
 /// call. Its last signal is finished(), in whose handlers it may be destroyed.
@@ -43,7 +43,7 @@ private:
     bool m_hasEnded = false;
     std::unique_ptr<QFile> m_file;
     qint64 m_remainingBytes = 0;
-    QTimer m_uploadTimer;
+    SingleShotTimer m_uploadTimer{[this] { uploadChunk(); }};
 };
 
 /// Fails unless `path` is a readable regular file that is not empty.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/doctor/findings.h"
 
+#include "shared/net/rpc/unknown_method.h"
+
 namespace qd::doctor {
 namespace {
 
@@ -16,7 +18,7 @@ constexpr qint64 kMaxSyncMs = 1'000;
 /// Why a call did not succeed.
 Finding notRun(Check check, const QString &node, const Error &error)
 {
-    if (error.code == code::notFound && error.message.contains(u"no method"))
+    if (rpc::isUnknownMethod(error))
         return {
             check, Status::Unknown, node, "Not checked: the agent is too old",
             "Upgrade the agent, and the one that qdctl is connected to."};

@@ -3,9 +3,11 @@
 
 #include "shared/base/host_port.h"
 #include "shared/base/signs_of_life.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/http/exchange.h"
+#include "shared/net/http/fetch.h"
 #include "shared/net/websocket/framer.h"
 #include "shared/net/websocket/handshake.h"
 
@@ -51,11 +53,6 @@ public:
     HttpStream(Request request, const std::function<Task<Endpoint>()> &resolve)
         : m_request(std::move(request))
     {
-        m_deadline.setSingleShot(true);
-        m_deadline.setInterval(kResponseTimeoutMs);
-        connect(&m_deadline, &QTimer::timeout, this, [this] {
-            abort(code::deadline, QStringLiteral("Timed out"));
-        });
         QTimer::singleShot(0, this, [this, resolve] {
             resolve().spawn(this, [this](const Result<Endpoint> &endpoint) {
                 endpoint ? dial(*endpoint) : finish(endpoint.error());
@@ -125,24 +122,26 @@ private:
     {
         m_socket->setSocketOption(QAbstractSocket::LowDelayOption, 1);
         askForSignsOfLife(int(m_socket->socketDescriptor()), kDeadPeerSeconds);
-        QByteArray head = m_request.method + ' ' +
-                          QUrl::toPercentEncoding(m_endpoint.pathPrefix + m_request.path, "/:");
+        QByteArray target = QUrl::toPercentEncoding(m_endpoint.pathPrefix + m_request.path, "/:");
         char separator = '?';
         for (const auto &[name, value] : std::as_const(m_request.query))
-            head += std::exchange(separator, '&') + name.toLatin1() + '=' +
-                    QUrl::toPercentEncoding(value);
-        head += " HTTP/1.1\r\nHost: " + formatHostPort(m_endpoint.host, m_endpoint.port).toUtf8() +
-                "\r\nUser-Agent: quarterdeck/" QD_VERSION "\r\nAccept: application/json, */*\r\n";
+            target += std::exchange(separator, '&') + name.toLatin1() + '=' +
+                      QUrl::toPercentEncoding(value);
+        QByteArray fields =
+            "User-Agent: quarterdeck/" QD_VERSION "\r\nAccept: application/json, */*\r\n";
         if (m_endpoint.tls && !m_endpoint.token.isEmpty())
-            head += "Authorization: Bearer " + m_endpoint.token + "\r\n";
-        if (!m_request.contentType.isEmpty())
-            head += "Content-Type: " + m_request.contentType +
-                    "\r\nContent-Length: " + QByteArray::number(m_request.body.size()) + "\r\n";
+            fields += "Authorization: Bearer " + m_endpoint.token + "\r\n";
+        std::optional<QByteArray> body;
+        if (!m_request.contentType.isEmpty()) {
+            fields += "Content-Type: " + m_request.contentType + "\r\n";
+            body = m_request.body;
+        }
         if (!m_request.protocols.isEmpty()) {
             m_handshakeKey = websocket::makeKey();
-            head += websocket::requestFields(m_handshakeKey, m_request.protocols);
+            fields += websocket::requestFields(m_handshakeKey, m_request.protocols);
         }
-        m_socket->write(head + "\r\n" + m_request.body);
+        const QByteArray host = formatHostPort(m_endpoint.host, m_endpoint.port).toUtf8();
+        m_socket->write(http::formatRequest(m_request.method, target, host, fields, body));
         m_isSent = true;
     }
 
@@ -279,7 +278,8 @@ private:
     Request m_request;
     Endpoint m_endpoint;
     QSslSocket *m_socket = nullptr;
-    QTimer m_deadline;
+    SingleShotTimer m_deadline{
+        [this] { abort(code::deadline, QStringLiteral("Timed out")); }, kResponseTimeoutMs};
     http::AnswerReader m_reader{false};
     std::unique_ptr<websocket::Framer> m_framer;
     QByteArray m_handshakeKey; ///< not empty while the upgrade is unanswered

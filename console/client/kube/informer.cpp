@@ -59,9 +59,6 @@ Informer::Informer(Client client, kube::Resource type, Query query, QObject *par
     , m_type(std::move(type))
     , m_query(std::move(query))
 {
-    m_retryTimer.setSingleShot(true);
-    connect(
-        &m_retryTimer, &QTimer::timeout, this, [this] { m_version.isEmpty() ? list() : watch(); });
     m_retryTimer.start(0);
 }
 

@@ -3,6 +3,7 @@
 
 #include "console/client/kube/client.h"
 #include "console/client/kube/object_store.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QSet>
 
@@ -56,7 +57,7 @@ private:
     QString m_version;        ///< where the watch resumes; empty: list first
     std::unique_ptr<Stream> m_watch;
     QByteArray m_partialEvent;
-    QTimer m_retryTimer;
+    SingleShotTimer m_retryTimer{[this] { m_version.isEmpty() ? list() : watch(); }};
     State m_state = State::Loading;
     Error m_error;
     int m_failures = 0;

@@ -4,11 +4,12 @@
 #include "console/client/kube/http_transport.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/os/process.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
 #include <QDir>
-#include <QProcess>
+#include <QProcessEnvironment>
 #include <QSslKey>
 #include <QUrl>
 
@@ -137,43 +138,30 @@ private:
         if (exec["provideClusterInfo"].toBool())
             kube::setAt(info, "spec.cluster", m_context.cluster);
         environment.insert("KUBERNETES_EXEC_INFO", QString::fromUtf8(kube::toCompactJson(info)));
-        auto *const process = new QProcess(this);
-        process->setProcessEnvironment(environment);
-        process->setStandardInputFile(QProcess::nullDevice());
-        const auto finish = [this, process] {
-            process->disconnect(this);
-            process->deleteLater();
-            const auto taken = takeOutput(*process).map_error([](const Error &error) {
+        QString program = exec["command"].toString();
+        if (program.contains(u'/'))
+            program = QDir(m_context.directory).filePath(program);
+        os::Command command{QStringList{program} + kube::stringsAt(exec, "args"), kPluginTimeoutMs};
+        command.environment = environment.toStringList();
+        command.maxOutputBytes = kMaxPemFileBytes;
+        os::run(command).spawn(this, [this](const Result<os::Output> &ran) {
+            const auto taken = takeOutput(ran).map_error([](const Error &error) {
                 return error.during("The credential plug-in failed").as(code::denied);
             });
             for (const Done &done : std::exchange(m_waiters, {}))
                 QTimer::singleShot(0, this, [done, endpoint = taken] { done(endpoint); });
-        };
-        connect(process, &QProcess::finished, this, finish);
-        connect(process, &QProcess::errorOccurred, this, finish);
-        connect(process, &QProcess::channelReadyRead, this, [process] {
-            if (process->bytesAvailable() > kMaxPemFileBytes)
-                process->kill();
         });
-        QTimer::singleShot(kPluginTimeoutMs, process, &QProcess::kill);
-        const QString command = exec["command"].toString();
-        process->start(
-            command.contains(u'/') ? QDir(m_context.directory).filePath(command) : command,
-            kube::stringsAt(exec, "args"));
     }
 
-    Result<Endpoint> takeOutput(QProcess &process)
+    Result<Endpoint> takeOutput(const Result<os::Output> &ran)
     {
-        if (process.error() != QProcess::UnknownError)
-            return fail(code::io, process.errorString());
-        if (process.exitCode() != 0)
+        QD_TRY(ran);
+        if (ran->exitCode != 0)
             return fail(
-                code::io,
-                QStringLiteral("exit status %1: ").arg(process.exitCode()) +
-                    QString::fromUtf8(process.readAllStandardError().left(500).trimmed()));
-        const QJsonObject status = kube::objectAt(
-            kube::parseJsonObject(process.readAllStandardOutput()).value_or(QJsonObject()),
-            "status");
+                code::io, QStringLiteral("exit status %1: ").arg(ran->exitCode) +
+                              QString::fromUtf8(ran->errors.left(500).trimmed()));
+        const QJsonObject status =
+            kube::objectAt(kube::parseJsonObject(ran->output).value_or(QJsonObject()), "status");
         const auto field = [&](const char *name) { return status[name].toString().toUtf8(); };
         if (field("token").isEmpty() && field("clientKeyData").isEmpty())
             return fail(code::io, QStringLiteral("it printed no ExecCredential"));

@@ -2,10 +2,10 @@
 #include "console/client/logs/log_lines.h"
 
 #include "console/client/logs/log_times.h"
+#include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 
 #include <QCborArray>
-#include <QJsonDocument>
 #include <QTimeZone>
 
 namespace qd::logs {
@@ -45,7 +45,7 @@ private:
             QJsonObject object = codec::toJson(lineOf(line));
             if (m_allFields)
                 object.insert(QStringLiteral("fields"), fieldsOf(line.record));
-            out += QJsonDocument(object).toJson(QJsonDocument::Compact) + '\n';
+            out += compactJson(object) + '\n';
         }
         Q_EMIT received(out);
     }

@@ -36,8 +36,6 @@ LogReading::LogReading(
     , m_merge(m_query.newestFirst)
     , m_left(m_query.lines)
 {
-    m_flush.setSingleShot(true);
-    connect(&m_flush, &QTimer::timeout, this, &LogReading::flush);
     m_silence.setInterval(kWatchMs);
     connect(&m_silence, &QTimer::timeout, this, &LogReading::watchSilence);
     connect(&client, &session::Client::stateChanged, this, [this](session::Client::State state) {

@@ -5,6 +5,7 @@
 #include "console/client/logs/log_position.h"
 #include "console/client/session/client.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/formats/journal/export_format.h"
 #include "shared/protocol/model/journal_query.h"
 
@@ -101,7 +102,7 @@ private:
     qint64 m_left;
     bool m_started = false;
     bool m_over = false;
-    QTimer m_flush;
+    SingleShotTimer m_flush{[this] { flush(); }};
     QTimer m_silence; ///< runs while somebody is waited for
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/logs/log_times.h"
 
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/time_span.h"
 #include "shared/formats/unitfile/unit_name.h"
 
@@ -115,10 +116,9 @@ Result<qint64> parseLogTime(const QString &text, qint64 nowUs)
         return *us;
     if (const auto us = relative(wish, nowUs))
         return *us;
-    return fail(
-        code::badInput, QStringLiteral("Invalid time \"%1\"; expected \"2026-12-18 19:30\", "
-                                       "\"19:30\", \"yesterday\" or \"-1h\".")
-                            .arg(text));
+    return invalid(QStringLiteral("Invalid time \"%1\"; expected \"2026-12-18 19:30\", "
+                                  "\"19:30\", \"yesterday\" or \"-1h\".")
+                       .arg(text));
 }
 
 QString unitMeant(const QString &word)
@@ -141,8 +141,7 @@ Result<void> takeWord(const QString &word, JournalQuery *query)
     else if (field.match(word.left(equals)).hasMatch())
         query->matches.append(word);
     else
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral(
                 "Invalid match \"%1\"; expected FIELD=value with an upper-case field name.")
                 .arg(word));
@@ -155,8 +154,7 @@ Result<Priorities> parsePriorities(const QString &text)
     const auto first = priorityOf(dots < 0 ? text : text.left(dots));
     const auto second = dots < 0 ? std::optional(0) : priorityOf(text.mid(dots + 2));
     if (!first || !second)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid priority \"%1\"; expected emerg, alert, crit, err, warning, "
                            "notice, info, debug, 0 to 7, or a range such as \"err..info\".")
                 .arg(text));
@@ -175,9 +173,8 @@ Result<QStringList> parseFacilities(const QString &text)
         const int number = word.toInt(&isNumber);
         const qsizetype facility = isNumber ? number : names.indexOf(word);
         if (facility < 0 || facility >= names.size())
-            return fail(
-                code::badInput, QStringLiteral("Unknown facility \"%1\". Available: %2")
-                                    .arg(word, names.join(QStringLiteral(", "))));
+            return invalid(QStringLiteral("Unknown facility \"%1\". Available: %2")
+                               .arg(word, names.join(QStringLiteral(", "))));
         out.append(QString::number(facility));
     }
     return out;

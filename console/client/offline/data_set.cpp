@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/offline/data_set.h"
 
+#include "shared/base/json_text.h"
+
 #include <QDir>
 #include <QFile>
-#include <QJsonDocument>
 #include <QRegularExpression>
 
 namespace qd::demo {
@@ -87,16 +88,10 @@ DataSet DataSet::builtIn(const QString &variant)
 
 Result<void> DataSet::add(const QByteArray &json)
 {
-    QJsonParseError error{};
-    const QJsonDocument document = QJsonDocument::fromJson(json, &error);
-    if (error.error != QJsonParseError::NoError)
-        return fail(
-            code::badInput, QStringLiteral("Invalid JSON at byte %1: %2")
-                                .arg(error.offset)
-                                .arg(error.errorString()));
-    if (!document.isObject())
+    QD_TRY_ASSIGN(document, parseJsonDocument(json, "Invalid JSON at byte {offset}: {reason}"));
+    if (!document->isObject())
         return fail(code::badInput, QStringLiteral("Expected a JSON object"));
-    const QJsonObject root = document.object();
+    const QJsonObject root = document->object();
     const QStringList sections{kCollections, kReplies, kFixtures};
     for (const QString &key : root.keys()) {
         if (!sections.contains(key) && key != kVariants)

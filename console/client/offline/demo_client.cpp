@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "demo_client.h"
 
+#include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/formats/journal/export_format.h"
 #include "shared/protocol/model/container.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <QCborArray>
-#include <QJsonDocument>
 #include <QPointer>
 
 namespace qd::demo {
@@ -52,7 +53,7 @@ QString hashOf(const QString &text)
 
 QByteArray lineOf(const QJsonObject &json)
 {
-    return QJsonDocument(json).toJson(QJsonDocument::Compact) + '\n';
+    return compactJson(json) + '\n';
 }
 
 template <class Records>
@@ -62,6 +63,37 @@ QList<QCborMap> encodeRows(const Records &records)
     for (const auto &record : records)
         out.append(codec::toCbor(record));
     return out;
+}
+
+template <class Record>
+void upsert(QList<Record> &records, const Record &record, QString Record::*key)
+{
+    const auto found = std::ranges::find(records, record.*key, key);
+    if (found == records.end())
+        records.append(record);
+    else
+        *found = record;
+}
+
+/// The entry of `key`, then its visible descendants that sort after `after`, at most `limit`.
+QList<StoreEntry> listEntries(
+    const QMap<QString, StoreEntry> &store, const QString &key, bool recursive,
+    const QString &after = {}, qsizetype limit = -1)
+{
+    const bool isRoot = key == u"/";
+    StoreEntry self = store.value(key);
+    self.key = key;
+    self.dir = self.dir || isRoot;
+    QList<StoreEntry> all{self};
+    const QString below = isRoot ? key : key + u'/';
+    auto it = store.upperBound(qMax(below, after));
+    for (; it != store.end() && it.key().startsWith(below) && all.size() - 1 != limit; ++it) {
+        const QString rest = it.key().mid(below.size());
+        const bool isHidden = rest.startsWith(u'_') || rest.contains(u"/_");
+        if (!isHidden && (recursive || !rest.contains(u'/')))
+            all.append(*it);
+    }
+    return all;
 }
 
 /// A container's last two minutes, as if they had been watched.
@@ -173,15 +205,12 @@ DemoClient::answer(const QString &method, const QCborMap &params, const QString 
 
 Result<QCborMap> DemoClient::actOnUnit(const QString &verb, const QString &name)
 {
-    const auto found =
-        std::find_if(m_data.units.begin(), m_data.units.end(), [&](const Unit &unit) {
-            return unit.name == name;
-        });
+    const auto found = std::ranges::find(m_data.units, name, &Unit::name);
     const QString templateName = name.section(u'@', 0, 0) + "@." + name.section(u'.', -1);
     if (found == m_data.units.end() && m_data.files.contains(templateName) && verb == u"start") {
-        (void)submit(
+        ignore(submit(
             {{QLatin1String("name"), name},
-             {QLatin1String("text"), m_data.files.value(templateName)}});
+             {QLatin1String("text"), m_data.files.value(templateName)}}));
         return actOnUnit(verb, name);
     }
     if (found == m_data.units.end())
@@ -239,30 +268,16 @@ Result<QCborMap> DemoClient::storeGet(const QCborMap &params) const
 {
     const QString key = params.value(QLatin1String("key")).toString();
     const QString after = params.value(QLatin1String("after")).toString();
-    const bool root = key == QLatin1String("/");
-    if (!root && !m_data.store.contains(key))
-        return fail(QStringLiteral("etcd.100"), QStringLiteral("There is no key %1.").arg(key));
+    if (key != u"/" && !m_data.store.contains(key))
+        return fail(code::keyNotFound, QStringLiteral("There is no key %1.").arg(key));
     const bool isRecursive = params.value(QLatin1String("recursive")).toBool() &&
                              !params.value(QLatin1String("after")).isString();
-    QList<StoreEntry> children;
-    bool more = false;
-    const QString below = root ? key : key + QLatin1Char('/');
-    for (auto it = m_data.store.lowerBound(qMax(below, after)); it != m_data.store.end(); ++it) {
-        if (!it.key().startsWith(below))
-            break;
-        const QString rest = it.key().mid(below.size());
-        const bool isHidden = rest.startsWith(u'_') || rest.contains(u"/_");
-        const bool listed = !isHidden && (isRecursive || !rest.contains(u'/'));
-        if (!listed || it.key() <= after)
-            continue;
-        more = !isRecursive && children.size() == kPageRows;
-        if (more)
-            break;
-        children.append(*it);
-    }
-    StoreEntry self = m_data.store.value(key);
-    self.key = key;
-    self.dir = self.dir || root;
+    auto children =
+        listEntries(m_data.store, key, isRecursive, after, isRecursive ? -1 : kPageRows + 1);
+    const StoreEntry self = children.takeFirst();
+    const bool more = !isRecursive && children.size() > kPageRows;
+    if (more)
+        children.removeLast();
     return QCborMap{
         {QStringLiteral("entry"), codec::toCbor(self)},
         {QStringLiteral("children"), codec::listToCbor(children)},
@@ -270,29 +285,26 @@ Result<QCborMap> DemoClient::storeGet(const QCborMap &params) const
         {QStringLiteral("index"), 18'442}};
 }
 
-std::optional<Error> DemoClient::unmet(const QCborMap &params) const
+Result<void> DemoClient::checkConditions(const QCborMap &params) const
 {
-    const auto etcd = [](int number, const QString &what) {
-        return Error{QStringLiteral("etcd.%1").arg(number), what, {}, nullptr};
-    };
     const QString key = params.value(QLatin1String("key")).toString();
     const bool there = m_data.store.contains(key);
     const QCborValue exist = params.value(QLatin1String("prevExist"));
     const qint64 index = params.value(QLatin1String("prevIndex")).toInteger(0);
     if (exist.isBool() && !exist.toBool() && there)
-        return etcd(105, QStringLiteral("Key already exists (%1)").arg(key));
+        return fail(code::keyExists, QStringLiteral("Key already exists (%1)").arg(key));
     if ((index > 0 || exist.toBool()) && !there)
-        return etcd(100, QStringLiteral("Key not found (%1)").arg(key));
+        return fail(code::keyNotFound, QStringLiteral("Key not found (%1)").arg(key));
     const qint64 now = m_data.store.value(key).modifiedIndex;
     if (index > 0 && index != now)
-        return etcd(101, QStringLiteral("Compare failed ([%1 != %2])").arg(index).arg(now));
-    return std::nullopt;
+        return fail(
+            code::compareFailed, QStringLiteral("Compare failed ([%1 != %2])").arg(index).arg(now));
+    return {};
 }
 
 Result<QCborMap> DemoClient::storeSet(const QCborMap &params)
 {
-    if (const auto error = unmet(params))
-        return fail(*error);
+    QD_TRY(checkConditions(params));
     const QString key = params.value(QLatin1String("key")).toString();
     const bool dir = params.value(QLatin1String("dir")).toBool();
     if (dir) {
@@ -314,9 +326,8 @@ Result<QCborMap> DemoClient::storeDelete(const QCborMap &params)
 {
     const QString key = params.value(QLatin1String("key")).toString();
     if (!m_data.store.contains(key))
-        return fail(QStringLiteral("etcd.100"), QStringLiteral("Key not found (%1)").arg(key));
-    if (const auto error = unmet(params))
-        return fail(*error);
+        return fail(code::keyNotFound, QStringLiteral("Key not found (%1)").arg(key));
+    QD_TRY(checkConditions(params));
     removeKey(key);
     return QCborMap{
         {QStringLiteral("action"), QStringLiteral("delete")},
@@ -408,20 +419,8 @@ Result<QByteArray> DemoClient::storeLines(const QString &method, const QCborMap 
         return out;
     }
     if (key != QLatin1String("/") && !m_data.store.contains(key))
-        return fail(QStringLiteral("etcd.100"), QStringLiteral("Key not found (%1)").arg(key));
-    StoreEntry self = m_data.store.value(key);
-    self.key = key;
-    self.dir = self.dir || key == QLatin1String("/");
-    QList<StoreEntry> all{self};
-    for (auto it = m_data.store.lowerBound(below); it != m_data.store.end(); ++it) {
-        if (!it.key().startsWith(below))
-            break;
-        const QString rest = it.key().mid(below.size());
-        const bool hidden = rest.startsWith(u'_') || rest.contains(QLatin1String("/_"));
-        if (!hidden && it.key() != key && (recursive || !rest.contains(u'/')))
-            all.append(*it);
-    }
-    for (const StoreEntry &entry : std::as_const(all))
+        return fail(code::keyNotFound, QStringLiteral("Key not found (%1)").arg(key));
+    for (const StoreEntry &entry : listEntries(m_data.store, key, recursive))
         out += lineOf(
             {{QStringLiteral("entry"), codec::toJson(entry)}, {QStringLiteral("index"), m_index}});
     return out;
@@ -506,9 +505,7 @@ void DemoClient::tellJournal(DemoStream &stream)
 {
     if (isLoading())
         return;
-    const auto node = std::find_if(m_data.nodes.begin(), m_data.nodes.end(), [&](const Node &one) {
-        return one.id == stream.node;
-    });
+    const auto node = std::ranges::find(m_data.nodes, stream.node, &Node::id);
     if (state() != State::Connected) {
         Q_EMIT stream.ended(
             {code::unreachable, QStringLiteral("Not connected to a cluster."), {}, nullptr});
@@ -562,28 +559,14 @@ void DemoClient::setQuorum(const QuorumStatus &status)
 
 void DemoClient::setUnit(const Unit &unit)
 {
-    const auto found = std::find_if(m_data.units.begin(), m_data.units.end(), [&](const Unit &one) {
-        return one.name == unit.name;
-    });
-    if (found == m_data.units.end())
-        m_data.units.append(unit);
-    else
-        *found = unit;
+    upsert(m_data.units, unit, &Unit::name);
     publish(QStringLiteral("units"), {codec::toCbor(unit)}, {});
 }
 
 void DemoClient::setNodeUnit(const NodeUnit &unit)
 {
-    if (NodeUnit *row = m_engine.unit(unit.name))
-        *row = unit;
-    else
-        m_engine.units.append(unit);
+    upsert(m_engine.units, unit, &NodeUnit::name);
     publish(QStringLiteral("nodeUnits"), {codec::toCbor(unit)}, {});
-}
-
-void DemoClient::publishJobs(const QStringList &removed)
-{
-    publishAll(QStringLiteral("nodeJobs"), removed);
 }
 
 void DemoClient::removeUnit(const QString &name)
@@ -594,11 +577,7 @@ void DemoClient::removeUnit(const QString &name)
 
 void DemoClient::setNode(const Node &node)
 {
-    if (const auto known = std::ranges::find(m_data.nodes, node.id, &Node::id);
-        known != m_data.nodes.end())
-        *known = node;
-    else
-        m_data.nodes.append(node);
+    upsert(m_data.nodes, node, &Node::id);
     publish(QStringLiteral("nodes"), {codec::toCbor(node)}, {});
 }
 

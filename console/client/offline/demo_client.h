@@ -48,8 +48,6 @@ public:
     /// So many samples of what units use, for those who watch.
     void measure(int seconds);
     int secondsMeasured() const { return m_second; }
-    /// The jobs as they are in engine() now.
-    void publishJobs(const QStringList &removed);
     /// A key is written, or is gone; whoever watches the store hears of it.
     void setKey(const QString &key, const QByteArray &value, qint64 ttl = 0);
     void removeKey(const QString &key);
@@ -89,7 +87,7 @@ private:
     Result<QCborMap> setCordon(const QString &nodeId, Node::Cordon cordon);
     Result<QByteArray> storeLines(const QString &method, const QCborMap &params) const;
     /// An etcd error when the key is not as the call wants it.
-    std::optional<Error> unmet(const QCborMap &params) const;
+    Result<void> checkConditions(const QCborMap &params) const;
     void publishKey(
         const QString &action, const StoreEntry &entry, const std::optional<StoreEntry> &previous);
 

@@ -23,8 +23,7 @@ UnitMove *firstIn(FleetTask &task, Way state)
 /// A unit that is nowhere is refused by all, an instance by those that have another one.
 Result<QCborMap> DemoClient::explain(const QString &name) const
 {
-    const auto isIt = [&name](const Unit &unit) { return unit.name == name; };
-    const auto unit = std::find_if(m_data.units.begin(), m_data.units.end(), isIt);
+    const auto unit = std::ranges::find(m_data.units, name, &Unit::name);
     if (unit == m_data.units.end())
         return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(name));
     const bool isNowhere = unit->machineId.isEmpty() && !unit->global;
@@ -126,7 +125,7 @@ Result<QCborMap> DemoClient::fleetTask(const QString &method, const QCborMap &pa
         task.stage = FleetTask::Stage::Cancelled;
         task.ended = DemoData::moment();
         publishTask(task);
-        (void)setCordon(task.id, Node::Cordon::None);
+        ignore(setCordon(task.id, Node::Cordon::None));
         return codec::toCbor(task);
     }
     if (method == u"unit.promote" || method == u"unit.rollback") {
@@ -155,7 +154,7 @@ Result<QCborMap> DemoClient::fleetTask(const QString &method, const QCborMap &pa
         task.deadline = task.since.addSecs(seconds);
     publishTask(task);
     if (isDrain)
-        (void)setCordon(task.id, Node::Cordon::Draining);
+        ignore(setCordon(task.id, Node::Cordon::Draining));
     return codec::toCbor(task);
 }
 
@@ -187,7 +186,7 @@ void DemoClient::workOn(const QString &taskId)
     } else if (!firstIn(task, Way::Blocked)) {
         task.stage = task.goesBack ? FleetTask::Stage::Stopped : FleetTask::Stage::Done;
         task.ended = DemoData::moment().addSecs(42);
-        (void)setCordon(task.id, Node::Cordon::Drained);
+        ignore(setCordon(task.id, Node::Cordon::Drained));
     }
     publishTask(task);
 }

@@ -22,7 +22,7 @@ Result<QCborMap> DemoClient::nodeUnit(const QString &method, const QCborMap &par
     if (method == QLatin1String("nodeunit.cancel")) {
         const QString job = params.value(QLatin1String("job")).toString();
         m_engine.jobs.removeIf([&job](const NodeJob &one) { return one.id == job; });
-        publishJobs({job});
+        publishAll(QStringLiteral("nodeJobs"), {job});
         return QCborMap{};
     }
     if (method == QLatin1String("nodeunit.act")) {

@@ -3,8 +3,8 @@
 
 #include "console/client/session/keychain.h"
 #include "shared/base/log.h"
+#include "shared/base/string_utils.h"
 
-#include <QCryptographicHash>
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
@@ -93,8 +93,7 @@ void KeyStore::putInKeychain(const QString &name, const QByteArray &key, const D
 {
     // With the digest in the name, concurrent moves agree and no key can overwrite another.
     const QString path = referenceFile(name);
-    const QByteArray digest = QCryptographicHash::hash(key, QCryptographicHash::Sha256).toHex();
-    const KeychainReference reference{path + u'#' + QString::fromLatin1(digest.left(16)), path};
+    const KeychainReference reference{path + u'#' + sha256Hex(key).left(16), path};
     keychain::write(reference.entry, key, &m_context, [=, this](const Result<void> &written) {
         if (!written)
             return done(written);

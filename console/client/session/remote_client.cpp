@@ -2,6 +2,7 @@
 #include "console/client/session/remote_client.h"
 
 #include "console/client/session/pairing.h"
+#include "console/client/session/refusal.h"
 #include "console/client/session/remote_stream.h"
 #include "console/client/session/remote_subscription.h"
 #include "shared/base/log.h"
@@ -20,15 +21,6 @@ QCborMap routed(const CallOptions &options)
     return options.node.isEmpty() ? QCborMap{} : QCborMap{{QStringLiteral("node"), options.node}};
 }
 
-QFuture<Result<QCborMap>> answered(Result<QCborMap> result)
-{
-    QPromise<Result<QCborMap>> promise;
-    promise.start();
-    promise.addResult(std::move(result));
-    promise.finish();
-    return promise.future();
-}
-
 } // namespace
 
 RemoteClient::RemoteClient(Setup setup, QObject *parent)
@@ -36,8 +28,6 @@ RemoteClient::RemoteClient(Setup setup, QObject *parent)
     , m_setup(std::move(setup))
     , m_addresses(m_setup.addresses)
 {
-    m_pause.setSingleShot(true);
-    connect(&m_pause, &QTimer::timeout, this, &RemoteClient::tryNext);
 }
 
 RemoteClient::~RemoteClient()
@@ -62,19 +52,6 @@ void RemoteClient::connectToCluster()
     m_next = 0;
     setState(State::Connecting);
     tryNext();
-}
-
-void RemoteClient::disconnectFromCluster()
-{
-    m_pause.stop();
-    m_attempt.reset();
-    if (const auto connection = std::exchange(m_connection, nullptr)) {
-        connection->disconnect(this);
-        connection->close(
-            {code::cancelled, QStringLiteral("Disconnected by the user."), {}, nullptr});
-    }
-    m_bySub.clear();
-    setState(State::Disconnected);
 }
 
 void RemoteClient::tryNext()
@@ -241,7 +218,7 @@ QFuture<Result<QCborMap>>
 RemoteClient::call(const QString &method, const QCborMap &params, const CallOptions &options)
 {
     if (!m_connection)
-        return answered(fail(code::unreachable, QStringLiteral("Not connected to a cluster.")));
+        return finishedCall(fail(code::unreachable, QStringLiteral("Not connected to a cluster.")));
     const auto promise = std::make_shared<QPromise<Result<QCborMap>>>();
     promise->start();
     const QFuture<Result<QCborMap>> future = promise->future();

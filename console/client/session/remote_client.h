@@ -2,13 +2,13 @@
 #pragma once
 
 #include "console/client/session/client.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/dial.h"
 #include "shared/net/security/tls.h"
 
 #include <QPointer>
 #include <QPromise>
 #include <QSet>
-#include <QTimer>
 
 namespace qd::session {
 
@@ -34,7 +34,6 @@ public:
     ~RemoteClient() override;
 
     void connectToCluster();
-    void disconnectFromCluster();
     /// All addresses that are known by now: those given, then those learnt from node.list.
     QStringList addresses() const { return m_addresses; }
     QString connectedTo() const { return m_connectedTo; }
@@ -81,7 +80,7 @@ private:
     QCborMap m_welcome;
     std::shared_ptr<rpc::Connection> m_connection;
     std::unique_ptr<QObject> m_attempt; ///< the context of the attempt that runs
-    QTimer m_pause;
+    SingleShotTimer m_pause{[this] { tryNext(); }};
     QSet<RemoteSubscription *> m_subscriptions;
     QHash<qint64, RemoteSubscription *> m_bySub;
 };

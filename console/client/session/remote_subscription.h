@@ -35,8 +35,7 @@ private:
     QPointer<RemoteClient> m_client;
     QString m_collection;
     QCborMap m_params;
-    qint64 m_sub = 0; ///< on the connection of now
-    qint64 m_seq = 0;
+    qint64 m_sub = 0;       ///< on the connection of now
     qint64 m_revision = -1; ///< that has been handed on whole
     QString m_epoch;
     QString m_newEpoch;

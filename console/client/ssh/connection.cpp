@@ -83,8 +83,6 @@ Connection::Connection(Target target, QObject *parent)
     , m_callbacks(std::make_unique<ssh_callbacks_struct>())
 {
     m_limit.setSingleShot(true);
-    m_again.setSingleShot(true);
-    connect(&m_again, &QTimer::timeout, this, &Connection::drive);
     connect(&m_limit, &QTimer::timeout, this, [this] {
         lose(code::deadline, QStringLiteral("timed out while initiating SSH connection"));
     });

@@ -5,6 +5,7 @@
 #include "console/client/ssh/host_key.h"
 #include "console/client/ssh/known_hosts.h"
 #include "console/client/ssh/prompt.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QPointer>
 #include <QSocketNotifier>
@@ -104,7 +105,8 @@ private:
     std::unique_ptr<QSocketNotifier> m_readable;
     std::unique_ptr<QSocketNotifier> m_writable;
     QTimer m_limit;
-    QTimer m_again; ///< a call for one channel may read what another one waits for
+    /// A call for one channel may read what another one waits for.
+    SingleShotTimer m_again{[this] { drive(); }};
 };
 
 } // namespace qd::ssh

@@ -3,7 +3,6 @@
 
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
-#include "console/client/session/calls.h"
 #include "console/client/session/renewal.h"
 
 #include <QElapsedTimer>
@@ -52,7 +51,7 @@ void listAccess(Invocation &run)
             table.print(run.out());
         run.finish();
     };
-    run.then(session::call(run.client(), api::kAccessList), print);
+    run.then(run.call(api::kAccessList), print);
 }
 
 void revokeAccess(Invocation &run)
@@ -82,7 +81,7 @@ void revokeAccess(Invocation &run)
                     .arg(visible(done.unenforcedOn.join(QStringLiteral(", ")))));
         run.finish();
     };
-    run.then(session::call(run.client(), api::kAccessRevoke, request), print);
+    run.then(run.call(api::kAccessRevoke, request), print);
 }
 
 bool isNodeDone(const api::RotationNode &node)
@@ -179,8 +178,7 @@ private:
         }
         QTimer::singleShot(kRotationPollMs, &m_run, [this] {
             m_run.settle(
-                session::call(m_run.client(), api::kAccessRotation),
-                [this](const Result<api::CaRotation> &rotation) {
+                m_run.call(api::kAccessRotation), [this](const Result<api::CaRotation> &rotation) {
                     // After a reconnect, a node that lags may still report the previous CA.
                     if (rotation && rotation->fingerprint == m_last.fingerprint)
                         update(*rotation);
@@ -199,13 +197,13 @@ private:
 void rotateCa(Invocation &run)
 {
     if (run.values().has(QStringLiteral("status"))) {
-        run.then(session::call(run.client(), api::kAccessRotation), [&run](const auto &rotation) {
+        run.then(run.call(api::kAccessRotation), [&run](const auto &rotation) {
             printRotation(run, rotation);
             run.finish();
         });
         return;
     }
-    run.then(session::call(run.client(), api::kAccessRotateCa), [&run](const auto &rotation) {
+    run.then(run.call(api::kAccessRotateCa), [&run](const auto &rotation) {
         run.keep(std::make_unique<RotationWatch>(run))->update(rotation);
     });
 }

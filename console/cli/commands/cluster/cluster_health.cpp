@@ -2,21 +2,20 @@
 #include "console/cli/core/health.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/live_rows.h"
-#include "console/client/session/calls.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/problems.h"
+#include "shared/protocol/model/etcd_error.h"
 #include "shared/protocol/model/quorum_tracker.h"
 
 #include <QMap>
-#include <QTimer>
 
 namespace qd::cli {
 namespace {
 
 constexpr int kAskAgainMs = 1'000;
 constexpr int kReportDeadlineMs = 8'000;
-const QString kKeyNotFound = QStringLiteral("etcd.100");
 
 /// Watches nodes and consensus until they are well, or until the time is over.
 class HealthWatch : public QObject {
@@ -37,12 +36,7 @@ public:
                 m_run.fail(error);
         });
         const qint64 seconds = run.values().number(QStringLiteral("wait"), 10);
-        m_deadline.setSingleShot(true);
-        connect(&m_deadline, &QTimer::timeout, this, &HealthWatch::timeOver);
         m_deadline.start(int(qMin<qint64>(seconds, 86'400) * 1000));
-        m_again.setSingleShot(true);
-        m_again.setInterval(kAskAgainMs);
-        connect(&m_again, &QTimer::timeout, this, &HealthWatch::judge);
     }
 
 private:
@@ -86,7 +80,7 @@ private:
         request.quorum = true;
         m_run.settle(m_run.api().storeGet(request), [this](const auto &answer) {
             m_asking = false;
-            if (!answer && answer.error().code != kKeyNotFound)
+            if (!isOkOrKeyNotFound(answer))
                 m_ailments = {QStringLiteral("no quorum: ") + answer.error().text()};
             if (m_ailments.isEmpty() || !m_waits)
                 askProblems();
@@ -100,7 +94,7 @@ private:
         m_asking = true;
         const session::CallOptions options{.deadlineMs = kReportDeadlineMs};
         m_run.settle(
-            session::call(m_run.client(), api::kClusterHealth, {}, options),
+            m_run.call(api::kClusterHealth, {}, options),
             [this](const Result<api::HealthReport> &report) {
                 m_asking = false;
                 m_problems = report ? report->problems : problemsWithoutReport(report.error());
@@ -212,8 +206,8 @@ private:
     health::Problems m_problems;
     QStringList m_ailments;
     std::optional<Error> m_trouble;
-    QTimer m_deadline;
-    QTimer m_again;
+    SingleShotTimer m_deadline{[this] { timeOver(); }};
+    SingleShotTimer m_again{[this] { judge(); }, kAskAgainMs};
 };
 
 void watchHealth(Invocation &run)

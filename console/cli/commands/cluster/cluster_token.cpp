@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/task_progress.h"
-#include "console/client/session/calls.h"
 
 namespace qd::cli {
 namespace {
@@ -33,7 +32,7 @@ void issue(Invocation &run)
             return;
     }
     run.then(
-        session::call(run.client(), api::kClusterToken, request),
+        run.call(api::kClusterToken, request),
         [&run, isDefaultRole, isWorker](const session::IssuedToken &issued) {
             if (isDefaultRole)
                 run.out().note(QStringLiteral("The token has the read-only role viewer. For more, "

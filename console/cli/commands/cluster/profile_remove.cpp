@@ -12,11 +12,7 @@ void finishRemoval(Invocation &run, const QString &name, const Result<void> &ent
                            .arg(entryRemoved.error().text()));
     const QString text = entryRemoved ? QStringLiteral("Removed the profile \"%1\" and its key.")
                                       : QStringLiteral("Removed the profile \"%1\".");
-    if (run.json())
-        run.out().json({{QStringLiteral("removed"), name}});
-    else
-        run.out().line(text.arg(name));
-    run.finish();
+    run.succeed({{QStringLiteral("removed"), name}}, text.arg(name));
 }
 
 void remove(Invocation &run)

@@ -3,32 +3,22 @@
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/table.h"
 #include "console/client/api/membership_waits.h"
-#include "console/client/session/calls.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/worker_membership.h"
 
 namespace qd::cli {
 namespace {
 
-void printOutcome(Invocation &run, const char *field, const QString &id, const QString &line)
-{
-    if (run.json())
-        run.out().json(QJsonObject{{QLatin1String(field), id}});
-    else
-        run.out().line(line);
-    run.finish();
-}
-
 void demoteVoter(Invocation &run, const Node &node, qint64 started)
 {
-    run.then(session::call(run.client(), api::kNodeDemote, {node.id}), [&run, node, started] {
+    run.then(run.call(api::kNodeDemote, {node.id}), [&run, node, started] {
         run.out().note(
             QStringLiteral("%1 has held the CA's key, which may survive on its disk. To make that "
                            "key worthless, run `qdctl access rotate-ca`.")
                 .arg(visible(node.name)));
         run.then(session::awaitWorker(run.client(), node, started), [&run, node] {
-            printOutcome(
-                run, "demoted", node.id,
+            run.succeed(
+                {{"demoted", node.id}},
                 QStringLiteral("%1 is now a worker").arg(visible(node.name)));
         });
     });
@@ -39,7 +29,7 @@ void demoteNode(Invocation &run)
     withNode(run, run.values().text("NODE"), [&run](const Node &node, const QList<Node> &) {
         // If the node does not respond, the demotion reports that.
         run.settle(
-            session::call(run.client(), api::kAgentAbout, {}, {.node = node.id}),
+            run.call(api::kAgentAbout, {}, {.node = node.id}),
             [&run, node](const Result<api::AgentInfo> &about) {
                 demoteVoter(run, node, about ? about->started : 0);
             });
@@ -93,7 +83,7 @@ QList<Applet> workerApplets()
     list.details = "Create one with `qdctl cluster token --kind worker`. Secrets are not stored.";
     list.examples = QStringList{"qdctl token list"};
     list.run = [](Invocation &run) {
-        run.then(session::call(run.client(), api::kTokenList), [&run](const auto &tokens) {
+        run.then(run.call(api::kTokenList), [&run](const auto &tokens) {
             if (run.json())
                 run.out().json(api::toMap(tokens).toJsonObject());
             else
@@ -112,8 +102,8 @@ QList<Applet> workerApplets()
         const QString id = run.values().text("ID");
         if (id.startsWith(u"qd1.")) // the audit log would record the secret
             return run.wrongUsage("Give the token's ID from `qdctl token list`, not the token.");
-        run.then(session::call(run.client(), api::kTokenRevoke, {id}), [&run, id] {
-            printOutcome(run, "revoked", id, QStringLiteral("revoked %1").arg(visible(id)));
+        run.then(run.call(api::kTokenRevoke, {id}), [&run, id] {
+            run.succeed({{"revoked", id}}, QStringLiteral("revoked %1").arg(visible(id)));
         });
     };
     return {promote, demote, list, revoke};

@@ -156,7 +156,7 @@ void inspectContainer(Invocation &run)
 {
     const api::ContainerName request{run.values().text("CONTAINER"), run.values().text("node")};
     run.then(
-        session::call(run.client(), api::kContainerInspect, request, kContainerCall),
+        run.call(api::kContainerInspect, request, kContainerCall),
         [&run](const api::ContainerDetails &details) {
             run.out().json(
                 {{"container", codec::toJson(details.container)},
@@ -196,7 +196,7 @@ void actOnContainers(Invocation &run, const ContainerVerb &verb, QStringList nam
         intOption(run.values(), "time", api::ContainerAction().timeoutSeconds),
         run.values().has("force")};
     run.settle(
-        session::call(run.client(), api::kContainerAct, action, kContainerCall),
+        run.call(api::kContainerAct, action, kContainerCall),
         [&run, verb, names, status, name = action.name](const Result<void> &done) {
             if (!done)
                 run.out().error(explain(done.error()));

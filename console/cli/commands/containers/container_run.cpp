@@ -58,7 +58,7 @@ public:
         });
         // No deadline: a pull takes as long as it takes, and a lost node ends the call.
         run.then(
-            session::call(run.client(), api::kContainerRun, request, {0, {}}),
+            run.call(api::kContainerRun, request, {0, {}}),
             [this](const Container &container) { started(container); });
     }
 
@@ -142,8 +142,7 @@ private:
             .name = m_container.id,
             .node = m_container.node,
             .force = verb == u"remove"};
-        return session::call(
-            m_run.client(), api::kContainerAct, action, {session::kWorkloadDeadlineMs, {}});
+        return m_run.call(api::kContainerAct, action, {session::kWorkloadDeadlineMs, {}});
     }
 
     Invocation &m_run;

@@ -191,7 +191,7 @@ void removeImages(
     Invocation &run, const api::Method<Request, api::ClusterListing<Image>> &method,
     const Request &request)
 {
-    run.then(session::call(run.client(), method, request, kImageCall), [&run](const auto &removed) {
+    run.then(run.call(method, request, kImageCall), [&run](const auto &removed) {
         reportRemovedImages(run, removed);
     });
 }
@@ -235,15 +235,10 @@ Applet imagePruneApplet()
 void setRegistryLogin(Invocation &run, const api::RegistryLogin &login)
 {
     const QString participle = login.password.isEmpty() ? "removed" : "saved";
-    run.then(
-        session::call(run.client(), api::kImageLogin, login),
-        [&run, participle, registry = login.name] {
-            if (run.json())
-                run.out().json({{participle, registry}});
-            else
-                run.out().line("Credentials for " + visible(registry) + u' ' + participle);
-            run.finish();
-        });
+    run.then(run.call(api::kImageLogin, login), [&run, participle, registry = login.name] {
+        run.succeed(
+            {{participle, registry}}, "Credentials for " + visible(registry) + u' ' + participle);
+    });
 }
 
 void logInToRegistry(Invocation &run)

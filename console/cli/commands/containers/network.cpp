@@ -50,16 +50,20 @@ void printOverlayStatus(Output &out, const api::NetworkStatus &status)
     leases.print(out);
 }
 
+void reportOverlayStatus(Invocation &run, const api::NetworkStatus &status)
+{
+    if (run.json())
+        run.out().json(api::jsonOf(api::toMap(status)));
+    else
+        printOverlayStatus(run.out(), status);
+    printWarnings(run.out(), status.warnings);
+}
+
 void showOverlayStatus(Invocation &run)
 {
     run.then(
-        session::call(run.client(), api::kNetworkStatus, {}, kNetworkCall),
-        [&run](const api::NetworkStatus &status) {
-            if (run.json())
-                run.out().json(api::jsonOf(api::toMap(status)));
-            else
-                printOverlayStatus(run.out(), status);
-            printWarnings(run.out(), status.warnings);
+        run.call(api::kNetworkStatus, {}, kNetworkCall), [&run](const api::NetworkStatus &status) {
+            reportOverlayStatus(run, status);
             run.finish();
         });
 }
@@ -77,13 +81,9 @@ void enableOverlay(Invocation &run)
     }
     const api::NetworkEnable request{run.values().text("pod-network")};
     run.then(
-        session::call(run.client(), api::kNetworkEnable, request, kNetworkCall),
+        run.call(api::kNetworkEnable, request, kNetworkCall),
         [&run](const api::NetworkStatus &status) {
-            if (run.json())
-                run.out().json(api::jsonOf(api::toMap(status)));
-            else
-                printOverlayStatus(run.out(), status);
-            printWarnings(run.out(), status.warnings);
+            reportOverlayStatus(run, status);
             run.out().note(kCostOfEnabling);
             const bool isReady = status.warnings.isEmpty() &&
                                  std::ranges::all_of(status.nodes, [](const OverlayNode &node) {
@@ -111,7 +111,7 @@ void printProbes(Output &out, const QList<api::NetworkProbe> &probes)
 void testOverlay(Invocation &run)
 {
     run.then(
-        session::call(run.client(), api::kNetworkTest, {run.values().text("node")}, kNetworkCall),
+        run.call(api::kNetworkTest, {run.values().text("node")}, kNetworkCall),
         [&run](const api::Items<api::NetworkProbe> &probes) {
             if (run.json())
                 run.out().json(api::jsonOf(api::toMap(probes)));
@@ -146,7 +146,7 @@ Cell policyStateCell(const PolicyEndpoint &endpoint)
 void listPolicyEndpoints(Invocation &run)
 {
     run.then(
-        session::call(run.client(), api::kNetworkPolicyList, {}, kNetworkCall),
+        run.call(api::kNetworkPolicyList, {}, kNetworkCall),
         [&run](const api::ClusterListing<PolicyEndpoint> &listing) {
             Table table({"NAME", "NODE", "STATE", "ADDRESS", "INGRESS", "EGRESS", "MESSAGE"});
             for (const PolicyEndpoint &each : listing.items)
@@ -169,7 +169,7 @@ void checkConnection(Invocation &run)
     const api::NetworkCheck request{
         run.values().text("FROM"), run.values().text("TO"), run.values().text("PORT")};
     run.then(
-        session::call(run.client(), api::kNetworkCheck, request, kNetworkCall),
+        run.call(api::kNetworkCheck, request, kNetworkCall),
         [&run](const api::NetworkVerdict &verdict) {
             const auto outcome = [](bool allowed) -> QString {
                 return allowed ? "allowed: " : "denied: ";

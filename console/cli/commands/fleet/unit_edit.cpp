@@ -17,11 +17,7 @@ void submitEditedUnit(Invocation &run, Editor *editor, const UnitFile &file, con
                     return run.fail(unit.error());
                 }
                 printWarnings(run, warnings);
-                if (run.json())
-                    run.out().json(codec::toJson(*unit));
-                else
-                    run.out().line(unit->name + " edited");
-                run.finish();
+                run.succeed(codec::toJson(*unit), unit->name + " edited");
             });
     });
 }

@@ -5,7 +5,6 @@
 #include "console/cli/core/table.h"
 #include "console/cli/core/unit_progress.h"
 #include "console/client/api/quorum_watch.h"
-#include "console/client/session/calls.h"
 #include "shared/protocol/api/methods/units.h"
 
 namespace qd::cli {
@@ -16,13 +15,10 @@ QJsonObject detailsJson(const session::UnitDetails &details)
     QJsonObject properties;
     for (auto it = details.properties.cbegin(); it != details.properties.cend(); ++it)
         properties.insert(it.key(), it.value());
-    QJsonArray lines;
-    for (const JournalLine &line : details.lines)
-        lines.append(codec::toJson(line));
     return {
         {QStringLiteral("unit"), codec::toJson(details.unit)},
         {QStringLiteral("properties"), properties},
-        {QStringLiteral("lines"), lines}};
+        {QStringLiteral("lines"), jsonArrayOf(details.lines)}};
 }
 
 /// "exit-code (status 3)"; empty if no run has failed.
@@ -84,7 +80,7 @@ void report(Invocation &run, const session::UnitDetails &details)
 /// Prints the unit's last known state if it is stale, then fails with `error`.
 void reportLastKnown(Invocation &run, const QString &name, const Error &error)
 {
-    const auto rows = session::call(run.client(), api::kUnitList, {QStringList{name}});
+    const auto rows = run.call(api::kUnitList, {QStringList{name}});
     run.settle(rows, [&run, error](const Result<api::Listing<Unit>> &units) {
         const Unit unit = units ? units->items.value(0) : Unit();
         if (!unit.name.isEmpty() && session::stalenessOf(run.client()).ageOf(unit.machineId))
@@ -96,7 +92,7 @@ void reportLastKnown(Invocation &run, const QString &name, const Error &error)
 void show(Invocation &run)
 {
     const QString name = unitName(run.values().text(QStringLiteral("UNIT")));
-    run.settle(run.api().unitStatus(name), [&run, name](const auto &details) {
+    run.settle(run.call(api::kUnitStatus, {name}), [&run, name](const auto &details) {
         if (details) {
             report(run, *details);
             run.finish();

@@ -2,9 +2,8 @@
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/unit_progress.h"
 #include "console/client/session/calls.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/units.h"
-
-#include <QTimer>
 
 namespace qd::cli {
 namespace {
@@ -31,18 +30,12 @@ public:
 private:
     QFuture<Result<Unit>> ask(const QString &name)
     {
-        const session::ClusterApi api = m_run.api();
-        if (m_verb == QLatin1String("load"))
-            return api.unitLoad(name);
-        if (m_verb == QLatin1String("start"))
-            return api.unitStart(name);
-        if (m_verb == QLatin1String("restart"))
-            return session::mapResult(
-                session::call(m_run.client(), api::kUnitRestart, {name}),
-                [](const api::UnitReply &reply) { return reply.unit; });
-        if (m_verb == QLatin1String("stop"))
-            return api.unitStop(name);
-        return api.unitUnload(name);
+        const auto &method = m_verb == u"load"      ? api::kUnitLoad
+                             : m_verb == u"start"   ? api::kUnitStart
+                             : m_verb == u"restart" ? api::kUnitRestart
+                             : m_verb == u"stop"    ? api::kUnitStop
+                                                    : api::kUnitUnload;
+        return session::mapResult(m_run.call(method, {name}), &api::UnitReply::unit);
     }
 
     /// What was before the wish tells what has come of it.
@@ -70,8 +63,6 @@ private:
         connect(m_live.get(), &Subscription::failed, this, [this](const Error &error) {
             m_run.fail(error);
         });
-        m_deadline.setSingleShot(true);
-        connect(&m_deadline, &QTimer::timeout, this, &VerbRun::timeOver);
         const qint64 seconds = m_run.values().number(QStringLiteral("wait"), kWaitSeconds);
         m_deadline.start(int(qMin<qint64>(seconds, 86'400) * 1000));
     }
@@ -193,7 +184,7 @@ private:
     QMap<QString, Earlier> m_before;
     QMap<QString, Unit> m_now;
     std::unique_ptr<session::Subscription> m_live; ///< null: nothing is waited for
-    QTimer m_deadline;
+    SingleShotTimer m_deadline{[this] { timeOver(); }};
     bool m_asked = false; ///< what was before is known
     int m_asking = 0;     ///< calls in flight
     int m_status = exit_status::done;

@@ -53,19 +53,16 @@ void previewUserData(Invocation &run, bool withSteps)
     if (!text)
         return run.fail(text.error());
     const api::CloudConfigText request{run.values().text("node"), *text};
-    run.then(
-        session::call(run.client(), api::kCloudConfigPreview, request),
-        [&run, withSteps](const auto &preview) {
-            if (run.json())
-                run.out().json(api::jsonOf(api::toMap(preview)));
-            else
-                printPreview(run, preview, withSteps);
-            const bool fails =
-                std::ranges::any_of(preview.findings, [withSteps](const auto &finding) {
-                    return !withSteps || finding.severity == "error";
-                });
-            run.finish(fails ? exit_status::failed : exit_status::done);
+    run.then(run.call(api::kCloudConfigPreview, request), [&run, withSteps](const auto &preview) {
+        if (run.json())
+            run.out().json(api::jsonOf(api::toMap(preview)));
+        else
+            printPreview(run, preview, withSteps);
+        const bool fails = std::ranges::any_of(preview.findings, [withSteps](const auto &finding) {
+            return !withSteps || finding.severity == "error";
         });
+        run.finish(fails ? exit_status::failed : exit_status::done);
+    });
 }
 
 void setUserData(Invocation &run)

@@ -3,7 +3,6 @@
 #include "console/cli/core/stale_output.h"
 #include "console/cli/core/table.h"
 #include "console/client/api/quorum_watch.h"
-#include "console/client/session/calls.h"
 #include "shared/protocol/api/methods/versions.h"
 
 #include <QMetaEnum>
@@ -101,7 +100,7 @@ void list(Invocation &run)
 {
     run.then(run.api().nodes(), [&run](const session::Listing<Node> &nodes) {
         // Older agents and captures lack the method. The versions are then shown as unknown.
-        run.settle(session::call(run.client(), api::kNodeVersions), [&run, nodes](const auto &all) {
+        run.settle(run.call(api::kNodeVersions), [&run, nodes](const auto &all) {
             VersionsByNode versions;
             for (const api::NodeVersions &each : all ? all->items : QList<api::NodeVersions>())
                 versions.insert(each.nodeId, each);

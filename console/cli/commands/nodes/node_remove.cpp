@@ -11,11 +11,9 @@ void remove(Invocation &run)
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.then(run.api().nodeRemove(node.id), [&run, node] {
             run.then(session::awaitDisconnection(run.client(), node), [&run, node] {
-                if (run.json())
-                    run.out().json(QJsonObject{{QStringLiteral("removed"), node.id}});
-                else
-                    run.out().line(QStringLiteral("removed %1").arg(visible(node.name)));
-                run.finish();
+                run.succeed(
+                    {{QStringLiteral("removed"), node.id}},
+                    QStringLiteral("removed %1").arg(visible(node.name)));
             });
         });
     });

@@ -1,29 +1,22 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/task_progress.h"
-#include "console/client/session/calls.h"
 #include "shared/protocol/api/methods/fleet.h"
 
 namespace qd::cli {
 namespace {
 
-using Ask = QFuture<Result<FleetTask>> (session::ClusterApi::*)(const QString &) const;
-
-Applet applet(const char *verb, const char *told, Ask ask)
+Applet applet(const char *verb, const char *told, const api::Method<api::NodeId, FleetTask> &method)
 {
     Applet out;
     out.words = QStringList{"node", QString::fromLatin1(verb)};
     out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.examples = QStringList{QStringLiteral("qdctl node %1 node-2").arg(QLatin1String(verb))};
-    out.run = [told, ask](Invocation &run) {
+    out.run = [told, &method](Invocation &run) {
         const QString name = run.values().text(QStringLiteral("NODE"));
-        withNode(run, name, [&run, told, ask](const Node &node, const QList<Node> &) {
-            run.then((run.api().*ask)(node.id), [&run, told, node](const FleetTask &task) {
-                if (run.json())
-                    run.out().json(codec::toJson(task));
-                else
-                    run.out().line(QString::fromLatin1(told).arg(visible(node.name)));
-                run.finish();
+        withNode(run, name, [&run, told, &method](const Node &node, const QList<Node> &) {
+            run.then(run.call(method, {node.id}), [&run, told, node](const FleetTask &task) {
+                run.succeed(codec::toJson(task), QString::fromLatin1(told).arg(visible(node.name)));
             });
         });
     };
@@ -41,15 +34,12 @@ void drain(Invocation &run)
         if (run.values().has(QStringLiteral("dry-run")))
             return showPlan(run, node.id, all);
         const api::Drain request{node.id, *seconds, atOnce, run.values().has("force")};
-        const auto asked = session::call(run.client(), api::kNodeDrain, request);
+        const auto asked = run.call(api::kNodeDrain, request);
         run.then(asked, [&run, node, all](const FleetTask &task) {
             if (!run.values().has(QStringLiteral("no-wait")))
                 return followTask(run, task, all);
-            if (run.json())
-                run.out().json(codec::toJson(task));
-            else
-                run.out().line(QStringLiteral("%1 is being drained").arg(visible(node.name)));
-            run.finish();
+            run.succeed(
+                codec::toJson(task), QStringLiteral("%1 is being drained").arg(visible(node.name)));
         });
     });
 }
@@ -96,7 +86,8 @@ void setPolicy(Invocation &run)
     if (!given)
         return;
     const qint64 pause = run.values().has(QStringLiteral("pause")) ? *given : kUsualPauseS;
-    run.then(run.api().fleetRebalancePolicy(threshold, pause), [&run, threshold] {
+    const api::Rebalance policy{QStringLiteral("policy"), threshold, pause};
+    run.then(run.call(api::kFleetRebalance, policy), [&run, threshold](const auto &) {
         const QString when = QStringLiteral("when a node has %1 more than another").arg(threshold);
         if (!run.json())
             run.out().line(QStringLiteral("units are rebalanced %1")
@@ -157,13 +148,12 @@ Applet rebalanceApplet()
 QD_COMMAND(100)
 QList<Applet> nodeTaskApplets()
 {
-    using Api = session::ClusterApi;
-    Applet cordon = applet("cordon", "%1 cordoned", &Api::nodeCordon);
+    Applet cordon = applet("cordon", "%1 cordoned", api::kNodeCordon);
     cordon.summary = "Mark a node as unschedulable.";
     cordon.details =
         "Units already on the node stay there. Global units, including new ones, still run on\n"
         "it.";
-    Applet uncordon = applet("uncordon", "%1 uncordoned", &Api::nodeUncordon);
+    Applet uncordon = applet("uncordon", "%1 uncordoned", api::kNodeUncordon);
     uncordon.summary = "Mark a node as schedulable.";
     uncordon.details = "Units are not moved back to the node.";
     return {cordon, uncordon, drainApplet(), rebalanceApplet()};

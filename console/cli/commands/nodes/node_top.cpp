@@ -44,7 +44,7 @@ Applet nodeTopApplet()
                      "be reached is reported as a warning on standard error.";
     applet.examples = QStringList{"qdctl node top", "qdctl node top --json"};
     applet.run = [](Invocation &run) {
-        run.then(session::call(run.client(), api::kMetricsNodes), [&run](const auto &listing) {
+        run.then(run.call(api::kMetricsNodes), [&run](const auto &listing) {
             if (run.json())
                 run.out().json(listingJson(listing));
             else

@@ -28,7 +28,7 @@ void print(Invocation &run, const QList<Alarm> &alarms)
 
 void show(Invocation &run)
 {
-    run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+    run.then(run.call(api::kRaftStatus), [&run](const session::Listing<RaftStatus> &raft) {
         const QList<Alarm> alarms = session::alarmsOf(raft.items);
         if (run.json())
             run.out().json(listJson(raft.revision, alarms));

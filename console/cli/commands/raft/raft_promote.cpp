@@ -13,11 +13,9 @@ void promote(Invocation &run)
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.then(run.api().raftPromote(node.id), [&run, node] {
             run.then(session::awaitVoter(run.client(), node), [&run, node] {
-                if (run.json())
-                    run.out().json(QJsonObject{{QStringLiteral("promoted"), node.id}});
-                else
-                    run.out().line(QStringLiteral("%1 is now a voter").arg(visible(node.name)));
-                run.finish();
+                run.succeed(
+                    {{QStringLiteral("promoted"), node.id}},
+                    QStringLiteral("%1 is now a voter").arg(visible(node.name)));
             });
         });
     });

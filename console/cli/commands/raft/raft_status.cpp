@@ -115,7 +115,7 @@ QJsonObject jsonOf(qint64 revision, const QList<RaftStatus> &all)
 
 void show(Invocation &run)
 {
-    run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+    run.then(run.call(api::kRaftStatus), [&run](const session::Listing<RaftStatus> &raft) {
         const QList<RaftStatus> all = session::alignedWithLeader(raft.items);
         if (run.json())
             run.out().json(jsonOf(raft.revision, all));

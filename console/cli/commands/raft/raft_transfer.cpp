@@ -6,11 +6,9 @@ namespace {
 
 void tell(Invocation &run, const Node &leader)
 {
-    if (run.json())
-        run.out().json(QJsonObject{{QStringLiteral("leader"), leader.id}});
-    else
-        run.out().line(QStringLiteral("%1 is now the leader").arg(visible(leader.name)));
-    run.finish();
+    run.succeed(
+        {{QStringLiteral("leader"), leader.id}},
+        QStringLiteral("%1 is now the leader").arg(visible(leader.name)));
 }
 
 void transfer(Invocation &run)

@@ -3,7 +3,6 @@
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 #include "console/cli/core/table.h"
-#include "console/client/session/calls.h"
 #include "shared/os/text_file.h"
 
 #include <QJsonDocument>
@@ -23,7 +22,7 @@ api::KvRange kvRangeOf(const Invocation &run, const char *argument, bool isPrefi
 
 void listKvKeys(Invocation &run)
 {
-    const auto page = session::call(run.client(), api::kKvList, kvRangeOf(run, "PREFIX", true));
+    const auto page = run.call(api::kKvList, kvRangeOf(run, "PREFIX", true));
     run.then(page, [&run](const api::KvPage &found) {
         if (run.json()) {
             QJsonObject json = listJson(found.revision, found.items);
@@ -45,7 +44,7 @@ void listKvKeys(Invocation &run)
 void getKvKey(Invocation &run)
 {
     const api::KvRange range = kvRangeOf(run, "KEY", false);
-    run.then(session::call(run.client(), api::kKvList, range), [&run, range](const auto &page) {
+    run.then(run.call(api::kKvList, range), [&run, range](const auto &page) {
         if (page.items.isEmpty())
             return run.fail({code::notFound, "Key not found: " + QString::fromUtf8(range.key)});
         // The page has only the beginning of a large value.
@@ -102,7 +101,7 @@ void putKvKeys(Invocation &run, const QList<KvEntry> &entries, qsizetype at)
         run.out().line(QStringLiteral("written: %1").arg(at));
         return run.finish();
     }
-    const auto put = session::call(run.client(), api::kKvPut, {entries[at].key, entries[at].value});
+    const auto put = run.call(api::kKvPut, {entries[at].key, entries[at].value});
     run.settle(put, [&run, entries, at](const Result<void> &written) {
         if (!written)
             return run.fail(written.error().during(QStringLiteral("Cannot write key %1 of %2, %3")
@@ -132,7 +131,7 @@ void importKvKeys(Invocation &run)
 
 void listKvLeases(Invocation &run)
 {
-    run.then(session::call(run.client(), api::kKvLeases), [&run](const api::KvLeases &found) {
+    run.then(run.call(api::kKvLeases), [&run](const api::KvLeases &found) {
         Table table({"LEASE", "TTL", "GRANTED"});
         for (const api::KvLease &lease : found.items)
             table.add({lease.id, lease.ttl, lease.grantedTtl});
@@ -145,7 +144,7 @@ void listKvLeases(Invocation &run)
 
 void printKvStatus(Invocation &run)
 {
-    run.then(session::call(run.client(), api::kKvStatus), [&run](const api::KvStatus &s) {
+    run.then(run.call(api::kKvStatus), [&run](const api::KvStatus &s) {
         Table table({"STATE", "REVISION", "COMPACTED", "KEYS", "LEASES", "BYTES"});
         const QString state = !s.enabled ? "unused" : s.noSpace ? "NOSPACE" : "in use";
         table.add({state, s.revision, s.compactRevision, s.keys, s.leases, s.bytes});

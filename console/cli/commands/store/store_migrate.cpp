@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/live_rows.h"
-#include "console/client/session/calls.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/migration.h"
 
@@ -98,8 +97,7 @@ void migrateStore(Invocation &run)
     session::CallOptions options;
     options.deadlineMs = kMigrateMs;
     run.then(
-        session::call(run.client(), api::kStoreMigrate, request, options),
-        [&run](const api::MigrationReport &report) {
+        run.call(api::kStoreMigrate, request, options), [&run](const api::MigrationReport &report) {
             run.keep(std::make_unique<SwitchWatch>(run, report));
         });
 }

@@ -13,11 +13,8 @@ void remove(Invocation &run)
     request.recursive = run.values().has(QStringLiteral("recursive"));
     request.dir = run.values().has(QStringLiteral("dir")) || request.recursive;
     run.then(run.api().storeDelete(request), [&run](const session::StoreAnswer &answer) {
-        if (run.json())
-            run.out().json(answerJson(answer));
-        else
-            run.out().line(QStringLiteral("removed %1").arg(visible(answer.entry.key)));
-        run.finish();
+        run.succeed(
+            answerJson(answer), QStringLiteral("removed %1").arg(visible(answer.entry.key)));
     });
 }
 

@@ -38,7 +38,7 @@ QJsonObject statsJson(const RaftStatus &member)
 
 void show(Invocation &run)
 {
-    run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+    run.then(run.call(api::kRaftStatus), [&run](const session::Listing<RaftStatus> &raft) {
         QList<RaftStatus> all = raft.items;
         std::sort(all.begin(), all.end(), [](const RaftStatus &a, const RaftStatus &b) {
             return a.nodeName < b.nodeName;

@@ -19,10 +19,7 @@ const QString kPattern = QStringLiteral("PATTERN");
 template <class T>
 void printJson(Invocation &run, const QList<T> &items)
 {
-    QJsonArray array;
-    for (const T &item : items)
-        array.append(codec::toJson(item));
-    run.out().json({{QStringLiteral("items"), array}});
+    run.out().json({{QStringLiteral("items"), jsonArrayOf(items)}});
 }
 
 bool fitsOne(const QString &unit, const QStringList &patterns)
@@ -190,18 +187,12 @@ QJsonObject detailsJson(const session::NodeUnitDetails &details)
     QJsonObject properties;
     for (auto it = details.properties.cbegin(); it != details.properties.cend(); ++it)
         properties.insert(it.key(), it.value());
-    QJsonArray processes;
-    for (const NodeProcess &process : details.processes)
-        processes.append(codec::toJson(process));
-    QJsonArray lines;
-    for (const JournalLine &line : details.lines)
-        lines.append(codec::toJson(line));
     return {
         {QStringLiteral("unit"), codec::toJson(details.unit)},
         {QStringLiteral("properties"), properties},
-        {QStringLiteral("processes"), processes},
+        {QStringLiteral("processes"), jsonArrayOf(details.processes)},
         {QStringLiteral("use"), codec::toJson(details.use)},
-        {QStringLiteral("lines"), lines}};
+        {QStringLiteral("lines"), jsonArrayOf(details.lines)}};
 }
 
 void status(Invocation &run)
@@ -434,7 +425,8 @@ QList<Applet> systemctlApplets()
 QD_COMMAND(490)
 Applet systemctlRevertApplet()
 {
-    return verbApplet("revert", "Revert units to their vendor version, discarding all edits.", false);
+    return verbApplet(
+        "revert", "Revert units to their vendor version, discarding all edits.", false);
 }
 
 } // namespace qd::cli

@@ -100,14 +100,11 @@ private:
                     m_editor.keepFile();
                     return m_run.fail(file.error());
                 }
-                if (m_run.json())
-                    m_run.out().json(codec::toJson(*file));
-                else
-                    m_run.out().line(visible(
-                        (file->sum.isEmpty() ? QStringLiteral("removed ")
-                                             : QStringLiteral("written ")) +
-                        file->path));
-                m_run.finish();
+                m_run.succeed(
+                    codec::toJson(*file), visible(
+                                              (file->sum.isEmpty() ? QStringLiteral("removed ")
+                                                                   : QStringLiteral("written ")) +
+                                              file->path));
             });
     }
 
@@ -128,11 +125,9 @@ void cat(Invocation &run, const NodeUnitsApi &engine, QStringList units, bool is
     const QString unit = units.takeFirst();
     run.then(engine.files(unit), [&run, engine, units, isFirst](const NodeUnitFiles &found) {
         if (run.json()) {
-            QJsonArray files;
-            for (const UnitText &file : found.files)
-                files.append(codec::toJson(file));
             run.out().jsonLine(
-                {{QStringLiteral("unit"), found.name}, {QStringLiteral("files"), files}});
+                {{QStringLiteral("unit"), found.name},
+                 {QStringLiteral("files"), jsonArrayOf(found.files)}});
         }
         bool isNext = !isFirst;
         for (const UnitText &file : found.files) {

@@ -35,11 +35,7 @@ void tellDefault(Invocation &run)
 {
     withEngine(run, [&run](const NodeUnitsApi &engine) {
         run.then(engine.status(kDefault), [&run](const session::NodeUnitDetails &details) {
-            if (run.json())
-                run.out().json({{QStringLiteral("unit"), details.unit.name}});
-            else
-                run.out().line(visible(details.unit.name));
-            run.finish();
+            run.succeed({{QStringLiteral("unit"), details.unit.name}}, visible(details.unit.name));
         });
     });
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/named_node.h"
+#include "shared/protocol/api/methods/reboot_lock.h"
 
 namespace qd::cli {
 namespace {
@@ -46,16 +47,17 @@ void tell(Invocation &run, const RebootSlots &lock)
 
 void status(Invocation &run)
 {
-    run.then(
-        run.api().rebootLock(groupOf(run)), [&run](const RebootSlots &lock) { tell(run, lock); });
+    run.then(run.call(api::kRebootLockGet, {groupOf(run)}), [&run](const RebootSlots &lock) {
+        tell(run, lock);
+    });
 }
 
 void lock(Invocation &run)
 {
     withMachine(run, [&run](const QString &id) {
-        run.then(run.api().rebootLockTake(id, groupOf(run)), [&run](qint64 fence) {
+        run.then(run.call(api::kRebootLockLock, {groupOf(run), id}), [&run](const auto &claim) {
             if (run.json())
-                run.out().json(QJsonObject{{QStringLiteral("fence"), fence}});
+                run.out().json(QJsonObject{{QStringLiteral("fence"), claim.fence}});
             run.finish();
         });
     });
@@ -64,7 +66,7 @@ void lock(Invocation &run)
 void unlock(Invocation &run)
 {
     withMachine(run, [&run](const QString &id) {
-        run.then(run.api().rebootLockRelease(id, groupOf(run)), [&run](const RebootSlots &now) {
+        run.then(run.call(api::kRebootLockUnlock, {groupOf(run), id}), [&run](const auto &now) {
             if (run.json())
                 run.out().json(codec::toJson(now));
             run.finish();
@@ -79,17 +81,15 @@ void setMax(Invocation &run)
     const qint64 max = text.toLongLong(&isNumber);
     if (!isNumber || max < 0)
         return run.wrongUsage(QStringLiteral("Maximum value must be an integer: %1").arg(text));
-    run.then(
-        run.api().rebootLockSetMax(max, groupOf(run)),
-        [&run](const session::RebootMaximum &change) {
-            if (run.json()) {
-                run.out().json(codec::toJson(change.now));
-            } else {
-                run.out().line(QStringLiteral("Old: %1").arg(change.old));
-                run.out().line(QStringLiteral("New: %1").arg(change.now.max));
-            }
-            run.finish();
-        });
+    run.then(run.call(api::kRebootLockSetMax, {groupOf(run), max}), [&run](const auto &change) {
+        if (run.json()) {
+            run.out().json(codec::toJson(change.lock));
+        } else {
+            run.out().line(QStringLiteral("Old: %1").arg(change.old));
+            run.out().line(QStringLiteral("New: %1").arg(change.lock.max));
+        }
+        run.finish();
+    });
 }
 
 void reboot(Invocation &run)
@@ -97,7 +97,9 @@ void reboot(Invocation &run)
     const int delay = int(qMin<qint64>(run.values().number(QStringLiteral("delay"), 0), INT_MAX));
     const QString name = run.values().text(QStringLiteral("NODE"));
     withNode(run, name, [&run, delay](const Node &node, const QList<Node> &) {
-        run.then(run.api().rebootUnderLock(node.id, delay, groupOf(run)), [&run, node] {
+        session::CallOptions options{.node = node.id};
+        options.deadlineMs += delay * 1000;
+        run.then(run.call(api::kRebootLockReboot, {groupOf(run), delay}, options), [&run, node] {
             if (run.json())
                 run.out().json(QJsonObject{{QStringLiteral("reboots"), node.id}});
             run.finish();

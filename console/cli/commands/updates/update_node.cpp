@@ -38,8 +38,7 @@ Task<> callEachNode(
     int status = exit_status::done;
     for (const QString &node : nodes) {
         request.node = node;
-        const auto reply =
-            co_await fromFuture(session::call(run->client(), *method, request, kNodeUpdateCall));
+        const auto reply = co_await fromFuture(run->call(*method, request, kNodeUpdateCall));
         if (reply) {
             results.items.append(*reply);
             if (!run->json())
@@ -63,7 +62,7 @@ void callNodes(
     QString (*describe)(const NodeUpdate &) = nodeUpdateText)
 {
     const auto start = [&run, &method, request, describe](const QStringList &nodes) {
-        callEachNode(&run, &method, request, nodes, describe).spawn(&run, [](const auto &) {});
+        callEachNode(&run, &method, request, nodes, describe).spawn(&run, ignore);
     };
     if (run.values().all("NODE").contains(QString()))
         return run.wrongUsage("NODE is empty.");
