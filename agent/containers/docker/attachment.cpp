@@ -2,6 +2,7 @@
 #include "agent/containers/docker/attachment.h"
 
 #include "agent/containers/docker/wire.h"
+#include "shared/async/backoff.h"
 
 #include <QPointer>
 #include <QSocketNotifier>
@@ -27,9 +28,6 @@ public:
     }
     ~OutputAttachment() override { stopReading(); }
 
-    void write(const QByteArray &) override {}
-    void closeInput() override {}
-    void resize(int, int) override {}
     void setPaused(bool paused) override
     {
         m_isPaused = paused;
@@ -81,7 +79,7 @@ private:
     {
         const QPointer<QObject> self(this); // a receiver may destroy the attachment
         FrameDecoder decoder;
-        co_await sleepFor(0ms);
+        co_await yield();
         for (;;) {
             const auto bytes = co_await readPart();
             if (!bytes)
@@ -218,7 +216,7 @@ private:
     void startWriting()
     {
         if (!m_writing.isRunning())
-            m_writing = writeInput().spawn(this, [](const Result<void> &) {});
+            m_writing = writeInput().spawn(this, ignore);
     }
 
     /// Input waits for the resize before it. A failure means that the command has exited or does
@@ -264,15 +262,14 @@ private:
     {
         const Request inspect("GET", m_path + QStringLiteral("/json"));
         // A command may close its output before it exits, and Docker reports no exit to its caller.
-        for (std::chrono::milliseconds delay = 10ms;;
-             delay = std::min<std::chrono::milliseconds>(delay * 2, 1s)) {
+        for (Backoff backoff(10ms, 1s);;) {
             const auto state = co_await m_daemon.call(inspect);
             if (!state)
                 co_return fail(
                     state.error().during(QStringLiteral("Cannot read the command's exit code")));
             if (const QJsonValue exitCode = (*state)[u"ExitCode"]; exitCode.isDouble())
                 co_return ExitCode(exitCode.toInt());
-            co_await sleepFor(delay);
+            co_await sleepFor(backoff.next());
         }
     }
 

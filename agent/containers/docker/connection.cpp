@@ -2,10 +2,11 @@
 #include "agent/containers/docker/connection.h"
 
 #include "agent/containers/docker/wire.h"
+#include "shared/base/json_text.h"
+#include "shared/net/http/fetch.h"
 #include "shared/os/unix_address.h"
 
 #include <QFile>
-#include <QJsonDocument>
 #include <QScopeGuard>
 #include <QSocketNotifier>
 #include <QUrl>
@@ -47,12 +48,13 @@ Task<> waitUntilReady(int fd, QSocketNotifier::Type type, std::chrono::milliseco
 } // namespace
 
 Request::Request(const char *method, const QString &target, const QJsonValue &json)
-    : line(method + (' ' + target.toLatin1()) + " HTTP/1.1\r\n")
+    : method(method)
+    , target(target.toLatin1())
 {
     if (!json.isObject())
         return;
     headers = "Content-Type: application/json\r\n";
-    body = QJsonDocument(json.toObject()).toJson(QJsonDocument::Compact);
+    body = compactJson(json.toObject());
     contentLength = body.size();
 }
 
@@ -106,9 +108,11 @@ Task<> Connection::send(Request request)
     m_reader = http::AnswerReader(false);
     m_body.clear();
     m_hasResponseBegun = false;
+    // An upload's body is longer than request.body.
+    const QByteArray fields =
+        request.headers + "Content-Length: " + QByteArray::number(request.contentLength) + "\r\n";
     return write(
-        request.line + "Host: docker\r\n" + request.headers +
-        "Content-Length: " + QByteArray::number(request.contentLength) + "\r\n\r\n" + request.body);
+        http::formatRequest(request.method, request.target, "docker", fields) + request.body);
 }
 
 Task<> Connection::receiveHead()

@@ -14,7 +14,8 @@ struct Request {
     /// `target` must be percent-encoded. `json` is the body, if it is an object.
     Request(const char *method, const QString &target, const QJsonValue &json = {});
 
-    QByteArray line;
+    QByteArray method;
+    QByteArray target;
     QByteArray headers; ///< complete lines
     QByteArray body;
     qint64 contentLength = 0;

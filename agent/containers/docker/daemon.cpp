@@ -2,6 +2,8 @@
 #include "agent/containers/docker/daemon.h"
 
 #include "agent/host/systemd/systemd1_wire.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 
 #include <QFileInfo>
 #include <QStandardPaths>
@@ -10,12 +12,6 @@ namespace qd::docker {
 namespace {
 
 const QString kDockerService = QStringLiteral("docker.service");
-
-QByteArray readFirstBytes(const QString &path)
-{
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.read(64) : QByteArray();
-}
 
 /// A daemon that runs while its unit is in this state was started by hand.
 bool isUnitStopped(const QString &state)
@@ -61,10 +57,9 @@ void Daemon::checkPidFile()
 
 bool Daemon::hasProcess() const
 {
-    const int pid = readFirstBytes(m_paths.pidFile).trimmed().toInt();
-    const QByteArray stat =
-        pid > 0 ? readFirstBytes(QStringLiteral("/proc/%1/stat").arg(pid)) : QByteArray();
-    return stat.contains(" (dockerd) ") && !stat.contains(") Z");
+    const int pid = readOrEmpty(m_paths.pidFile, 64).trimmed().toInt();
+    const auto stat = procStat(pid);
+    return stat && stat->name == "dockerd" && stat->state != 'Z';
 }
 
 systemd::Client &Daemon::manager()

@@ -2,6 +2,7 @@
 #include "agent/containers/docker/image_store.h"
 
 #include "agent/containers/docker/wire.h"
+#include "shared/os/files.h"
 
 #include <QFile>
 
@@ -14,10 +15,9 @@ constexpr std::chrono::minutes kTransferTimeout{30};
 
 QJsonObject readRootClientConfig()
 {
-    QFile file(QStringLiteral("/root/.docker/config.json"));
-    if (!file.open(QIODevice::ReadOnly))
-        return {};
-    return parseJson(file.read(kMaxLineBytes)).value_or(QJsonValue()).toObject();
+    return parseJson(readOrEmpty("/root/.docker/config.json", kMaxLineBytes))
+        .value_or(QJsonValue())
+        .toObject();
 }
 
 } // namespace

@@ -22,16 +22,6 @@ Inventory::~Inventory()
     m_refreshing.cancel();
 }
 
-QList<Container> Inventory::containers() const
-{
-    return m_publishedContainers;
-}
-
-QList<Image> Inventory::images() const
-{
-    return m_publishedImages.value_or(QList<Image>());
-}
-
 Task<> Inventory::startDaemon()
 {
     if (const auto started = co_await m_daemon.start(); !started)
@@ -66,7 +56,7 @@ Task<> Inventory::reloadImages()
 void Inventory::startFollowing()
 {
     if (!m_following.isRunning())
-        m_following = followDaemon().spawn(this, [](const Result<void> &) {});
+        m_following = followDaemon().spawn(this, ignore);
 }
 
 /// Retries only while there is a dockerd process: one that starts, stops or does not respond.

@@ -22,8 +22,8 @@ public:
 
     /// Whether the daemon runs and has been read completely.
     bool isLoaded() const { return m_isLoaded; }
-    QList<Container> containers() const;
-    QList<Image> images() const;
+    QList<Container> containers() const { return m_publishedContainers; }
+    QList<Image> images() const { return m_publishedImages.value_or(QList<Image>()); }
 
     /// Starts the daemon if necessary, and waits until isLoaded().
     Task<> startDaemon();

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/docker/owners.h"
 
-#include <QDir>
-#include <QFile>
+#include "shared/async/async.h"
+#include "shared/os/cgroup.h"
+#include "shared/os/proc.h"
+
 #include <QJsonArray>
-#include <QPromise>
 #include <QThreadPool>
 #include <QVariant>
 #include <algorithm>
@@ -74,39 +75,29 @@ bool mayHaveCreated(const ClientProcess &client, const QJsonObject &inspect)
                QDateTime::fromString(inspect[u"Created"].toString(), Qt::ISODateWithMs);
 }
 
-QByteArray readProcFile(const QString &pid, const char *name)
+QDateTime processStartTime(qint64 ticks)
 {
-    QFile file(QStringLiteral("/proc/%1/%2").arg(pid, QLatin1String(name)));
-    return file.open(QIODevice::ReadOnly) ? file.read(kMaxProcFileBytes) : QByteArray();
-}
-
-QDateTime processStartTime(const QByteArray &stat)
-{
-    constexpr qsizetype kStartTimeField = 19; // counted from the one after the name
-    const qint64 ticks =
-        stat.mid(stat.lastIndexOf(')') + 2).split(' ').value(kStartTimeField).toLongLong();
     timespec uptime{};
     clock_gettime(CLOCK_BOOTTIME, &uptime);
     const qint64 uptimeMs = uptime.tv_sec * 1000 + uptime.tv_nsec / 1'000'000;
     return QDateTime::currentDateTimeUtc().addMSecs(ticks * 1000 / sysconf(_SC_CLK_TCK) - uptimeMs);
 }
 
-QList<ClientProcess> scanClientProcesses()
+Result<QList<ClientProcess>> scanClientProcesses()
 {
     QList<ClientProcess> clients;
-    const QStringList pids = QDir(QStringLiteral("/proc"))
-                                 .entryList({QStringLiteral("[1-9]*")}, QDir::Dirs, QDir::Unsorted);
-    for (const QString &pid : pids) {
-        const QByteArray stat = readProcFile(pid, "stat");
-        if (!stat.contains(" (docker) "))
+    for (const pid_t pid : allProcesses()) {
+        const auto stat = procStat(pid);
+        if (!stat || stat->name != "docker")
             continue;
         QStringList arguments =
-            QString::fromStdString(readProcFile(pid, "cmdline").toStdString()).split(u'\0');
+            QString::fromStdString(procFile(pid, "cmdline", kMaxProcFileBytes).toStdString())
+                .split(u'\0');
         arguments.removeLast(); // every argument ends with a NUL
         if (const auto command = parseClientCommand(arguments))
             clients.append(
-                {pid.toInt(), processStartTime(stat),
-                 serviceFromCgroups(readProcFile(pid, "cgroup")), *command});
+                {pid, processStartTime(stat->startTicks),
+                 serviceFromCgroups(procFile(pid, "cgroup")), *command});
     }
     return clients;
 }
@@ -133,10 +124,9 @@ std::optional<ClientCommand> parseClientCommand(const QStringList &arguments)
 
 QString serviceFromCgroups(const QByteArray &text)
 {
-    const QStringList lines = QString::fromUtf8(text).split(u'\n');
-    for (const QString &line : lines) {
-        const QString controllers = line.section(u':', 1, 1);
-        const QStringList path = line.section(u':', 2).split(u'/');
+    for (const CgroupMembership &cgroup : parseProcCgroups(text)) {
+        const QString &controllers = cgroup.controllers;
+        const QStringList path = cgroup.path.split(u'/');
         if ((!controllers.isEmpty() && controllers != u"name=systemd") || path.contains(u".."))
             continue; // ".." leaves this node's cgroup namespace
         // The innermost unit counts: the unit engine may itself be a service.
@@ -171,13 +161,7 @@ const ClientProcess *findClient(
 
 Task<QList<ClientProcess>> listClientProcesses()
 {
-    const auto promise = std::make_shared<QPromise<Result<QList<ClientProcess>>>>();
-    promise->start();
-    QThreadPool::globalInstance()->start([promise] {
-        promise->addResult(Result<QList<ClientProcess>>(scanClientProcesses()));
-        promise->finish();
-    });
-    return fromFuture(promise->future());
+    return inWorker(*QThreadPool::globalInstance(), scanClientProcesses);
 }
 
 } // namespace qd::docker

@@ -2,6 +2,7 @@
 #include "agent/containers/docker/wire.h"
 
 #include "agent/containers/service/syntax.h"
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
 
 #include <QJsonDocument>
@@ -357,9 +358,7 @@ QByteArray registryAuth(const QJsonObject &clientConfig, const QString &image)
             {"password", pair.section(u':', 1)},
             {"identitytoken", login->toObject().value(u"identitytoken").toString()},
             {"serveraddress", login.key()}};
-        return QJsonDocument(auth)
-            .toJson(QJsonDocument::Compact)
-            .toBase64(QByteArray::Base64UrlEncoding);
+        return compactJson(auth).toBase64(QByteArray::Base64UrlEncoding);
     }
     return {};
 }

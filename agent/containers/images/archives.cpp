@@ -3,6 +3,7 @@
 
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
+#include "shared/base/invalid.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -128,7 +129,7 @@ private:
         const la_ssize_t count = archive_read_data(m_stream.get(), m_buffer.data(), kBufferBytes);
         m_isAtEnd = count == 0;
         if (count < 0 || m_cancelled)
-            m_state = fail(count < 0 ? tarError(m_stream.get()) : cancelledError());
+            m_state = fail(count < 0 ? tarError(m_stream.get()) : control::cancelledError());
         else
             m_state = m_budget.addStreamBytes(count).and_then(
                 [&] { return m_sink(QByteArrayView(m_buffer).first(count)); });
@@ -172,9 +173,9 @@ struct UploadedEntries {
         const QString digest = "sha256:" + path.section(u'/', 2);
         if (!path.startsWith(u"blobs/sha256/") || !isDigest(digest))
             return {};
-        Sha256 hash;
+        control::Hasher hash;
         const auto read = walk.readData([&hash](QByteArrayView bytes) { hash.add(bytes); });
-        if (read && hash.finish() != digest)
+        if (read && "sha256:" + hash.finish() != digest)
             return fail(
                 code::corrupt, QStringLiteral("the blob %1 does not match its digest").arg(digest));
         blobSizes.insert(digest, size);
@@ -194,8 +195,7 @@ struct UploadedEntries {
     Result<QList<ArchivedImage>> ociImages() const
     {
         if (!indexes.contains("index.json"))
-            return fail(
-                code::badInput,
+            return invalid(
                 "it has neither manifest.json nor index.json; expected the output of docker save "
                 "or an OCI archive");
         if (hasLinks) // skopeo extracts an OCI archive
@@ -221,7 +221,7 @@ Result<Blob> verifyLayer(
     const QString plain = layout + "/plain";
     if (QFileInfo(path).size() != layer.size)
         return fail(code::corrupt, "its declared size is wrong");
-    Sha256 hash;
+    control::Hasher hash;
     TarWalk walk(budget, cancelled);
     walk.allowMissingPadding();
     const auto add = [&](QByteArrayView bytes) {
@@ -237,7 +237,7 @@ Result<Blob> verifyLayer(
     });
     if (!walked)
         return fail(walked.error());
-    if (hash.finish() != diffId)
+    if ("sha256:" + hash.finish() != diffId)
         return fail(code::corrupt, "it does not match its digest in the image configuration");
     if (!walk.isZstd())
         return Blob{layer.digest, layer.size, walk.isCompressed()};
@@ -284,8 +284,8 @@ Result<void> moveVerifiedBlobs(
 {
     for (auto it = skipped.cend(); it != skipped.cbegin();)
         manifest.layers.removeAt((--it).key());
-    auto done = makeDirectory(directory + "/blobs").and_then([&] {
-        return makeDirectory(directory + "/blobs/sha256");
+    auto done = makeSubdirectory(directory + "/blobs").and_then([&] {
+        return makeSubdirectory(directory + "/blobs/sha256");
     });
     for (const Blob &blob : manifest.blobs()) {
         const QString path = blobPath(directory, blob.digest);
@@ -303,14 +303,14 @@ Result<void> writeTarHeader(archive *tar, const QString &name, qint64 size, cons
     archive_entry_set_pathname(entry.get(), name.toLatin1());
     archive_entry_set_mode(entry.get(), AE_IFREG | 0644);
     archive_entry_set_size(entry.get(), size);
-    return archive_write_header(tar, entry.get()) < 0 ? fail(fileError("write", path))
+    return archive_write_header(tar, entry.get()) < 0 ? errnoFailure("cannot write " + path)
                                                       : Result<void>();
 }
 
 Result<void> writeTarData(archive *tar, const QByteArray &bytes, const QString &path)
 {
     return archive_write_data(tar, bytes.constData(), size_t(bytes.size())) < 0
-               ? fail(fileError("write", path))
+               ? errnoFailure("cannot write " + path)
                : Result<void>();
 }
 
@@ -373,7 +373,7 @@ Result<VerifiedImage> verifyCopiedImage(
     if (!layers)
         return fail(layers.error());
     const QByteArray text = ociManifest(*manifest);
-    const Blob stored{Sha256::of(text), text.size()};
+    const Blob stored{digestOf(text), text.size()};
     const auto written = appendToFile(blobPath(directory, stored.digest), text).and_then([&] {
         return writeLayoutIndex(directory, stored);
     });
@@ -412,9 +412,9 @@ Result<void> writeDockerArchive(
     const ArchivePtr tar(archive_write_new(), &archive_write_free);
     archive_write_set_format_pax_restricted(tar.get());
     if (archive_write_open_filename(tar.get(), QFile::encodeName(path)) < 0)
-        return fail(fileError("write", path));
+        return errnoFailure("cannot write " + path);
     const auto write = [&](const QByteArray &bytes) {
-        return cancelled ? fail(cancelledError()) : writeTarData(tar.get(), bytes, path);
+        return cancelled ? fail(control::cancelledError()) : writeTarData(tar.get(), bytes, path);
     };
     auto done = writeTarHeader(tar.get(), "manifest.json", index.size(), path).and_then([&] {
         return write(index);
@@ -426,7 +426,7 @@ Result<void> writeDockerArchive(
             done = readRange(blobPath(layout, blob.digest), offset, kMebibyte).and_then(write);
     }
     if (done && archive_write_close(tar.get()) < 0)
-        return fail(fileError("write", path));
+        return errnoFailure("cannot write " + path);
     return done;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/containers/images/engine/records.h"
 #include "agent/containers/images/files.h"
 
 /// Reads and writes tar archives, on a worker thread. Nothing here extracts an entry.

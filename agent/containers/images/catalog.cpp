@@ -1,59 +1,23 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/images/catalog.h"
 
+#include "agent/store/client/operations.h"
+
 namespace qd::images {
 namespace {
 
 const QString kCatalogKey = QStringLiteral("/_qd/images/catalog");
 
-constexpr int kEtcdKeyNotFound = 100;
-constexpr int kEtcdCompareFailed = 101;
-constexpr int kEtcdKeyExists = 105;
-
 } // namespace
 
-Task<KeyValue> readKey(store::StoreClient *store, QString key, bool quorum)
+Task<> editKey(store::StoreClient *store, const QString &key, ValueEdit edit)
 {
-    store::GetRequest request;
-    request.key = std::move(key);
-    request.quorum = quorum;
-    auto read = fromCallback<store::Event>([&](auto done) { store->get(request, done); });
-    const auto event = co_await read;
-    if (event)
-        co_return KeyValue{event->node.value, event->node.modifiedIndex, event->etcdIndex};
-    if (event.error().code != store::etcdErrorCode(kEtcdKeyNotFound))
-        co_return fail(event.error());
-    co_return KeyValue{{}, 0, event.error().detail.value("index").toULongLong()};
-}
-
-Task<> editKey(store::StoreClient *store, QString key, ValueEdit edit)
-{
-    constexpr int maxAttempts = 20;
-    store::WriteRequest request;
-    request.key = std::move(key);
-    const ValueEdit compute = std::move(edit);
-    for (int attempt = 0; attempt < maxAttempts; ++attempt) {
-        const auto current = co_await readKey(store, request.key, true);
-        if (!current)
-            co_return fail(current.error());
-        const auto value = compute(current->value);
-        if (!value)
-            co_return fail(value.error());
-        if (*value == current->value)
-            co_return {};
-        request.value = *value;
-        request.prevIndex = current->modifiedIndex;
-        request.prevExist = current->modifiedIndex != 0;
-        auto write = fromCallback<store::Event>([&](auto done) { store->write(request, done); });
-        const auto written = co_await write;
-        if (written)
-            co_return {};
-        const QString &cause = written.error().code;
-        if (cause != store::etcdErrorCode(kEtcdCompareFailed) &&
-            cause != store::etcdErrorCode(kEtcdKeyExists) && cause != code::unknownOutcome)
-            co_return fail(written.error());
-    }
-    co_return fail(code::conflict, "too many concurrent changes; try again");
+    const auto compute = [edit = std::move(edit)](const Result<QByteArray> &stored) {
+        return edit(stored.value_or(QByteArray()));
+    };
+    const Error exhausted{code::conflict, "too many concurrent changes; try again"};
+    return store::editKey(
+        *store, key, compute, {.retryUnknownOutcome = true, .exhausted = exhausted});
 }
 
 Catalog::Catalog(store::StoreClient &store)
@@ -98,11 +62,11 @@ Task<> Catalog::loaded()
 
 Task<> Catalog::refresh()
 {
-    const auto current = co_await readKey(&m_store, kCatalogKey, true);
-    if (!current)
+    const auto current = co_await store::quorumGet(m_store, kCatalogKey);
+    if (!isOkOrKeyNotFound(current))
         co_return fail(current.error().during("cannot read the catalog of imported images"));
     m_isConfirmed = true;
-    apply(current->value, current->storeIndex);
+    apply(current ? current->node.value : QByteArray(), store::storeIndex(current));
     co_return m_state;
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/containers/images/async.h"
 #include "agent/containers/images/engine/records.h"
 #include "agent/store/client/mirror.h"
+#include "shared/async/notifier.h"
 
 namespace qd::images {
 
@@ -11,14 +11,7 @@ namespace qd::images {
 using ValueEdit = std::function<Result<QByteArray>(const QByteArray &)>;
 
 /// Compare-and-swap, repeated while other writers interfere.
-Task<> editKey(store::StoreClient *store, QString key, ValueEdit edit);
-
-struct KeyValue {
-    QByteArray value;          ///< empty if the key does not exist
-    quint64 modifiedIndex = 0; ///< likewise 0
-    quint64 storeIndex = 0;
-};
-Task<KeyValue> readKey(store::StoreClient *store, QString key, bool quorum);
+Task<> editKey(store::StoreClient *store, const QString &key, ValueEdit edit);
 
 /// The cluster's list of imported images, as this node last saw it.
 class Catalog : public QObject {

@@ -3,6 +3,7 @@
 
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
+#include "shared/base/json_text.h"
 #include "shared/net/http/client.h"
 #include "shared/os/replace_file.h"
 
@@ -23,7 +24,7 @@ http::Response registryError(int status, const char *errorCode, const QString &m
     const QJsonObject error{{"code", errorCode}, {"message", message}};
     return {
         status, QByteArray(kRegistryHeader) + "Content-Type: application/json\r\n",
-        QJsonDocument(QJsonObject{{"errors", QJsonArray{error}}}).toJson(QJsonDocument::Compact)};
+        compactJson(QJsonObject{{"errors", QJsonArray{error}}})};
 }
 
 QByteArray contentHeaders(const char *type, const QString &digest)

@@ -14,13 +14,13 @@ DockerSync::DockerSync(
     , m_replicator(replicator)
     , m_transfers(transfers)
     , m_pendingFile(std::move(pendingFile))
+    , m_retry(
+          [this] {
+              m_failed.clear();
+              changed();
+          },
+          30'000)
 {
-    m_retry.setSingleShot(true);
-    m_retry.setInterval(std::chrono::seconds(30));
-    QObject::connect(&m_retry, &QTimer::timeout, &m_tasks, [this] {
-        m_failed.clear();
-        changed();
-    });
     QObject::connect(&m_docker, &DockerImages::changed, &m_tasks, [this] { changed(); });
     QObject::connect(&m_catalog, &Catalog::changed, &m_tasks, [this] { changed(); });
     updatePendingFile();
@@ -37,12 +37,12 @@ void DockerSync::changed()
     updatePendingFile();
     m_isDirty = true;
     if (m_docker.isRunning() && m_catalog.isLoaded() && !m_reconcile.isRunning())
-        m_reconcile = reconcile().spawn(&m_tasks, kIgnoreResult);
+        m_reconcile = reconcile().spawn(&m_tasks, ignore);
 }
 
 Task<> DockerSync::reconcile()
 {
-    co_await sleepFor(std::chrono::milliseconds(0));
+    co_await yield();
     while (std::exchange(m_isDirty, false) && m_docker.isRunning()) {
         const QList<ImportedImage> images = m_catalog.images();
         for (const ImportedImage &image : images) {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "agent/containers/images/replicator.h"
+#include "shared/async/shared_tasks.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::images {
 
@@ -44,7 +46,7 @@ private:
     QMap<QString, QString> m_failed; ///< likewise, until the next retry
     bool m_isDirty = false;
     SharedTasks<void> m_operations;
-    QTimer m_retry;
+    SingleShotTimer m_retry;
     TaskHandle m_reconcile;
     QObject m_tasks;
 };

@@ -3,177 +3,36 @@
 
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
-#include "shared/os/file_descriptor.h"
+#include "shared/base/string_utils.h"
 
 #include <QDir>
 #include <QFileInfo>
-#include <cerrno>
-#include <cstdio>
-#include <fcntl.h>
-#include <openssl/evp.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 
 namespace qd::images {
-namespace {
 
-FileDescriptor openPath(const QString &path, int flags)
+QString digestOf(const QByteArray &bytes)
 {
-    return FileDescriptor(::open(QFile::encodeName(path).constData(), flags | O_CLOEXEC, 0600));
+    return "sha256:" + sha256Hex(bytes);
 }
 
-} // namespace
-
-Sha256::Sha256()
-    : m_context(EVP_MD_CTX_new(), &EVP_MD_CTX_free)
+qint64 bytesIn(const QString &directory)
 {
-    EVP_DigestInit_ex(m_context.get(), EVP_sha256(), nullptr);
-}
-
-void Sha256::add(QByteArrayView bytes)
-{
-    EVP_DigestUpdate(m_context.get(), bytes.data(), size_t(bytes.size()));
-}
-
-QString Sha256::finish()
-{
-    QByteArray sum(EVP_MD_get_size(EVP_sha256()), '\0');
-    EVP_DigestFinal_ex(m_context.get(), reinterpret_cast<unsigned char *>(sum.data()), nullptr);
-    return "sha256:" + QString::fromLatin1(sum.toHex());
-}
-
-QString Sha256::of(QByteArrayView bytes)
-{
-    Sha256 hash;
-    hash.add(bytes);
-    return hash.finish();
-}
-
-Error fileError(const char *verb, const QString &path)
-{
-    const int number = errno;
-    const bool isFull = number == ENOSPC || number == EDQUOT;
-    return {
-        isFull ? code::noSpace : code::io,
-        QStringLiteral("cannot %1 %2: %3").arg(QLatin1String(verb), path, qt_error_string(number)),
-        {},
-        nullptr};
-}
-
-Error cancelledError()
-{
-    return {code::cancelled, QStringLiteral("the operation was cancelled"), {}, nullptr};
-}
-
-DiskSpace diskSpace(const QString &path)
-{
-    struct statvfs info {};
-    if (::statvfs(QFile::encodeName(path).constData(), &info) != 0)
-        return {};
-    // Running out of inodes stops the cluster store just as well.
-    constexpr fsfilcnt_t minInodes = 1'000;
-    const bool hasInodes = info.f_files == 0 || info.f_favail >= minInodes;
-    return {
-        hasInodes ? qint64(info.f_bavail * info.f_frsize) : 0,
-        qint64(info.f_blocks * info.f_frsize)};
-}
-
-Result<void> checkFreeSpace(const QString &path, qint64 bytes)
-{
-    const qint64 usable = diskSpace(path).usableBytes();
-    if (usable >= bytes)
-        return {};
-    const QString need = bytes > 0 ? QStringLiteral("%1 needed, %2 available for images")
-                                         .arg(formatSize(bytes), formatSize(qMax(usable, 0)))
-                                   : QStringLiteral("the rest is reserved for the cluster store");
-    return fail(
-        code::noSpace,
-        QStringLiteral("not enough disk space (%1); free some, for example with qdctl image prune")
-            .arg(need));
-}
-
-Result<void> makeDirectory(const QString &path)
-{
-    if (::mkdir(QFile::encodeName(path).constData(), 0700) != 0 && errno != EEXIST)
-        return fail(fileError("create", path));
-    return {};
+    qint64 total = 0;
+    for (const QFileInfo &file : QDir(directory).entryInfoList(QDir::Files))
+        total += file.size();
+    return total;
 }
 
 Result<void> makeSymbolicLink(const QString &target, const QString &path)
 {
     if (::symlink(QFile::encodeName(target).constData(), QFile::encodeName(path).constData()) != 0)
-        return fail(fileError("create", path));
-    return {};
-}
-
-Result<void> renamePath(const QString &from, const QString &to)
-{
-    if (std::rename(QFile::encodeName(from).constData(), QFile::encodeName(to).constData()) != 0)
-        return fail(fileError("move", from));
-    return {};
-}
-
-Result<void> writeAll(int file, QByteArrayView bytes, const QString &path)
-{
-    while (!bytes.isEmpty()) {
-        const ssize_t written = ::write(file, bytes.data(), size_t(bytes.size()));
-        if (written < 0 && errno != EINTR)
-            return fail(fileError("write", path));
-        bytes = bytes.sliced(std::max<ssize_t>(written, 0));
-    }
-    return {};
-}
-
-Result<void> appendToFile(const QString &path, QByteArrayView bytes)
-{
-    const FileDescriptor file = openPath(path, O_WRONLY | O_CREAT | O_APPEND);
-    if (!file.isValid())
-        return fail(fileError("write", path));
-    return writeAll(file.get(), bytes, path);
-}
-
-Result<QByteArray> readRange(const QString &path, qint64 offset, qint64 size)
-{
-    const FileDescriptor file = openPath(path, O_RDONLY);
-    struct stat info {};
-    if (!file.isValid() || ::fstat(file.get(), &info) != 0)
-        return fail(fileError("read", path));
-    QByteArray bytes(std::clamp<qint64>(info.st_size - offset, 0, size), Qt::Uninitialized);
-    const ssize_t count = ::pread(file.get(), bytes.data(), size_t(bytes.size()), offset);
-    if (count < 0)
-        return fail(fileError("read", path));
-    bytes.truncate(count);
-    return bytes;
-}
-
-Result<void> syncPath(const QString &path)
-{
-    const FileDescriptor file = openPath(path, O_RDONLY);
-    if (!file.isValid() || ::fsync(file.get()) != 0)
-        return fail(fileError("sync", path));
+        return errnoFailure("cannot create " + path);
     return {};
 }
 
 Result<void> verifyBlob(const QString &path, const Blob &blob, const CancelFlag &cancelled)
 {
-    if (const qint64 size = QFileInfo(path).size(); size != blob.size)
-        return fail(
-            code::corrupt, QStringLiteral("the blob %1 has %2 bytes, but its declared size is %3")
-                               .arg(blob.digest)
-                               .arg(size)
-                               .arg(blob.size));
-    Sha256 hash;
-    for (qint64 offset = 0; offset < blob.size; offset += kMebibyte) {
-        const auto bytes = readRange(path, offset, kMebibyte);
-        if (!bytes || cancelled)
-            return fail(bytes ? cancelledError() : bytes.error());
-        hash.add(*bytes);
-    }
-    if (hash.finish() != blob.digest)
-        return fail(
-            code::corrupt,
-            QStringLiteral("the blob %1 does not match its digest").arg(blob.digest));
-    return {};
+    return control::verifyDigest(path, blob.digest, blob.size, cancelled);
 }
 
 QString blobPath(const QString &layout, const QString &digest)

@@ -1,46 +1,23 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/containers/images/async.h"
+#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/file_digest.h"
 #include "agent/containers/images/engine/documents.h"
-#include "agent/containers/images/engine/eviction.h"
+#include "shared/os/files.h"
 
 #include <memory>
-
-struct evp_md_ctx_st;
 
 /// File operations. Those that take a CancelFlag or write data belong on a worker thread.
 namespace qd::images {
 
-class Sha256 {
-public:
-    Sha256();
-    void add(QByteArrayView bytes);
-    /// "sha256:..."; call it once.
-    QString finish();
-    static QString of(QByteArrayView bytes);
+using control::checkFreeSpace;
 
-private:
-    std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st *)> m_context;
-};
-
-/// The error for the current errno.
-Error fileError(const char *verb, const QString &path);
-Error cancelledError();
-
-DiskSpace diskSpace(const QString &path);
-/// code::noSpace unless images may take `bytes` more of the file system of `path`.
-Result<void> checkFreeSpace(const QString &path, qint64 bytes);
-
-Result<void> makeDirectory(const QString &path);
+/// "sha256:..."
+QString digestOf(const QByteArray &bytes);
+/// The size of the files that are directly in the directory.
+qint64 bytesIn(const QString &directory);
 Result<void> makeSymbolicLink(const QString &target, const QString &path);
-Result<void> renamePath(const QString &from, const QString &to);
-Result<void> writeAll(int file, QByteArrayView bytes, const QString &path);
-/// Creates the file if needed, with mode 0600.
-Result<void> appendToFile(const QString &path, QByteArrayView bytes);
-/// At most `size` bytes.
-Result<QByteArray> readRange(const QString &path, qint64 offset, qint64 size);
-Result<void> syncPath(const QString &path);
 /// Checks a file's size and digest.
 Result<void> verifyBlob(const QString &path, const Blob &blob, const CancelFlag &cancelled);
 

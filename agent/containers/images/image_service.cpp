@@ -2,13 +2,16 @@
 #include "agent/containers/images/image_service.h"
 
 #include "agent/cluster/control/cluster_collection.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/containers/images/docker_mirror.h"
 #include "agent/containers/images/docker_sync.h"
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/importer.h"
 #include "agent/containers/images/native_images.h"
-#include "agent/containers/images/peers.h"
 #include "agent/containers/images/skopeo.h"
+#include "shared/async/run_all.h"
+#include "shared/async/shared_tasks.h"
+#include "shared/base/invalid.h"
 
 #include <QDir>
 #include <QStandardPaths>
@@ -22,8 +25,7 @@ Result<void> checkRuntimeName(const QString &runtime)
 {
     if (runtime.isEmpty() || runtime == kNativeRuntime || runtime == kDockerRuntime)
         return {};
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("Unknown runtime %1. Available: docker, native").arg(quoted(runtime)));
 }
 
@@ -51,7 +53,7 @@ private:
 
     void startPull(const rpc::CallOf<api::kImagePull> &call);
     void startImport(const rpc::CallOf<api::kImageImport> &call);
-    Task<api::ImageProgress> pull(api::ImagePull request, ProgressStream *stream);
+    Task<api::ImageProgress> pull(api::ImagePull request, control::ProgressStream *stream);
     Task<> pullWithDocker(QString name);
     Task<> syncHere(api::ImageNames request);
 
@@ -213,20 +215,22 @@ void ImageService::Private::startPull(const rpc::CallOf<api::kImagePull> &call)
     if (!name)
         return call.reply(fail(name.error()));
     if (auto raw = call.raw()->stream()) {
-        auto *const stream = new ProgressStream(std::move(raw), &m_tasks);
+        auto *const stream = new control::ProgressStream(std::move(raw), &m_tasks);
         const QString runtime = call->runtime.isEmpty() ? kNativeRuntime : call->runtime;
         stream->run(pull({*name, {}, runtime}, stream));
     }
 }
 
-Task<api::ImageProgress> ImageService::Private::pull(api::ImagePull request, ProgressStream *stream)
+Task<api::ImageProgress>
+ImageService::Private::pull(api::ImagePull request, control::ProgressStream *stream)
 {
     const QString name = std::move(request.name);
     const QString runtime = std::move(request.runtime);
     connect(
         &m_transfers, &Transfers::progressed, stream, [name, runtime, stream](const Image &row) {
             if (row.name == name && row.runtime == runtime)
-                stream->report({row.message, row.doneBytes, row.totalBytes, {}, {}});
+                stream->report(
+                    api::ImageProgress{row.message, row.doneBytes, row.totalBytes, {}, {}});
         });
     if (runtime == kDockerRuntime) {
         auto shared = m_dockerPulls.run(name, pullWithDocker(name));
@@ -267,7 +271,7 @@ void ImageService::Private::startImport(const rpc::CallOf<api::kImageImport> &ca
     if (!request)
         return call.reply(fail(request.error()));
     if (auto raw = call.raw()->stream()) {
-        auto *const stream = new ProgressStream(std::move(raw), &m_tasks);
+        auto *const stream = new control::ProgressStream(std::move(raw), &m_tasks);
         stream->run(m_importer.run(*request, stream));
     }
 }
@@ -295,7 +299,7 @@ Task<> ImageService::Private::syncHere(api::ImageNames request)
 Result<QStringList> ImageService::Private::selectNodes(const QString &word) const
 {
     if (word.isEmpty())
-        return QStringList{m_nodes.self()} + peersOf(m_nodes);
+        return QStringList{m_nodes.self()} + control::peersOf(m_nodes);
     return m_nodes.find(word).map([](const QString &node) { return QStringList{node}; });
 }
 
@@ -339,9 +343,10 @@ Task<ImageListing> ImageService::Private::removeFromRkt(api::ImageRemove request
     for (const Image &row : before->rows) {
         if (row.runtime != kRktRuntime || row.name != request.name || !nodes->contains(row.node))
             continue;
-        auto call = row.node == m_nodes.self()
-                        ? deleteHere(deletion)
-                        : callPeer(m_nodes, row.node, api::kImageDelete, deletion, kPeerDeadlineMs);
+        auto call = row.node == m_nodes.self() ? deleteHere(deletion)
+                                               : control::callPeer(
+                                                     m_nodes, row.node, api::kImageDelete, deletion,
+                                                     control::kPeerDeadlineMs);
         const auto deleted = co_await call;
         if (deleted)
             listing.items.append(row);
@@ -376,13 +381,14 @@ Task<ImageListing> ImageService::Private::remove(api::ImageRemove request)
         calls.push_back(
             node == m_nodes.self()
                 ? deleteHere(deletion)
-                : callPeer(m_nodes, node, api::kImageDelete, deletion, kPeerDeadlineMs));
+                : control::callPeer(
+                      m_nodes, node, api::kImageDelete, deletion, control::kPeerDeadlineMs));
     }
-    const auto results = co_await allOf(std::move(calls));
+    const auto results = co_await runAll(std::move(calls));
     ImageListing listing;
     for (qsizetype i = 0; i < nodes->size(); ++i) {
         const QString prefix = m_nodes.nameOf(nodes->at(i)) + ": ";
-        const auto &deleted = results->at(size_t(i));
+        const auto &deleted = results->at(i);
         if (!deleted) {
             const bool isDeferred = !digest->isEmpty() && deleted.error().code != code::unsupported;
             listing.warnings.append(
@@ -451,15 +457,15 @@ Task<ImageListing> ImageService::Private::prune(api::ImagePrune request)
     std::vector<Task<api::ImageNames>> calls;
     for (const QString &node : *nodes) {
         calls.push_back(
-            node == m_nodes.self()
-                ? m_native.prune()
-                : callPeer(
-                      m_nodes, node, api::kImageCollect, api::NoParameters(), kPeerDeadlineMs));
+            node == m_nodes.self() ? m_native.prune()
+                                   : control::callPeer(
+                                         m_nodes, node, api::kImageCollect, api::NoParameters(),
+                                         control::kPeerDeadlineMs));
     }
-    const auto results = co_await allOf(std::move(calls));
+    const auto results = co_await runAll(std::move(calls));
     ImageListing listing;
     for (qsizetype i = 0; i < nodes->size(); ++i) {
-        const auto &removed = results->at(size_t(i));
+        const auto &removed = results->at(i);
         if (!removed) {
             listing.warnings.append(m_nodes.nameOf(nodes->at(i)) + ": " + removed.error().text());
             continue;
@@ -482,12 +488,12 @@ ImageService::~ImageService() = default;
 
 Task<UnpackedImage> ImageService::prepare(QString name, PullPolicy policy)
 {
-    return d->native().prepare(std::move(name), policy);
+    return prepareWith(std::move(name), policy, {});
 }
 
 Task<UnpackedImage> ImageService::prepareWith(QString name, PullPolicy policy, RegistryAuths auths)
 {
-    return d->native().prepareWith(std::move(name), policy, std::move(auths));
+    return d->native().prepare(std::move(name), policy, std::move(auths));
 }
 
 void ImageService::setUsage(std::function<QMap<QString, int>()> usage)

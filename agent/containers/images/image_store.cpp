@@ -5,7 +5,7 @@
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/images/tool.h"
 #include "shared/base/log.h"
-#include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/replace_file.h"
 
 #include <QDir>
@@ -29,18 +29,12 @@ QSet<QString> digestsIn(const QString &directory)
     return digests;
 }
 
-QString randomName()
-{
-    return QString::fromLatin1(SystemRandom::bytes(8).toHex());
-}
-
 /// A directory of `roots` or `stacks`. With fewer than two layers, `rootfs` is the complete root.
 Result<void> writeRoot(const QString &root, const QStringList &ids, const QByteArray &configuration)
 {
-    auto done =
-        makeDirectory(root).and_then([&] { return makeDirectory(root + "/layers"); }).and_then([&] {
-            return appendToFile(root + "/config.json", configuration);
-        });
+    auto done = makeSubdirectory(root)
+                    .and_then([&] { return makeSubdirectory(root + "/layers"); })
+                    .and_then([&] { return appendToFile(root + "/config.json", configuration); });
     for (qsizetype i = 0; done && i < ids.size(); ++i)
         done = makeSymbolicLink(
             "../../../layers/" + digestHex(ids[i]) + "/fs", root + "/layers/" + QString::number(i));
@@ -97,15 +91,15 @@ void ImageStore::loadRoots()
 
 Result<ImageStore::Staging> ImageStore::stage()
 {
-    const QString name = "/staging/" + randomName();
+    const QString name = "/staging/" + randomHex(8);
     for (const QString &each :
          QStringList{"", "/roots", "/stacks", "/layers", "/content", "/staging", name}) {
-        if (const auto made = makeDirectory(m_directory + each); !made)
+        if (const auto made = makeSubdirectory(m_directory + each); !made)
             return fail(made.error());
     }
     // Unpacked images contain setuid programs and device nodes.
     if (!QFile::setPermissions(m_directory, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner))
-        return fail(fileError("restrict access to", m_directory));
+        return errnoFailure("cannot restrict access to " + m_directory);
     return Staging(new QString(m_directory + name), [this](const QString *path) {
         discard(*path);
         delete path;
@@ -195,7 +189,7 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
     const QString root = scratch + "/root";
     auto done =
         checkFreeSpace(m_directory, std::max<qint64>(image.diskBytes - stored.diskBytes(), 0))
-            .and_then([&] { return makeDirectory(scratch + "/layers"); })
+            .and_then([&] { return makeSubdirectory(scratch + "/layers"); })
             .and_then([&] { return writeRoot(root, ids, parts->configuration); });
     QString top = QStringLiteral("/"); // an image without layers takes the mode of the node's root
     for (qsizetype i = 0; done && i < ids.size(); ++i) {
@@ -309,7 +303,7 @@ void ImageStore::remove(const QSet<QString> &digests)
         const QString path = m_roots.contains(digest)    ? unpackedDirectory(digest)
                              : m_layers.contains(digest) ? layerDirectory(digest)
                                                          : contentDirectory(digest);
-        const QString trash = m_directory + "/staging/" + randomName();
+        const QString trash = m_directory + "/staging/" + randomHex(8);
         if (const auto moved = renamePath(path, trash); !moved && QFileInfo::exists(path)) {
             qCWarning(lcNode).noquote() << "images:" << moved.error().text();
             continue;
@@ -340,14 +334,14 @@ void ImageStore::discard(const QString &path)
 {
     m_discarded.append(path);
     if (!m_deletion.isRunning())
-        m_deletion = deleteDiscarded().spawn(&m_tasks, kIgnoreResult);
+        m_deletion = deleteDiscarded().spawn(&m_tasks, ignore);
 }
 
 Task<> ImageStore::deleteDiscarded()
 {
     using namespace std::chrono_literals;
     constexpr int maxAttempts = 5;
-    co_await sleepFor(0ms);
+    co_await yield();
     while (!m_discarded.isEmpty()) {
         const ToolCall call{
             "rm", QStringList{"-rf", "--one-file-system", "--"} + std::exchange(m_discarded, {})};

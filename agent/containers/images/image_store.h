@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/containers/images/layers.h"
+#include "shared/async/shared_tasks.h"
 
 #include <QSet>
 #include <mutex>

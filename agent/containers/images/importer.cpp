@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/images/importer.h"
 
+#include "agent/cluster/control/peers.h"
 #include "agent/containers/images/engine/limits.h"
-#include "agent/containers/images/peers.h"
 #include "agent/containers/images/skopeo.h"
+#include "shared/async/run_all.h"
+#include "shared/base/string_utils.h"
 
 #include <QFileInfo>
 
@@ -11,7 +13,7 @@ namespace qd::images {
 
 struct Importer::Job {
     api::ImageImport request;
-    ProgressStream *stream;
+    control::ProgressStream *stream;
     Transfer *transfer;
     QList<ImportedImage> images = {};
     api::ImageNames names = {};
@@ -53,7 +55,7 @@ Result<api::ImageImport> Importer::check(api::ImageImport request) const
     return request;
 }
 
-Task<api::ImageProgress> Importer::run(api::ImageImport request, ProgressStream *stream)
+Task<api::ImageProgress> Importer::run(api::ImageImport request, control::ProgressStream *stream)
 {
     const QString subject = request.name.isEmpty() ? QStringLiteral("the archive") : request.name;
     Transfer transfer(
@@ -64,7 +66,8 @@ Task<api::ImageProgress> Importer::run(api::ImageImport request, ProgressStream 
     const auto release = qScopeGuard([this, &job] {
         for (const QString &node : std::as_const(job.unsynced)) {
             m_nodes.links().call(
-                node, api::kImageSync.name, api::toMap(job.names), kPeerDeadlineMs, kIgnoreResult);
+                node, api::kImageSync.name, api::toMap(job.names), control::kPeerDeadlineMs,
+                ignore);
         }
     });
     auto done = co_await store(&job);
@@ -85,8 +88,12 @@ Task<> Importer::store(Job *job)
     if (!staging)
         co_return fail(staging.error());
     const QString path = **staging + "/archive";
-    const auto received =
-        co_await job->stream->receive(path, job->request.sizeBytes, job->transfer);
+    const auto progress = [job](qint64 bytes) {
+        job->transfer->report("Receiving", bytes, job->request.sizeBytes);
+    };
+    auto upload =
+        job->stream->receive(std::make_shared<QString>(path), job->request.sizeBytes, progress);
+    const auto received = co_await upload;
     if (!received)
         co_return received;
     job->transfer->report("Checking the archive");
@@ -130,7 +137,7 @@ Task<> Importer::store(Job *job)
 
 Task<> Importer::replicate(Job *job)
 {
-    const QStringList peers = peersOf(m_nodes);
+    const QStringList peers = control::peersOf(m_nodes);
     if (peers.isEmpty())
         co_return {};
     job->transfer->report("Copying to the other nodes");
@@ -138,11 +145,12 @@ Task<> Importer::replicate(Job *job)
     const api::ImageFetch request{job->images, m_nodes.self()};
     std::vector<Task<>> calls;
     for (const QString &node : peers)
-        calls.push_back(callPeer(m_nodes, node, api::kImageFetch, request, kNoDeadline));
-    const auto results = co_await allOf(std::move(calls));
+        calls.push_back(
+            control::callPeer(m_nodes, node, api::kImageFetch, request, control::kNoDeadline));
+    const auto results = co_await runAll(std::move(calls));
     QStringList causes;
     for (qsizetype i = 0; i < peers.size(); ++i) {
-        const Result<void> &copied = results->at(size_t(i));
+        const Result<void> &copied = results->at(i);
         if (copied) {
             job->copied.append(peers[i]);
             continue;
@@ -176,12 +184,13 @@ Task<> Importer::publish(Job *job)
     std::vector<Task<>> calls;
     for (const QString &node : std::as_const(job->copied)) {
         job->unsynced.removeOne(node);
-        calls.push_back(callPeer(m_nodes, node, api::kImageSync, job->names, kNoDeadline));
+        calls.push_back(
+            control::callPeer(m_nodes, node, api::kImageSync, job->names, control::kNoDeadline));
     }
     calls.push_back(m_syncHere(job->names));
-    const auto results = co_await allOf(std::move(calls));
-    for (qsizetype i = 0; i < qsizetype(results->size()); ++i) {
-        if (const Result<void> &synced = results->at(size_t(i)); !synced) {
+    const auto results = co_await runAll(std::move(calls));
+    for (qsizetype i = 0; i < results->size(); ++i) {
+        if (const Result<void> &synced = results->at(i); !synced) {
             const QString node = job->copied.value(i, m_nodes.self());
             job->warnings.append(m_nodes.nameOf(node) + ": " + synced.error().text());
         }

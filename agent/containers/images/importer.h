@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/containers/images/progress_stream.h"
+#include "agent/cluster/control/progress_stream.h"
 #include "agent/containers/images/replicator.h"
 
 namespace qd::images {
@@ -19,7 +19,7 @@ public:
 
     /// What can be checked before any data arrives. Normalizes the name.
     Result<api::ImageImport> check(api::ImageImport request) const;
-    Task<api::ImageProgress> run(api::ImageImport request, ProgressStream *stream);
+    Task<api::ImageProgress> run(api::ImageImport request, control::ProgressStream *stream);
 
 private:
     struct Job;

@@ -16,12 +16,12 @@ Result<void> writeLayerLayout(const QString &layout, const LayerJob &job)
 {
     const QJsonObject rootfs{{"type", "layers"}, {"diff_ids", QJsonArray{job.diffId}}};
     const QByteArray config = QJsonDocument(QJsonObject{{"rootfs", rootfs}}).toJson();
-    const QByteArray manifest = ociManifest({{Sha256::of(config), config.size()}, {job.blob}});
-    return appendToFile(blobPath(layout, Sha256::of(config)), config)
-        .and_then([&] { return appendToFile(blobPath(layout, Sha256::of(manifest)), manifest); })
+    const QByteArray manifest = ociManifest({{digestOf(config), config.size()}, {job.blob}});
+    return appendToFile(blobPath(layout, digestOf(config)), config)
+        .and_then([&] { return appendToFile(blobPath(layout, digestOf(manifest)), manifest); })
         .and_then([&] { return makeSymbolicLink(job.blobFile, blobPath(layout, job.blob.digest)); })
         .and_then([&] {
-            return writeLayoutIndex(layout, {Sha256::of(manifest), manifest.size()});
+            return writeLayoutIndex(layout, {digestOf(manifest), manifest.size()});
         });
 }
 
@@ -31,7 +31,7 @@ QStringList layerIds(const QStringList &diffIds)
 {
     QStringList ids;
     for (const QString &diffId : diffIds)
-        ids.append(Sha256::of((ids.value(ids.size() - 1) + u' ' + diffId).toUtf8()));
+        ids.append(digestOf((ids.value(ids.size() - 1) + u' ' + diffId).toUtf8()));
     return ids;
 }
 
@@ -59,14 +59,14 @@ Task<> unpackLayer(const LayerJob *job)
         job->name, upper, work, "merged", layout, layout + "/blobs", layout + "/blobs/sha256"};
     Result<void> ready;
     for (const QString &each : directories)
-        ready = ready.and_then([&] { return makeDirectory(base + each); });
+        ready = ready.and_then([&] { return makeSubdirectory(base + each); });
     ready = ready.and_then([&] { return writeLayerLayout(base + layout, *job); });
     const bool isLowest = job->position == 0;
     if (ready && !isLowest)
         ready =
             copyOwnerAndMode(base + "layers/" + QString::number(job->position - 1), base + upper);
     if (ready && isLowest && chmod(QFile::encodeName(base + upper).constData(), 0755) != 0)
-        ready = fail(fileError("change the mode of", base + upper));
+        ready = errnoFailure("cannot change the mode of " + base + upper);
     if (!ready)
         co_return ready;
     ToolCall call{
@@ -92,7 +92,7 @@ Result<void> copyOwnerAndMode(const QString &from, const QString &to)
     if (stat(QFile::encodeName(from).constData(), &about) != 0 ||
         chown(path.constData(), about.st_uid, about.st_gid) != 0 ||
         chmod(path.constData(), about.st_mode & ALLPERMS) != 0)
-        return fail(fileError("change the mode of", to));
+        return errnoFailure("cannot change the mode of " + to);
     return {};
 }
 

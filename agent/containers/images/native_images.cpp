@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/images/native_images.h"
 
+#include "agent/containers/images/engine/eviction.h"
+
 namespace qd::images {
 namespace {
 
@@ -32,29 +34,22 @@ NativeLibrary::NativeLibrary(
     , m_replicator(replicator)
     , m_transfers(transfers)
     , m_puller(store, context.store)
-{
-    m_sweepTimer.setSingleShot(true);
-    m_evictionTimer.setInterval(kEvictionInterval);
-    connect(&m_sweepTimer, &QTimer::timeout, &m_tasks, [this] {
+    , m_sweepTimer([this] {
         if (!m_sweep.isRunning())
-            m_sweep = sweep().spawn(&m_tasks, kIgnoreResult);
-    });
-    connect(&m_evictionTimer, &QTimer::timeout, &m_tasks, [this] {
-        evict().spawn(&m_tasks, kIgnoreResult);
-    });
+            m_sweep = sweep().spawn(&m_tasks, ignore);
+    })
+{
+    m_evictionTimer.setInterval(kEvictionInterval);
+    connect(
+        &m_evictionTimer, &QTimer::timeout, &m_tasks, [this] { evict().spawn(&m_tasks, ignore); });
     connect(&m_store, &ImageStore::unpinned, &m_tasks, [this] { scheduleSweep(); });
     connect(&m_catalog, &Catalog::changed, &m_tasks, [this] {
         scheduleSweep();
-        evict().spawn(&m_tasks, kIgnoreResult);
+        evict().spawn(&m_tasks, ignore);
     });
 }
 
-Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy)
-{
-    return prepareWith(std::move(name), policy, {});
-}
-
-Task<UnpackedImage> NativeLibrary::prepareWith(QString name, PullPolicy policy, RegistryAuths auths)
+Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths)
 {
     const auto digest = co_await obtain(std::move(name), policy, std::move(auths));
     if (!digest)
@@ -293,7 +288,7 @@ Task<> NativeLibrary::evict()
     for (const QString &digest : usedDigests())
         touch(digest);
     QStringList names =
-        selectEvictions(unusedPulled(), nowSeconds(), diskSpace(m_store.directory()));
+        selectEvictions(unusedPulled(), nowSeconds(), control::diskSpace(m_store.directory()));
     for (const QString &name : std::as_const(names)) {
         ClusterEvent event;
         event.kind = QStringLiteral("image.collected");

@@ -5,21 +5,23 @@
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/images/puller.h"
 #include "agent/containers/images/replicator.h"
+#include "shared/async/shared_tasks.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::images {
 
 /// Resolves the native runtime's image names, pulls images, and collects unused ones.
-class NativeLibrary : public QObject, public NativeImages {
+class NativeLibrary : public QObject {
     Q_OBJECT
 public:
     NativeLibrary(
         const control::FeatureContext &context, ImageStore &store, Catalog &catalog,
         Replicator &replicator, Transfers &transfers);
 
-    Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
-    Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
-    void setUsage(std::function<QMap<QString, int>()> usage) override;
-    void usageChanged() override;
+    /// These three are as in NativeImages.
+    Task<UnpackedImage> prepare(QString name, PullPolicy policy, RegistryAuths auths);
+    void setUsage(std::function<QMap<QString, int>()> usage);
+    void usageChanged();
 
     /// As prepare(), for a caller that starts no container. Gives the image's digest.
     Task<QString> obtain(QString name, PullPolicy policy, RegistryAuths auths = RegistryAuths());
@@ -66,7 +68,7 @@ private:
     QList<Reservation> m_reservations; ///< of prepare(), until a container uses the image
     bool m_isRecordDirty = false;
     SharedTasks<QString> m_pulls;
-    QTimer m_sweepTimer;
+    SingleShotTimer m_sweepTimer;
     QTimer m_evictionTimer;
     TaskHandle m_sweep;
     QObject m_tasks;

@@ -4,6 +4,7 @@
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/registry_probe.h"
 #include "agent/containers/images/skopeo.h"
+#include "shared/base/string_utils.h"
 
 #include <QDir>
 
@@ -43,8 +44,8 @@ Task<T> withRetries(std::function<Task<T>()> start, const QString *layout, Trans
 /// skopeo does not download a blob whose file exists, even if that is empty.
 Result<void> writePlaceholders(const QString &layout, const QSet<QString> &digests)
 {
-    auto done = makeDirectory(layout + "/blobs").and_then([&] {
-        return makeDirectory(layout + "/blobs/sha256");
+    auto done = makeSubdirectory(layout + "/blobs").and_then([&] {
+        return makeSubdirectory(layout + "/blobs/sha256");
     });
     for (const QFileInfo &file : QDir(layout + "/blobs/sha256").entryInfoList(QDir::Files)) {
         if (file.size() == 0)
@@ -92,8 +93,6 @@ Puller::Puller(ImageStore &store, store::StoreClient &clusterStore)
     : m_store(store)
     , m_clusterStore(clusterStore)
 {
-    m_expiry.setSingleShot(true);
-    m_expiry.callOnTimeout([this] { discardPartial(); });
 }
 
 Task<PulledImage> Puller::pull(Request *request)
@@ -120,7 +119,7 @@ Task<PulledImage> Puller::pull(Request *request)
         if (!firstError)
             firstError = image.error();
     }
-    co_return fail(firstError.value_or(cancelledError()));
+    co_return fail(firstError.value_or(control::cancelledError()));
 }
 
 Task<PulledImage> Puller::pullAs(Request *request, const QMap<QString, QString> *auths)
@@ -229,7 +228,7 @@ Task<QString> Puller::downloadBlobs(Job *job)
         co_return fail(written.error());
     QObject scope;
     if (!job->manifest && !job->isMetered)
-        findSize(job).spawn(&scope, kIgnoreResult);
+        findSize(job).spawn(&scope, ignore);
     auto download = withRetries<QString>(
         [job] {
             return job->skopeo.downloadBlobs(

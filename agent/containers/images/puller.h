@@ -5,6 +5,7 @@
 #include "agent/containers/images/image_store.h"
 #include "agent/containers/images/transfers.h"
 #include "agent/store/client/store_client.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::images {
 
@@ -39,7 +40,7 @@ private:
     ImageStore &m_store;
     store::StoreClient &m_clusterStore;
     QHash<QString, ImageStore::Staging> m_partial; ///< by name
-    QTimer m_expiry;
+    SingleShotTimer m_expiry{[this] { discardPartial(); }};
 };
 
 } // namespace qd::images

@@ -2,6 +2,7 @@
 #include "agent/containers/images/registry_probe.h"
 
 #include "agent/containers/images/engine/documents.h"
+#include "shared/net/http/network_reply.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/text_file.h"
 
@@ -14,12 +15,6 @@
 
 namespace qd::images {
 namespace {
-
-struct ProbeResponse {
-    int status = 0;                       ///< 0: there was none
-    QMap<QByteArray, QByteArray> headers; ///< by lowercase name
-    QByteArray body;
-};
 
 QStringList filesIn(const QString &directory, const QString &pattern)
 {
@@ -88,7 +83,8 @@ QNetworkRequest probeRequest(const PullSource &source)
 }
 
 /// A GET, or with `isHead` a HEAD of a manifest.
-Task<ProbeResponse> sendProbe(QNetworkAccessManager *network, QNetworkRequest request, bool isHead)
+Task<http::FinishedReply>
+sendProbe(QNetworkAccessManager *network, QNetworkRequest request, bool isHead)
 {
     if (isHead)
         request.setRawHeader(
@@ -96,25 +92,8 @@ Task<ProbeResponse> sendProbe(QNetworkAccessManager *network, QNetworkRequest re
                       "application/vnd.oci.image.index.v1+json, "
                       "application/vnd.docker.distribution.manifest.v2+json, "
                       "application/vnd.docker.distribution.manifest.list.v2+json");
-    QNetworkReply *const reply = isHead ? network->head(request) : network->get(request);
-    QObject::connect(reply, &QNetworkReply::readyRead, reply, [reply] {
-        if (reply->bytesAvailable() > kMaxConfigFileBytes)
-            reply->abort();
-    });
-    QObject context;
-    auto finished = fromCallback<void>([&](const auto &done) {
-        QObject::connect(reply, &QNetworkReply::finished, &context, [done] {
-            QTimer::singleShot(0, [done] { done(Result<void>()); });
-        });
-    });
-    co_await finished;
-    ProbeResponse response;
-    response.status = reply->attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-    for (const auto &header : reply->rawHeaderPairs())
-        response.headers.insert(header.first.toLower(), header.second);
-    if (reply->error() == QNetworkReply::NoError)
-        response.body = reply->readAll();
-    co_return response;
+    return http::readReply(
+        isHead ? network->head(request) : network->get(request), kMaxConfigFileBytes);
 }
 
 /// The Authorization header that a challenge asks for; empty if there is none to give.
@@ -137,12 +116,14 @@ Task<QByteArray> authorize(
     if (!basic.isEmpty())
         request.setRawHeader("Authorization", basic);
     const auto response = co_await sendProbe(network, request, false);
+    if (response->error != QNetworkReply::NoError)
+        co_return QByteArray();
     const QJsonDocument grant = parseDocument(response->body, {}).value_or(QJsonDocument());
     const QString token = grant[u"token"].toString(grant[u"access_token"].toString());
     co_return token.isEmpty() ? QByteArray() : "Bearer " + token.toLatin1().simplified();
 }
 
-Task<ProbeResponse>
+Task<http::FinishedReply>
 probeSource(QNetworkAccessManager *network, const PullSource *source, const QJsonObject *authFile)
 {
     QNetworkRequest request = probeRequest(*source);

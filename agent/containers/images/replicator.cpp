@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/images/replicator.h"
 
+#include "agent/cluster/control/peers.h"
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
-#include "agent/containers/images/peers.h"
+#include "shared/async/backoff.h"
 
 #include <QRandomGenerator>
 
@@ -18,8 +19,7 @@ Result<Manifest> readVerifiedManifest(const QString &layout, const ImportedImage
     if (!bytes)
         return fail(bytes.error());
     auto manifest = parseManifest(*bytes);
-    if (Sha256::of(*bytes) != image.manifest || !manifest ||
-        manifest->config.digest != image.digest)
+    if (digestOf(*bytes) != image.manifest || !manifest || manifest->config.digest != image.digest)
         return fail(code::corrupt, "the manifest does not match its digest");
     return writeLayoutIndex(layout, {image.manifest, bytes->size()}).map([&] { return *manifest; });
 }
@@ -36,7 +36,7 @@ Replicator::Replicator(
     QObject::connect(&m_catalog, &Catalog::changed, &m_tasks, [this] {
         // Starts the new run first, so that a transfer that both need continues.
         const TaskHandle previous = m_background;
-        m_background = fetchMissing().spawn(&m_tasks, kIgnoreResult);
+        m_background = fetchMissing().spawn(&m_tasks, ignore);
         previous.cancel();
     });
 }
@@ -44,7 +44,7 @@ Replicator::Replicator(
 Task<> Replicator::fetchMissing()
 {
     using namespace std::chrono_literals;
-    for (auto delay = 1s;; delay = std::min(delay * 2, 30s)) {
+    for (Backoff backoff(1s, 30s);;) {
         bool isComplete = true;
         const QList<ImportedImage> images = m_catalog.images();
         for (const ImportedImage &image : images) {
@@ -53,7 +53,7 @@ Task<> Replicator::fetchMissing()
         }
         if (isComplete)
             co_return {};
-        co_await sleepFor(delay);
+        co_await sleepFor(backoff.next());
     }
 }
 
@@ -117,7 +117,7 @@ Task<> Replicator::fetch(ImportedImage image, QString source)
     const ImportedImage wanted = std::move(image);
     const ImageStore::Pin pin = m_store.pin(wanted.manifest);
     Transfer transfer(m_transfers, kNativeRuntime, wanted.name, Image::State::Importing);
-    QStringList nodes = peersOf(m_nodes);
+    QStringList nodes = control::peersOf(m_nodes);
     std::shuffle(nodes.begin(), nodes.end(), *QRandomGenerator::global());
     if (nodes.removeOne(source))
         nodes.prepend(std::move(source));
@@ -144,7 +144,7 @@ Task<> Replicator::fetchFrom(QString node, const ImportedImage *image, Transfer 
         co_return fail(staging.error());
     const QString layout = **staging + "/layout";
     for (const char *each : {"", "/blobs", "/blobs/sha256"}) {
-        if (const auto made = makeDirectory(layout + each); !made)
+        if (const auto made = makeSubdirectory(layout + each); !made)
             co_return made;
     }
     api::ImageBlobRange range{image->manifest, image->manifest, 0};
@@ -194,8 +194,8 @@ Task<> Replicator::fetchBlob(
     std::function<void(qint64)> progress)
 {
     for (;;) {
-        const auto chunk =
-            co_await callPeer(m_nodes, node, api::kImageReadBlob, range, kPeerDeadlineMs);
+        const auto chunk = co_await control::callPeer(
+            m_nodes, node, api::kImageReadBlob, range, control::kPeerDeadlineMs);
         if (!chunk)
             co_return fail(chunk.error());
         range.offset += chunk->bytes.size();

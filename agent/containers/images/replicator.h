@@ -5,6 +5,7 @@
 #include "agent/containers/images/catalog.h"
 #include "agent/containers/images/image_store.h"
 #include "agent/containers/images/transfers.h"
+#include "shared/async/shared_tasks.h"
 
 namespace qd::images {
 

@@ -3,9 +3,10 @@
 
 #include "agent/containers/images/catalog.h"
 #include "agent/containers/images/engine/limits.h"
+#include "agent/store/client/operations.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
 
-#include <QDir>
 #include <QSysInfo>
 
 namespace qd::images {
@@ -24,14 +25,6 @@ QString goArchitecture()
 Error missingPlatformError()
 {
     return {code::notFound, "there is no image for linux/" + goArchitecture(), {}, nullptr};
-}
-
-qint64 bytesIn(const QString &directory)
-{
-    qint64 total = 0;
-    for (const QFileInfo &file : QDir(directory).entryInfoList(QDir::Files))
-        total += file.size();
-    return total;
 }
 
 /// The file that `skopeo login` writes.
@@ -65,12 +58,13 @@ ToolCall Skopeo::call(const QStringList &arguments) const
 
 Task<QJsonObject> Skopeo::useCredentials(store::StoreClient *store, QMap<QString, QString> own)
 {
-    auto stored = co_await readKey(store, kCredentialsKey, true);
-    if (!stored) // a node without quorum can still pull
-        stored = co_await readKey(store, kCredentialsKey, false);
-    if (!stored)
+    const store::GetRequest local{.key = kCredentialsKey};
+    auto stored = co_await store::quorumGet(*store, kCredentialsKey);
+    if (!isOkOrKeyNotFound(stored)) // a node without quorum can still pull
+        stored = co_await store::get(*store, local);
+    if (!isOkOrKeyNotFound(stored))
         co_return fail(stored.error());
-    auto credentials = decodeCredentials(stored->value);
+    auto credentials = decodeCredentials(stored ? stored->node.value : QByteArray());
     if (!credentials)
         co_return fail(credentials.error());
     credentials->auths.insert(own);
@@ -91,7 +85,7 @@ Task<QJsonObject> Skopeo::useCredentials(store::StoreClient *store, QMap<QString
     m_environment.remove("REGISTRY_AUTH_FILE");
     m_environment.insert("XDG_RUNTIME_DIR", *m_staging);
     const QString directory = *m_staging + "/containers";
-    co_return makeDirectory(directory)
+    co_return makeSubdirectory(directory)
         .and_then(
             [&] { return appendToFile(directory + "/auth.json", QJsonDocument(*file).toJson()); })
         .map([&file] { return *file; });
@@ -113,7 +107,7 @@ Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
         const QJsonObject object = document->object();
         if (object[u"schemaVersion"] == 1)
             co_return std::nullopt;
-        if (!current.digest.isEmpty() && Sha256::of(*bytes) != current.digest)
+        if (!current.digest.isEmpty() && digestOf(*bytes) != current.digest)
             co_return fail(code::corrupt, "the manifest does not match its digest");
         if (!object.contains(u"manifests"))
             co_return parseManifest(*bytes);

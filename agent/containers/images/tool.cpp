@@ -4,8 +4,8 @@
 #include "agent/containers/images/engine/limits.h"
 #include "shared/base/layer_stack.h"
 #include "shared/os/home_directory.h"
+#include "shared/os/process.h"
 
-#include <QProcess>
 #include <QRegularExpression>
 #include <csignal>
 #include <cstring>
@@ -16,25 +16,7 @@
 namespace qd::images {
 namespace {
 
-constexpr int kToolCheckMs = 100;
-constexpr qsizetype kMaxToolErrorBytes = 16'384;
 constexpr qsizetype kMaxToolMessageLength = 1'000;
-
-/// The destructor of a running QProcess would block.
-struct KillLater {
-    void operator()(QProcess *process) const
-    {
-        if (process->state() == QProcess::NotRunning) {
-            process->deleteLater();
-            return;
-        }
-        QObject::connect(process, &QProcess::stateChanged, process, [process](auto state) {
-            if (state == QProcess::NotRunning)
-                process->deleteLater();
-        });
-        process->kill();
-    }
-};
 
 QString codeOfToolMessage(const QString &message)
 {
@@ -65,72 +47,50 @@ Error toolError(const QString &program, const QByteArray &errors)
     return {codeOfToolMessage(message), program + ": " + message, {}, nullptr};
 }
 
-void startTool(QProcess &process, const ToolCall &call)
+os::Command toolCommand(const ToolCall &call)
 {
-    process.setWorkingDirectory(call.directory);
     QProcessEnvironment environment = call.environment;
     if (environment.value("HOME").isEmpty())
         environment.insert("HOME", homeDirectory());
-    process.setProcessEnvironment(environment);
-    process.setStandardInputFile(QProcess::nullDevice());
-    process.setChildProcessModifier(
-        [agent = getpid(), directory = QFile::encodeName(call.directory), overlay = call.overlay] {
-            if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != agent)
-                _exit(1);
-            umask(022); // applies to directories that a layer only implies
-            if (overlay.isEmpty() ||
-                mountPrivateOverlay(directory.constData(), "merged", overlay.constData()))
-                return;
-            for (const char *text :
-                 {"cannot mount an overlay file system in the state directory: ",
-                  strerrordesc_np(errno)})
-                std::ignore = write(STDERR_FILENO, text, strlen(text));
+    const auto setUp = [agent = getpid(), directory = QFile::encodeName(call.directory),
+                        overlay = call.overlay] {
+        if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != agent)
             _exit(1);
-        });
-    process.start(call.program, call.arguments);
+        umask(022); // applies to directories that a layer only implies
+        if (overlay.isEmpty() ||
+            mountPrivateOverlay(directory.constData(), "merged", overlay.constData()))
+            return;
+        for (const char *text :
+             {"cannot mount an overlay file system in the state directory: ",
+              strerrordesc_np(errno)})
+            std::ignore = write(STDERR_FILENO, text, strlen(text));
+        _exit(1);
+    };
+    return {
+        .arguments = QStringList{call.program} + call.arguments,
+        .environment = environment.toStringList(),
+        .directory = call.directory,
+        .maxOutputBytes = kMaxDocumentBytes + 1,
+        .truncatesOutput = true,
+        .childSetup = setUp,
+        .check = call.check};
 }
 
 } // namespace
 
-Task<QByteArray> runTool(ToolCall call)
+Task<QByteArray> runTool(ToolCall call) // NOLINT(performance-unnecessary-value-param): a coroutine
 {
-    const std::unique_ptr<QProcess, KillLater> owned(new QProcess);
-    QProcess *const process = owned.get();
-    QByteArray output;
-    QByteArray errors;
-    QTimer timer; // also the context of the connections
-    auto ended = fromCallback<void>([&](const auto &done) {
-        // The task resumes from the event loop, so that it does not delete a signal's sender.
-        const auto finish = [done](const Result<void> &result) {
-            QTimer::singleShot(0, [done, result] { done(result); });
-        };
-        QObject::connect(process, &QProcess::readyReadStandardOutput, &timer, [&] {
-            output = (output + process->readAllStandardOutput()).left(kMaxDocumentBytes + 1);
-        });
-        QObject::connect(process, &QProcess::readyReadStandardError, &timer, [&] {
-            errors = (errors + process->readAllStandardError()).right(kMaxToolErrorBytes);
-        });
-        QObject::connect(process, &QProcess::finished, &timer, [&, finish](int status, auto how) {
-            const bool succeeded = how == QProcess::NormalExit && status == 0;
-            finish(succeeded ? Result<void>() : fail(toolError(call.program, errors)));
-        });
-        QObject::connect(process, &QProcess::errorOccurred, &timer, [&, finish](auto error) {
-            if (error == QProcess::FailedToStart)
-                finish(fail(
-                    code::io, QStringLiteral("cannot run %1; check that it is installed (%2)")
-                                  .arg(call.program, process->errorString())));
-        });
-        QObject::connect(&timer, &QTimer::timeout, &timer, [&, finish] {
-            if (const auto checked = call.check(); !checked)
-                finish(checked);
-        });
-        if (call.check)
-            timer.start(kToolCheckMs);
-        startTool(*process, call);
-    });
-    if (const auto result = co_await ended; !result)
-        co_return fail(result.error());
-    co_return output;
+    const os::Command command = toolCommand(call);
+    const auto ran = co_await os::run(command);
+    if (!ran && ran.error().detail.contains("errno"))
+        co_return fail(
+            code::io,
+            QStringLiteral("cannot run %1; check that it is installed (%2)")
+                .arg(call.program, qt_error_string(ran.error().detail.value("errno").toInt())));
+    QD_CO_TRY(ran);
+    if (ran->exitCode != 0)
+        co_return fail(toolError(call.program, ran->errors));
+    co_return ran->output;
 }
 
 } // namespace qd::images

@@ -1,59 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/blocking.h"
 
-#include <QFile>
+#include "shared/os/files.h"
+#include "shared/os/process.h"
+
 #include <QFileInfo>
-#include <poll.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 
 namespace qd::nativeruntime {
 namespace {
 
 constexpr int kProgramTimeoutMs = 5 * 60 * 1000;
-constexpr size_t kMaxProgramOutputBytes = 64 * 1024;
-
-FileDescriptor memoryFile(const QByteArray &content = {})
-{
-    FileDescriptor file(memfd_create("program", MFD_CLOEXEC));
-    monitor::writeFully(file.get(), {content.constData(), size_t(content.size())});
-    lseek(file.get(), 0, SEEK_SET);
-    return file;
-}
-
-QByteArray memoryFileContent(const FileDescriptor &file)
-{
-    lseek(file.get(), 0, SEEK_SET);
-    return QByteArray::fromStdString(monitor::readAvailable(file.get(), kMaxProgramOutputBytes));
-}
+constexpr qsizetype kMaxProgramOutputBytes = 64 * 1024;
 
 } // namespace
-
-tl::unexpected<Error> systemError(QStringView action, const QString &subject)
-{
-    const int number = errno;
-    QString errorCode = code::io;
-    if (number == ENOSPC || number == EDQUOT)
-        errorCode = code::noSpace;
-    else if (number == ENOENT || number == ENOTDIR)
-        errorCode = code::notFound;
-    return fail(
-        errorCode, QStringLiteral("%1 %2: %3").arg(action, subject, qt_error_string(number)));
-}
-
-Result<void> makeDirectory(const QString &path, mode_t mode)
-{
-    const QByteArray name = QFile::encodeName(path);
-    int result = mkdir(name.constData(), mode);
-    if (result != 0 && errno == ENOENT) {
-        if (const auto parent = makeDirectory(QFileInfo(path).path()); !parent)
-            return parent;
-        result = mkdir(name.constData(), mode);
-    }
-    if (result == 0 ? chmod(name.constData(), mode) != 0 : errno != EEXIST)
-        return systemError(u"Cannot create", path);
-    return {};
-}
 
 Result<void> writeFile(const QString &path, const QByteArray &bytes, mode_t mode)
 {
@@ -78,34 +38,31 @@ Result<void> removeTree(const QString &path)
 Result<QByteArray> runProgram(const Program &program)
 {
     const QString &name = program.arguments.first();
-    const FileDescriptor input = memoryFile(program.input);
-    const FileDescriptor output = memoryFile();
-    const FileDescriptor errors = memoryFile();
-    monitor::Spawn spawn;
-    spawn.arguments = toStdStrings(program.arguments);
-    spawn.descriptors = {input.get(), output.get(), errors.get()};
-    spawn.directory = program.directory;
-    for (const QString &variable : program.environment)
-        spawn.environment.push_back(variable.toStdString());
-    const pid_t pid = monitor::spawnProcess(std::move(spawn));
-    if (pid < 0)
-        return systemError(u"Cannot run", name);
-    const FileDescriptor process = monitor::openProcess(pid);
-    pollfd exited{process.get(), POLLIN, 0};
-    const bool hasTimedOut = process.isValid() && poll(&exited, 1, kProgramTimeoutMs) == 0;
-    if (hasTimedOut)
-        kill(pid, SIGKILL);
-    const int exitCode = monitor::waitForExit(pid);
-    if (hasTimedOut)
+    const QString path = QString::fromStdString(monitor::Spawn().environment.front());
+    const auto ran = os::runBlocking(
+        {.arguments = program.arguments,
+         .timeoutMs = kProgramTimeoutMs,
+         .input = program.input,
+         .environment = QStringList{path} + program.environment,
+         .directory = program.directory < 0 ? QString()
+                                            : "/proc/self/fd/" + QString::number(program.directory),
+         .maxOutputBytes = kMaxProgramOutputBytes,
+         .truncatesOutput = true,
+         .closesDescriptors = true});
+    if (!ran && ran.error().code == code::deadline)
         return fail(code::deadline, QStringLiteral("Timed out: %1 did not finish").arg(name));
-    if (exitCode == 0)
-        return memoryFileContent(output);
-    const QString printed =
-        QString::fromUtf8(memoryFileContent(output) + memoryFileContent(errors)).trimmed();
+    if (!ran && ran.error().detail.contains("errno")) {
+        errno = ran.error().detail.value("errno").toInt();
+        return systemError(u"Cannot run", name);
+    }
+    QD_TRY(ran);
+    if (ran->exitCode == 0)
+        return ran->output;
+    const QString printed = QString::fromUtf8(ran->output + ran->errors).trimmed();
     const bool isDiskFull = printed.contains(u"No space left", Qt::CaseInsensitive);
     return fail(
         isDiskFull ? code::noSpace : code::io,
-        printed.isEmpty() ? QStringLiteral("%1 exited with status %2").arg(name).arg(exitCode)
+        printed.isEmpty() ? QStringLiteral("%1 exited with status %2").arg(name).arg(ran->exitCode)
                           : printed);
 }
 

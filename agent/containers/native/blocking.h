@@ -9,11 +9,6 @@
 /// File and process operations that may block. The agent calls them through inWorker().
 namespace qd::nativeruntime {
 
-/// "ACTION SUBJECT: REASON" for the current errno, with code::noSpace, code::notFound or code::io.
-tl::unexpected<Error> systemError(QStringView action, const QString &subject);
-
-/// Creates a directory with exactly this mode, unless it exists. Missing parents get mode 0700.
-Result<void> makeDirectory(const QString &path, mode_t mode = 0700);
 /// Replaces a file atomically, without fsync.
 Result<void> writeFile(const QString &path, const QByteArray &bytes, mode_t mode = 0600);
 /// Does not follow symbolic links or enter other file systems. A missing path is no error.

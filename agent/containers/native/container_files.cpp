@@ -3,6 +3,7 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/root_directory.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>

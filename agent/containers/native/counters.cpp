@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/counters.h"
 
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
+
 #include <algorithm>
 
 namespace qd::nativeruntime {
@@ -10,12 +14,11 @@ namespace {
 QMap<QByteArray, QString> cgroupDirectories(const QByteArray &text)
 {
     QMap<QByteArray, QString> directories;
-    for (const QString &line : QString::fromUtf8(text).split(u'\n', Qt::SkipEmptyParts)) {
-        const QString controllers = line.section(u':', 1, 1);
+    for (const CgroupMembership &cgroup : parseProcCgroups(text)) {
+        const QString &controllers = cgroup.controllers;
         const QString mount = controllers.isEmpty() ? QString() : u'/' + controllers;
         for (const QByteArray &controller : controllers.toLatin1().split(','))
-            directories.insert(
-                controller, QStringLiteral("/sys/fs/cgroup") + mount + line.section(u':', 2));
+            directories.insert(controller, QStringLiteral("/sys/fs/cgroup") + mount + cgroup.path);
     }
     return directories;
 }
@@ -23,11 +26,7 @@ QMap<QByteArray, QString> cgroupDirectories(const QByteArray &text)
 /// The value of a line "KEY NUMBER".
 qint64 keyedNumber(const QByteArray &text, const QByteArray &key)
 {
-    for (const QByteArray &line : text.split('\n')) {
-        if (line.startsWith(key + ' '))
-            return line.mid(key.size() + 1).toLongLong();
-    }
-    return 0;
+    return std::max<qint64>(numberAfter(text, key + ' '), 0);
 }
 
 void addTraffic(containers::Counters &counters, const QByteArray &devices)
@@ -70,6 +69,15 @@ Result<containers::Counters> readCounters(int pid, bool hasOwnNetwork, const Ker
     counters.memoryBytes = std::max<qint64>(counters.memoryBytes, 0);
     if (hasOwnNetwork)
         addTraffic(counters, read(process + "/net/dev"));
+    return counters;
+}
+
+Result<containers::Counters> readLiveCounters(int pid, bool hasOwnNetwork, qint64 memoryLimitBytes)
+{
+    auto counters = readCounters(
+        pid, hasOwnNetwork, [](const QString &path) { return readOrEmpty(path, 64 << 10); });
+    if (counters)
+        counters->memoryLimitBytes = memoryLimitBytes;
     return counters;
 }
 

@@ -12,5 +12,7 @@ using KernelFileReader = std::function<QByteArray(const QString &path)>;
 /// v1 or v2. Leaves the memory limit zero. Error: code::notFound if the process has exited.
 Result<containers::Counters>
 readCounters(int pid, bool hasOwnNetwork, const KernelFileReader &read);
+/// The same from the kernel's files, with the given memory limit. Blocks.
+Result<containers::Counters> readLiveCounters(int pid, bool hasOwnNetwork, qint64 memoryLimitBytes);
 
 } // namespace qd::nativeruntime

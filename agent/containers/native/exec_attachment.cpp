@@ -6,10 +6,11 @@
 #include "agent/containers/native/monitor/descriptor_passing.h"
 #include "agent/containers/native/root_directory.h"
 #include "shared/async/async.h"
-#include "shared/base/random.h"
+#include "shared/base/json_text.h"
+#include "shared/base/string_utils.h"
+#include "shared/os/files.h"
+#include "shared/os/terminal.h"
 
-#include <QJsonDocument>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 namespace qd::nativeruntime {
@@ -43,7 +44,7 @@ Result<QByteArray> execProcessJson(const Record &record, int pid, const api::Con
         json.insert(
             u"consoleSize", QJsonObject{{"width", request.columns}, {"height", request.rows}});
     }
-    return QJsonDocument(json).toJson(QJsonDocument::Compact);
+    return compactJson(json);
 }
 
 Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
@@ -54,8 +55,7 @@ Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
     if (!json || !runc)
         return fail(json ? runc.error() : json.error());
     // Not with makeDirectory(), which would create the bundle of a container that has just exited.
-    const QString directory =
-        layout.bundle(record.id) + "/exec-" + QString::fromLatin1(SystemRandom::bytes(8).toHex());
+    const QString directory = layout.bundle(record.id) + "/exec-" + randomHex(8);
     if (mkdir(directory.toStdString().c_str(), 0700) != 0)
         return systemError(u"Cannot create", directory);
     if (const auto written = writeFile(directory + "/process.json", *json); !written)
@@ -85,8 +85,7 @@ Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
 
 Error execError(const FileDescriptor &errors)
 {
-    QString text =
-        QString::fromStdString(monitor::readAvailable(errors.get(), kExecReadBytes)).trimmed();
+    QString text = QString::fromUtf8(readUpTo(errors.get(), kExecReadBytes)).trimmed();
     text.remove(QStringLiteral("exec failed: "));
     text.remove(QStringLiteral("unable to start container process: "));
     if (text.isEmpty())
@@ -174,11 +173,7 @@ void ExecAttachment::closeInput()
 
 void ExecAttachment::resize(int columns, int rows)
 {
-    winsize size{};
-    size.ws_col = quint16(columns);
-    size.ws_row = quint16(rows);
-    if (m_terminal.isValid())
-        ioctl(m_terminal.get(), TIOCSWINSZ, &size);
+    setWindowSize(m_terminal.get(), {columns, rows});
 }
 
 void ExecAttachment::setPaused(bool paused)

@@ -64,8 +64,6 @@ Instance::Instance(Services &services, Record record)
         if (!m_link.isOpen())
             Q_EMIT monitorExited();
     });
-    m_retryTimer.setSingleShot(true);
-    connect(&m_retryTimer, &QTimer::timeout, this, &Instance::monitorExited);
 }
 
 Task<> Instance::create(std::weak_ptr<void> caller, bool attaches)

@@ -7,6 +7,7 @@
 #include "agent/containers/native/network_sandbox.h"
 #include "agent/containers/native/record.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::nativeruntime {
 
@@ -88,7 +89,7 @@ private:
     std::optional<monitor::Status> m_report;
     FileDescriptor m_output;
     FileDescriptor m_input;
-    QTimer m_retryTimer;
+    SingleShotTimer m_retryTimer{[this] { Q_EMIT monitorExited(); }};
     bool m_attaches = false;         ///< the next start creates the output FIFO
     bool m_isRestartPending = false; ///< the restart policy applies, but the start has failed
     bool m_needsCleanUp = false;

@@ -2,6 +2,7 @@
 #include "agent/containers/native/launch.h"
 
 #include "agent/containers/service/syntax.h"
+#include "shared/base/invalid.h"
 
 #include <QDir>
 #include <QHash>
@@ -39,8 +40,7 @@ planProcess(const api::ContainerRun &request, const QJsonObject &image, const QS
     const bool usesImageCommand = request.command.isEmpty() && !request.entrypoint;
     process.arguments += usesImageCommand ? imageStrings(image, "Cmd") : request.command;
     if (process.arguments.value(0).isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("No command to run in image %1; specify one.").arg(request.image));
     const QStringList defaults{
         QStringLiteral("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),

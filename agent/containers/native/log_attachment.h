@@ -19,9 +19,6 @@ public:
         const Clock &clock, QThread &thread);
     ~LogAttachment() override;
 
-    void write(const QByteArray &) override {}
-    void closeInput() override {}
-    void resize(int, int) override {}
     void setPaused(bool paused) override;
 
 private:

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/monitor_link.h"
 
-#include "agent/containers/native/blocking.h"
-#include "agent/containers/native/monitor/process.h"
 #include "agent/containers/native/monitor/protocol.h"
+#include "shared/os/files.h"
 
 #include <sys/stat.h>
 
@@ -12,8 +11,7 @@ namespace {
 
 FileDescriptor openFifo(const QString &directory, const char *name, int mode)
 {
-    const std::string path = directory.toStdString() + '/' + name;
-    return FileDescriptor(open(path.c_str(), mode | O_NONBLOCK | O_CLOEXEC));
+    return openFile(directory + u'/' + QLatin1String(name), mode | O_NONBLOCK);
 }
 
 } // namespace
@@ -50,7 +48,7 @@ void MonitorLink::send(const QByteArray &command) const
 {
     // O_RDWR, so that a missing reader causes no SIGPIPE.
     const FileDescriptor control = openFifo(m_bundleDirectory, monitor::kControlFifo, O_RDWR);
-    monitor::writeFully(control.get(), command.toStdString() + '\n');
+    std::ignore = writeAll(control.get(), command + '\n');
 }
 
 Result<FileDescriptor> MonitorLink::createOutput() const

@@ -9,7 +9,7 @@
 #include "agent/containers/native/log_attachment.h"
 #include "agent/containers/native/run_attachment.h"
 #include "shared/async/async.h"
-#include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
 
 #include <QCborMap>
@@ -37,7 +37,7 @@ Result<Record>
 planRecord(const api::ContainerRun &request, const images::UnpackedImage &image, const Clock &clock)
 {
     Record record;
-    record.id = QString::fromLatin1(SystemRandom::bytes(kIdBytes).toHex());
+    record.id = randomHex(kIdBytes);
     record.name = request.name;
     record.image = request.image;
     record.imageDigest = image.digest;
@@ -64,11 +64,6 @@ Result<QString> describe(const Layout &layout, const Record &record, const monit
             readFileBytes(layout.bundle(record.id) + "/config.json", 2 * kMaxRecordBytes))
         json.insert(u"oci", QJsonDocument::fromJson(*config).object());
     return QString::fromUtf8(QJsonDocument(json).toJson());
-}
-
-QByteArray readKernelFile(const QString &path)
-{
-    return QByteArray::fromStdString(monitor::readSmallFile(path.toStdString()));
 }
 
 /// Keeps `instance` alive while its operation runs.
@@ -155,7 +150,7 @@ NativeRuntime::InstancePointer NativeRuntime::add(const Record &record)
     connect(instance.get(), &Instance::monitorExited, this, [this, id = record.id] {
         if (const auto exited = find(id))
             holding(*exited, (*exited)->handleMonitorExit())
-                .spawn(&m_operations, [](const Result<void> &) {}); // it reports its own errors
+                .spawn(&m_operations, ignore); // it reports its own errors
     });
     return instance;
 }
@@ -279,13 +274,10 @@ Task<containers::Counters> NativeRuntime::counters(QString id)
     if (!instance)
         co_return fail(instance.error());
     const Record &record = (*instance)->record();
-    const KernelFileReader reader = readKernelFile;
-    auto counters = co_await inWorker(
-        m_services->workers, readCounters, (*instance)->status().pid,
-        record.sandbox.network != u"host", reader);
-    if (counters)
-        counters->memoryLimitBytes = record.launch.limits.memoryBytes;
-    co_return counters;
+    const bool hasOwnNetwork = record.sandbox.network != u"host";
+    co_return co_await inWorker(
+        m_services->workers, readLiveCounters, (*instance)->status().pid, hasOwnNetwork,
+        record.launch.limits.memoryBytes);
 }
 
 Result<NativeRuntime::InstancePointer> NativeRuntime::find(const QString &id) const

@@ -8,7 +8,9 @@
 #include "agent/network/overlay/driver/netlink.h"
 #include "agent/network/overlay/driver/used_ranges.h"
 #include "shared/async/async.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>
@@ -123,7 +125,7 @@ runPlugin(const SandboxSetup &setup, const char *command, const QJsonObject &con
     const QString path = sandboxRunFile(setup, "netns");
     const auto output = runProgram(
         {{program},
-         QJsonDocument(config).toJson(QJsonDocument::Compact),
+         compactJson(config),
          {QStringLiteral("CNI_COMMAND=") + QLatin1String(command),
           QStringLiteral("CNI_CONTAINERID=") + setup.id,
           QStringLiteral("CNI_NETNS=") + (QFile::exists(path) ? path : QString()),
@@ -162,16 +164,6 @@ Result<AddressRange> fallbackRange()
     return AddressRange{chosen->text(), network::formatIpv4(chosen->gateway().address)};
 }
 
-Result<AddressRange> currentRange(const Layout &layout)
-{
-    const auto text = readTextFile(layout.overlayRange(), kMaxConfigFileBytes);
-    if (!text && text.error().code == code::notFound)
-        return fallbackRange();
-    return text.and_then(parseAddressRange).map_error([&](const Error &error) {
-        return error.during(QStringLiteral("Cannot use %1").arg(layout.overlayRange()));
-    });
-}
-
 /// One set of rules for the whole bridge. The bridge plugin would run iptables for each container.
 Result<void> installFirewall(NodeNetwork &node, const AddressRange &range)
 {
@@ -201,7 +193,7 @@ Result<void> savePortMap(const SandboxSetup &setup, const QJsonObject &config)
 /// For the sandboxes of agents that did not save the plugin's input.
 Result<void> reconstructPortMap(const SandboxSetup &setup, const QString &address)
 {
-    return currentRange(setup.layout).and_then([&](const AddressRange &range) {
+    return nodeAddressRange(setup.layout).and_then([&](const AddressRange &range) {
         const QString withLength = address + u'/' + range.subnet.section(u'/', 1);
         const QJsonObject ip{{"version", "4"}, {"address", withLength}};
         const QJsonObject result{{"cniVersion", "0.4.0"}, {"ips", QJsonArray{ip}}};
@@ -227,7 +219,7 @@ Result<void> republishPorts(const SandboxSetup &setup)
 /// Returns the address.
 Result<QString> connectSandbox(const SandboxSetup &setup, NodeNetwork *node)
 {
-    const auto range = currentRange(setup.layout);
+    const auto range = nodeAddressRange(setup.layout);
     if (!range)
         return fail(range.error());
     if (const auto installed = installFirewall(*node, *range); !installed)
@@ -306,7 +298,7 @@ Result<void> repairFirewall(const Layout &layout)
     if (!saved->contains("-A FORWARD -j QD-NATIVE") || !saved->contains("-A QD-NATIVE -i") ||
         !saved->contains("-A POSTROUTING -j QD-NATIVE")) {
         NodeNetwork unconfigured;
-        outcome = currentRange(layout).and_then(
+        outcome = nodeAddressRange(layout).and_then(
             [&](const AddressRange &range) { return installFirewall(unconfigured, range); });
     }
     const bool hasJumps = saved->count("--dst-type LOCAL -j CNI-HOSTPORT-DNAT") >= 2;
@@ -323,7 +315,12 @@ Result<void> repairFirewall(const Layout &layout)
 
 Result<AddressRange> nodeAddressRange(const Layout &layout)
 {
-    return currentRange(layout);
+    const auto text = readTextFile(layout.overlayRange(), kMaxConfigFileBytes);
+    if (!text && text.error().code == code::notFound)
+        return fallbackRange();
+    return text.and_then(parseAddressRange).map_error([&](const Error &error) {
+        return error.during(QStringLiteral("Cannot use %1").arg(layout.overlayRange()));
+    });
 }
 
 QByteArray nodeResolvConf(bool usesHostNetwork)
@@ -358,8 +355,7 @@ Task<> NetworkSandbox::create()
     if (!created || !isBridged())
         co_return created;
     const QString lock = sandboxRunFile(m_setup, monitor::kNetworkLockFile);
-    m_setupLock = FileDescriptor(
-        open(QFile::encodeName(lock).constData(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600));
+    m_setupLock = openFile(lock, O_RDONLY | O_CREAT);
     if (!m_setupLock.isValid() || flock(m_setupLock.get(), LOCK_EX | LOCK_NB) != 0)
         co_return systemError(u"Cannot lock", lock);
     co_return {};
@@ -394,8 +390,7 @@ Task<> NetworkSandbox::connect()
 
 void NetworkSandbox::adopt()
 {
-    m_address = QString::fromStdString(
-        monitor::readSmallFile(sandboxRunFile(m_setup, monitor::kAddressFile).toStdString()));
+    m_address = QString::fromUtf8(readOrEmpty(sandboxRunFile(m_setup, monitor::kAddressFile)));
     if (const auto reserved = reservePorts(); !reserved)
         qCWarning(lcNode).noquote() << "Container" << m_setup.id << reserved.error().text();
     if (m_setup.ports.isEmpty() || m_address.isEmpty() ||

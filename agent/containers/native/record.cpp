@@ -3,6 +3,7 @@
 
 #include "agent/containers/service/syntax.h"
 #include "shared/base/nesting_limits.h"
+#include "shared/base/string_utils.h"
 
 #include <QCborMap>
 #include <QJsonDocument>
@@ -12,7 +13,6 @@
 namespace qd::nativeruntime {
 namespace {
 
-constexpr qsizetype kIdLength = 32;
 constexpr qsizetype kUnitIdLength = 8;
 /// Docker's exit codes for a container that was killed, and for one lost in a reboot.
 constexpr int kKilledExitCode = 137;
@@ -71,9 +71,7 @@ Result<Record> decodeRecord(const QByteArray &json)
 
 bool isContainerId(const QString &text)
 {
-    return text.size() == kIdLength && std::ranges::all_of(text, [](QChar c) {
-               return (c >= u'0' && c <= u'9') || (c >= u'a' && c <= u'f');
-           });
+    return matchesWhole(text, "[0-9a-f]{32}");
 }
 
 QString unitName(const Record &record)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/root_directory.h"
 
-#include "agent/containers/native/blocking.h"
-#include "agent/containers/native/monitor/process.h"
+#include "shared/base/invalid.h"
 #include "shared/base/layer_stack.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QFile>
@@ -16,8 +16,7 @@ namespace qd::nativeruntime {
 
 Result<RootDirectory> RootDirectory::open(const QString &path)
 {
-    FileDescriptor root(
-        ::open(QFile::encodeName(path).constData(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    FileDescriptor root = openFile(path, O_PATH | O_DIRECTORY);
     if (!root.isValid())
         return systemError(u"Cannot open", path);
     return RootDirectory(std::move(root));
@@ -64,18 +63,17 @@ Result<QByteArray> RootDirectory::readFile(const QString &path, qsizetype maxByt
         return fail(found.error());
     struct stat about {};
     if (fstat(found->get(), &about) != 0 || !S_ISREG(about.st_mode))
-        return fail(
-            code::badInput, QStringLiteral("The container's %1 is not a regular file.").arg(path));
+        return invalid(QStringLiteral("The container's %1 is not a regular file.").arg(path));
     if (about.st_size > maxBytes)
         return fail(sizeLimitError(maxBytes).during(
             QStringLiteral("Cannot read the container's %1").arg(path)));
     if (about.st_size == 0) // also the files of /proc
         return QByteArray();
-    const QByteArray link = "/proc/self/fd/" + QByteArray::number(found->get());
-    const FileDescriptor file(::open(link.constData(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    const FileDescriptor file =
+        openFile("/proc/self/fd/" + QString::number(found->get()), O_RDONLY | O_NONBLOCK);
     if (!file.isValid())
         return systemError(u"Cannot read the container's", path);
-    return QByteArray::fromStdString(monitor::readAvailable(file.get(), size_t(about.st_size)));
+    return readUpTo(file.get(), about.st_size);
 }
 
 Result<FileDescriptor> RootDirectory::openDirectory(const QString &path) const

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/aci_archive.h"
 
-#include "agent/containers/images/files.h"
+#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/file_digest.h"
 #include "agent/containers/rkt/common.h"
 
 #include <QDir>
 #include <QScopeGuard>
 #include <archive.h>
 #include <archive_entry.h>
-#include <openssl/evp.h>
 
 namespace qd::appc {
 namespace {
@@ -34,7 +34,7 @@ Result<ArchiveHandle> openArchive(const QString &path, int (*enableFormat)(archi
     archive_read_support_filter_bzip2(reader.get());
     archive_read_support_filter_xz(reader.get());
     enableFormat(reader.get());
-    RETURN_IF_ERROR(checkArchive(
+    QD_TRY(checkArchive(
         reader.get(), archive_read_open_filename(reader.get(), QFile::encodeName(path), 1 << 16)));
     return reader;
 }
@@ -46,7 +46,7 @@ Result<void> readContent(archive *reader, const std::function<Result<void>(QByte
         const la_ssize_t count = archive_read_data(reader, buffer, sizeof buffer);
         if (count <= 0)
             return checkArchive(reader, count, 0);
-        RETURN_IF_ERROR(sink(QByteArrayView(buffer, count)));
+        QD_TRY(sink(QByteArrayView(buffer, count)));
     }
 }
 
@@ -56,8 +56,8 @@ Result<void> visitEntries(archive *reader, const EntryVisitor &visit)
         const int status = archive_read_next_header(reader, &entry);
         if (status == ARCHIVE_EOF)
             return {};
-        RETURN_IF_ERROR(checkArchive(reader, status == ARCHIVE_RETRY ? ARCHIVE_FATAL : status));
-        RETURN_IF_ERROR(visit(reader, entry));
+        QD_TRY(checkArchive(reader, status == ARCHIVE_RETRY ? ARCHIVE_FATAL : status));
+        QD_TRY(visit(reader, entry));
     }
 }
 
@@ -68,7 +68,7 @@ Result<void> visitDirectory(const QString &path, const EntryVisitor &visit)
     const ArchiveHandle disk(archive_read_disk_new(), &archive_read_free);
     archive_read_disk_set_behavior(
         disk.get(), ARCHIVE_READDISK_NO_SPARSE | ARCHIVE_READDISK_NO_FFLAGS);
-    RETURN_IF_ERROR(checkArchive(disk.get(), archive_read_disk_open(disk.get(), root)));
+    QD_TRY(checkArchive(disk.get(), archive_read_disk_open(disk.get(), root)));
     QHash<std::pair<quint64, qint64>, QByteArray> inodes;
     return visitEntries(disk.get(), [&](archive *reader, archive_entry *entry) {
         archive_read_disk_descend(reader);
@@ -109,10 +109,10 @@ Result<Layer> listLayer(const QString &path, bool isDocker, QByteArray &manifest
     images::UnpackBudget budget(file.isDir() ? images::kMaxUnpackedBytes : file.size());
     const QByteArray prefix = isDocker ? "rootfs/" : "";
     QHash<QByteArray, qsizetype> linkable;
-    RETURN_IF_ERROR(visitLayer(layer, [&](archive *reader, archive_entry *raw) -> Result<void> {
+    QD_TRY(visitLayer(layer, [&](archive *reader, archive_entry *raw) -> Result<void> {
         const QByteArray name = archive_entry_pathname(raw);
         const QByteArray link = archive_entry_hardlink(raw);
-        RETURN_IF_ERROR(budget.addEntry(name, link, archive_entry_size(raw)));
+        QD_TRY(budget.addEntry(name, link, archive_entry_size(raw)));
         if (!isDocker && name.startsWith('/'))
             return invalid("unrecognized file path in layout: " + quoted(name));
         Entry entry{cleanEntryPath(prefix + name)};
@@ -170,7 +170,7 @@ public:
         archive_entry_copy_pathname(entry.get(), name);
         archive_entry_set_mode(entry.get(), mode);
         archive_entry_set_size(entry.get(), content.size());
-        RETURN_IF_ERROR(check(archive_write_header(m_handle.get(), entry.get())));
+        QD_TRY(check(archive_write_header(m_handle.get(), entry.get())));
         return content.isEmpty() ? Result<void>() : write(content);
     }
 
@@ -191,10 +191,9 @@ public:
             archive_entry_set_size(entry, 0);
         if (isOnDisk())
             dropPrivilegedAttributes(entry);
-        RETURN_IF_ERROR(check(archive_write_header(m_handle.get(), entry)));
+        QD_TRY(check(archive_write_header(m_handle.get(), entry)));
         if (archive_entry_size(entry) > 0)
-            RETURN_IF_ERROR(
-                readContent(reader, [this](QByteArrayView bytes) { return write(bytes); }));
+            QD_TRY(readContent(reader, [this](QByteArrayView bytes) { return write(bytes); }));
         return check(archive_write_finish_entry(m_handle.get()));
     }
 
@@ -263,8 +262,8 @@ Result<Aci> readAci(const QString &path)
 {
     Aci aci;
     const auto layer = listLayer(path, false, aci.manifestText);
-    RETURN_IF_ERROR(layer);
-    RETURN_IF_ERROR(checkLayout(layer->entries));
+    QD_TRY(layer);
+    QD_TRY(checkLayout(layer->entries));
     const auto manifest = parseImageManifest(aci.manifestText, &aci.warnings);
     if (!manifest)
         return fail(manifest.error().during("image manifest validation failed"));
@@ -282,26 +281,22 @@ Result<Layer> readDockerLayer(const QString &path)
 Result<QString> decompressAci(const QString &source, const QString &target)
 {
     const auto reader = openArchive(source, archive_read_support_format_raw);
-    RETURN_IF_ERROR(reader);
-    const FileDescriptor file(
-        open(QFile::encodeName(target), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+    QD_TRY(reader);
+    const FileDescriptor file = openFile(target, O_WRONLY | O_CREAT | O_EXCL, 0644);
     if (!file.isValid())
         return systemError(u"cannot create", target);
-    const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX *)> hash(
-        EVP_MD_CTX_new(), &EVP_MD_CTX_free);
-    EVP_DigestInit(hash.get(), EVP_sha512());
+    control::Hasher hash(control::Hasher::Algorithm::Sha512);
     images::UnpackBudget budget(QFileInfo(source).size());
-    RETURN_IF_ERROR(visitEntries(reader->get(), [&](archive *stream, archive_entry *) {
+    QD_TRY(visitEntries(reader->get(), [&](archive *stream, archive_entry *) {
         return readContent(stream, [&](QByteArrayView bytes) -> Result<void> {
-            RETURN_IF_ERROR(budget.addStreamBytes(bytes.size()));
-            RETURN_IF_ERROR(images::checkFreeSpace(target, bytes.size()));
-            EVP_DigestUpdate(hash.get(), bytes.data(), size_t(bytes.size()));
-            return images::writeAll(file.get(), bytes, target);
+            QD_TRY(budget.addStreamBytes(bytes.size()));
+            QD_TRY(control::checkFreeSpace(target, bytes.size()));
+            hash.add(bytes);
+            return writeAll(file.get(), bytes) ? Result<void>()
+                                               : errnoFailure("cannot write " + target);
         });
     }));
-    QByteArray digest(EVP_MD_get_size(EVP_sha512()), '\0');
-    EVP_DigestFinal(hash.get(), reinterpret_cast<unsigned char *>(digest.data()), nullptr);
-    return "sha512-" + QString(digest.toHex());
+    return "sha512-" + hash.finish();
 }
 
 Result<void> writeImage(
@@ -311,26 +306,25 @@ Result<void> writeImage(
     const auto restore =
         qScopeGuard([previous = QDir::currentPath()] { QDir::setCurrent(previous); });
     ImageWriter writer(format); // its destructor may still use relative paths
-    RETURN_IF_ERROR(writer.open(path));
-    RETURN_IF_ERROR(writer.add("manifest", AE_IFREG | 0644, manifest));
+    QD_TRY(writer.open(path));
+    QD_TRY(writer.add("manifest", AE_IFREG | 0644, manifest));
     const auto hasRoot = [](const auto &placements) {
         return std::any_of(placements.begin(), placements.end(), [](const Placement &place) {
             return place.path == "rootfs";
         });
     };
     if (std::ranges::none_of(plan, hasRoot))
-        RETURN_IF_ERROR(writer.add("rootfs", AE_IFDIR | 0755));
+        QD_TRY(writer.add("rootfs", AE_IFDIR | 0755));
     for (qsizetype i = 0; i < layers.size(); ++i) {
         qsizetype index = 0;
-        RETURN_IF_ERROR(
-            visitLayer(layers[i], [&](archive *reader, archive_entry *entry) -> Result<void> {
-                const auto place = plan[i].find(index++);
-                if (place == plan[i].end())
-                    return {};
-                if (format == ImageFormat::Directory)
-                    RETURN_IF_ERROR(images::checkFreeSpace(".", archive_entry_size(entry)));
-                return writer.copy(reader, entry, *place);
-            }));
+        QD_TRY(visitLayer(layers[i], [&](archive *reader, archive_entry *entry) -> Result<void> {
+            const auto place = plan[i].find(index++);
+            if (place == plan[i].end())
+                return {};
+            if (format == ImageFormat::Directory)
+                QD_TRY(control::checkFreeSpace(".", archive_entry_size(entry)));
+            return writer.copy(reader, entry, *place);
+        }));
     }
     return writer.close();
 }

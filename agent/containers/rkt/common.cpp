@@ -29,7 +29,7 @@ void printWarnings(const QStringList &warnings)
 void notifyAgent()
 {
     // This fails if no agent has created the directory.
-    (void)writeFile(kAgentRunDirectory + "/rkt/changed", {});
+    ignore(writeFile(kAgentRunDirectory + "/rkt/changed", {}));
 }
 
 Result<Scratch> makeScratch(const QString &parent)
@@ -40,14 +40,14 @@ Result<Scratch> makeScratch(const QString &parent)
             code::io, "cannot create a directory in " + parent + ": " + directory.errorString());
     directory.setAutoRemove(false);
     return Scratch(new QString(directory.path()), [](const QString *path) {
-        (void)removeTree(*path);
+        ignore(removeTree(*path));
         delete path;
     });
 }
 
 Result<FileDescriptor> lockDirectory(const QString &path, int operation)
 {
-    FileDescriptor directory(open(QFile::encodeName(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    FileDescriptor directory = openFile(path, O_RDONLY | O_DIRECTORY);
     if (directory.isValid() && flock(directory.get(), operation) == 0)
         return directory;
     if (errno == EWOULDBLOCK)
@@ -64,8 +64,8 @@ Result<QCborMap> readRecordFile(const QString &path, int maxVersion)
 {
     constexpr qsizetype maxRecordBytes = 32 << 20;
     const auto text = readFileBytes(path, maxRecordBytes);
-    RETURN_IF_ERROR(text);
-    RETURN_IF_ERROR(checkJsonNesting(*text));
+    QD_TRY(text);
+    QD_TRY(checkJsonNesting(*text));
     const QJsonObject record = QJsonDocument::fromJson(*text).object();
     if (const int version = record[u"version"].toInt(); version < 1 || version > maxVersion)
         return fail(code::corrupt, path + " is damaged, or from a later release");

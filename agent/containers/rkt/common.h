@@ -5,6 +5,7 @@
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/rkt/engine/errors.h"
 #include "shared/async/task.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/wire.h"
 
@@ -13,10 +14,8 @@
 
 namespace qd::appc {
 
-using nativeruntime::makeDirectory;
 using nativeruntime::removeTree;
 using nativeruntime::runProgram;
-using nativeruntime::systemError;
 using nativeruntime::writeFile;
 
 inline const QString kRktVersion = QStringLiteral("0.10.0");

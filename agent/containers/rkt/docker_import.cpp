@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/docker_import.h"
 
+#include "agent/cluster/control/disk_space.h"
 #include "agent/containers/images/archives.h"
 #include "agent/containers/images/tool.h"
 #include "agent/containers/rkt/download.h"
+#include "shared/async/file_worker.h"
 
-#include <QDir>
 #include <QRegularExpression>
 
 namespace qd::appc {
@@ -20,9 +21,9 @@ Result<DockerSource>
 registrySource(const Settings &settings, const QString &name, const QString &scratch)
 {
     const auto reference = images::parseReference(name);
-    RETURN_IF_ERROR(reference);
+    QD_TRY(reference);
     const auto authorization = findAuthorization(settings, "dockerAuth", reference->registry);
-    RETURN_IF_ERROR(authorization);
+    QD_TRY(authorization);
     DockerSource source{*reference, {"docker://" + reference->fullName()}};
     if (settings.skipsTls)
         source.arguments.prepend("--src-tls-verify=false");
@@ -43,10 +44,10 @@ archiveSource(const QString &path, const QString &selected, const QString &scrat
     if (!QFileInfo(path).isFile() ||
         !QFile::link(QFileInfo(path).absoluteFilePath(), scratch + "/archive"))
         return fail(code::notFound, "cannot open the file " + quoted(path));
-    const auto contents = images::inspectArchive(scratch + "/archive", images::CancelFlag(false));
-    RETURN_IF_ERROR(contents);
+    const auto contents = images::inspectArchive(scratch + "/archive", CancelFlag(false));
+    QD_TRY(contents);
     const auto wanted = selected.isEmpty() ? selected : images::normalizeName(selected);
-    RETURN_IF_ERROR(wanted);
+    QD_TRY(wanted);
     QStringList names;
     for (const images::ArchivedImage &image : contents->images) {
         names += image.names;
@@ -70,16 +71,12 @@ Result<images::VerifiedImage> copyWithSkopeo(const DockerSource &source, const Q
     call.environment.insert("_CONTAINERS_ROOTLESS_UID", "1");
     call.environment.insert("XDG_DATA_HOME", scratch);
     call.check = [&]() -> Result<void> {
-        qint64 total = 0;
-        for (const QFileInfo &file : QDir(directory).entryInfoList(QDir::Files))
-            total += file.size();
-        if (total > images::kMaxArchiveBytes)
+        if (images::bytesIn(directory) > images::kMaxArchiveBytes)
             return fail(sizeLimitError(images::kMaxArchiveBytes));
-        return images::checkFreeSpace(scratch, 0);
+        return control::checkFreeSpace(scratch, 0);
     };
-    RETURN_IF_ERROR(runToEnd(images::runTool(call)));
-    return images::verifyCopiedImage(
-        directory, images::kMaxArchiveBytes, images::CancelFlag(false));
+    QD_TRY(runToEnd(images::runTool(call)));
+    return images::verifyCopiedImage(directory, images::kMaxArchiveBytes, CancelFlag(false));
 }
 
 /// libarchive needs the final padding that some layers lack. It ignores zeros after the end.
@@ -88,7 +85,7 @@ Result<void> padLayer(const QString &path, bool isGzip)
     constexpr qsizetype paddingBytes = 1'536;
     const QByteArray gzipMember = // of the same zeros
         QByteArray::fromHex("1f8b080000000000020363601805a360148c8251301201007ee11c6c00060000");
-    return images::appendToFile(path, isGzip ? gzipMember : QByteArray(paddingBytes, '\0'));
+    return appendToFile(path, isGzip ? gzipMember : QByteArray(paddingBytes, '\0'));
 }
 
 App convertApp(const QJsonValue &config)
@@ -130,24 +127,24 @@ Result<DockerImage> loadDockerImage(
     const QString &scratchParent)
 {
     const auto scratch = makeScratch(scratchParent);
-    RETURN_IF_ERROR(scratch);
+    QD_TRY(scratch);
     const auto from = source.startsWith(u"docker://")
                           ? registrySource(settings, source.section("://", 1), **scratch)
                           : archiveSource(source, selected, **scratch);
-    RETURN_IF_ERROR(from);
+    QD_TRY(from);
     const auto copied = copyWithSkopeo(*from, **scratch);
-    RETURN_IF_ERROR(copied);
+    QD_TRY(copied);
     const auto manifest = images::readManifest(copied->layout, copied->manifest);
     const auto text =
         readFileBytes(images::blobPath(copied->layout, copied->digest), images::kMaxDocumentBytes);
-    RETURN_IF_ERROR(manifest);
-    RETURN_IF_ERROR(text);
+    QD_TRY(manifest);
+    QD_TRY(text);
     DockerImage image{from->reference, QJsonDocument::fromJson(*text).object(), {}, *scratch};
     for (const images::Blob &blob : manifest->layers) {
         const QString path = images::blobPath(copied->layout, blob.digest);
-        RETURN_IF_ERROR(padLayer(path, blob.isCompressed));
+        QD_TRY(padLayer(path, blob.isCompressed));
         const auto layer = readDockerLayer(path);
-        RETURN_IF_ERROR(layer);
+        QD_TRY(layer);
         image.layers.append(*layer);
     }
     return image;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/download.h"
 
+#include "agent/cluster/control/disk_space.h"
 #include "agent/containers/images/engine/reference.h"
-#include "agent/containers/images/files.h"
+#include "shared/base/string_utils.h"
 #include "shared/base/terminal_filter.h"
 
 #include <QBuffer>
@@ -41,7 +42,7 @@ authorizationInDirectory(const QString &directory, const QString &kind, const QS
             readTextFile(path, kMaxConfigFileBytes).and_then([&](const auto &text) {
                 return images::parseDocument(text, path);
             });
-        RETURN_IF_ERROR(document);
+        QD_TRY(document);
         const QJsonObject file = document->object();
         if (!matchesWhole(file[u"rktKind"].toString(), "auth|dockerAuth") ||
             file[u"rktVersion"] != u"v1"_qs)
@@ -55,8 +56,7 @@ authorizationInDirectory(const QString &directory, const QString &kind, const QS
             const auto authorization = authorizationIn(file);
             if (!authorization)
                 return fail(authorization.error().during(path));
-            RETURN_IF_ERROR(
-                require(found.isEmpty(), directory + " has credentials for " + host + " twice"));
+            QD_TRY(require(found.isEmpty(), directory + " has credentials for " + host + " twice"));
             found = *authorization;
         }
     }
@@ -79,7 +79,7 @@ Result<QNetworkRequest> makeRequest(const Settings &settings, const QUrl &url, b
             needsTls ? "discovery and keys need https" : "expected an http or https URL");
     const auto authorization =
         findAuthorization(settings, "auth", url.adjusted(QUrl::RemoveUserInfo).authority());
-    RETURN_IF_ERROR(authorization);
+    QD_TRY(authorization);
     if (!authorization->isEmpty())
         request.setRawHeader("Authorization", *authorization);
     QSslConfiguration tls = QSslConfiguration::defaultConfiguration();
@@ -122,13 +122,12 @@ requestOnce(const QNetworkRequest &request, QIODevice &sink, qint64 maxBytes, bo
         if (sink.pos() + bytes.size() > maxBytes)
             return fail(sizeLimitError(maxBytes));
         if (const auto *const file = qobject_cast<QFile *>(&sink))
-            RETURN_IF_ERROR(images::checkFreeSpace(file->fileName(), bytes.size()));
+            QD_TRY(control::checkFreeSpace(file->fileName(), bytes.size()));
         if (sink.write(bytes) != bytes.size())
             return fail(code::io, sink.errorString());
         if (showsProgress)
             fprintf(
-                unfiltered(stderr), "\rDownloading: %s\33[K",
-                qPrintable(images::formatSize(sink.pos())));
+                unfiltered(stderr), "\rDownloading: %s\33[K", qPrintable(formatSize(sink.pos())));
     } while (!reply->isFinished());
     return QUrl();
 }

@@ -48,12 +48,12 @@ Result<ImageTree> Fetcher::fetch(const QString &reference, const QString &signat
     if (!signature.isEmpty() && (m_settings.skipsSignature || reference.startsWith(u"sha512-")))
         return invalid("--signature cannot be used with an image ID or without verification");
     const auto top = fetchOne(reference, signature);
-    RETURN_IF_ERROR(top);
+    QD_TRY(top);
     auto tree =
         resolveTree(*top, [this](const Dependency &wanted) { return fetchName(wanted, {}); });
     for (const TreeNode &node : tree.value_or(ImageTree())) {
         QStringList warnings;
-        (void)parseImageManifest(node.image.record.manifest.toUtf8(), &warnings);
+        ignore(parseImageManifest(node.image.record.manifest.toUtf8(), &warnings));
         printWarnings(warnings);
     }
     return tree;
@@ -85,10 +85,10 @@ Result<StoredImage> Fetcher::fetchOne(const QString &reference, const QString &s
 Result<StoredImage> Fetcher::fetchFile(const QString &path, const QString &signature) const
 {
     const auto scratch = makeScratch(m_store.scratch());
-    RETURN_IF_ERROR(scratch);
+    QD_TRY(scratch);
     const Candidate candidate{*scratch};
-    RETURN_IF_ERROR(copyPrivately("ACI", path, candidate.archive(), images::kMaxArchiveBytes));
-    RETURN_IF_ERROR(getSignature(candidate, signature.isEmpty() ? path + ".asc" : signature, {}));
+    QD_TRY(copyPrivately("ACI", path, candidate.archive(), images::kMaxArchiveBytes));
+    QD_TRY(getSignature(candidate, signature.isEmpty() ? path + ".asc" : signature, {}));
     return import(candidate);
 }
 
@@ -104,7 +104,7 @@ Result<StoredImage> Fetcher::fetchUrl(const QString &url, const QString &signatu
             return "docker://" + name;
         })
                  : QUrl(url).toDisplayString();
-    RETURN_IF_ERROR(origin);
+    QD_TRY(origin);
     for (const StoredImage &image : usableImages()) {
         if (image.record.urls.contains(*origin) && signature.isEmpty()) {
             printNote("rkt: found image in local store, skipping fetching from " + *origin);
@@ -117,21 +117,21 @@ Result<StoredImage> Fetcher::fetchUrl(const QString &url, const QString &signatu
     if (isDocker)
         return fetchDocker(*origin);
     const auto scratch = makeScratch(m_store.scratch());
-    RETURN_IF_ERROR(scratch);
+    QD_TRY(scratch);
     const Candidate candidate{*scratch, *origin};
     QUrl signatureUrl(url);
     signatureUrl.setPath(signatureUrl.path() + ".asc");
-    RETURN_IF_ERROR(getSignature(candidate, signature, signatureUrl.toString()));
-    RETURN_IF_ERROR(downloadFile(m_settings, url, candidate.archive(), images::kMaxArchiveBytes));
+    QD_TRY(getSignature(candidate, signature, signatureUrl.toString()));
+    QD_TRY(downloadFile(m_settings, url, candidate.archive(), images::kMaxArchiveBytes));
     return import(candidate);
 }
 
 Result<StoredImage> Fetcher::fetchDocker(const QString &url) const
 {
     const auto image = loadDockerImage(m_settings, url, {}, m_store.scratch());
-    RETURN_IF_ERROR(image);
+    QD_TRY(image);
     const Candidate candidate{image->scratch, url, image->reference.tag == u"latest"};
-    RETURN_IF_ERROR(writeImage(
+    QD_TRY(writeImage(
         image->layers, manifestJson(api::toMap(convertManifest(*image))), candidate.archive(),
         ImageFormat::Tar));
     return import(candidate);
@@ -153,7 +153,7 @@ Result<StoredImage> Fetcher::fetchName(const Dependency &wanted, const QString &
         return unsupportedReference(name);
     printNote("rkt: searching for app image " + name);
     const auto scratch = makeScratch(m_store.scratch());
-    RETURN_IF_ERROR(scratch);
+    QD_TRY(scratch);
     Candidate candidate{
         *scratch, {}, valueOf(wanted.labels, "version", "latest") == u"latest", wanted};
     const auto urls = downloadByName(wanted, candidate.archive());
@@ -161,7 +161,7 @@ Result<StoredImage> Fetcher::fetchName(const Dependency &wanted, const QString &
         return fail(urls.error().during("discovery failed for " + quoted(name)));
     candidate.url = urls->image;
     printNote("rkt: fetching image from " + candidate.url);
-    RETURN_IF_ERROR(getSignature(candidate, signature, urls->signature));
+    QD_TRY(getSignature(candidate, signature, urls->signature));
     if (m_settings.trustsKeysFromHttps && !m_settings.skipsSignature) {
         if (const auto trusted = trustDiscoveredKeys(wanted); !trusted)
             printWarnings({"cannot discover keys: " + trusted.error().text()});
@@ -178,7 +178,7 @@ Result<ImageUrls> Fetcher::downloadByName(const Dependency &wanted, const QStrin
         downloadFile(m_settings, simple->image, path, images::kMaxArchiveBytes))
         return *simple;
     const auto found = discover(m_settings, wanted, false);
-    RETURN_IF_ERROR(found);
+    QD_TRY(found);
     Result<void> downloaded;
     for (const ImageUrls &urls : found->images) {
         downloaded = downloadFile(m_settings, urls.image, path, images::kMaxArchiveBytes);
@@ -193,10 +193,10 @@ Result<void> Fetcher::trustDiscoveredKeys(const Dependency &wanted) const
     Settings strict = m_settings;
     strict.allowsHttp = strict.skipsTls = false;
     const auto found = discover(strict, wanted, true);
-    RETURN_IF_ERROR(found);
+    QD_TRY(found);
     for (const QString &url : found->keys) {
         const auto keys = downloadSecurely(strict, url, kMaxOpenPgpBytes).and_then(parsePublicKeys);
-        RETURN_IF_ERROR(keys);
+        QD_TRY(keys);
         for (const PublicKey &key : *keys) {
             if (isTrustedFor(strict, key.fingerprint, wanted.imageName)) {
                 printNote("Key \"" + url + "\" already in the keystore");
@@ -205,7 +205,7 @@ Result<void> Fetcher::trustDiscoveredKeys(const Dependency &wanted) const
             printNote(
                 "Trusting \"" + url + "\" for prefix \"" + wanted.imageName +
                 "\" without fingerprint review.");
-            RETURN_IF_ERROR(trustKey(strict, key, wanted.imageName));
+            QD_TRY(trustKey(strict, key, wanted.imageName));
         }
     }
     return {};
@@ -232,7 +232,7 @@ Result<StoredImage> Fetcher::import(const Candidate &candidate) const
                                                   : verifySignature(
                                                         m_settings, candidate.archive(),
                                                         candidate.signature(), *candidate.scratch);
-    RETURN_IF_ERROR(signer);
+    QD_TRY(signer);
     const QString plain = *candidate.scratch + "/plain.aci";
     const auto id = decompressAci(candidate.archive(), plain);
     const auto aci = id.and_then([&plain](const QString &) { return readAci(plain); });
@@ -257,8 +257,8 @@ Result<StoredImage> Fetcher::import(const Candidate &candidate) const
             "error when reading the app name: " + quoted(candidate.wanted->imageName) +
                 " expected but " + quoted(image.manifest.name) + " found");
     if (candidate.wanted)
-        RETURN_IF_ERROR(image.satisfies(*candidate.wanted));
-    RETURN_IF_ERROR(accepted(image));
+        QD_TRY(image.satisfies(*candidate.wanted));
+    QD_TRY(accepted(image));
     if (!m_settings.skipsSignature)
         printNote("rkt: signature verified:\n  " + signer->userId);
     return m_store.add(plain, image);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/keystore.h"
 
-#include "agent/containers/images/files.h"
 #include "agent/containers/rkt/engine/manifest.h"
 
 #include <QDirIterator>
@@ -56,9 +55,9 @@ Result<QString> trustKey(const Settings &settings, const PublicKey &key, const Q
     if (!QDir().mkpath(directory))
         return systemError(u"cannot create", directory);
     const QString path = directory + u'/' + key.fingerprint;
-    return writeFile(path, armoredKey(key), 0644)
-        .and_then([&] { return images::syncPath(path); })
-        .map([&] { return path; });
+    return writeFile(path, armoredKey(key), 0644).and_then([&] { return syncPath(path); }).map([&] {
+        return path;
+    });
 }
 
 bool isTrustedFor(const Settings &settings, const QString &fingerprint, const QString &imageName)
@@ -78,7 +77,7 @@ Result<void> checkSigner(const Settings &settings, const Signer &signer)
         if (!path.endsWith(signer.fingerprint))
             continue;
         const auto packets = readKeyPackets(path);
-        RETURN_IF_ERROR(packets);
+        QD_TRY(packets);
         copies.prepend(*packets);
     }
     return checkValidity(copies, signer, QDateTime::currentDateTimeUtc());
@@ -91,10 +90,10 @@ Result<Signer> verifySignature(
     QByteArray keyring;
     for (const QString &path : newestFirst(keyFiles(settings).values())) {
         const auto packets = readKeyPackets(path);
-        RETURN_IF_ERROR(packets);
+        QD_TRY(packets);
         keyring += *packets;
     }
-    RETURN_IF_ERROR(writeFile(scratch + "/keyring.gpg", keyring));
+    QD_TRY(writeFile(scratch + "/keyring.gpg", keyring));
     const auto status = runProgram(
         {{"gpgv", "--homedir", scratch, "--keyring", scratch + "/keyring.gpg", "--status-fd", "1",
           "--log-file", "/dev/null", "--", signature, file}});

@@ -2,10 +2,11 @@
 #include "agent/containers/rkt/metadata_service.h"
 
 #include "shared/base/random.h"
+#include "shared/net/http/blocking_exchange.h"
+#include "shared/net/http/fetch.h"
 #include "shared/net/http/server.h"
 #include "shared/net/http/url.h"
 
-#include <QLocalSocket>
 #include <QMessageAuthenticationCode>
 #include <openssl/crypto.h>
 #include <sys/stat.h>
@@ -163,23 +164,25 @@ MetadataService::hmac(const QString &uuid, const QString &verb, QByteArrayView b
 }
 
 /// Returns the body of the response.
-Result<QByteArray> callRegistration(const QString &request, const QByteArray &body)
+Result<QByteArray>
+callRegistration(const char *method, const QString &target, const QByteArray &body)
 {
-    QLocalSocket socket;
-    socket.connectToServer(kRegistrationSocket);
-    if (!socket.waitForConnected(kRegistrationTimeoutMs))
+    const QByteArray request =
+        http::formatRequest(method, target.toUtf8(), "localhost", "Connection: close\r\n", body);
+    auto exchange =
+        http::BlockingExchange::start(kRegistrationSocket, request, kRegistrationTimeoutMs);
+    if (!exchange)
         return fail(
             code::unreachable,
             "the metadata service is not running (try systemctl start rkt-metadata)");
-    socket.write(
-        request.toUtf8() + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: " +
-        QByteArray::number(body.size()) + "\r\n\r\n" + body);
-    socket.waitForDisconnected(kRegistrationTimeoutMs);
-    const QByteArray response = socket.readAll();
-    if (!response.startsWith("HTTP/1.1 200"))
-        return fail(
-            code::io, "the metadata service responded " + quoted(response.split('\r').first()));
-    return response.mid(response.indexOf("\r\n\r\n") + 4);
+    auto response = exchange->readAll(kRegistrationTimeoutMs, images::kMaxDocumentBytes);
+    const int status = response ? exchange->status() : 0;
+    if (status == 200)
+        return response;
+    const QString line = response ? QStringLiteral("HTTP/1.1 %1 ").arg(status) +
+                                        QString::fromLatin1(http::reason(status))
+                                  : QString();
+    return fail(code::io, "the metadata service responded " + quoted(line));
 }
 
 } // namespace
@@ -195,12 +198,12 @@ Result<void> runMetadataService(quint16 port)
             answer.send(service.handleRegistration(request, queries.port()));
         },
         {.bodyBytes = images::kMaxDocumentBytes});
-    RETURN_IF_ERROR(queries.listen(QHostAddress::AnyIPv4, port));
+    QD_TRY(queries.listen(QHostAddress::AnyIPv4, port));
     // The socket itself is open to every user.
-    RETURN_IF_ERROR(makeDirectory(kRegistrationDirectory));
+    QD_TRY(makeDirectory(kRegistrationDirectory));
     if (chmod(kRegistrationDirectory, 0700) != 0)
         return systemError(u"cannot protect", kRegistrationDirectory);
-    RETURN_IF_ERROR(registrations.listenLocal(kRegistrationSocket));
+    QD_TRY(registrations.listenLocal(kRegistrationSocket));
     printNote(QStringLiteral("Metadata service running on port %1").arg(queries.port()));
     sd_notify(0, "READY=1");
     QEventLoop().exec();
@@ -211,20 +214,20 @@ Result<QString> registerPod(const Pod &pod, const QString &nodeAddress)
 {
     const auto put = [&pod](const QString &suffix, const QString &file) {
         return readFileBytes(file, images::kMaxDocumentBytes).and_then([&](const QByteArray &body) {
-            return callRegistration("PUT /pods/" + pod.uuid + suffix, body);
+            return callRegistration("PUT", "/pods/" + pod.uuid + suffix, body);
         });
     };
-    const QString token = SystemRandom::bytes(kMetadataSecretBytes).toHex();
+    const QString token = randomHex(kMetadataSecretBytes);
     const auto port = put("?token=" + token, pod.path() + "/pod");
-    RETURN_IF_ERROR(port);
+    QD_TRY(port);
     for (const AppRecord &app : pod.record.apps)
-        RETURN_IF_ERROR(put(u'/' + app.name, pod.appPath(app) + "/manifest"));
+        QD_TRY(put(u'/' + app.name, pod.appPath(app) + "/manifest"));
     return "http://" + nodeAddress + u':' + QString(*port) + u'/' + token;
 }
 
 void unregisterPod(const QString &uuid)
 {
-    (void)callRegistration("DELETE /pods/" + uuid, {});
+    ignore(callRegistration("DELETE", "/pods/" + uuid, {}));
 }
 
 } // namespace qd::appc

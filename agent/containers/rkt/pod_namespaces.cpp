@@ -66,7 +66,7 @@ void setJsonPath(QJsonObject &object, const QString &path, const QJsonValue &val
 Result<PodInit> startPodInit(const Pod &pod)
 {
     const QByteArray empty = QFile::encodeName(pod.path() + "/empty");
-    RETURN_IF_ERROR(makeDirectory(empty, 0));
+    QD_TRY(makeDirectory(empty, 0));
     int ends[2] = {-1, -1};
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return systemError(u"cannot create a socket for pod", pod.uuid);
@@ -86,7 +86,7 @@ Result<PodInit> startPodInit(const Pod &pod)
 Result<void> mountAppRoot(const Pod &pod, const AppRecord &app)
 {
     const QString path = pod.runtimeLayout().bundle(app.id) + "/rootfs";
-    RETURN_IF_ERROR(makeDirectory(path));
+    QD_TRY(makeDirectory(path));
     const QByteArray target = QFile::encodeName(path);
     // Relative paths, because commas and colons have a meaning in these options. A pod never runs
     // twice, so its changes need not be synced.
@@ -111,7 +111,7 @@ openAppSockets(const AppRecord &app, const QString &namespacePath)
         std::vector<FileDescriptor> sockets;
         for (const Port &port : app.sockets) {
             const auto opened = openActivatedSocket(port);
-            RETURN_IF_ERROR(opened);
+            QD_TRY(opened);
             // Above the numbers that they have in the app, as spawnProcess() requires.
             sockets.emplace_back(fcntl(
                 opened->get(), F_DUPFD_CLOEXEC, SD_LISTEN_FDS_START + int(app.sockets.size())));

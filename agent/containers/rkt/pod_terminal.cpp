@@ -10,22 +10,10 @@ namespace qd::appc {
 PodTerminal::PodTerminal(bool isInteractive)
     : m_isInteractive(isInteractive)
 {
-    termios mode{};
     // A background job must leave its terminal alone.
     const pid_t foreground = tcgetpgrp(STDIN_FILENO);
-    if (tcgetattr(STDIN_FILENO, &mode) != 0 || (foreground > 0 && foreground != getpgrp()))
-        return;
-    m_saved = mode;
-    if (isInteractive)
-        cfmakeraw(&mode);
-    mode.c_lflag &= ~tcflag_t(ICANON | ECHO);
-    tcsetattr(STDIN_FILENO, TCSANOW, &mode);
-}
-
-PodTerminal::~PodTerminal()
-{
-    if (m_saved)
-        tcsetattr(STDIN_FILENO, TCSANOW, &*m_saved);
+    if (foreground <= 0 || foreground == getpgrp())
+        m_mode.emplace(isInteractive ? RawTerminal::Mode::Raw : RawTerminal::Mode::Cbreak);
 }
 
 void PodTerminal::attach(FileDescriptor input)

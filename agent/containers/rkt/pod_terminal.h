@@ -2,12 +2,12 @@
 #pragma once
 
 #include "shared/os/file_descriptor.h"
+#include "shared/os/terminal.h"
 
 #include <QElapsedTimer>
 #include <optional>
 #include <poll.h>
 #include <string>
-#include <termios.h>
 
 namespace qd::appc {
 
@@ -16,10 +16,8 @@ namespace qd::appc {
 class PodTerminal {
 public:
     explicit PodTerminal(bool isInteractive);
-    ~PodTerminal();
-    Q_DISABLE_COPY_MOVE(PodTerminal)
 
-    bool isTerminal() const { return m_saved.has_value(); }
+    bool isTerminal() const { return m_mode && m_mode->isTerminal(); }
     /// `input` is the app's terminal, or the pipe to its standard input.
     void attach(FileDescriptor input);
     void copyWindowSize() const;
@@ -30,7 +28,7 @@ public:
 
 private:
     const bool m_isInteractive;
-    std::optional<termios> m_saved;
+    std::optional<RawTerminal> m_mode;
     FileDescriptor m_appInput;
     std::string m_pending;
     bool m_isAtEnd = false;

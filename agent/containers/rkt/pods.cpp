@@ -127,11 +127,11 @@ Result<void> releaseEndedPod(Pod &pod)
         return {};
     // Not the pod's own lock, with which it would count as running.
     const auto releaser = lockDirectory(pod.path() + "/apps", LOCK_EX);
-    RETURN_IF_ERROR(releaser);
+    QD_TRY(releaser);
     for (const QString &id : directoryEntries(pod.runtimeLayout().runcState()))
-        (void)runProgram(
+        ignore(runProgram(
             {pod.runc() << "delete"
-                        << "--force" << id});
+                        << "--force" << id}));
     if (pod.record.registers)
         unregisterPod(pod.uuid);
     // Its mount ended with stage1, and the CNI plugins refuse a file that is no namespace.
@@ -140,7 +140,7 @@ Result<void> releaseEndedPod(Pod &pod)
     nativeruntime::NodeNetwork node;
     nativeruntime::NetworkSandbox sandbox(
         pod.networkLayout(), workers, node, pod.uuid, pod.record.sandbox);
-    RETURN_IF_ERROR(runToEnd(sandbox.release()));
+    QD_TRY(runToEnd(sandbox.release()));
     pod.record.released = true;
     return pod.save();
 }
@@ -148,9 +148,9 @@ Result<void> releaseEndedPod(Pod &pod)
 Result<void> deletePod(Pod &pod)
 {
     const auto lock = pod.lock();
-    RETURN_IF_ERROR(lock);
-    RETURN_IF_ERROR(pod.moveTo("garbage"));
-    RETURN_IF_ERROR(releaseEndedPod(pod));
+    QD_TRY(lock);
+    QD_TRY(pod.moveTo("garbage"));
+    QD_TRY(releaseEndedPod(pod));
     return removeTree(pod.path()).map(notifyAgent);
 }
 

@@ -34,19 +34,19 @@ Result<QList<ImageTree>> fetchPodImages(const Settings &settings, PodRequest &re
     QList<ImageTree> trees;
     for (const PodApp &member : std::as_const(request.manifest.apps)) {
         const auto tree = fetcher.fetch(member.image.id);
-        RETURN_IF_ERROR(tree);
+        QD_TRY(tree);
         const ImageManifest &image = tree->last().image.manifest;
         if (!member.image.name.isEmpty() && member.image.name != image.name)
             return invalid(
                 "image " + quoted(member.image.name) + " expected but " + quoted(image.name) +
                 " found");
-        RETURN_IF_ERROR(checkLabels(image, member.image.labels));
+        QD_TRY(checkLabels(image, member.image.labels));
         trees.append(*tree);
     }
     for (const AppRequest &app : std::as_const(request.apps)) {
         const auto tree = fetcher.fetch(app.image, app.signature);
-        RETURN_IF_ERROR(tree);
-        RETURN_IF_ERROR(checkLabels(tree->last().image.manifest, {}));
+        QD_TRY(tree);
+        QD_TRY(checkLabels(tree->last().image.manifest, {}));
         request.manifest.apps.append(appFromRequest(request, app, tree->last().image));
         trees.append(*tree);
     }
@@ -58,19 +58,19 @@ Result<QList<ImageTree>> fetchPodImages(const Settings &settings, PodRequest &re
 Result<void> resolveAppUser(const App &app, const QString &rootfs, nativeruntime::Process &process)
 {
     const auto root = nativeruntime::RootDirectory::open(rootfs);
-    RETURN_IF_ERROR(root);
+    QD_TRY(root);
     QStringList names{app.user, app.group};
     for (qsizetype i = 0; i < names.size(); ++i) {
         if (!names[i].startsWith(u'/'))
             continue;
         struct stat about {};
-        RETURN_IF_ERROR(root->resolve(names[i], 0).map([&](const FileDescriptor &file) {
+        QD_TRY(root->resolve(names[i], 0).map([&](const FileDescriptor &file) {
             fstat(file.get(), &about);
         }));
         names[i] = QString::number(i == 0 ? about.st_uid : about.st_gid);
     }
     const auto user = root->lookUpUser(names.join(u':'));
-    RETURN_IF_ERROR(user);
+    QD_TRY(user);
     process.user = QStringLiteral("%1:%2").arg(user->uid).arg(user->gid);
     process.environment =
         nativeruntime::mergeEnvironment({"HOME=" + user->home}, process.environment);
@@ -82,23 +82,23 @@ Result<void> renderApp(
     const Store &store, const ImageTree &tree, const QString &directory, bool usesOverlay,
     AppRecord &app)
 {
-    RETURN_IF_ERROR(makeDirectory(directory + "/image"));
+    QD_TRY(makeDirectory(directory + "/image"));
     if (usesOverlay) {
         const auto name = store.renderShared(tree);
-        RETURN_IF_ERROR(name);
+        QD_TRY(name);
         app.tree = *name;
     } else {
-        RETURN_IF_ERROR(store.render(tree, directory + "/image"));
+        QD_TRY(store.render(tree, directory + "/image"));
     }
     const QByteArray lower = QFile::encodeName(directory + "/lower");
     const QString root = usesOverlay ? store.trees() + u'/' + app.tree + "/rootfs" : "image/rootfs";
     struct stat about {};
     if (symlink(QFile::encodeName(root), lower) != 0 || stat(lower, &about) != 0)
         return systemError(u"cannot create", lower);
-    RETURN_IF_ERROR(makeDirectory(directory + "/upper", about.st_mode & ALLPERMS));
+    QD_TRY(makeDirectory(directory + "/upper", about.st_mode & ALLPERMS));
     if (chown(QFile::encodeName(directory + "/upper"), about.st_uid, about.st_gid) != 0)
         return systemError(u"cannot change the owner of", directory);
-    RETURN_IF_ERROR(makeDirectory(directory + "/work"));
+    QD_TRY(makeDirectory(directory + "/work"));
     return writeFile(directory + "/manifest", tree.last().image.record.manifest.toUtf8());
 }
 
@@ -115,7 +115,7 @@ Result<void> prepareVolumes(const Pod &pod, const PodManifest &manifest, QString
         if (!sources.contains(isHost ? volume.source : volume.name))
             warnings.append("no app mounts the volume " + quoted(volume.name));
         if (!isHost)
-            RETURN_IF_ERROR(
+            QD_TRY(
                 makeDirectory(path, volume.mode.isEmpty() ? 0755 : volume.mode.toUInt(nullptr, 8)));
         if (isHost ? access(QFile::encodeName(path), F_OK) != 0
                    : chown(QFile::encodeName(path), uid_t(volume.uid), gid_t(volume.gid)) != 0)
@@ -131,7 +131,7 @@ Result<void> fillPod(const Settings &settings, Pod &pod, PodRequest &request)
             printNote(line);
     };
     const auto trees = fetchPodImages(settings, request);
-    RETURN_IF_ERROR(trees);
+    QD_TRY(trees);
     debug("Preparing stage1");
     PodManifest &manifest = request.manifest;
     QStringList warnings;
@@ -154,21 +154,21 @@ Result<void> fillPod(const Settings &settings, Pod &pod, PodRequest &request)
         auto app = planApp(
             manifest, member, section, isOverridden ? manifest.acVersion : image.manifest.acVersion,
             warnings);
-        RETURN_IF_ERROR(app);
+        QD_TRY(app);
         app->id = (i == 0 ? QUuid(pod.uuid) : QUuid::createUuid()).toString(QUuid::Id128);
         app->imageName = image.name();
         for (const TreeNode &node : trees->at(i))
             app->imageIds.append(node.image.key());
         debug("Loading image " + image.key());
-        RETURN_IF_ERROR(renderApp(
+        QD_TRY(renderApp(
             Store(settings.dataDirectory), trees->at(i), pod.appPath(*app), request.usesOverlay,
             *app));
-        RETURN_IF_ERROR(resolveAppUser(section, pod.appPath(*app) + "/lower", app->launch.process));
+        QD_TRY(resolveAppUser(section, pod.appPath(*app) + "/lower", app->launch.process));
         pod.record.apps.append(*app);
     }
     const auto ports = planPorts(manifest);
-    RETURN_IF_ERROR(ports);
-    RETURN_IF_ERROR(prepareVolumes(pod, manifest, warnings));
+    QD_TRY(ports);
+    QD_TRY(prepareVolumes(pod, manifest, warnings));
     printWarnings(warnings);
     pod.record.sandbox = {"bridge", "rkt-" + pod.uuid, *ports};
     debug("Writing pod manifest");
@@ -182,17 +182,17 @@ Result<void> fillPod(const Settings &settings, Pod &pod, PodRequest &request)
 Result<LockedPod> preparePod(const Settings &settings, PodRequest request)
 {
     const auto storeLock = Store(settings.dataDirectory).lock(LOCK_SH);
-    RETURN_IF_ERROR(storeLock);
+    QD_TRY(storeLock);
     Pod pod{
         QDir(settings.dataDirectory).absoluteFilePath("pods"), "embryo",
         QUuid::createUuid().toString(QUuid::WithoutBraces)};
     pod.record.created = QDateTime::currentDateTimeUtc();
     pod.record.verified = !settings.skipsSignature;
-    RETURN_IF_ERROR(makeDirectory(pod.path()));
+    QD_TRY(makeDirectory(pod.path()));
     auto lock = pod.lock();
-    RETURN_IF_ERROR(lock);
-    RETURN_IF_ERROR(pod.moveTo("prepare"));
-    RETURN_IF_ERROR(fillPod(settings, pod, request));
+    QD_TRY(lock);
+    QD_TRY(pod.moveTo("prepare"));
+    QD_TRY(fillPod(settings, pod, request));
     return LockedPod{pod, std::move(*lock)};
 }
 

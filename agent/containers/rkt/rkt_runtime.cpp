@@ -8,16 +8,17 @@
 #include "agent/containers/service/syntax.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QFileSystemWatcher>
 #include <QPointer>
-#include <QTimer>
 #include <sys/stat.h>
 
 namespace qd::appc {
 namespace {
 
 constexpr int kUnknownAppExitCode = 255;
+constexpr int kReloadDelayMs = 50;
 /// Of an image's annotations and dependencies: rows reach every viewer.
 constexpr qsizetype kMaxRowTextLength = 256;
 
@@ -117,8 +118,6 @@ public:
         , m_follows(request.follow)
         , m_exitCode(std::move(exitCode))
     {
-        m_wake.setSingleShot(true);
-        m_wake.callOnTimeout(this, &AppLog::advance);
         const auto wake = [this] { m_wake.start(); };
         if (m_follows) {
             m_watcher.addPath(directory);
@@ -136,9 +135,6 @@ public:
         wake();
     }
 
-    void write(const QByteArray &) override {}
-    void closeInput() override {}
-    void resize(int, int) override {}
     void setPaused(bool paused) override
     {
         m_isPaused = paused;
@@ -189,7 +185,7 @@ private:
     const bool m_follows;
     const std::function<std::optional<int>()> m_exitCode;
     QFileSystemWatcher m_watcher;
-    QTimer m_wake;
+    SingleShotTimer m_wake{[this] { advance(); }};
     QByteArray m_pending;
     bool m_isPaused = false;
     bool m_hasFinished = false;
@@ -214,26 +210,20 @@ private:
         QSocketNotifier exit{QSocketNotifier::Read};
     };
 
-    void scheduleReload();
     Task<> reload();
 
     RktRuntime &m_runtime;
     QThreadPool m_loader; ///< one thread, so that snapshots arrive in order
     std::vector<std::unique_ptr<Stage1Watch>> m_watches;
-    QTimer m_reloadDelay;
+    SingleShotTimer m_reloadDelay{[this] { reload().spawn(&m_tasks, ignore); }, kReloadDelayMs};
     QObject m_tasks; ///< last, so that its tasks end first
 };
 
 RktRuntime::Private::Private(RktRuntime &runtime, const control::WorkloadSettings &settings)
     : m_runtime(runtime)
 {
-    constexpr int reloadDelayMs = 50;
     m_loader.setMaxThreadCount(1);
     workers.setMaxThreadCount(int(kMaxApps));
-    m_reloadDelay.setSingleShot(true);
-    m_reloadDelay.setInterval(reloadDelayMs);
-    m_reloadDelay.callOnTimeout(
-        &m_tasks, [this] { reload().spawn(&m_tasks, [](const auto &) {}); });
     // rkt reports its changes only there.
     if (!settings.unavailable.isEmpty() || settings.runDirectory != kAgentRunDirectory)
         return;
@@ -241,14 +231,10 @@ RktRuntime::Private::Private(RktRuntime &runtime, const control::WorkloadSetting
     auto *const watcher = new QFileSystemWatcher(&m_tasks);
     if (!makeDirectory(directory) || !watcher->addPath(directory))
         qCWarning(lcNode).noquote() << "Cannot watch" << directory << "for rkt's pods and images";
-    connect(watcher, &QFileSystemWatcher::directoryChanged, &m_tasks, [this] { scheduleReload(); });
-    scheduleReload();
-}
-
-void RktRuntime::Private::scheduleReload()
-{
-    if (!m_reloadDelay.isActive())
-        m_reloadDelay.start();
+    connect(watcher, &QFileSystemWatcher::directoryChanged, &m_tasks, [this] {
+        m_reloadDelay.schedule();
+    });
+    m_reloadDelay.schedule();
 }
 
 Task<> RktRuntime::Private::reload()
@@ -263,14 +249,14 @@ Task<> RktRuntime::Private::reload()
         watch.process = monitor::openProcess(pod.record.pid);
         if (!watch.process.isValid()) {
             if (errno == ESRCH)
-                scheduleReload();
+                m_reloadDelay.schedule();
             continue;
         }
         watch.exit.setSocket(watch.process.get());
         watch.exit.setEnabled(true);
         connect(&watch.exit, &QSocketNotifier::activated, &m_tasks, [this, &watch] {
             watch.exit.setEnabled(false);
-            scheduleReload();
+            m_reloadDelay.schedule();
         });
     }
     Q_EMIT m_runtime.changed();
@@ -414,15 +400,10 @@ Task<containers::Counters> RktRuntime::counters(QString id)
     const auto found = d->find(id);
     if (!found)
         co_return fail(found.error());
-    const nativeruntime::KernelFileReader reader = [](const QString &path) {
-        return QByteArray::fromStdString(monitor::readSmallFile(path.toStdString()));
-    };
     const bool hasOwnNetwork = found->pod.record.sandbox.network != u"host";
-    auto counters = co_await inWorker(
-        d->workers, nativeruntime::readCounters, found->app.pid, hasOwnNetwork, reader);
-    if (counters)
-        counters->memoryLimitBytes = found->app.launch.limits.memoryBytes;
-    co_return counters;
+    co_return co_await inWorker(
+        d->workers, nativeruntime::readLiveCounters, found->app.pid, hasOwnNetwork,
+        found->app.launch.limits.memoryBytes);
 }
 
 QList<Image> RktRuntime::images() const

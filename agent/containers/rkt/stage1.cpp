@@ -106,19 +106,19 @@ Result<void> Stage1::setUp()
     if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
         return systemError(u"cannot create a mount namespace for", m_pod.uuid);
     monitor::prepareCgroups();
-    RETURN_IF_ERROR(startPodInit(m_pod).map([this](PodInit &&init) { m_init = std::move(init); }));
-    RETURN_IF_ERROR(connectNetwork());
+    QD_TRY(startPodInit(m_pod).map([this](PodInit &&init) { m_init = std::move(init); }));
+    QD_TRY(connectNetwork());
     for (AppRecord &app : m_pod.record.apps) {
-        RETURN_IF_ERROR(mountAppRoot(m_pod, app));
+        QD_TRY(mountAppRoot(m_pod, app));
         app.launch.terminal = m_pod.record.interactive && m_terminal.isTerminal();
         Member &member = m_members.emplace_back();
         member.app = &app;
         for (const monitor::Pipe &pipe : member.outputs)
             monitor::setNonBlocking(pipe.reader);
-        RETURN_IF_ERROR(openAppSockets(app, m_access.namespacePath)
-                            .map([&member](std::vector<FileDescriptor> &&sockets) {
-                                member.sockets = std::move(sockets);
-                            }));
+        QD_TRY(openAppSockets(app, m_access.namespacePath)
+                   .map([&member](std::vector<FileDescriptor> &&sockets) {
+                       member.sockets = std::move(sockets);
+                   }));
     }
     return {};
 }
@@ -126,10 +126,10 @@ Result<void> Stage1::setUp()
 Result<void> Stage1::connectNetwork()
 {
     const QString &network = m_pod.record.sandbox.network;
-    RETURN_IF_ERROR(makeDirectory(kAgentRunDirectory, 0755));
+    QD_TRY(makeDirectory(kAgentRunDirectory, 0755));
     m_sandbox.requestAddress(m_pod.record.address);
-    RETURN_IF_ERROR(runToEnd(m_sandbox.create()));
-    RETURN_IF_ERROR(runToEnd(m_sandbox.connect()));
+    QD_TRY(runToEnd(m_sandbox.create()));
+    QD_TRY(runToEnd(m_sandbox.connect()));
     m_pod.record.address = m_sandbox.address();
     m_access = m_sandbox.access();
     m_access.readyHook.clear();
@@ -141,7 +141,7 @@ Result<void> Stage1::connectNetwork()
         m_pod, network == u"host"
                    ? "127.0.0.1"
                    : m_node.firewallRange.value_or(nativeruntime::AddressRange()).gateway);
-    RETURN_IF_ERROR(url);
+    QD_TRY(url);
     for (AppRecord &app : m_pod.record.apps)
         app.launch.process.environment = nativeruntime::mergeEnvironment(
             app.launch.process.environment, {"AC_METADATA_URL=" + *url});
@@ -184,8 +184,7 @@ Result<void> Stage1::launch(Member &member, const QStringList &handler)
 {
     AppRecord &app = *member.app;
     const QString bundle = m_pod.runtimeLayout().bundle(app.id);
-    RETURN_IF_ERROR(
-        writeFile(bundle + "/config.json", appConfig(m_pod, app, handler, m_init, m_access)));
+    QD_TRY(writeFile(bundle + "/config.json", appConfig(m_pod, app, handler, m_init, m_access)));
     if (chdir(QFile::encodeName(bundle)) != 0)
         return systemError(u"cannot open", bundle);
     const bool isMain = handler.isEmpty();
@@ -268,9 +267,9 @@ void Stage1::handleSignals()
         for (Member &member : m_members) {
             if (member.app->pid != child.si_pid)
                 continue;
-            (void)runProgram(
+            ignore(runProgram(
                 {m_pod.runc() << "delete"
-                              << "--force" << member.app->id});
+                              << "--force" << member.app->id}));
             for (size_t stream = 0; stream < member.outputs.size(); ++stream)
                 relay(member, stream);
             advance(member, exitCode);

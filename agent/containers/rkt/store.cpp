@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/store.h"
 
-#include "agent/containers/images/files.h"
 #include "shared/os/replace_file.h"
 
 #include <QCryptographicHash>
@@ -14,8 +13,8 @@ Result<StoredImage> loadStoredImage(const QString &path)
 {
     const auto record =
         readRecordFile(path, kImageRecordVersion).and_then(api::fromCbor<ImageRecord>);
-    RETURN_IF_ERROR(record);
-    RETURN_IF_ERROR(require(matchesWhole(record->id, "sha512-[0-9a-f]{128}"), "invalid image ID"));
+    QD_TRY(record);
+    QD_TRY(require(matchesWhole(record->id, "sha512-[0-9a-f]{128}"), "invalid image ID"));
     return parseImageManifest(record->manifest.toUtf8()).map([&](const ImageManifest &manifest) {
         return StoredImage{*record, manifest};
     });
@@ -37,7 +36,7 @@ addToTree(TreeNode node, const DependencyFinder &find, QStringList &seen, ImageT
         if (!found)
             return fail(found.error().during(
                 "dependency " + wanted.imageName + " of " + node.image.name()));
-        RETURN_IF_ERROR(addToTree({*found, node.whitelists}, find, seen, tree));
+        QD_TRY(addToTree({*found, node.whitelists}, find, seen, tree));
     }
     tree.append(std::move(node));
     return {};
@@ -85,12 +84,12 @@ Result<StoredImage> findById(const QList<StoredImage> &images, const QString &pr
 {
     if (!prefix.startsWith(u"sha512-"))
         return invalid("wrong key prefix in " + quoted(prefix) + "; expected an image ID");
-    RETURN_IF_ERROR(require(prefix.size() >= 9, "image ID too short"));
+    QD_TRY(require(prefix.size() >= 9, "image ID too short"));
     QList<StoredImage> matches = images;
     matches.removeIf([&](const StoredImage &image) { return !image.record.id.startsWith(prefix); });
     if (matches.isEmpty())
         return fail(code::notFound, "no image IDs found for " + quoted(prefix));
-    RETURN_IF_ERROR(require(matches.size() == 1, "ambiguous image ID: " + quoted(prefix)));
+    QD_TRY(require(matches.size() == 1, "ambiguous image ID: " + quoted(prefix)));
     return matches.first();
 }
 
@@ -104,7 +103,7 @@ Result<FileDescriptor> Store::lock(int operation) const
     for (const char *name :
          {"cas/info", "cas/tree", "tmp", "locks", "pods/embryo", "pods/prepare", "pods/prepared",
           "pods/run", "pods/exited-garbage", "pods/garbage"})
-        RETURN_IF_ERROR(makeDirectory(m_root + u'/' + name));
+        QD_TRY(makeDirectory(m_root + u'/' + name));
     return lockDirectory(m_root + "/locks", operation);
 }
 
@@ -128,7 +127,7 @@ QList<StoredImage> Store::list(QStringList *warnings) const
 Result<StoredImage> Store::add(const QString &archive, StoredImage image) const
 {
     const auto writer = lockDirectory(m_root + "/cas/info", LOCK_EX);
-    RETURN_IF_ERROR(writer);
+    QD_TRY(writer);
     ImageRecord &record = image.record;
     if (const auto known = loadStoredImage(recordPath(image))) {
         record.urls += known->record.urls;
@@ -143,11 +142,11 @@ Result<StoredImage> Store::add(const QString &archive, StoredImage image) const
     }
     record.imported = QDateTime::currentDateTimeUtc();
     const QString directory = QFileInfo(blobPath(image)).path();
-    RETURN_IF_ERROR(makeDirectory(directory));
-    RETURN_IF_ERROR(images::syncPath(archive));
-    RETURN_IF_ERROR(images::renamePath(archive, blobPath(image)));
-    RETURN_IF_ERROR(images::syncPath(directory));
-    RETURN_IF_ERROR(qd::replaceFile(recordPath(image), recordJson(api::toMap(record)), 0600));
+    QD_TRY(makeDirectory(directory));
+    QD_TRY(syncPath(archive));
+    QD_TRY(renamePath(archive, blobPath(image)));
+    QD_TRY(syncPath(directory));
+    QD_TRY(qd::replaceFile(recordPath(image), recordJson(api::toMap(record)), 0600));
     notifyAgent();
     return image;
 }
@@ -165,7 +164,7 @@ Result<void> Store::render(const ImageTree &tree, const QString &directory) cons
     QList<Layer> layers;
     for (const TreeNode &node : tree) {
         const auto aci = readAci(blobPath(node.image));
-        RETURN_IF_ERROR(aci);
+        QD_TRY(aci);
         layers.append(aci->layer);
         layers.last().whitelists = node.whitelists;
     }
@@ -183,13 +182,13 @@ Result<QString> Store::renderShared(const ImageTree &tree) const
     if (QFileInfo::exists(target))
         return name;
     const auto work = makeScratch(scratch());
-    RETURN_IF_ERROR(work);
-    RETURN_IF_ERROR(render(tree, **work));
+    QD_TRY(work);
+    QD_TRY(render(tree, **work));
     const auto directory = lockDirectory(**work, LOCK_SH);
     if (!directory || syncfs(directory->get()) != 0)
         return systemError(u"cannot sync", **work);
     // Another process may have rendered the same images meanwhile.
-    if (const auto moved = images::renamePath(**work, target); !moved && !QFileInfo::exists(target))
+    if (const auto moved = renamePath(**work, target); !moved && !QFileInfo::exists(target))
         return fail(moved.error());
     return name;
 }

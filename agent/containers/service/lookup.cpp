@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/service/lookup.h"
 
+#include "shared/base/invalid.h"
+
 namespace qd::containers {
 namespace {
 
@@ -40,8 +42,7 @@ Result<Container> findContainer(const QList<Container> &containers, const QStrin
     QStringList places;
     for (const Container &match : matches.mid(0, kMaxListedMatches))
         places.append(match.id.left(kShortIdLength) + QLatin1String(" on ") + match.nodeName);
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("\"%1\" matches %2 containers: %3. Specify the node or use the ID.")
             .arg(word, QString::number(matches.size()), places.join(QLatin1String(", "))));
 }

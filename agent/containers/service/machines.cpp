@@ -2,7 +2,7 @@
 #include "agent/containers/service/machines.h"
 
 #include "shared/base/log.h"
-#include "shared/os/text_file.h"
+#include "shared/os/proc.h"
 
 #include <QFileInfo>
 #include <QRegularExpression>
@@ -81,9 +81,7 @@ void Machines::refresh()
         if (isNew && next)
             continue;
         m_handled.insert(container.id, container.pid);
-        const QString cgroups = QStringLiteral("/proc/%1/cgroup").arg(container.pid);
-        if (isNew &&
-            hasOwnUnit(container, readFileBytes(cgroups, kMaxConfigFileBytes).value_or("")))
+        if (isNew && hasOwnUnit(container, procFile(container.pid, "cgroup")))
             next = container;
     }
     if (!next || !QFileInfo::exists("/run/dbus/system_bus_socket") ||

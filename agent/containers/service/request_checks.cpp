@@ -2,8 +2,9 @@
 #include "agent/containers/service/request_checks.h"
 
 #include "agent/containers/service/syntax.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 
-#include <QRegularExpression>
 #include <QSet>
 
 namespace qd::containers {
@@ -53,11 +54,10 @@ Result<void> checkCount(const QString &what, const QStringList &list)
 {
     if (list.size() <= kMaxListEntries)
         return {};
-    return fail(
-        code::badInput, QStringLiteral("Too many entries in the %1: %2; the limit is %3.")
-                            .arg(what)
-                            .arg(list.size())
-                            .arg(kMaxListEntries));
+    return invalid(QStringLiteral("Too many entries in the %1: %2; the limit is %3.")
+                       .arg(what)
+                       .arg(list.size())
+                       .arg(kMaxListEntries));
 }
 
 /// The words may be secret, so errors do not quote them.
@@ -69,9 +69,7 @@ Result<void> checkWords(const QString &what, const QStringList &words)
         if (word.contains(QChar()))
             return fail(code::badInput, QStringLiteral("The %1 has a NUL character.").arg(what));
         if (word.toUtf8().size() > kMaxArgumentBytes)
-            return fail(
-                code::badInput,
-                QStringLiteral("An entry of the %1 is 128 KiB or longer.").arg(what));
+            return invalid(QStringLiteral("An entry of the %1 is 128 KiB or longer.").arg(what));
     }
     return {};
 }
@@ -91,17 +89,16 @@ Result<void> checkImage(const QString &image)
 {
     if (image.isEmpty())
         return fail(code::badInput, QStringLiteral("The image name is missing."));
-    static const QRegularExpression reference(R"(\A[A-Za-z0-9\[][A-Za-z0-9_.:/@+\[\]-]*\z)");
-    if (image.size() > kMaxImageLength || !reference.match(image).hasMatch())
+    if (image.size() > kMaxImageLength ||
+        !matchesWhole(image, R"([A-Za-z0-9\[][A-Za-z0-9_.:/@+\[\]-]*)"))
         return invalidValue("image name", image, "expected [REGISTRY/]NAME[:TAG][@DIGEST]");
     return {};
 }
 
 Result<void> checkHostname(const QString &hostname)
 {
-    static const QRegularExpression name(R"(\A[A-Za-z0-9][A-Za-z0-9_.-]*\z)");
-    if (hostname.isEmpty() ||
-        (hostname.size() <= kMaxHostnameLength && name.match(hostname).hasMatch()))
+    if (hostname.isEmpty() || (hostname.size() <= kMaxHostnameLength &&
+                               matchesWhole(hostname, "[A-Za-z0-9][A-Za-z0-9_.-]*")))
         return {};
     return invalidValue("host name", hostname, "use up to 64 letters, digits, \"-\" and \".\"");
 }

@@ -12,10 +12,10 @@ namespace qd::containers {
 class Attachment : public QObject {
     Q_OBJECT
 public:
-    /// Queues input. inputWritten() reports the progress.
-    virtual void write(const QByteArray &bytes) = 0;
-    virtual void closeInput() = 0;
-    virtual void resize(int columns, int rows) = 0;
+    /// Queues input. inputWritten() reports the progress. By default, these three do nothing.
+    virtual void write(const QByteArray & /*bytes*/) {}
+    virtual void closeInput() {}
+    virtual void resize(int /*columns*/, int /*rows*/) {}
     /// Stops reading output while the receiver is behind.
     virtual void setPaused(bool paused) = 0;
 

@@ -7,7 +7,7 @@
 #include "agent/containers/service/lookup.h"
 #include "agent/containers/service/request_checks.h"
 #include "agent/containers/service/usage_feed.h"
-#include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 
 namespace qd::containers {
 namespace {
@@ -189,8 +189,7 @@ Task<> Service::run(rpc::CallOf<api::kContainerRun> call)
     if (!runtime)
         co_return fail(runtime.error());
     if (request->name.isEmpty())
-        request->name =
-            generatedName(request->image, SystemRandom::bytes(kNameSuffixBytes).toHex());
+        request->name = generatedName(request->image, randomHex(kNameSuffixBytes));
     const QString name = request->name;
     if (m_reservedNames.contains(name) ||
         std::ranges::count(localContainers(), name, &Container::name) > 0)

@@ -3,8 +3,8 @@
 
 #include "shared/base/clock.h"
 #include "shared/os/file_descriptor.h"
+#include "shared/os/proc.h"
 
-#include <QDir>
 #include <QHostAddress>
 #include <array>
 #include <cstring>
@@ -32,47 +32,27 @@ QByteArray procPath(qint64 pid, const QByteArray &name)
     return "/proc/" + QByteArray::number(pid) + '/' + name;
 }
 
-QByteArray readProcFile(int pid, const char *name)
-{
-    const FileDescriptor file(::open(procPath(pid, name).constData(), O_RDONLY | O_CLOEXEC));
-    QByteArray bytes(kProcFileBytes, Qt::Uninitialized);
-    bytes.truncate(std::max<ssize_t>(0, ::read(file.get(), bytes.data(), bytes.size())));
-    return bytes;
-}
-
-/// The words after "LABEL:" in a file such as /proc/PID/status.
-QByteArrayList labelledWords(const QByteArray &text, const QByteArray &label)
-{
-    const qsizetype line = ('\n' + text).indexOf('\n' + label + ':');
-    const qsizetype start = line < 0 ? text.size() : line + label.size() + 1;
-    return text.mid(start, text.indexOf('\n', start) - start).simplified().split(' ');
-}
-
 std::optional<ProcessTotals> readProcess(int pid, bool withIo)
 {
-    const QByteArray stat = readProcFile(pid, "stat");
-    const qsizetype open = stat.indexOf('(');
-    const qsizetype close = stat.lastIndexOf(')');
-    const QByteArrayList fields = stat.mid(close + 2).split(' ');
-    // By its number in proc(5).
-    const auto field = [&fields](int number) { return fields.value(number - 3).toLongLong(); };
-    const QByteArray status = readProcFile(pid, "status");
-    ProcessTotals process{{{}, namespaceOf(pid, "mnt"), namespaceOf(pid, "pid")}, field(22)};
-    if (close < 0 || status.isEmpty() || (fields.first() == "Z" && process.mountNamespace == 0))
+    const auto stat = procStat(pid);
+    const QByteArray status = procFile(pid, "status", kProcFileBytes);
+    ProcessTotals process{{{}, namespaceOf(pid, "mnt"), namespaceOf(pid, "pid")}};
+    if (!stat || status.isEmpty() || (stat->state == 'Z' && process.mountNamespace == 0))
         return std::nullopt;
+    process.startTicks = stat->startTicks;
     api::TraceRecord &record = process.record;
     record.type = QStringLiteral("process");
     record.pid = pid;
-    record.vpid = labelledWords(status, "NStgid").last().toInt();
-    record.ppid = int(field(4));
-    record.uid = labelledWords(status, "Uid").first().toLongLong();
-    record.name = QString::fromUtf8(stat.mid(open + 1, close - open - 1));
-    const QByteArray arguments = readProcFile(pid, "cmdline");
+    const QByteArrayList nestedPids = wordsAfter(status, "NStgid:");
+    record.vpid = nestedPids.value(nestedPids.size() - 1).toInt();
+    record.ppid = stat->parent;
+    record.uid = wordsAfter(status, "Uid:").value(0).toLongLong();
+    record.name = QString::fromUtf8(stat->name);
+    const QByteArray arguments = procFile(pid, "cmdline", kProcFileBytes);
     record.command = commandText(arguments, arguments.size());
-    record.cpuMs = (field(14) + field(15)) * 1000 / sysconf(_SC_CLK_TCK);
-    if (const QByteArray io = withIo ? readProcFile(pid, "io") : QByteArray(); !io.isEmpty())
-        record.bytes = labelledWords(io, "rchar").first().toLongLong() +
-                       labelledWords(io, "wchar").first().toLongLong();
+    record.cpuMs = stat->cpuTicks * 1000 / sysconf(_SC_CLK_TCK);
+    if (const QByteArray io = withIo ? procFile(pid, "io") : QByteArray(); !io.isEmpty())
+        record.bytes = numberAfter(io, "rchar:") + numberAfter(io, "wchar:");
     return process;
 }
 
@@ -182,8 +162,8 @@ Result<Snapshot> takeSnapshot(const QStringList &sources)
 {
     Snapshot snapshot{SystemClock().monotonicMs()};
     const bool withIo = sources.contains(u"io");
-    for (const QString &name : QDir("/proc").entryList({"[1-9]*"}, QDir::Dirs, QDir::Unsorted)) {
-        if (const auto process = readProcess(name.toInt(), withIo))
+    for (const pid_t pid : allProcesses()) {
+        if (const auto process = readProcess(pid, withIo))
             snapshot.processes.insert(process->record.pid, *process);
     }
     if (snapshot.processes.isEmpty())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/http_endpoint.h"
 
+#include "shared/base/string_utils.h"
 #include "shared/net/http/client.h"
 
 #include <QRegularExpression>
@@ -43,11 +44,10 @@ http::Response xmlResponse(const omaha::Response &response)
 /// The URL of this endpoint as the caller reaches it; empty if the request does not say.
 QString baseUrlOf(const http::Request &request)
 {
-    static const QRegularExpression form(R"(\A[A-Za-z0-9._:\[\]-]{1,261}\z)");
     const QString host = QString::fromLatin1(request.field("Host"));
     const bool isEncrypted = (request.client && request.client->isEncrypted()) ||
                              request.field("X-Forwarded-Proto") == QByteArrayView("https");
-    if (!form.match(host).hasMatch())
+    if (!matchesWhole(host, R"([A-Za-z0-9._:\[\]-]{1,261})"))
         return {};
     return (isEncrypted ? "https://" : "http://") + host + kEndpointPath + '/';
 }

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/release_files.h"
 
-#include "agent/containers/images/files.h"
-#include "agent/containers/images/peers.h"
+#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/file_digest.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/update/disk/release_file.h"
 #include "agent/update/server/engine/catalog.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 
 #include <QCryptographicHash>
 #include <QDir>
 #include <QUuid>
-#include <openssl/evp.h>
 
 namespace qd::update::server {
 namespace {
@@ -23,56 +24,36 @@ constexpr auto kFailoverTime = 90s;
 constexpr auto kKeepTime = 30min; ///< in case the publishing node is lost
 constexpr auto kTurnTime = 20s;
 
-class Digest {
-public:
-    explicit Digest(const EVP_MD *type) { EVP_DigestInit_ex(m_context.get(), type, nullptr); }
-    void add(QByteArrayView bytes)
-    {
-        EVP_DigestUpdate(m_context.get(), bytes.data(), size_t(bytes.size()));
-    }
-    QString hex()
-    {
-        QByteArray sum(EVP_MAX_MD_SIZE, '\0');
-        unsigned size = 0;
-        EVP_DigestFinal_ex(m_context.get(), reinterpret_cast<unsigned char *>(sum.data()), &size);
-        return QString::fromLatin1(sum.left(size).toHex());
-    }
-
-private:
-    std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX *)> m_context{
-        EVP_MD_CTX_new(), &EVP_MD_CTX_free};
-};
-
 Task<> verifyFile(const QString &path, const QString &sha256)
 {
-    const images::Blob blob{"sha256:" + sha256, QFileInfo(path).size()};
-    return images::onWorker<void>([path, blob](const images::CancelFlag &cancelled) {
-        return images::syncPath(path).and_then(
-            [&] { return images::verifyBlob(path, blob, cancelled); });
-    });
+    return onWorker<void>(
+        [path, sha256, size = QFileInfo(path).size()](const CancelFlag &cancelled) {
+            return syncPath(path).and_then(
+                [&] { return control::verifyDigest(path, "sha256:" + sha256, size, cancelled); });
+        });
 }
 
 } // namespace
 
-Result<FileDigests> digestFile(const QString &path, const images::CancelFlag &cancelled)
+Result<FileDigests> digestFile(const QString &path, const CancelFlag &cancelled)
 {
-    Digest sha256(EVP_sha256());
-    Digest sha1(EVP_sha1());
-    Digest image(EVP_sha256());
+    control::Hasher sha256;
+    control::Hasher sha1(control::Hasher::Algorithm::Sha1);
+    control::Hasher image;
     for (qint64 offset = 0; !cancelled;) {
-        const auto bytes = images::readRange(path, offset, kChunkBytes);
+        const auto bytes = readRange(path, offset, kChunkBytes);
         if (!bytes)
             return fail(bytes.error());
         if (bytes->isEmpty())
-            return images::syncPath(path).map([&] {
-                return FileDigests{sha256.hex(), sha1.hex(), image.hex()};
+            return syncPath(path).map([&] {
+                return FileDigests{sha256.finish(), sha1.finish(), image.finish()};
             });
         sha256.add(*bytes);
         sha1.add(*bytes);
         image.add(bytes->mid(std::max<qint64>(0, kHeaderBytes - offset)));
         offset += bytes->size();
     }
-    return fail(images::cancelledError());
+    return fail(control::cancelledError());
 }
 
 ReleaseFiles::ReleaseFiles(const control::FeatureContext &context, StoredState &stored)
@@ -103,7 +84,7 @@ const ReleaseRecord *ReleaseFiles::recordOf(const QString &sha256) const
 
 QStringList ReleaseFiles::liveCopies(const ReleaseRecord &release) const
 {
-    const QStringList members = images::votingPeersOf(m_nodes) << m_nodes.self();
+    const QStringList members = control::votingPeersOf(m_nodes) << m_nodes.self();
     QStringList copies = release.copies;
     copies.removeIf([&members](const QString &holder) { return !members.contains(holder); });
     return copies;
@@ -120,8 +101,8 @@ Result<std::shared_ptr<const QString>> ReleaseFiles::stage(qint64 sizeBytes)
         QFile::remove(*std::unique_ptr<const QString>(path));
     };
     const QString path = pathOf(QUuid::createUuid().toString(QUuid::Id128) + ".part");
-    return images::makeDirectory(m_directory)
-        .and_then([&] { return images::checkFreeSpace(m_directory, sizeBytes); })
+    return makeSubdirectory(m_directory)
+        .and_then([&] { return control::checkFreeSpace(m_directory, sizeBytes); })
         .map([&] { return std::shared_ptr<const QString>(new QString(path), remove); });
 }
 
@@ -129,12 +110,12 @@ Task<> ReleaseFiles::adopt(QString path, const QString &sha256)
 {
     keep(sha256);
     m_verified.insert(sha256, QFileInfo(path).lastModified());
-    return images::onWorker<void>([from = std::move(path), to = pathOf(sha256),
-                                   directory = m_directory](const images::CancelFlag &) {
-        return images::renamePath(from, to)
-            .and_then([&] { return images::syncPath(directory); })
-            .and_then([&] { return images::syncPath(QFileInfo(directory).path()); });
-    });
+    return onWorker<void>(
+        [from = std::move(path), to = pathOf(sha256), directory = m_directory](const CancelFlag &) {
+            return renamePath(from, to).and_then([&] { return syncPath(directory); }).and_then([&] {
+                return syncPath(QFileInfo(directory).path());
+            });
+        });
 }
 
 /// Hashes the file once in each run of the agent, and whenever it has changed. Deletes a bad one.
@@ -177,7 +158,7 @@ Task<> ReleaseFiles::fetch(QString sha256, qint64 sizeBytes, QString source)
         if (node.isEmpty()) {
             bytes = co_await read(range.sha256, range.offset, kChunkBytes);
         } else {
-            const auto chunk = co_await images::callPeer(
+            const auto chunk = co_await control::callPeer(
                 m_nodes, node, api::kReleaseRead, range, kChunkDeadlineMs);
             bytes = chunk.map([](const api::ReleaseChunk &each) { return each.bytes; });
         }
@@ -186,9 +167,8 @@ Task<> ReleaseFiles::fetch(QString sha256, qint64 sizeBytes, QString source)
         if (bytes->isEmpty())
             co_return fail(code::corrupt, "the other node's file is too short");
         range.offset += bytes->size();
-        auto write = images::onWorker<void>([path = *staged, bytes](const images::CancelFlag &) {
-            return images::appendToFile(*path, *bytes);
-        });
+        auto write = onWorker<void>(
+            [path = *staged, bytes](const CancelFlag &) { return appendToFile(*path, *bytes); });
         if (const auto written = co_await write; !written)
             co_return written;
     }
@@ -205,10 +185,9 @@ Task<api::ReleaseChunk> ReleaseFiles::readLocal(api::ReleaseRange range)
     const auto intact = co_await m_checks.run(wanted.sha256, isIntact(wanted.sha256));
     if (!*intact)
         co_return fail(code::notFound, "it has no copy");
-    auto read = images::onWorker<QByteArray>(
-        [path = pathOf(wanted.sha256), wanted](const images::CancelFlag &) {
-            return images::readRange(path, wanted.offset, std::min(wanted.sizeBytes, kChunkBytes));
-        });
+    auto read = onWorker<QByteArray>([path = pathOf(wanted.sha256), wanted](const CancelFlag &) {
+        return readRange(path, wanted.offset, std::min(wanted.sizeBytes, kChunkBytes));
+    });
     const auto bytes = co_await read;
     co_return bytes.map([](const QByteArray &each) { return api::ReleaseChunk{each}; });
 }
@@ -229,7 +208,7 @@ Task<QByteArray> ReleaseFiles::read(QString sha256, qint64 offset, qint64 size)
             holders.prepend(m_lastSource);
         QStringList causes;
         for (const QString &node : std::as_const(holders)) {
-            chunk = co_await images::callPeer(
+            chunk = co_await control::callPeer(
                 m_nodes, node, api::kReleaseRead, range, kChunkDeadlineMs);
             if (chunk) {
                 m_lastSource = node;
@@ -252,7 +231,7 @@ bool ReleaseFiles::isMyTurn(const ReleaseRecord &release)
     };
     if (!m_turns.contains(release.sha256)) {
         qsizetype ahead = liveCopies(release).size() + 1 - kMaxCopies;
-        for (const QString &node : images::votingPeersOf(m_nodes))
+        for (const QString &node : control::votingPeersOf(m_nodes))
             ahead += !release.copies.contains(node) && place(node) < place(m_nodes.self());
         m_turns.insert(release.sha256, QDeadlineTimer(std::max<qsizetype>(ahead, 0) * kTurnTime));
     }
@@ -338,7 +317,7 @@ bool ReleaseFiles::hasFiles() const
 void ReleaseFiles::maintain()
 {
     if (!m_maintenance.isRunning())
-        m_maintenance = runMaintenance().spawn(this, images::kIgnoreResult);
+        m_maintenance = runMaintenance().spawn(this, ignore);
 }
 
 } // namespace qd::update::server

@@ -2,8 +2,9 @@
 #pragma once
 
 #include "agent/cluster/control/node_lookup.h"
-#include "agent/containers/images/async.h"
 #include "agent/update/server/stored_state.h"
+#include "shared/async/file_worker.h"
+#include "shared/async/shared_tasks.h"
 #include "shared/protocol/api/methods/releases.h"
 
 #include <QDeadlineTimer>
@@ -16,7 +17,7 @@ struct FileDigests {
     QString imageSha256; ///< of what follows a release header
 };
 /// Blocks, and syncs the file.
-Result<FileDigests> digestFile(const QString &path, const images::CancelFlag &cancelled);
+Result<FileDigests> digestFile(const QString &path, const CancelFlag &cancelled);
 
 /// This node's copies of release files. A file that is named by its hash is complete and synced.
 /// Each node repairs and deletes only its own copies.
@@ -60,7 +61,7 @@ private:
     QHash<QString, QDateTime> m_verified;   ///< the files' modification times when they were hashed
     QHash<QString, QDeadlineTimer> m_kept;  ///< files that the catalog does not list here yet
     QHash<QString, QDeadlineTimer> m_turns; ///< when this node next tries to add a copy
-    images::SharedTasks<bool> m_checks;
+    SharedTasks<bool> m_checks;
     TaskHandle m_maintenance;
 };
 

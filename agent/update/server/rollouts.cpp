@@ -100,12 +100,10 @@ Task<> Rollouts::recordInstance(const Inquiry *inquiry)
     if (const auto spent = spendWrite(inquiry->origin, hasGrant); !spent)
         co_return spent;
     next.seenMs = nowMs();
-    std::optional<qint64> ttl;
-    if (isExternal)
-        ttl = kExternalTtlSeconds;
+    const qint64 ttl = isExternal ? kExternalTtlSeconds : 0;
     const auto written = co_await m_stored.swap(key, encodeRecord(next), ttl);
     // If another request of this machine was faster, its record is as good.
-    co_return written || !isLostRace(written.error()) ? written : Result<void>();
+    co_return written || !shouldRetrySwap(written.error()) ? written : Result<void>();
 }
 
 Task<> Rollouts::leaveOtherGroups(const Inquiry *inquiry)

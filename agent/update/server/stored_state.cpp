@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/stored_state.h"
 
-#include "agent/containers/images/catalog.h"
+#include "agent/store/client/key_mirror.h"
+#include "agent/store/client/operations.h"
 
 #include <QRandomGenerator>
 
@@ -32,21 +33,11 @@ Result<void> decodeInto(QMap<QString, Record> &map, const QString &name, const Q
     return {};
 }
 
-void collectLeaves(const store::Node &node, QHash<QString, const store::Node *> &leaves)
-{
-    if (!node.dir)
-        leaves.insert(node.key, &node);
-    for (const store::Node &child : node.children)
-        collectLeaves(child, leaves);
-}
-
 } // namespace
 
-bool isLostRace(const Error &error)
+bool shouldRetrySwap(const Error &error)
 {
-    // etcd's errors: key not found, compare failed, key exists.
-    return error.code == store::etcdErrorCode(100) || error.code == store::etcdErrorCode(101) ||
-           error.code == store::etcdErrorCode(105) || error.code == code::unknownOutcome;
+    return isLostRace(error) || error.code == code::unknownOutcome;
 }
 
 QString ledgerKey(Origin origin, const QString &group)
@@ -74,7 +65,10 @@ void StoredState::reset(const store::Node *root)
 {
     QHash<QString, const store::Node *> leaves;
     if (root)
-        collectLeaves(*root, leaves);
+        store::forEachNode(*root, [&leaves](const store::Node &node) {
+            if (!node.dir)
+                leaves.insert(node.key, &node);
+        });
     for (const QString &key : m_entries.keys()) {
         if (!leaves.contains(key))
             apply(key, {}, 0, m_mirror.index());
@@ -91,7 +85,7 @@ void StoredState::applyEvent(const store::Event &event)
         apply(node.key, node.value, node.modifiedIndex, m_mirror.index());
     } else {
         for (const QString &key : m_entries.keys()) {
-            if (key == node.key || key.startsWith(node.key + '/'))
+            if (store::isAtOrBelow(key, node.key))
                 apply(key, {}, 0, m_mirror.index());
         }
     }
@@ -140,34 +134,28 @@ Result<void> StoredState::checkReadable(const QString &key) const
 
 Task<> StoredState::refresh(QString key)
 {
-    const auto read = co_await images::readKey(&m_store, key, true);
-    if (!read)
+    const auto read = co_await store::quorumGet(m_store, key);
+    if (!isOkOrKeyNotFound(read))
         co_return fail(read.error().during("Cannot read the update server's state"));
-    if (apply(key, read->value, read->modifiedIndex, read->storeIndex))
+    const store::Node node = read ? read->node : store::Node();
+    if (apply(key, node.value, node.modifiedIndex, store::storeIndex(read)))
         Q_EMIT changed();
     co_return checkReadable(key);
 }
 
-Task<> StoredState::swap(QString key, QByteArray value, std::optional<qint64> ttl)
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
+Task<> StoredState::swap(QString key, QByteArray value, qint64 ttl)
 {
     const Entry entry = m_entries.value(key);
     if (!entry.decoded || (value.isEmpty() && entry.modifiedIndex == 0))
         co_return entry.decoded;
     if (value.size() > kMaxRecordBytes)
         co_return fail(code::limit, "The record " + key + " would be larger than 1 MiB");
-    store::WriteRequest request;
-    request.key = std::move(key);
-    request.value = std::move(value);
-    request.prevIndex = entry.modifiedIndex;
-    request.ttl = ttl;
-    request.ttlGiven = ttl.has_value();
-    const bool isDelete = request.value.isEmpty();
-    if (isDelete)
-        request.kind = store::WriteRequest::Kind::Delete;
-    else
-        request.prevExist = entry.modifiedIndex != 0;
-    auto write = fromCallback<store::Event>([&](auto done) { m_store.write(request, done); });
-    const auto written = co_await write;
+    const bool isDelete = value.isEmpty();
+    const auto request = store::ifUnchanged(
+        isDelete ? store::deleteRequest(key) : store::putRequest(key, value, ttl),
+        entry.modifiedIndex);
+    const auto written = co_await store::write(m_store, request);
     if (!written)
         co_return fail(written.error());
     const quint64 index = written->node.modifiedIndex;
@@ -195,7 +183,7 @@ Task<> StoredState::edit(QString key, std::function<Result<Change>()> compute)
         if (!change || !*change)
             co_return change.map([](const Change &) {});
         const auto swapped = co_await swap(target, **change);
-        if (swapped || !isLostRace(swapped.error()))
+        if (swapped || !shouldRetrySwap(swapped.error()))
             co_return swapped;
     }
     co_return fail(code::conflict, "Too many concurrent changes; try again");

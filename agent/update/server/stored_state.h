@@ -13,7 +13,7 @@ inline const QString kHistoryKey = kRootKey + "/history";
 QString ledgerKey(Origin origin, const QString &group);
 QString instanceKey(Origin origin, const QString &machineId);
 /// Whether a swap failed because of another writer, or has an unknown outcome.
-bool isLostRace(const Error &error);
+bool shouldRetrySwap(const Error &error);
 
 /// This node's copy of the server's keys. It follows a mirror, and runs ahead of it for the keys
 /// that it reads or writes. No key ever goes back to an older value.
@@ -31,7 +31,7 @@ public:
     /// Reads the key with a quorum. Fails if its value cannot be decoded.
     Task<> refresh(QString key);
     /// Compare-and-swap against the value in state().
-    Task<> swap(QString key, QByteArray value, std::optional<qint64> ttl = {});
+    Task<> swap(QString key, QByteArray value, qint64 ttl = 0);
     /// Refreshes the key and the catalog, computes the change from state() and swaps it in.
     /// Starts again if another writer was faster.
     Task<> edit(QString key, std::function<Result<Change>()> compute);

@@ -2,13 +2,14 @@
 #include "agent/update/server/update_server.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/containers/images/peers.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/update/server/engine/catalog.h"
 #include "agent/update/server/engine/views.h"
 #include "agent/update/server/http_endpoint.h"
 #include "agent/update/server/publisher.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/worker_feed.h"
 
@@ -80,7 +81,7 @@ private:
     rpc::Collection<VersionSample> m_history{&VersionSample::id};
     QMap<QString, QString> m_offers; ///< by group: all that a member's next answer depends on
     bool m_areRowsStale = true;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { tick(); }};
     TaskHandle m_maintenance;
     QObject m_tasks; ///< last, so that its tasks and connections end first
 };
@@ -98,8 +99,6 @@ Service::Service(const control::FeatureContext &context, const ServerSettings &s
 {
     serveReleases(context.methods);
     serveChannelsAndGroups(context.methods);
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, &m_tasks, [this] { tick(); });
     connect(&m_stored, &StoredState::changed, &m_tasks, [this] {
         m_areRowsStale = true;
         announceOffers();
@@ -152,11 +151,11 @@ Task<omaha::Response> Service::exchange(omaha::Request request)
 /// A worker may not write the rollouts' ledgers, so a voter decides for it.
 Task<omaha::Response> Service::exchangeWithVoter(api::OmahaMessage request)
 {
-    QStringList voters = images::votingPeersOf(m_nodes);
+    QStringList voters = control::votingPeersOf(m_nodes);
     std::shuffle(voters.begin(), voters.end(), *QRandomGenerator::global());
     Result<api::OmahaMessage> reply = fail(code::unreachable, "No voter is known");
     for (qsizetype i = 0; i < voters.size() && !reply; ++i)
-        reply = co_await images::callPeer(
+        reply = co_await control::callPeer(
             m_nodes, voters.at(i), api::kWorkerUpdateCheck, request, kWorkerCheckMs);
     co_return reply.and_then(
         [](const api::OmahaMessage &response) { return omaha::parseResponse(response.xml); });
@@ -279,15 +278,9 @@ void Service::serveChannelsAndGroups(rpc::Methods &methods)
 
 void Service::startPublish(const rpc::CallOf<api::kReleasePublish> &call)
 {
-    if (const auto valid = Publisher::check(call.request()); !valid)
+    if (const auto valid = checkPublish(call.request()); !valid)
         return call.reply(fail(valid.error()));
-    auto stream = call.raw()->stream();
-    if (!stream)
-        return;
-    auto *const publisher = new Publisher(
-        {m_stored, m_files, m_nodes, m_clock, m_keyDirectories}, call.request(), std::move(stream),
-        &m_tasks);
-    publisher->start([this, channel = call->channel](const ReleaseRecord &release) {
+    const auto published = [this, channel = call->channel](const ReleaseRecord &release) {
         m_events.record(
             {.kind = "release.published",
              .subject = release.version,
@@ -295,7 +288,13 @@ void Service::startPublish(const rpc::CallOf<api::kReleasePublish> &call)
                         (channel.isEmpty() ? QString() : " on the channel " + channel)});
         const auto *stored = findRelease(m_stored.catalog(), release.board, release.version);
         return releaseRow(m_stored.catalog(), stored ? *stored : release, memberNames());
-    });
+    };
+    if (auto raw = call.raw()->stream()) {
+        auto *const stream = new control::ProgressStream(std::move(raw), &m_tasks);
+        stream->run(publishRelease(
+            {m_stored, m_files, m_nodes, m_clock, m_keyDirectories, published}, call.request(),
+            stream));
+    }
 }
 
 /// `edit` returns the name of the channel to reply with.
@@ -444,7 +443,7 @@ void Service::tick()
         return;
     m_files.maintain();
     if (!m_maintenance.isRunning())
-        m_maintenance = m_rollouts.maintain().spawn(&m_tasks, images::kIgnoreResult);
+        m_maintenance = m_rollouts.maintain().spawn(&m_tasks, ignore);
 }
 
 } // namespace

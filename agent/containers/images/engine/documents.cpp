@@ -3,6 +3,8 @@
 
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
+#include "shared/base/invalid.h"
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
 
 #include <QDateTime>
@@ -20,8 +22,7 @@ Result<Blob> parseDescriptor(const QJsonValue &value)
         value[u"digest"].toString(), value[u"size"].toInteger(-1),
         value[u"mediaType"].toString().endsWith(u"gzip")};
     if (!isDigest(blob.digest))
-        return fail(
-            code::badInput, QStringLiteral("%1 is not a SHA-256 digest").arg(quoted(blob.digest)));
+        return invalid(QStringLiteral("%1 is not a SHA-256 digest").arg(quoted(blob.digest)));
     if (blob.size < 0 || blob.size > kMaxUnpackedBytes)
         return fail(code::badInput, QStringLiteral("the size of %1 is invalid").arg(blob.digest));
     return blob;
@@ -30,11 +31,6 @@ Result<Blob> parseDescriptor(const QJsonValue &value)
 QJsonObject descriptorOf(const Blob &blob, const char *mediaType)
 {
     return {{"mediaType", mediaType}, {"digest", blob.digest}, {"size", blob.size}};
-}
-
-QByteArray compactJson(const QJsonObject &object)
-{
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
 }
 
 Result<void> checkImageCount(qsizetype count)
@@ -54,13 +50,7 @@ Result<QJsonDocument> parseDocument(const QByteArray &bytes, const QString &what
         return fail(code::limit, QStringLiteral("%1 is larger than 4 MiB").arg(what));
     if (const auto nesting = checkJsonNesting(bytes); !nesting)
         return fail(nesting.error().during(QStringLiteral("%1 is too complex").arg(what)));
-    QJsonParseError error{};
-    QJsonDocument document = QJsonDocument::fromJson(bytes, &error);
-    if (error.error != QJsonParseError::NoError)
-        return fail(
-            code::badInput,
-            QStringLiteral("%1 is not valid JSON: %2").arg(what, error.errorString()));
-    return document;
+    return parseJsonDocument(bytes, what + " is not valid JSON: {reason}");
 }
 
 QList<Blob> Manifest::blobs() const
@@ -117,18 +107,18 @@ QByteArray ociManifest(const Manifest &manifest)
             layer, layer.isCompressed ? "application/vnd.oci.image.layer.v1.tar+gzip"
                                       : "application/vnd.oci.image.layer.v1.tar"));
     }
-    return compactJson(
-        {{"schemaVersion", 2},
-         {"mediaType", kOciManifestType},
-         {"config", descriptorOf(manifest.config, "application/vnd.oci.image.config.v1+json")},
-         {"layers", layers}});
+    return compactJson(QJsonObject{
+        {"schemaVersion", 2},
+        {"mediaType", kOciManifestType},
+        {"config", descriptorOf(manifest.config, "application/vnd.oci.image.config.v1+json")},
+        {"layers", layers}});
 }
 
 QByteArray ociIndex(const Blob &manifest)
 {
     QJsonObject descriptor = descriptorOf(manifest, kOciManifestType);
     descriptor.insert(u"annotations", QJsonObject{{kRefNameAnnotation, kLayoutTag}});
-    return compactJson({{"schemaVersion", 2}, {"manifests", QJsonArray{descriptor}}});
+    return compactJson(QJsonObject{{"schemaVersion", 2}, {"manifests", QJsonArray{descriptor}}});
 }
 
 QString manifestForPlatform(const QJsonObject &list, const QString &architecture)
@@ -170,8 +160,7 @@ Result<QString> importName(const QString &text)
     if (!reference)
         return fail(reference.error());
     if (!reference->digest.isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid image name %1: an imported image needs a tag, not a digest")
                 .arg(quoted(text)));
     return reference->shortName();
@@ -219,8 +208,7 @@ Result<QList<ArchivedImage>> parseOciArchiveIndex(const QByteArray &bytes)
         const QString ref = annotations[QLatin1String(kRefNameAnnotation)].toString();
         if (entries.size() > 1 &&
             (ref.isEmpty() || digestOfRef.value(ref, manifest->digest) != manifest->digest))
-            return fail(
-                code::badInput,
+            return invalid(
                 "the images in index.json have no distinct names; import one image at a time");
         digestOfRef.insert(ref, manifest->digest);
         ArchivedImage image{entries.size() > 1 ? u':' + ref : QString(), {}, *manifest};
@@ -243,8 +231,7 @@ Result<QList<ArchivedImage>> assignNames(QList<ArchivedImage> images, const QStr
 {
     if (!requested.isEmpty()) {
         if (images.size() != 1)
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("the archive contains %1 images, so one name cannot apply; omit it")
                     .arg(images.size()));
         images.first().names = QStringList{requested};
@@ -252,13 +239,10 @@ Result<QList<ArchivedImage>> assignNames(QList<ArchivedImage> images, const QStr
     QSet<QString> seen;
     for (const ArchivedImage &image : std::as_const(images)) {
         if (image.names.isEmpty())
-            return fail(
-                code::badInput, "an image in the archive has no name; import it alone with a name");
+            return invalid("an image in the archive has no name; import it alone with a name");
         for (const QString &name : image.names) {
             if (seen.contains(name))
-                return fail(
-                    code::badInput,
-                    QStringLiteral("two images in the archive are named %1").arg(name));
+                return invalid(QStringLiteral("two images in the archive are named %1").arg(name));
             seen.insert(name);
         }
     }

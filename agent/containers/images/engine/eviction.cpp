@@ -7,11 +7,6 @@
 
 namespace qd::images {
 
-qint64 DiskSpace::usableBytes() const
-{
-    return freeBytes - std::min(768 * kMebibyte, totalBytes / 100 * 15);
-}
-
 QStringList selectEvictions(QList<PulledImage> unused, qint64 nowSeconds, DiskSpace disk)
 {
     constexpr qint64 minIdleSeconds = 3'600;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/images/engine/limits.h"
 
-#include <QLocale>
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
+
 #include <algorithm>
 
 namespace qd::images {
@@ -20,11 +22,6 @@ Result<void> checkEntryPath(const QByteArray &path)
 
 } // namespace
 
-QString formatSize(qint64 bytes)
-{
-    return QLocale::c().formattedDataSize(bytes, 1);
-}
-
 QString quoted(const QString &text)
 {
     constexpr qsizetype maxLength = 120;
@@ -39,8 +36,7 @@ UnpackBudget::addEntry(const QByteArray &path, const QByteArray &hardLinkTarget,
         return name == ".wh." || name == ".wh.." || name == ".wh...";
     };
     if (path.contains(".wh.") && std::ranges::any_of(path.split('/'), isParentWhiteout))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("the whiteout %1 is invalid").arg(quoted(QString::fromUtf8(path))));
     return checkEntryPath(path)
         .and_then([&] { return checkEntryPath(hardLinkTarget); })

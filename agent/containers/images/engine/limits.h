@@ -24,8 +24,6 @@ inline constexpr qsizetype kMaxImportedNames = 500;
 inline constexpr qsizetype kMaxRegistryLogins = 50;
 inline constexpr qsizetype kMaxCredentialBytes = 8'192;
 
-/// Such as "1.5 MiB".
-QString formatSize(qint64 bytes);
 /// Untrusted text for a message: shortened, in quotes.
 QString quoted(const QString &text);
 

@@ -108,9 +108,4 @@ Result<LayerRecord> decodeLayerRecord(const QByteArray &bytes)
     return record;
 }
 
-QByteArray encodeFields(const QCborMap &fields)
-{
-    return QJsonDocument(fields.toJsonObject()).toJson(QJsonDocument::Compact);
-}
-
 } // namespace qd::images

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/json_text.h"
 #include "shared/protocol/api/methods/image_replication.h"
 
 /// The stored formats. Each is JSON with a `version`; an empty input is the empty record.
@@ -68,11 +69,10 @@ Result<CredentialsRecord> decodeCredentials(const QByteArray &bytes);
 Result<NodeRecord> decodeNodeRecord(const QByteArray &bytes);
 Result<LayerRecord> decodeLayerRecord(const QByteArray &bytes);
 
-QByteArray encodeFields(const QCborMap &fields);
 template <class Record>
 QByteArray encodeRecord(const Record &record)
 {
-    return encodeFields(api::toMap(record));
+    return compactJson(api::toMap(record).toJsonObject());
 }
 
 } // namespace qd::images

@@ -2,6 +2,8 @@
 #include "agent/containers/images/engine/reference.h"
 
 #include "agent/containers/images/engine/limits.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 
 #include <QRegularExpression>
 
@@ -10,11 +12,6 @@ namespace {
 
 constexpr qsizetype kMaxRepositoryLength = 255;
 constexpr QLatin1String kOfficialPrefix("library/");
-
-QRegularExpression wholeText(const char *pattern)
-{
-    return QRegularExpression(QRegularExpression::anchoredPattern(QLatin1String(pattern)));
-}
 
 bool looksLikeRegistry(const QString &component)
 {
@@ -30,7 +27,6 @@ QString versionSuffix(const Reference &reference)
 /// Moves the digest and the tag from the end of `rest` into `reference`.
 Result<void> takeVersion(QString &rest, Reference &reference)
 {
-    static const auto tagPattern = wholeText("[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}");
     if (const qsizetype at = rest.indexOf(u'@'); at >= 0) {
         reference.digest = rest.mid(at + 1);
         rest.truncate(at);
@@ -42,9 +38,8 @@ Result<void> takeVersion(QString &rest, Reference &reference)
         tag = rest.mid(colon + 1);
         rest.truncate(colon);
     }
-    if (!tagPattern.match(tag).hasMatch())
-        return fail(
-            code::badInput,
+    if (!matchesWhole(tag, "[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}"))
+        return invalid(
             "the tag must be 1 to 128 letters, digits, \"_\", \".\" or \"-\", and cannot begin "
             "with \".\" or \"-\"");
     if (reference.digest.isEmpty())
@@ -54,7 +49,6 @@ Result<void> takeVersion(QString &rest, Reference &reference)
 
 Result<Reference> splitReference(QString rest)
 {
-    static const auto pathPattern = wholeText("[a-z0-9]++(?:(?:[./]|__?|-++)[a-z0-9]++)*+");
     if (rest.size() > kMaxReferenceLength)
         return fail(code::badInput, "it is longer than 512 characters");
     if (isDigest(rest) || isDigest("sha256:" + rest))
@@ -72,9 +66,8 @@ Result<Reference> splitReference(QString rest)
         reference.registry = *registry;
         rest.remove(0, slash + 1);
     }
-    if (!pathPattern.match(rest).hasMatch())
-        return fail(
-            code::badInput,
+    if (!matchesWhole(rest, "[a-z0-9]++(?:(?:[./]|__?|-++)[a-z0-9]++)*+"))
+        return invalid(
             "the repository must be lowercase letters and digits, separated by \"/\", \".\", \"_\" "
             "or \"-\"");
     const bool isOfficial = reference.registry == kDockerHub && !rest.contains(u'/');
@@ -117,14 +110,13 @@ Result<QString> normalizeName(const QString &text)
 
 Result<QString> parseRegistry(const QString &text)
 {
-    static const auto pattern = wholeText(
-        R"((?:[A-Za-z0-9]++(?:(?:\.|-++)[A-Za-z0-9]++)*+|\[[0-9A-Fa-f:]++\])(?::([0-9]{1,5}))?)");
+    static const QRegularExpression pattern(QRegularExpression::anchoredPattern(
+        R"((?:[A-Za-z0-9]++(?:(?:\.|-++)[A-Za-z0-9]++)*+|\[[0-9A-Fa-f:]++\])(?::([0-9]{1,5}))?)"));
     constexpr int maxPort = 65'535;
     const auto match = pattern.match(text.left(kMaxRepositoryLength));
     if (text.size() > kMaxRepositoryLength || !match.hasMatch() ||
         match.captured(1).toInt() > maxPort)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid registry %1; expected HOST or HOST:PORT, such as quay.io")
                 .arg(quoted(text)));
     return text == u"index.docker.io" ? kDockerHub : text;
@@ -132,8 +124,7 @@ Result<QString> parseRegistry(const QString &text)
 
 bool isDigest(const QString &text)
 {
-    static const auto pattern = wholeText("sha256:[0-9a-f]{64}");
-    return pattern.match(text).hasMatch();
+    return matchesWhole(text, "sha256:[0-9a-f]{64}");
 }
 
 QString digestHex(const QString &digest)

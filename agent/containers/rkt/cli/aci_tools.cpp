@@ -12,12 +12,11 @@ Result<int> buildAci(const CommandLine &line)
 {
     const QString directory = line.operands().first();
     const QString output = line.value({});
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         output.endsWith(u".aci"),
         "Extension must be .aci (given " + QFileInfo(output).suffix() + u')'));
-    RETURN_IF_ERROR(
-        require(QFileInfo(directory).isDir(), quoted(directory) + " is not a directory"));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(QFileInfo(directory).isDir(), quoted(directory) + " is not a directory"));
+    QD_TRY(require(
         !(QFileInfo(output).absoluteDir().canonicalPath() + u'/')
              .startsWith(QDir(directory).canonicalPath() + u'/'),
         "the output file must be outside the layout"));
@@ -37,7 +36,7 @@ Result<QString> validateOne(const QString &path, const QString &type, QStringLis
     const bool isDirectory = QFileInfo(path).isDir();
     if (type == u"manifest" || (type.isEmpty() && !isDirectory && !path.endsWith(u".aci"))) {
         const auto text = readTextFile(path, images::kMaxDocumentBytes);
-        RETURN_IF_ERROR(text);
+        QD_TRY(text);
         if (images::parseDocument(*text, path).value_or(QJsonDocument())[u"acKind"] ==
             u"PodManifest"_qs)
             return parsePodManifest(*text, &warnings).map([](const auto &) {
@@ -47,7 +46,7 @@ Result<QString> validateOne(const QString &path, const QString &type, QStringLis
             return u"ImageManifest"_qs;
         });
     }
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         type.isEmpty() || type == (isDirectory ? u"layout" : u"appimage"),
         "it is not of type " + quoted(type)));
     return readAci(path).map([&](const Aci &aci) {
@@ -93,7 +92,7 @@ Result<int> printDiscovery(const CommandLine &line)
 Result<int> printAciManifest(const CommandLine &line)
 {
     const auto aci = readAci(line.value({}));
-    RETURN_IF_ERROR(aci);
+    QD_TRY(aci);
     printManifest(line, decodeText(aci->manifestText).value_or(""));
     return 0;
 }
@@ -130,11 +129,11 @@ ImageManifest layerManifest(const DockerImage &image, const ImageManifest &whole
 Result<int> convertDockerImage(const CommandLine &line)
 {
     const QString source = line.value({});
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         line.value("image").isEmpty() || !source.startsWith(u"docker://"),
         "--image is only for files"));
     const auto image = loadDockerImage(line.settings, source, line.value("image"), ".");
-    RETURN_IF_ERROR(image);
+    QD_TRY(image);
     const ImageManifest whole = convertManifest(*image);
     const bool squashes = !line.isSet("nosquash") || image->layers.isEmpty();
     const CommandLine overwriting{{{"overwrite", "true"}}};
@@ -142,13 +141,13 @@ Result<int> convertDockerImage(const CommandLine &line)
     for (qsizetype i = 0; i < (squashes ? 1 : image->layers.size()); ++i) {
         const ImageManifest manifest = squashes ? whole : layerManifest(*image, whole, i);
         const QByteArray text = manifestJson(api::toMap(manifest));
-        RETURN_IF_ERROR(parseImageManifest(text));
+        QD_TRY(parseImageManifest(text));
         files.append(
             QString(manifest.name).replace(u'/', u'-') + u'-' +
             valueOf(manifest.labels, "version") + ".aci");
         if (line.settings.debug)
             printNote("Writing " + files.last());
-        RETURN_IF_ERROR(createOutput(overwriting, files.last(), [&](const QString &path) {
+        QD_TRY(createOutput(overwriting, files.last(), [&](const QString &path) {
             return writeImage(
                 squashes ? image->layers : image->layers.mid(i, 1), text, path, ImageFormat::Gzip);
         }));

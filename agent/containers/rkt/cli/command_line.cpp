@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/cli/command_line.h"
 
-#include "agent/containers/images/files.h"
 #include "agent/containers/rkt/engine/manifest.h"
 #include "shared/options/go_parser.h"
 
@@ -154,7 +153,7 @@ parseCommandLine(const Program &program, const QStringList &arguments, const Sub
                 line.words.append({"--", rest.takeFirst()});
             parser = options::GoParser(rest.mid(1));
         } else {
-            RETURN_IF_ERROR(
+            QD_TRY(
                 optionWord(token, specs).map([&](const Word &word) { line.words.append(word); }));
         }
     }
@@ -169,7 +168,7 @@ Result<void> applyGlobalOptions(CommandLine &line)
     QStringList skipped =
         line.values("insecure-options").join(u',').split(u',', Qt::SkipEmptyParts);
     for (const QString &check : std::as_const(skipped))
-        RETURN_IF_ERROR(require(
+        QD_TRY(require(
             matchesWhole(check, "none|image|tls|http|name|all"),
             "unknown insecure option " + quoted(check)));
     if (line.isSet("insecure-skip-verify") || line.isSet("insecure"))
@@ -271,12 +270,12 @@ Result<int> createOutput(
 {
     if (QFileInfo::exists(path) && !line.isSet("overwrite"))
         return fail(code::conflict, "Target file exists (try --overwrite)");
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !QFileInfo::exists(path) || QFileInfo(path).isFile(), path + " is not a regular file"));
     const auto scratch = makeScratch(QFileInfo(path).path());
-    RETURN_IF_ERROR(scratch);
-    RETURN_IF_ERROR(write(**scratch + "/output"));
-    return images::renamePath(**scratch + "/output", path).map([] { return 0; });
+    QD_TRY(scratch);
+    QD_TRY(write(**scratch + "/output"));
+    return renamePath(**scratch + "/output", path).map([] { return 0; });
 }
 
 } // namespace qd::appc

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/containers/images/files.h"
 #include "agent/containers/rkt/cli/commands.h"
 #include "agent/containers/rkt/download.h"
 #include "agent/containers/rkt/keystore.h"
@@ -40,7 +39,7 @@ Result<void> reviewKey(const CommandLine &line, const QString &location, const P
                              (line.settings.trustsKeysFromHttps && !line.settings.allowsHttp &&
                               location.startsWith(u"https://"));
     const auto isAccepted = skipsReview ? true : askToTrust();
-    RETURN_IF_ERROR(isAccepted);
+    QD_TRY(isAccepted);
     if (!*isAccepted) {
         printLine("Not trusting \"" + location + u'"');
         return {};
@@ -59,18 +58,17 @@ Result<int> trustKeys(const CommandLine &line)
 {
     const QString prefix = line.value("prefix");
     QStringList locations = line.operands();
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !line.settings.skipsTls && !line.settings.skipsSignature,
         "--insecure-skip-verify cannot be used with trust"));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !prefix.isEmpty() || line.isSet("root"), "--root required for non-prefixed (root) keys"));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         prefix.isEmpty() || !line.isSet("root"), "--root and --prefix usage mutually exclusive"));
-    RETURN_IF_ERROR(
+    QD_TRY(
         require(!prefix.contains(u"://"), "--prefix must not contain a URL scheme, omit https://"));
-    RETURN_IF_ERROR(
-        require(prefix.isEmpty() || isIdentifier(prefix), "invalid prefix " + quoted(prefix)));
-    RETURN_IF_ERROR(require(!prefix.isEmpty() || !locations.isEmpty(), "--root needs a key"));
+    QD_TRY(require(prefix.isEmpty() || isIdentifier(prefix), "invalid prefix " + quoted(prefix)));
+    QD_TRY(require(!prefix.isEmpty() || !locations.isEmpty(), "--root needs a key"));
     if (locations.isEmpty()) {
         const auto found = discover(line.settings, {prefix}, true);
         if (!found)
@@ -83,9 +81,9 @@ Result<int> trustKeys(const CommandLine &line)
         const auto keys = (isFile ? readFileBytes(location, kMaxOpenPgpBytes)
                                   : downloadSecurely(line.settings, location, kMaxOpenPgpBytes))
                               .and_then(parsePublicKeys);
-        RETURN_IF_ERROR(keys);
+        QD_TRY(keys);
         for (const PublicKey &key : *keys)
-            RETURN_IF_ERROR(reviewKey(line, location, key));
+            QD_TRY(reviewKey(line, location, key));
     }
     return 0;
 }
@@ -151,7 +149,7 @@ Result<StoredImage> imageOperand(const CommandLine &line)
 Result<int> printImageManifest(const CommandLine &line)
 {
     const auto image = imageOperand(line);
-    RETURN_IF_ERROR(image);
+    QD_TRY(image);
     printManifest(line, image->record.manifest.toUtf8());
     return 0;
 }
@@ -159,7 +157,7 @@ Result<int> printImageManifest(const CommandLine &line)
 Result<int> exportImage(const CommandLine &line)
 {
     const auto image = imageOperand(line);
-    RETURN_IF_ERROR(image);
+    QD_TRY(image);
     return createOutput(line, line.value({}), [&](const QString &path) -> Result<void> {
         return copyFile(Store(line.settings.dataDirectory).blobPath(*image), path);
     });
@@ -176,21 +174,20 @@ Result<int> unpackImage(const CommandLine &line, bool withDependencies)
                 return findByName(images, wanted);
             });
         });
-    RETURN_IF_ERROR(tree);
+    QD_TRY(tree);
     const QFileInfo output(QDir::cleanPath(QFileInfo(line.value({})).absoluteFilePath()));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !line.value({}).isEmpty() && output.canonicalFilePath() != u"/",
         "the output directory must not be /"));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !output.exists() || line.isSet("overwrite"), "output directory exists (try --overwrite)"));
     const auto scratch = makeScratch(output.path());
-    RETURN_IF_ERROR(scratch);
+    QD_TRY(scratch);
     const QString image = **scratch + "/image";
-    RETURN_IF_ERROR(makeDirectory(image, 0755));
-    RETURN_IF_ERROR(store.render(*tree, image));
-    RETURN_IF_ERROR(removeTree(output.filePath()));
-    return images::renamePath(
-               line.isSet("rootfs-only") ? image + "/rootfs" : image, output.filePath())
+    QD_TRY(makeDirectory(image, 0755));
+    QD_TRY(store.render(*tree, image));
+    QD_TRY(removeTree(output.filePath()));
+    return renamePath(line.isSet("rootfs-only") ? image + "/rootfs" : image, output.filePath())
         .map([] { return 0; });
 }
 
@@ -213,8 +210,8 @@ Result<int> removeImages(const CommandLine &line)
     const Store store(line.settings.dataDirectory);
     const auto lock = store.lock(LOCK_EX);
     const auto used = usedByPods(line.settings);
-    RETURN_IF_ERROR(lock);
-    RETURN_IF_ERROR(used);
+    QD_TRY(lock);
+    QD_TRY(used);
     int failures = 0;
     for (const QString &word : line.operands()) {
         const auto removed =
@@ -244,19 +241,18 @@ Result<int> collectTrees(const CommandLine &line)
     const Store store(line.settings.dataDirectory);
     const auto lock = store.lock(LOCK_EX);
     const auto used = usedByPods(line.settings);
-    RETURN_IF_ERROR(lock);
-    RETURN_IF_ERROR(used);
+    QD_TRY(lock);
+    QD_TRY(used);
     // A tree that is only partly deleted must not keep its name.
     for (const QString &name : directoryEntries(store.trees())) {
         if (used->contains(name))
             continue;
-        RETURN_IF_ERROR(removeTree(store.scratch() + u'/' + name));
-        RETURN_IF_ERROR(
-            images::renamePath(store.trees() + u'/' + name, store.scratch() + u'/' + name));
+        QD_TRY(removeTree(store.scratch() + u'/' + name));
+        QD_TRY(renamePath(store.trees() + u'/' + name, store.scratch() + u'/' + name));
         printLine("rkt: removed treestore " + quoted(name));
     }
     for (const QString &name : directoryEntries(store.scratch()))
-        RETURN_IF_ERROR(removeTree(store.scratch() + u'/' + name));
+        QD_TRY(removeTree(store.scratch() + u'/' + name));
     return 0;
 }
 
@@ -265,7 +261,7 @@ Result<int> installDataDirectory(const CommandLine &line)
     const group *const owner = getgrnam("rkt");
     if (owner == nullptr)
         return fail(code::notFound, "the group rkt does not exist (try groupadd rkt)");
-    RETURN_IF_ERROR(Store(line.settings.dataDirectory).lock(LOCK_SH));
+    QD_TRY(Store(line.settings.dataDirectory).lock(LOCK_SH));
     for (const char *name : {"", "/cas", "/pods", "/tmp"}) {
         const QByteArray path = QFile::encodeName(line.settings.dataDirectory + name);
         if (chown(path, 0, owner->gr_gid) != 0 || chmod(path, 0750) != 0)

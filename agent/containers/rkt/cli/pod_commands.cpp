@@ -2,9 +2,9 @@
 #include "agent/containers/rkt/cli/commands.h"
 #include "agent/containers/rkt/metadata_service.h"
 #include "agent/containers/rkt/stage1.h"
+#include "shared/options/go_duration.h"
 
 #include <QFileInfo>
-#include <QRegularExpression>
 
 namespace qd::appc {
 namespace {
@@ -33,7 +33,7 @@ Result<int> printPods(const CommandLine &line)
 
 void waitForUnlock(const Pod &pod)
 {
-    (void)lockDirectory(pod.path(), LOCK_SH);
+    ignore(lockDirectory(pod.path(), LOCK_SH));
 }
 
 Result<int> printPodStatus(const CommandLine &line)
@@ -43,7 +43,7 @@ Result<int> printPodStatus(const CommandLine &line)
         waitForUnlock(*pod);
         pod = findPod(line.settings.dataDirectory, pod->uuid);
     }
-    RETURN_IF_ERROR(pod);
+    QD_TRY(pod);
     printLine("state=" + pod->state());
     if (pod->isRunning())
         printLine("networks=" + pod->networks());
@@ -63,18 +63,17 @@ Result<int> enterPod(const CommandLine &line)
 {
     QStringList command = line.operands();
     const auto pod = findPod(line.settings.dataDirectory, command.takeFirst());
-    RETURN_IF_ERROR(pod);
-    RETURN_IF_ERROR(
-        require(pod->isRunning(), "Pod " + quoted(pod->uuid) + " isn't currently running"));
+    QD_TRY(pod);
+    QD_TRY(require(pod->isRunning(), "Pod " + quoted(pod->uuid) + " isn't currently running"));
     const QList<AppRecord> &apps = pod->record.apps;
     QStringList names;
     for (const AppRecord &app : apps)
         names.append(app.name);
     const qsizetype index =
         names.indexOf(line.value("app", names.size() == 1 ? names.first() : QString()));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         index >= 0, "specify app using \"rkt enter --app= ...\"; the pod has " + names.join(", ")));
-    RETURN_IF_ERROR(
+    QD_TRY(
         require(apps[index].pid > 0, "app " + quoted(names[index]) + " isn't currently running"));
     if (command.value(0) == u"--")
         command.removeFirst();
@@ -96,10 +95,10 @@ forEachNamedPod(const CommandLine &line, const std::function<Result<void>(Pod &)
 {
     QStringList names = line.operands();
     for (const QString &file : line.values("uuid-file"))
-        RETURN_IF_ERROR(readTextFile(file, kMaxConfigFileBytes).map([&](const QByteArray &text) {
+        QD_TRY(readTextFile(file, kMaxConfigFileBytes).map([&](const QByteArray &text) {
             names.append(text.trimmed());
         }));
-    RETURN_IF_ERROR(require(!names.isEmpty(), "specify a UUID or --uuid-file"));
+    QD_TRY(require(!names.isEmpty(), "specify a UUID or --uuid-file"));
     int status = 0;
     for (const QString &name : std::as_const(names)) {
         auto pod = findPod(line.settings.dataDirectory, name);
@@ -126,7 +125,7 @@ Result<int> stopPods(const CommandLine &line)
     return forEachNamedPod(line, [&line](const Pod &pod) -> Result<void> {
         if (pod.state() == u"exited")
             return {};
-        RETURN_IF_ERROR(require(
+        QD_TRY(require(
             pod.isRunning() && pod.record.pid > 0,
             "Pod " + quoted(pod.uuid) + " isn't currently running"));
         if (kill(pod.record.pid, line.isSet("force") ? kKillPodSignal : SIGTERM) != 0 &&
@@ -140,13 +139,9 @@ Result<int> stopPods(const CommandLine &line)
 /// A duration in Go's syntax, such as "1h30m".
 Result<qint64> parseDurationMs(const QString &text)
 {
-    static const QMap<QString, double> units{{"ms", 1}, {"s", 1e3}, {"m", 6e4}, {"h", 36e5}};
     if (!matchesWhole(text, R"(0|(\d{1,9}(\.\d+)?(ms|s|m|h)){1,4})"))
         return invalid("invalid duration " + quoted(text) + "; expected one such as 30m or 1h30m");
-    double total = 0;
-    for (const auto &part : QRegularExpression("([0-9.]+)([a-z]+)").globalMatch(text))
-        total += part.captured(1).toDouble() * units[part.captured(2)];
-    return qint64(total);
+    return qint64(options::parseGoDurationMs(text).value_or(0)); // "0" has no unit
 }
 
 Result<void> collectPod(Pod &pod, const QString &grace, qint64 graceMs, qint64 expiryMs)
@@ -161,8 +156,8 @@ Result<void> collectPod(Pod &pod, const QString &grace, qint64 graceMs, qint64 e
     if (!pod.phase.endsWith(u"garbage"))
         printLine("Moving pod " + quoted(pod.uuid) + " to garbage");
     if (pod.phase == u"run") {
-        RETURN_IF_ERROR(releaseEndedPod(pod));
-        RETURN_IF_ERROR(pod.moveTo("exited-garbage"));
+        QD_TRY(releaseEndedPod(pod));
+        QD_TRY(pod.moveTo("exited-garbage"));
     }
     if (pod.phase == u"exited-garbage" && !isOlderThan(graceMs)) {
         printNote(
@@ -178,8 +173,8 @@ Result<int> collectPods(const CommandLine &line)
     const QString grace = line.value("grace-period", "30m0s");
     const auto graceMs = parseDurationMs(grace);
     const auto expiryMs = parseDurationMs(line.value("expire-prepared", "24h"));
-    RETURN_IF_ERROR(graceMs);
-    RETURN_IF_ERROR(expiryMs);
+    QD_TRY(graceMs);
+    QD_TRY(expiryMs);
     int status = 0;
     for (Pod &pod : listPods(line.settings.dataDirectory)) {
         const auto done = collectPod(pod, grace, *graceMs, *expiryMs);
@@ -196,7 +191,7 @@ Result<int> serveMetadata(const CommandLine &line)
 {
     const quint16 port =
         line.value("listen-port", QString::number(kDefaultMetadataPort)).toUShort();
-    RETURN_IF_ERROR(require(port != 0, "--listen-port must be in the range 1-65535"));
+    QD_TRY(require(port != 0, "--listen-port must be in the range 1-65535"));
     return runMetadataService(port).map([] { return 0; });
 }
 

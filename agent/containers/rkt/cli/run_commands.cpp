@@ -29,7 +29,7 @@ Result<Volume> parseVolumeOption(const QString &text)
 {
     const auto values = parseKeyValues(
         "name=" + text, {"name", "kind", "source", "readOnly", "mode", "uid", "gid"});
-    RETURN_IF_ERROR(values);
+    QD_TRY(values);
     const QString readOnly = values->value("readOnly");
     if (!matchesWhole(
             readOnly + u' ' + values->value("uid") + u' ' + values->value("gid"),
@@ -48,19 +48,17 @@ Result<void> applyPodOption(PodRequest &request, const Word &word)
 {
     const QString &value = word.value;
     if (word.name == u"volume") {
-        RETURN_IF_ERROR(parseVolumeOption(value).map(
+        QD_TRY(parseVolumeOption(value).map(
             [&](const Volume &volume) { request.manifest.volumes.append(volume); }));
     } else if (word.name == u"port") {
         const QString port = value.section(u':', -1);
-        RETURN_IF_ERROR(
-            require(value.contains(u':'), quoted(value) + " is not in name:port format"));
-        RETURN_IF_ERROR(
-            require(port.toUShort() != 0, quoted(port) + " is not a valid port number"));
+        QD_TRY(require(value.contains(u':'), quoted(value) + " is not in name:port format"));
+        QD_TRY(require(port.toUShort() != 0, quoted(port) + " is not a valid port number"));
         request.manifest.ports.append(
             {value.section(u':', 0, 0), port.toUShort(),
              value.count(u':') > 1 ? value.section(u':', 1, -2) : QString()});
     } else if (word.name == u"set-env") {
-        RETURN_IF_ERROR(require(value.indexOf(u'=') > 0, "--set-env needs NAME=VALUE"));
+        QD_TRY(require(value.indexOf(u'=') > 0, "--set-env needs NAME=VALUE"));
         request.environment.append({value.section(u'=', 0, 0), value.section(u'=', 1)});
     } else if (word.name.startsWith(u"stage1-") && value != kStage1Name) {
         return fail(
@@ -86,11 +84,11 @@ Result<QList<AppRequest>> parseApps(const CommandLine &line)
             apps.append({.image = word.value, .mounts = commonMounts});
         } else if (word.name == u"mount") {
             const auto values = parseKeyValues(word.value, {"volume", "target"});
-            RETURN_IF_ERROR(values);
+            QD_TRY(values);
             (apps.isEmpty() ? commonMounts : apps.last().mounts)
                 .append({values->value("volume"), values->value("target")});
         } else if (word.name == u"--" || fields.contains(word.name)) {
-            RETURN_IF_ERROR(require(
+            QD_TRY(require(
                 !apps.isEmpty(), "--signature, --exec, --name and -- must follow an image"));
             if (word.name == u"--")
                 apps.last().arguments.append(word.value);
@@ -105,11 +103,11 @@ Result<PodRequest> parsePodRequest(const CommandLine &line)
 {
     const auto apps = parseApps(line);
     const auto policy = fetchPolicy(line);
-    RETURN_IF_ERROR(apps);
-    RETURN_IF_ERROR(policy);
+    QD_TRY(apps);
+    QD_TRY(policy);
     PodRequest request{.apps = *apps, .policy = *policy, .usesOverlay = !line.isSet("no-overlay")};
     for (const Word &word : line.words)
-        RETURN_IF_ERROR(applyPodOption(request, word));
+        QD_TRY(applyPodOption(request, word));
     const auto environment = line.isSet("inherit-env") ? QProcessEnvironment::systemEnvironment()
                                                        : QProcessEnvironment();
     for (const QString &name : environment.keys())
@@ -120,7 +118,7 @@ Result<PodRequest> parsePodRequest(const CommandLine &line)
                    !apps->isEmpty(), "must provide at least one image or specify the pod manifest")
             .map([&] { return request; });
     for (const char *name : {"", "volume", "mount", "port", "set-env", "inherit-env"})
-        RETURN_IF_ERROR(require(
+        QD_TRY(require(
             line.values(name).isEmpty(),
             "--pod-manifest excludes images, volumes, ports and variables"));
     QStringList warnings;
@@ -128,7 +126,7 @@ Result<PodRequest> parsePodRequest(const CommandLine &line)
         readFileBytes(file, images::kMaxDocumentBytes).and_then([&](const QByteArray &text) {
             return parsePodManifest(text, &warnings);
         });
-    RETURN_IF_ERROR(manifest);
+    QD_TRY(manifest);
     printWarnings(warnings);
     request.manifest = *manifest;
     return request;
@@ -147,12 +145,12 @@ Result<void> applyStartOptions(const CommandLine &line, PodRecord &record)
     record.address = network.section(u'=', 1);
     record.interactive = line.isSet("interactive");
     record.registers = line.isSet("mds-register");
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !record.interactive || record.apps.size() <= 1,
         "interactive option only supports one image"));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         !record.registers || network != u"none", "--mds-register does not work with --net=none"));
-    RETURN_IF_ERROR(require(
+    QD_TRY(require(
         record.sandbox.ports.isEmpty() || network.startsWith(u"default"),
         "--port needs the default network"));
     return nativeruntime::findRunc().map([](const QString &) {});
@@ -173,7 +171,7 @@ QString ownUnit()
 Result<int> startPod(const CommandLine &line, LockedPod &locked)
 {
     Pod &pod = locked.pod;
-    RETURN_IF_ERROR(applyStartOptions(line, pod.record));
+    QD_TRY(applyStartOptions(line, pod.record));
     // A pod that was killed may still hold the address or the ports.
     for (Pod &other : listPods(line.settings.dataDirectory)) {
         if (const auto released = other.isLocked ? Result<void>() : releaseEndedPod(other);
@@ -190,8 +188,8 @@ Result<int> startPod(const CommandLine &line, LockedPod &locked)
     pod.record.pid = getpid();
     pod.record.unit = ownUnit();
     pod.record.ownsUnit = qEnvironmentVariableIntValue("SYSTEMD_EXEC_PID") == getpid();
-    RETURN_IF_ERROR(pod.save());
-    RETURN_IF_ERROR(pod.moveTo("run"));
+    QD_TRY(pod.save());
+    QD_TRY(pod.moveTo("run"));
     if (line.settings.debug)
         printNote(
             "Setting up stage1\nWrote filesystem to " + pod.path() + "\nPivoting to filesystem " +
@@ -206,10 +204,10 @@ Result<int> runPod(const CommandLine &line)
 {
     PodRecord trial{.apps = QList<AppRecord>(line.operands().size())};
     trial.sandbox.ports = line.values("port");
-    RETURN_IF_ERROR(applyStartOptions(line, trial));
+    QD_TRY(applyStartOptions(line, trial));
     auto locked = parsePodRequest(line).and_then(
         [&](const PodRequest &request) { return preparePod(line.settings, request); });
-    RETURN_IF_ERROR(locked);
+    QD_TRY(locked);
     return startPod(line, *locked);
 }
 
@@ -217,8 +215,8 @@ Result<int> prepareOnly(const CommandLine &line)
 {
     auto locked = parsePodRequest(line).and_then(
         [&](const PodRequest &request) { return preparePod(line.settings, request); });
-    RETURN_IF_ERROR(locked);
-    RETURN_IF_ERROR(locked->pod.moveTo("prepared"));
+    QD_TRY(locked);
+    QD_TRY(locked->pod.moveTo("prepared"));
     printLine(locked->pod.uuid);
     return 0;
 }
@@ -226,14 +224,14 @@ Result<int> prepareOnly(const CommandLine &line)
 Result<int> runPrepared(const CommandLine &line)
 {
     const auto pod = findPod(line.settings.dataDirectory, line.value({}));
-    RETURN_IF_ERROR(pod);
+    QD_TRY(pod);
     auto lock = pod->lock();
     if (!lock || pod->phase != u"prepared" || pod->record.apps.isEmpty())
         return fail(code::conflict, "pod " + quoted(pod->uuid) + " is not prepared");
     const Fetcher fetcher(line.settings, StorePolicy::StoreOnly);
     for (const AppRecord &app : pod->record.verified ? pod->record.apps : QList<AppRecord>()) {
         for (const QString &id : app.imageIds)
-            RETURN_IF_ERROR(fetcher.findStored(id));
+            QD_TRY(fetcher.findStored(id));
     }
     LockedPod locked{*pod, std::move(*lock)};
     return startPod(line, locked);
@@ -242,9 +240,8 @@ Result<int> runPrepared(const CommandLine &line)
 Result<int> continueAsStage1(const CommandLine &line)
 {
     const auto pod = findPod(line.settings.dataDirectory, line.value({}));
-    RETURN_IF_ERROR(pod);
-    RETURN_IF_ERROR(
-        require(pod->isRunning() && pod->record.pid == getpid(), "only rkt run starts stage1"));
+    QD_TRY(pod);
+    QD_TRY(require(pod->isRunning() && pod->record.pid == getpid(), "only rkt run starts stage1"));
     fcntl(qEnvironmentVariableIntValue("RKT_LOCK_FD"), F_SETFD, FD_CLOEXEC);
     prctl(PR_SET_NAME, "rkt");
     return runStage1(*pod);
@@ -255,12 +252,12 @@ Result<int> fetchImages(const CommandLine &line)
     const auto apps = parseApps(line);
     const auto policy = fetchPolicy(line);
     const auto lock = Store(line.settings.dataDirectory).lock(LOCK_SH);
-    RETURN_IF_ERROR(apps);
-    RETURN_IF_ERROR(policy);
-    RETURN_IF_ERROR(lock);
+    QD_TRY(apps);
+    QD_TRY(policy);
+    QD_TRY(lock);
     for (const AppRequest &app : *apps) {
         const auto tree = Fetcher(line.settings, *policy).fetch(app.image, app.signature);
-        RETURN_IF_ERROR(tree);
+        QD_TRY(tree);
         printLine(tree->last().image.key(line.isSet("full") ? 64 : 32));
     }
     return 0;

@@ -2,6 +2,7 @@
 #include "agent/containers/rkt/engine/manifest.h"
 
 #include "agent/containers/images/engine/documents.h"
+#include "shared/base/json_text.h"
 #include "shared/os/text_file.h"
 
 #include <QJsonArray>
@@ -34,9 +35,9 @@ Result<Manifest> decodeManifest(const QByteArray &text, const QString &kind, QSt
 {
     const auto document = decodeText(text).and_then(
         [](const QByteArray &json) { return images::parseDocument(json, "the manifest"); });
-    RETURN_IF_ERROR(document);
+    QD_TRY(document);
     auto manifest = api::fromCbor<Manifest>(QCborMap::fromJsonObject(document->object()));
-    RETURN_IF_ERROR(manifest);
+    QD_TRY(manifest);
     if (manifest->acKind != kind)
         return invalid("acKind must be " + kind);
     if (!matchesWhole(manifest->acVersion, R"(\d{1,9}\.\d{1,9}\.\d{1,9}([-+][-+.\w]{1,64})?)"))
@@ -73,16 +74,16 @@ Result<void> checkAppSection(const App &app)
         return invalid("app.user and app.group are required");
     if (!app.workingDirectory.isEmpty() && !app.workingDirectory.startsWith(u'/'))
         return invalid("app.workingDirectory must be an absolute path");
-    RETURN_IF_ERROR(checkNames(app.eventHandlers, "event handler", [](const QString &name) {
+    QD_TRY(checkNames(app.eventHandlers, "event handler", [](const QString &name) {
         return name == u"pre-start" || name == u"post-stop";
     }));
     for (const EventHandler &handler : app.eventHandlers)
-        RETURN_IF_ERROR(require(!handler.exec.isEmpty(), handler.name + " has no exec"));
-    RETURN_IF_ERROR(checkNames(app.environment, "environment variable", [](const QString &name) {
+        QD_TRY(require(!handler.exec.isEmpty(), handler.name + " has no exec"));
+    QD_TRY(checkNames(app.environment, "environment variable", [](const QString &name) {
         return matchesWhole(name, "[A-Za-z_][A-Za-z0-9_.-]*");
     }));
-    RETURN_IF_ERROR(checkNames(app.isolators, "isolator", isIdentifier));
-    RETURN_IF_ERROR(checkNames(app.mountPoints, "mount point", isAcName));
+    QD_TRY(checkNames(app.isolators, "isolator", isIdentifier));
+    QD_TRY(checkNames(app.mountPoints, "mount point", isAcName));
     for (const Port &port : app.ports) {
         if (port.port < 1 || port.count < 0 || port.count > kMaxPortNumber + 1 - port.port ||
             port.port > kMaxPortNumber)
@@ -120,21 +121,21 @@ QJsonValue withoutEmptyFields(const QJsonValue &value)
 Result<ImageManifest> parseImageManifest(const QByteArray &text, QStringList *warnings)
 {
     auto image = decodeManifest<ImageManifest>(text, "ImageManifest", warnings);
-    RETURN_IF_ERROR(image);
+    QD_TRY(image);
     if (!isIdentifier(image->name))
         return invalid("name must be an AC identifier, but is " + quoted(image->name));
-    RETURN_IF_ERROR(checkLabelList(image->labels));
+    QD_TRY(checkLabelList(image->labels));
     if (valueOf(image->labels, "os").isEmpty() && !valueOf(image->labels, "arch").isEmpty())
         return invalid("the label arch requires the label os");
-    RETURN_IF_ERROR(checkNames(image->annotations, "annotation", isIdentifier));
+    QD_TRY(checkNames(image->annotations, "annotation", isIdentifier));
     if (image->app)
-        RETURN_IF_ERROR(checkAppSection(*image->app));
+        QD_TRY(checkAppSection(*image->app));
     for (const Dependency &dependency : std::as_const(image->dependencies)) {
         if (!isIdentifier(dependency.imageName))
             return invalid("invalid dependency name " + quoted(dependency.imageName));
         if (!matchesWhole(dependency.imageID, "(sha512-[0-9a-f]{32,128})?"))
             return invalid("invalid dependency imageID " + quoted(dependency.imageID));
-        RETURN_IF_ERROR(checkLabelList(dependency.labels));
+        QD_TRY(checkLabelList(dependency.labels));
     }
     return image;
 }
@@ -142,13 +143,13 @@ Result<ImageManifest> parseImageManifest(const QByteArray &text, QStringList *wa
 Result<PodManifest> parsePodManifest(const QByteArray &text, QStringList *warnings)
 {
     auto pod = decodeManifest<PodManifest>(text, "PodManifest", warnings);
-    RETURN_IF_ERROR(pod);
-    RETURN_IF_ERROR(checkPodManifest(*pod));
+    QD_TRY(pod);
+    QD_TRY(checkPodManifest(*pod));
     for (const PodApp &app : std::as_const(pod->apps)) {
         if (!app.image.id.startsWith(u"sha512-"))
             return invalid("app " + quoted(app.name) + " must name its image by id");
         if (app.app)
-            RETURN_IF_ERROR(checkAppSection(*app.app));
+            QD_TRY(checkAppSection(*app.app));
     }
     return pod;
 }
@@ -168,23 +169,14 @@ Result<void> checkPodManifest(const PodManifest &pod)
                 " must have kind=host and an absolute source, or kind=empty and optionally an "
                 "octal mode, a uid and a gid");
     }
-    RETURN_IF_ERROR(checkNames(pod.volumes, "volume", isAcName));
-    RETURN_IF_ERROR(checkNames(pod.annotations, "annotation", isIdentifier));
+    QD_TRY(checkNames(pod.volumes, "volume", isAcName));
+    QD_TRY(checkNames(pod.annotations, "annotation", isIdentifier));
     return checkNames(pod.apps, "app", isAcName);
 }
 
 QByteArray manifestJson(const QCborMap &manifest)
 {
-    return QJsonDocument(withoutEmptyFields(manifest.toJsonObject()).toObject())
-        .toJson(QJsonDocument::Compact);
-}
-
-bool matchesWhole(const QString &text, const char *pattern)
-{
-    thread_local QHash<const char *, QRegularExpression> compiled; // by the literal's address
-    if (!compiled.contains(pattern))
-        compiled[pattern].setPattern(QRegularExpression::anchoredPattern(QString(pattern)));
-    return compiled[pattern].match(text).hasMatch();
+    return compactJson(withoutEmptyFields(manifest.toJsonObject()).toObject());
 }
 
 bool isIdentifier(const QString &text)

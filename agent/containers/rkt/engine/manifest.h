@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/containers/rkt/engine/errors.h"
+#include "shared/base/string_utils.h"
 #include "shared/protocol/api/wire.h"
 
 #include <QJsonValue>
@@ -162,8 +163,6 @@ Result<void> checkPodManifest(const PodManifest &pod);
 /// Compact JSON without the empty optional fields.
 QByteArray manifestJson(const QCborMap &manifest);
 
-/// Whether all of `text` matches the regular expression.
-bool matchesWhole(const QString &text, const char *pattern);
 /// Lower-case words joined by one of "-._~/". It is safe as a relative path.
 bool isIdentifier(const QString &text);
 /// Lower-case words joined by "-".

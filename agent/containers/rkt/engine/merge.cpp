@@ -122,9 +122,9 @@ Result<void> checkLayout(const QList<Entry> &entries)
             return invalid("unrecognized file path in layout: " + quoted(entry.path));
         isDirectory.insert(entry.path, entry.isDirectory);
     }
-    RETURN_IF_ERROR(require(isDirectory.contains("manifest"), "no image manifest found in layout"));
-    RETURN_IF_ERROR(require(isDirectory.size() > 1, "no rootfs found in layout"));
-    RETURN_IF_ERROR(require(isDirectory.value("rootfs", true), "rootfs is not a directory"));
+    QD_TRY(require(isDirectory.contains("manifest"), "no image manifest found in layout"));
+    QD_TRY(require(isDirectory.size() > 1, "no rootfs found in layout"));
+    QD_TRY(require(isDirectory.value("rootfs", true), "rootfs is not a directory"));
     for (const Entry &entry : entries) {
         QByteArray parent = parentPath(entry.path);
         while (!parent.isEmpty() && !isDirectory.contains(parent))

@@ -43,7 +43,7 @@ Result<QByteArray> removeArmor(const QByteArray &bytes)
         } else if (block && line.startsWith("-----END PGP ")) {
             const auto decoded =
                 QByteArray::fromBase64Encoding(*block, QByteArray::AbortOnBase64DecodingErrors);
-            RETURN_IF_ERROR(require(bool(decoded), "openpgp: invalid armor"));
+            QD_TRY(require(bool(decoded), "openpgp: invalid armor"));
             packets += *decoded;
             block.reset();
         } else if (block && !line.contains(':') && !(line.startsWith('=') && line.size() == 5)) {
@@ -159,7 +159,7 @@ Result<void> checkValidity(const QByteArray &packets, const Signer &signer, cons
     KeyState *current = &primary;
     for (qsizetype at = 0; at < packets.size();) {
         const auto packet = readPacket(packets, at);
-        RETURN_IF_ERROR(packet);
+        QD_TRY(packet);
         if (packet->tag == kPublicKey || packet->tag == kPublicSubkey) {
             current = &keys[keyFingerprint(packet->body).value_or(QString())];
             current->created = bigEndianAt(packet->body, 1, 4);
@@ -187,16 +187,16 @@ Result<QList<PublicKey>> parsePublicKeys(const QByteArray &bytes)
     if (bytes.size() > kMaxOpenPgpBytes)
         return fail(sizeLimitError(kMaxOpenPgpBytes));
     const auto data = removeArmor(bytes);
-    RETURN_IF_ERROR(data);
+    QD_TRY(data);
     QList<PublicKey> keys;
     for (qsizetype at = 0; at < data->size();) {
         const auto packet = readPacket(*data, at);
-        RETURN_IF_ERROR(packet);
+        QD_TRY(packet);
         if (packet->tag == kSecretKey)
             return invalid("openpgp: this is a secret key; export the public key");
         if (packet->tag == kPublicKey || (packet->tag == kPublicSubkey && !keys.isEmpty())) {
             const auto fingerprint = keyFingerprint(packet->body);
-            RETURN_IF_ERROR(fingerprint);
+            QD_TRY(fingerprint);
             if (packet->tag == kPublicKey)
                 keys.append(PublicKey{*fingerprint});
             else

@@ -31,10 +31,10 @@ Result<void> applyResource(AppRecord &record, const Isolator &isolator, const QS
     const bool isCpu = isolator.name == u"resource/cpu";
     const auto request = isolatorAmount(isolator.value[u"request"], isCpu, acVersion);
     const auto limit = isolatorAmount(isolator.value[u"limit"], isCpu, acVersion);
-    RETURN_IF_ERROR(request);
-    RETURN_IF_ERROR(limit);
-    RETURN_IF_ERROR(require(*request > 0 || *limit > 0, "it has neither a request nor a limit"));
-    RETURN_IF_ERROR(require(*limit == 0 || *request <= *limit, "its request exceeds its limit"));
+    QD_TRY(request);
+    QD_TRY(limit);
+    QD_TRY(require(*request > 0 || *limit > 0, "it has neither a request nor a limit"));
+    QD_TRY(require(*limit == 0 || *request <= *limit, "its request exceeds its limit"));
     if (isCpu) {
         record.cpuRequestMillicores = std::min(*request, maxMillicores);
         record.launch.limits.cpuMillicores = std::min(*limit, maxMillicores);
@@ -58,12 +58,12 @@ Result<bool> applyIsolator(AppRecord &record, const Isolator &isolator, const QS
     const bool retains = isolator.name == u"os/linux/capabilities-retain-set";
     if (!retains && isolator.name != u"os/linux/capabilities-remove-set")
         return false;
-    RETURN_IF_ERROR(require(isolator.value[u"set"].isArray(), "it needs a list named set"));
+    QD_TRY(require(isolator.value[u"set"].isArray(), "it needs a list named set"));
     if (retains)
         process.capabilities.clear();
     for (const auto &item : isolator.value[u"set"].toArray()) {
         const QString name = item.toString();
-        RETURN_IF_ERROR(require(
+        QD_TRY(require(
             name == name.toUpper() && unitfile::capabilityFrom(name).has_value(),
             "unknown capability " + quoted(name)));
         process.capabilities.removeAll(name);
@@ -116,7 +116,7 @@ planAppMounts(const PodManifest &pod, const PodApp &member, const App &app)
         const bool isDeclared = point != app.mountPoints.end();
         const auto target =
             containers::parsePath(isDeclared ? point->path : mount.path, "mount path");
-        RETURN_IF_ERROR(target);
+        QD_TRY(target);
         const bool isExplicit = i < member.mounts.size();
         if (mounts.contains(*target) && !isExplicit)
             continue;
@@ -170,10 +170,10 @@ Result<AppRecord> planApp(
         return invalid("app " + quoted(member.name) + " has no exec; specify one with --exec");
     const auto directory = containers::parsePath(u'/' + app.workingDirectory, "working directory");
     const auto mounts = planAppMounts(pod, member, app);
-    RETURN_IF_ERROR(directory);
-    RETURN_IF_ERROR(mounts);
+    QD_TRY(directory);
+    QD_TRY(mounts);
     // Old versions of runc leak descriptors of host directories (CVE-2024-21626).
-    RETURN_IF_ERROR(require(!directory->startsWith(u"/proc/"), "workingDirectory is below /proc"));
+    QD_TRY(require(!directory->startsWith(u"/proc/"), "workingDirectory is below /proc"));
     QStringList environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"};
     for (const NameValue &variable : app.environment)
         environment.append(variable.name + u'=' + variable.value);
@@ -189,7 +189,7 @@ Result<AppRecord> planApp(
     record.launch.readOnlyRoot = member.readOnlyRootFS;
     for (const EventHandler &handler : app.eventHandlers)
         (handler.name == u"pre-start" ? record.preStart : record.postStop) = handler.exec;
-    RETURN_IF_ERROR(applyIsolators(record, app, acVersion, warnings));
+    QD_TRY(applyIsolators(record, app, acVersion, warnings));
     for (const Port &port : app.ports) {
         for (int i = 0; port.socketActivated && i < std::max(port.count, 1); ++i) {
             if (record.sockets.size() == kMaxPodPorts || !matchesWhole(port.protocol, "tcp|udp"))
@@ -218,9 +218,8 @@ Result<QStringList> planPorts(const PodManifest &pod)
                 (exposed.hostIP.isEmpty() ? QString() : exposed.hostIP + u':') +
                 QStringLiteral("%1:%2/").arg(exposed.hostPort + i).arg(port.port + i) +
                 port.protocol);
-            RETURN_IF_ERROR(containers::parsePort(published.last()));
-            RETURN_IF_ERROR(
-                require(published.size() <= kMaxPodPorts, "more than 256 published ports"));
+            QD_TRY(containers::parsePort(published.last()));
+            QD_TRY(require(published.size() <= kMaxPodPorts, "more than 256 published ports"));
         }
     }
     return published;

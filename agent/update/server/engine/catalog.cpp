@@ -2,6 +2,7 @@
 #include "agent/update/server/engine/catalog.h"
 
 #include "agent/update/disk/version.h"
+#include "shared/base/invalid.h"
 
 #include <QRegularExpression>
 #include <QTimeZone>
@@ -67,18 +68,16 @@ Result<void> applyPolicy(RolloutPolicy &policy, const api::GroupChange &change)
         {"timeoutSeconds", policy.timeoutSeconds, change.timeoutSeconds, 1, maxSeconds}};
     for (const auto &number : numbers) {
         if (number.value && (*number.value < number.min || *number.value > number.max))
-            return fail(
-                code::badInput, QStringLiteral("Invalid %1 %2; expected %3 to %4")
-                                    .arg(number.name)
-                                    .arg(*number.value)
-                                    .arg(number.min)
-                                    .arg(number.max));
+            return invalid(QStringLiteral("Invalid %1 %2; expected %3 to %4")
+                               .arg(number.name)
+                               .arg(*number.value)
+                               .arg(number.min)
+                               .arg(number.max));
         number.target = number.value.value_or(number.target);
     }
     const QString zone = change.timeZone.value_or(QString());
     if (!zone.isEmpty() && !QTimeZone::isTimeZoneIdAvailable(zone.toUtf8()))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Unknown time zone \"%1\"; expected a name such as Europe/Berlin")
                 .arg(zone.left(kMaxGroupNameLength)));
     policy.timeZone = change.timeZone.value_or(policy.timeZone);
@@ -122,8 +121,7 @@ Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QS
     if (const auto version = parseVersion(release.version); !version)
         return fail(version.error());
     if (!isToken(release.board))
-        return fail(
-            code::badInput,
+        return invalid(
             "Invalid board; expected a name such as amd64-usr, of up to 64 characters including "
             "the name of an extra file");
     const auto *const known = findRelease(catalog, release.board, release.version);
@@ -173,9 +171,7 @@ Result<void> removeRelease(Catalog &catalog, const api::ReleaseId &id)
 Result<void> setChannel(Catalog &catalog, const api::ChannelChange &change, qint64 nowMs)
 {
     if (!isToken(change.name))
-        return fail(
-            code::badInput,
-            "Invalid channel name; expected up to 64 letters, digits, dots and hyphens");
+        return invalid("Invalid channel name; expected up to 64 letters, digits, dots and hyphens");
     if (const auto known = checkPublished(catalog, change.version.value_or(QString())); !known)
         return known;
     if (change.next == change.name)

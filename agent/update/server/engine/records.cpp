@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/engine/records.h"
 
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
 
 #include <QJsonDocument>
@@ -27,7 +28,7 @@ QString extraFileName(const QString &board)
 QByteArray encodeFields(QCborMap fields)
 {
     fields.insert(QStringLiteral("formatVersion"), kRecordFormat);
-    return QJsonDocument(fields.toJsonObject()).toJson(QJsonDocument::Compact);
+    return compactJson(fields.toJsonObject());
 }
 
 Result<QCborMap> decodeFields(const QByteArray &json)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/containers/images/async.h"
 #include "agent/containers/images/engine/documents.h"
 #include "agent/containers/images/engine/eviction.h"
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/images/engine/registries.h"
 #include "agent/containers/images/tool.h"
+#include "shared/async/notifier.h"
+#include "shared/async/shared_tasks.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>

@@ -2,6 +2,7 @@
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/container_files.h"
 #include "agent/containers/native/root_directory.h"
+#include "shared/os/files.h"
 #include "tests/support/proof.h"
 
 #include <QDir>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/containers/images/progress_stream.h"
+#include "agent/cluster/control/progress_stream.h"
 
-#include "agent/containers/images/files.h"
-#include "agent/containers/images/transfers.h"
-#include "shared/protocol/api/json_lines.h"
+#include "agent/cluster/control/disk_space.h"
+#include "shared/async/file_worker.h"
+#include "shared/os/files.h"
 
-namespace qd::images {
+namespace qd::control {
 
 ProgressStream::ProgressStream(std::shared_ptr<rpc::Stream> stream, QObject *parent)
     : QObject(parent)
@@ -24,27 +24,20 @@ ProgressStream::~ProgressStream()
     m_task.cancel();
 }
 
-void ProgressStream::run(Task<api::ImageProgress> task)
+void ProgressStream::finish(const Result<QByteArray> &lastLine)
 {
-    m_task = std::move(task).spawn(this, [this](const Result<api::ImageProgress> &last) {
-        if (last) {
-            m_stream->write(api::toJsonLine(*last));
-            m_stream->end();
-        } else {
-            m_stream->abort(last.error());
-            deleteLater();
-        }
-    });
+    if (!lastLine) {
+        m_stream->abort(lastLine.error());
+        return deleteLater();
+    }
+    m_stream->write(*lastLine);
+    m_stream->end();
 }
 
-void ProgressStream::report(const api::ImageProgress &progress)
-{
-    constexpr qsizetype maxQueuedBytes = 64 * 1024;
-    if (m_stream->queued() < maxQueuedBytes)
-        m_stream->write(api::toJsonLine(progress));
-}
-
-Task<> ProgressStream::receive(QString path, qint64 sizeBytes, Transfer *transfer)
+// NOLINTBEGIN(performance-unnecessary-value-param): a coroutine
+Task<> ProgressStream::receive(
+    std::shared_ptr<const QString> path, qint64 sizeBytes, std::function<void(qint64)> progress)
+// NOLINTEND(performance-unnecessary-value-param)
 {
     QTimer stalled;
     stalled.setSingleShot(true);
@@ -52,7 +45,7 @@ Task<> ProgressStream::receive(QString path, qint64 sizeBytes, Transfer *transfe
     connect(
         &stalled, &QTimer::timeout, this, [this] { m_inputArrived.notify(); },
         Qt::QueuedConnection);
-    transfer->report("Receiving", 0, sizeBytes);
+    progress(0);
     for (qint64 received = 0; received < sizeBytes;) {
         stalled.start();
         while (m_input.isEmpty() && stalled.isActive())
@@ -64,16 +57,16 @@ Task<> ProgressStream::receive(QString path, qint64 sizeBytes, Transfer *transfe
         if (received > sizeBytes)
             break;
         auto write = onWorker<void>([path, bytes](const CancelFlag &) {
-            return appendToFile(path, bytes).and_then([&] { return checkFreeSpace(path, 0); });
+            return appendToFile(*path, bytes).and_then([&] { return checkFreeSpace(*path, 0); });
         });
         if (const auto written = co_await write; !written)
             co_return written;
         m_stream->consumed(bytes.size());
-        transfer->report("Receiving", received, sizeBytes);
+        progress(received);
         if (received == sizeBytes && m_input.isEmpty())
             co_return {};
     }
     co_return fail(code::badInput, "the client sent more data than it announced");
 }
 
-} // namespace qd::images
+} // namespace qd::control

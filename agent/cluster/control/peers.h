@@ -6,14 +6,14 @@
 #include "shared/async/task.h"
 #include "shared/protocol/api/method.h"
 
-namespace qd::images {
+namespace qd::control {
 
 /// For calls that take as long as a transfer. The link's pings detect a lost node.
 inline constexpr int kNoDeadline = 0;
 inline constexpr int kPeerDeadlineMs = 60'000;
 
 Task<QCborMap> callPeer(
-    control::NodeLinks *links, const QString &node, const char *method, const QCborMap &params,
+    NodeLinks *links, const QString &node, const char *method, const QCborMap &params,
     int deadlineMs);
 
 template <class Reply>
@@ -25,19 +25,19 @@ Task<Reply> decodeReply(Task<QCborMap> call)
     co_return api::fromCbor<Reply>(*reply);
 }
 
-/// Fails with code::unsupported if that node runs no containers.
+/// Fails with code::unsupported if that node's agent is too old to serve the method.
 template <class Request, class Reply>
 Task<Reply> callPeer(
-    const control::NodeLookup &nodes, const QString &node,
-    const api::Method<Request, Reply> &method, const Request &request, int deadlineMs)
+    const NodeLookup &nodes, const QString &node, const api::Method<Request, Reply> &method,
+    const Request &request, int deadlineMs)
 {
     return decodeReply<Reply>(
         callPeer(&nodes.links(), node, method.name, api::toMap(request), deadlineMs));
 }
 
 /// The machine IDs of the other members.
-QStringList peersOf(const control::NodeLookup &nodes);
+QStringList peersOf(const NodeLookup &nodes);
 /// The same without the workers.
-QStringList votingPeersOf(const control::NodeLookup &nodes);
+QStringList votingPeersOf(const NodeLookup &nodes);
 
-} // namespace qd::images
+} // namespace qd::control

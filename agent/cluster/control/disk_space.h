@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+namespace qd::control {
+
+struct DiskSpace {
+    qint64 freeBytes = 0;
+    qint64 totalBytes = 0;
+
+    /// What images and releases may take. The rest keeps the cluster store above its low-space
+    /// alarm.
+    qint64 usableBytes() const
+    {
+        return freeBytes - std::min(qint64(768) << 20, totalBytes / 100 * 15);
+    }
+};
+
+DiskSpace diskSpace(const QString &path);
+/// code::noSpace unless `bytes` more of the file system of `path` are usable.
+Result<void> checkFreeSpace(const QString &path, qint64 bytes);
+
+} // namespace qd::control

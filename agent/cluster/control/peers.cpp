@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cluster/control/peers.h"
+
+#include "shared/net/rpc/unknown_method.h"
+
+namespace qd::control {
+
+Task<QCborMap> callPeer(
+    NodeLinks *links, const QString &node, const char *method, const QCborMap &params,
+    int deadlineMs)
+{
+    return fromCallback<QCborMap>([=](const auto &done) {
+        links->call(node, method, params, deadlineMs, [done](const Result<QCborMap> &reply) {
+            const bool isTooOld = !reply && rpc::isUnknownMethod(reply.error());
+            done(
+                isTooOld ? fail(code::unsupported, "its agent is too old to store images") : reply);
+        });
+    });
+}
+
+QStringList peersOf(const NodeLookup &nodes)
+{
+    QStringList peers;
+    for (const Member &member : nodes.members()) {
+        if (member.nodeId != nodes.self())
+            peers.append(member.nodeId);
+    }
+    return peers;
+}
+
+QStringList votingPeersOf(const NodeLookup &nodes)
+{
+    QStringList peers;
+    for (const Member &member : nodes.members()) {
+        if (member.nodeId != nodes.self() && !member.worker)
+            peers.append(member.nodeId);
+    }
+    return peers;
+}
+
+} // namespace qd::control
