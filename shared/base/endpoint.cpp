@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/endpoint.h"
 
+#include "shared/base/invalid.h"
+
 #include <QUrl>
 #include <algorithm>
 
@@ -19,21 +21,17 @@ Result<Endpoint> endpointFromUrl(const QString &url)
     const QString text = url.trimmed();
     const QUrl parsed(text, QUrl::StrictMode);
     if (!parsed.isValid() && !text.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("parse \"%1\": %2").arg(text, parsed.errorString()));
+        return invalid(QStringLiteral("parse \"%1\": %2").arg(text, parsed.errorString()));
     const QString scheme = parsed.scheme();
     if (scheme != QLatin1String("http") && scheme != QLatin1String("https"))
-        return fail(
-            code::badInput, QStringLiteral("URL scheme must be http or https: %1").arg(text));
+        return invalid(QStringLiteral("URL scheme must be http or https: %1").arg(text));
     if (parsed.port(0) == 0 || parsed.host().isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("URL address does not have the form \"host:port\": %1").arg(text));
     if (!parsed.path().isEmpty())
-        return fail(code::badInput, QStringLiteral("URL must not contain a path: %1").arg(text));
+        return invalid(QStringLiteral("URL must not contain a path: %1").arg(text));
     if (parsed.hasQuery() || parsed.hasFragment() || !parsed.userInfo().isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("URL must contain only a scheme, host and port: %1").arg(text));
     return Endpoint{scheme, parsed.host(), quint16(parsed.port())};
 }
@@ -48,7 +46,7 @@ Result<QList<Endpoint>> endpointsFromUrls(const QStringList &urls)
         out.append(*endpoint);
     }
     if (out.isEmpty())
-        return fail(code::badInput, QStringLiteral("no valid URLs given"));
+        return invalid(QStringLiteral("no valid URLs given"));
     std::sort(out.begin(), out.end(), [](const Endpoint &one, const Endpoint &other) {
         return one.url() < other.url();
     });

@@ -28,6 +28,17 @@ QString formatSize(qint64 bytes)
     return QLocale::c().formattedDataSize(bytes, 1);
 }
 
+int hexDigit(char c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    if (c >= 'a' && c <= 'f')
+        return c - 'a' + 10;
+    if (c >= 'A' && c <= 'F')
+        return c - 'A' + 10;
+    return -1;
+}
+
 QString hex64(quint64 number)
 {
     return QStringLiteral("%1").arg(number, 16, 16, QLatin1Char('0'));

@@ -16,6 +16,8 @@ bool isPathWithin(const QString &path, const QString &directory);
 /// For example "1.5 MiB", in every locale.
 QString formatSize(qint64 bytes);
 
+/// The value of a hexadecimal digit of either case; -1 for any other character.
+int hexDigit(char c);
 /// Sixteen lower-case hexadecimal digits.
 QString hex64(quint64 number);
 /// The SHA-256 digest in lower-case hexadecimal.

@@ -45,8 +45,6 @@ LocalCa::LocalCa(Setup setup, Registry &registry, const Clock &clock)
     , m_clock(clock)
     , m_authority(fail(code::internal, QStringLiteral("The CA is not loaded")))
 {
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, this, &LocalCa::reconcile);
     connect(&m_registry, &Registry::changed, this, &LocalCa::reconcileSoon);
 }
 

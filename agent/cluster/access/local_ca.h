@@ -3,6 +3,7 @@
 
 #include "agent/cluster/access/registry.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/security/pki_folder.h"
 
 #include <QObject>
@@ -65,7 +66,7 @@ private:
     control::NodeLinks *m_links = nullptr;
     security::Credentials m_credentials;
     Result<security::Authority> m_authority;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { reconcile(); }};
     TaskHandle m_task;
     bool m_changedMeanwhile = false;
     QString m_lastError;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/access/records.h"
 
+#include "shared/base/json_text.h"
 #include "shared/net/security/trust.h"
 
 #include <QCborMap>
-#include <QJsonDocument>
-#include <QJsonObject>
 
 namespace qd::access {
 namespace {
@@ -24,7 +23,7 @@ struct StoredCa {
 template <class Record>
 QByteArray recordToJson(const Record &record)
 {
-    return QJsonDocument(api::toMap(record).toJsonObject()).toJson(QJsonDocument::Compact);
+    return compactJson(api::toMap(record).toJsonObject());
 }
 
 template <class Record>

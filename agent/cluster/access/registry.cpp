@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/access/registry.h"
 
+#include "agent/store/client/operations.h"
 #include "shared/base/log.h"
 
 #include <algorithm>
@@ -14,29 +15,6 @@ const QString kKeyPrefix = QStringLiteral("/_qd/access/keys/");
 constexpr int kMaxWriteAttempts = 8;
 constexpr std::chrono::milliseconds kMirrorPoll{5};
 constexpr int kMaxMirrorPolls = 400;
-
-bool isMissing(const Error &error)
-{
-    return error.code == store::etcdErrorCode(100);
-}
-
-bool isLostRace(const Error &error)
-{
-    return isMissing(error) || error.code == store::etcdErrorCode(101) ||
-           error.code == store::etcdErrorCode(105);
-}
-
-/// A write that succeeds only if the key's modified index is `index`; 0: the key does not exist.
-store::WriteRequest conditionalWrite(const QString &key, const QByteArray &value, quint64 index)
-{
-    store::WriteRequest request;
-    request.key = key;
-    request.value = value;
-    request.prevIndex = index;
-    if (index == 0)
-        request.prevExist = false;
-    return request;
-}
 
 quint64 newestIndex(const store::Node &node)
 {
@@ -52,10 +30,10 @@ Registry::Registry(store::StoreClient &store, std::function<Roster()> roster)
     : m_store(store)
     , m_roster(std::move(roster))
     , m_mirror(
-          store, {.key = kRootKey},
-          {.reset = [this](const store::Node *root) { reset(root); },
-           .changed = [this](const store::Event &event) { apply(event); },
-           .interrupted = {}})
+          store, kRootKey,
+          {.put = [this](const store::Node &node) { load(node); },
+           .remove = [this](const QString &key) { unload(key); },
+           .changed = [this] { Q_EMIT changed(); }})
 {
 }
 
@@ -92,21 +70,8 @@ void Registry::selectCa()
     m_state.caReplaced = m_ca.history.size() > 1;
 }
 
-void Registry::reset(const store::Node *root)
-{
-    m_state.keys.clear();
-    m_storedCa.reset();
-    m_storedCaIndex = 0;
-    if (root)
-        load(*root);
-    selectCa();
-    Q_EMIT changed();
-}
-
 void Registry::load(const store::Node &node)
 {
-    for (const store::Node &child : node.children)
-        load(child);
     if (node.key == kCaKey) {
         const auto record = decodeCaRecord(node.value);
         m_storedCaIndex = node.modifiedIndex;
@@ -124,43 +89,22 @@ void Registry::load(const store::Node &node)
     }
 }
 
-void Registry::apply(const store::Event &event)
+void Registry::unload(const QString &key)
 {
-    if (store::isRemoval(event)) {
-        const QString removed = event.node.key + u'/';
-        m_state.keys.removeIf([&](const QHash<QString, KeyRecord>::iterator &it) {
-            return QString(kKeyPrefix + it.key() + u'/').startsWith(removed);
-        });
-        if (QString(kCaKey + u'/').startsWith(removed)) {
-            m_storedCa.reset();
-            m_storedCaIndex = 0;
-            selectCa();
-        }
-    } else {
-        load(event.node);
+    m_state.keys.removeIf([&](const QHash<QString, KeyRecord>::iterator &it) {
+        return store::isAtOrBelow(kKeyPrefix + it.key(), key);
+    });
+    if (store::isAtOrBelow(kCaKey, key)) {
+        m_storedCa.reset();
+        m_storedCaIndex = 0;
+        selectCa();
     }
-    Q_EMIT changed();
-}
-
-Task<store::Event> Registry::read(QString key)
-{
-    store::GetRequest request;
-    request.key = std::move(key);
-    request.recursive = true;
-    request.quorum = true;
-    return fromCallback<store::Event>([this, request](auto done) { m_store.get(request, done); });
-}
-
-Task<store::Event> Registry::write(store::WriteRequest request)
-{
-    return fromCallback<store::Event>(
-        [this, request = std::move(request)](auto done) { m_store.write(request, done); });
 }
 
 Task<> Registry::sync()
 {
-    const auto listing = co_await read(kRootKey);
-    if (!listing && !isMissing(listing.error()))
+    const auto listing = co_await store::quorumList(m_store, kRootKey);
+    if (!isOkOrKeyNotFound(listing))
         co_return fail(listing.error());
     const quint64 index = listing ? newestIndex(listing->node) : 0;
     for (int polls = 0; !m_mirror.isReady() || m_mirror.index() < index; ++polls) {
@@ -172,44 +116,35 @@ Task<> Registry::sync()
     co_return {};
 }
 
-Task<> Registry::update(QString key, Edit edit)
+Task<> Registry::update(const QString &key, Edit edit)
 {
     const QString path = kKeyPrefix + key;
-    for (int attempt = 1;; ++attempt) {
-        const auto stored = co_await read(path);
-        if (!stored && !isMissing(stored.error()))
-            co_return fail(stored.error());
-        const auto before = stored ? decodeKeyRecord(stored->node.value) : KeyRecord();
+    const auto editRecord =
+        [path, edit = std::move(edit)](const Result<QByteArray> &stored) -> Result<QByteArray> {
+        const auto before = stored ? decodeKeyRecord(*stored) : KeyRecord();
         if (!before)
-            co_return fail(before.error().during(QStringLiteral("Cannot read %1").arg(path)));
+            return fail(before.error().during(QStringLiteral("Cannot read %1").arg(path)));
         KeyRecord after = *before;
-        if (auto edited = edit(after); !edited || after == *before)
-            co_return edited;
-        const auto request =
-            conditionalWrite(path, encode(after), stored ? stored->node.modifiedIndex : 0);
-        const auto written = co_await write(request);
-        if (written)
-            co_return {};
-        if (!isLostRace(written.error()) || attempt == kMaxWriteAttempts)
-            co_return fail(written.error());
-    }
+        QD_TRY(edit(after));
+        return after == *before ? stored.value_or(QByteArray()) : encode(after);
+    };
+    return store::editKey(m_store, path, editRecord, {.maxAttempts = kMaxWriteAttempts});
 }
 
 Task<> Registry::remove(QString key)
 {
-    store::WriteRequest request;
-    request.kind = store::WriteRequest::Kind::Delete;
-    request.key = kKeyPrefix + key;
-    const auto removed = co_await write(request);
-    if (!removed && !isMissing(removed.error()))
+    const auto request = store::deleteRequest(kKeyPrefix + key);
+    const auto removed = co_await store::write(m_store, request);
+    if (!isOkOrKeyNotFound(removed))
         co_return fail(removed.error());
     co_return {};
 }
 
 Task<> Registry::replaceCa(CaRecord record)
 {
-    const auto request = conditionalWrite(kCaKey, encode(record), m_storedCaIndex);
-    const auto written = co_await write(request);
+    const auto request =
+        store::ifUnchanged(store::putRequest(kCaKey, encode(record)), m_storedCaIndex);
+    const auto written = co_await store::write(m_store, request);
     if (written)
         co_return {};
     if (isLostRace(written.error()))

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/cluster/access/policy.h"
-#include "agent/store/client/mirror.h"
+#include "agent/store/client/key_mirror.h"
 #include "shared/async/task.h"
 
 #include <QObject>
@@ -33,7 +33,7 @@ public:
     /// Gets the stored record, or a default one with an empty `kind`. It may run several times.
     using Edit = std::function<Result<void>(KeyRecord &)>;
     /// An atomic read-modify-write. Writes nothing if `edit` changes nothing.
-    Task<> update(QString key, Edit edit);
+    Task<> update(const QString &key, Edit edit);
     Task<> remove(QString key);
     /// Fails with code::conflict if the stored CA has changed since ca() was read.
     Task<> replaceCa(CaRecord record);
@@ -42,12 +42,9 @@ Q_SIGNALS:
     void changed();
 
 private:
-    void reset(const store::Node *root);
     void load(const store::Node &node);
-    void apply(const store::Event &event);
+    void unload(const QString &key);
     void selectCa();
-    Task<store::Event> read(QString key);
-    Task<store::Event> write(store::WriteRequest request);
 
     store::StoreClient &m_store;
     std::function<Roster()> m_roster;
@@ -56,7 +53,7 @@ private:
     CaRecord m_ownCa;
     std::optional<CaRecord> m_storedCa;
     quint64 m_storedCaIndex = 0;
-    store::Mirror m_mirror;
+    store::KeyMirror m_mirror;
 };
 
 } // namespace qd::access

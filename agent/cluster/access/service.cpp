@@ -26,12 +26,10 @@ Service::Service(LocalCa::Setup setup, const Cluster &cluster)
     , m_ca(std::move(setup), m_registry, cluster.clock)
     , m_rows(&AccessEntry::id)
 {
-    m_publishTimer.setSingleShot(true);
     const auto publishSoon = [this] {
         if (!m_publishTimer.isActive())
             m_publishTimer.start(kPublishDelayMs);
     };
-    connect(&m_publishTimer, &QTimer::timeout, this, &Service::publish);
     connect(&m_rosterTimer, &QTimer::timeout, &m_registry, &Registry::refreshRoster);
     connect(&m_seenTimer, &QTimer::timeout, this, [this] {
         noteConnections();

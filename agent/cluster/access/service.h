@@ -5,6 +5,7 @@
 #include "agent/cluster/access/local_ca.h"
 #include "agent/cluster/access/registry.h"
 #include "agent/cluster/access/worker_access.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/methods.h"
 
 #include <QObject>
@@ -82,7 +83,7 @@ private:
     rpc::Collection<AccessEntry> m_rows;
     QTimer m_rosterTimer;
     QTimer m_seenTimer;
-    QTimer m_publishTimer;
+    SingleShotTimer m_publishTimer{[this] { publish(); }};
     QObject m_calls; ///< owns the running handlers; declared last, so they are cancelled first
 };
 

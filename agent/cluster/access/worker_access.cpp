@@ -2,12 +2,13 @@
 #include "agent/cluster/access/worker_access.h"
 
 #include "agent/cluster/control/control_service.h"
+#include "agent/store/client/operations.h"
+#include "shared/base/invalid.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/verify.h"
 
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <QRegularExpression>
 
 namespace qd::access {
@@ -40,11 +41,6 @@ api::WorkerToken tokenOf(const store::Node &node, const QString &currentCa)
     return token;
 }
 
-bool isUnknownKey(const Result<store::Event> &event)
-{
-    return !event && event.error().code == store::etcdErrorCode(100);
-}
-
 /// These values end up in certificates, keys, logs and other nodes' host files.
 Result<void>
 validateWorker(const QString &machineId, const QString &name, const QString &address, qint64 port)
@@ -56,9 +52,8 @@ validateWorker(const QString &machineId, const QString &name, const QString &add
     if (id.match(machineId).hasMatch() && host.match(name).hasMatch() && !ip.isNull() &&
         ip.toString() == address && port > 0 && port <= 65'535)
         return {};
-    return fail(
-        code::badInput, QStringLiteral("A worker needs a machine ID of 32 hex digits, a host name "
-                                       "as its name, an IP address and a control port."));
+    return invalid(QStringLiteral("A worker needs a machine ID of 32 hex digits, a host name "
+                                  "as its name, an IP address and a control port."));
 }
 
 /// Without host names: a worker must not be able to pose as a server to other software.
@@ -101,26 +96,13 @@ WorkerAccess::WorkerAccess(
     connect(&m_followTimer, &QTimer::timeout, this, &WorkerAccess::answerFollowers);
 }
 
-Task<store::Event> WorkerAccess::read(QString key)
-{
-    const store::GetRequest request{.key = std::move(key), .quorum = true};
-    return fromCallback<store::Event>([this, request](auto done) { m_store.get(request, done); });
-}
-
-Task<store::Event> WorkerAccess::write(store::WriteRequest request)
-{
-    return fromCallback<store::Event>(
-        [this, request = std::move(request)](auto done) { m_store.write(request, done); });
-}
-
 Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
 {
     const qint64 ttl = request.ttl.value_or(kDefaultWorkerTokenSeconds);
     const QString name = request.name.value_or(QString());
     if (ttl < 0 || ttl > kMaxWorkerTokenSeconds || name.size() > kMaxTokenNameChars)
-        co_return fail(
-            code::badInput, QStringLiteral("A token's TTL must be from 0 to 10 years, and its name "
-                                           "at most 64 characters."));
+        co_return invalid(QStringLiteral("A token's TTL must be from 0 to 10 years, and its name "
+                                         "at most 64 characters."));
     const auto existing = co_await listTokens();
     if (!existing)
         co_return fail(existing.error());
@@ -139,13 +121,10 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
         {"name", name},
         {"ca", security::keyId(root)},
         {"created", now.toSecsSinceEpoch()}};
-    store::WriteRequest put;
-    put.key = control::kWorkerTokens + u'/' + security::JoinToken::secretName(token.secret);
-    put.value = QJsonDocument(record).toJson(QJsonDocument::Compact);
-    put.ttlGiven = ttl > 0;
-    if (ttl > 0)
-        put.ttl = ttl;
-    if (const auto stored = co_await write(put); !stored)
+    const QString key =
+        control::kWorkerTokens + u'/' + security::JoinToken::secretName(token.secret);
+    const auto put = store::putRequest(key, compactJson(record), ttl);
+    if (const auto stored = co_await store::write(m_store, put); !stored)
         co_return fail(stored.error().during(QStringLiteral("Cannot store the token")));
     const api::IssuedToken issued{token.text(), ttl > 0 ? now.addSecs(ttl) : QDateTime()};
     co_return issued;
@@ -156,8 +135,8 @@ Task<QList<store::Node>> WorkerAccess::readReusableTokens()
     QList<store::Node> tokens;
     const QStringList directories{control::kWorkerTokens, control::kTokens};
     for (const QString &directory : directories) {
-        const auto stored = co_await read(directory);
-        if (isUnknownKey(stored))
+        const auto stored = co_await store::quorumGet(m_store, directory);
+        if (isKeyNotFound(stored))
             continue;
         if (!stored)
             co_return fail(stored.error());
@@ -187,8 +166,7 @@ Task<> WorkerAccess::revokeToken(QString id)
     const auto stored = co_await readReusableTokens();
     if (!stored)
         co_return fail(stored.error());
-    store::WriteRequest removal;
-    removal.kind = store::WriteRequest::Kind::Delete;
+    store::WriteRequest removal = store::deleteRequest({});
     for (const store::Node &node : *stored) {
         if (tokenIdOf(node) == id)
             removal.key = node.key;
@@ -197,7 +175,7 @@ Task<> WorkerAccess::revokeToken(QString id)
         co_return fail(
             code::notFound,
             QStringLiteral("No reusable token has this ID. `qdctl token list` shows the IDs."));
-    if (const auto removed = co_await write(removal); !removed)
+    if (const auto removed = co_await store::write(m_store, removal); !removed)
         co_return fail(removed.error());
     co_return {};
 }
@@ -207,8 +185,8 @@ Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
     const QString name =
         security::JoinToken::secretName(QByteArray::fromHex(request.secret.toLatin1()));
     const QString key = control::kWorkerTokens + u'/' + name;
-    const auto stored = co_await read(key);
-    if (!stored && !isUnknownKey(stored))
+    const auto stored = co_await store::quorumGet(m_store, key);
+    if (!isOkOrKeyNotFound(stored))
         co_return fail(stored.error());
     if (!stored || !tokenOf(stored->node, m_registry.state().currentCa).valid)
         co_return fail(
@@ -217,8 +195,7 @@ Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
                            "kind. Create one with `qdctl cluster token --kind worker`."));
     for (const control::Member &voter : m_directory.voters().members()) {
         if (voter.nodeId == request.machineId)
-            co_return fail(
-                code::badInput,
+            co_return invalid(
                 QStringLiteral("The machine %1 is already a member.").arg(request.machineId));
     }
     co_return co_await enroll(request);

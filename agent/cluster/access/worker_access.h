@@ -46,8 +46,6 @@ private:
     void answerFollowers();
     Result<api::WorkerCertificate> renew(const rpc::Caller &caller) const;
     api::VoterSet voterSet() const;
-    Task<store::Event> read(QString key);
-    Task<store::Event> write(store::WriteRequest request);
 
     Registry &m_registry;
     const LocalCa &m_ca;

@@ -4,8 +4,10 @@
 #include "agent/cluster/config/external_etcd.h"
 #include "agent/cluster/config/fleet_options.h"
 #include "shared/base/host_port.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/time_span.h"
 #include "shared/options/go_parser.h"
+#include "shared/os/files.h"
 
 #include <QFile>
 #include <QHostAddress>
@@ -32,11 +34,10 @@ Result<void> wholeNumber(T &target, const QString &value, qint64 least, qint64 m
     bool ok = false;
     const qint64 number = value.toLongLong(&ok);
     if (!ok || number < least || number > most)
-        return fail(
-            code::badInput, QStringLiteral("\"%1\" is not a whole number from %2 to %3")
-                                .arg(value)
-                                .arg(least)
-                                .arg(most));
+        return invalid(QStringLiteral("\"%1\" is not a whole number from %2 to %3")
+                           .arg(value)
+                           .arg(least)
+                           .arg(most));
     target = T(number);
     return {};
 }
@@ -44,7 +45,7 @@ Result<void> wholeNumber(T &target, const QString &value, qint64 least, qint64 m
 Result<void> text(QString &target, const QString &value)
 {
     if (value.isEmpty())
-        return fail(code::badInput, QStringLiteral("the value is empty"));
+        return invalid(QStringLiteral("the value is empty"));
     target = value;
     return {};
 }
@@ -53,7 +54,7 @@ Result<void> address(QString &target, const QString &value)
 {
     const auto parsed = parseHostPort(value, 0);
     if (!parsed || parsed->port != 0 || QHostAddress(parsed->host).isNull())
-        return fail(code::badInput, QStringLiteral("\"%1\" is not an IP address").arg(value));
+        return invalid(QStringLiteral("\"%1\" is not an IP address").arg(value));
     target = parsed->host;
     return {};
 }
@@ -62,8 +63,7 @@ Result<void> addressWithPort(QString &target, const QString &value)
 {
     const auto parsed = parseHostPort(value, 0);
     if (!value.isEmpty() && (!parsed || parsed->port == 0 || QHostAddress(parsed->host).isNull()))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("\"%1\" is not an IP address with a port, such as 0.0.0.0:8000")
                 .arg(value));
     target = parsed ? formatHostPort(parsed->host, parsed->port) : QString();
@@ -74,9 +74,7 @@ Result<void> machineId(QString &target, const QString &value)
 {
     static const QRegularExpression form(QStringLiteral("^[0-9a-f]{32}$"));
     if (!form.match(value).hasMatch())
-        return fail(
-            code::badInput,
-            QStringLiteral("\"%1\" is not a machine ID (32 hex digits)").arg(value));
+        return invalid(QStringLiteral("\"%1\" is not a machine ID (32 hex digits)").arg(value));
     target = value;
     return {};
 }
@@ -85,8 +83,7 @@ Result<void> unitEngine(QString &target, const QString &value)
 {
     const bool isOwn = value == QLatin1String("unitd");
     if (!isOwn && value != QLatin1String("systemd") && !value.startsWith(QLatin1Char('/')))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("invalid value \"%1\"; expected unitd, systemd or a socket path")
                 .arg(value));
     target = isOwn ? QString() : value;
@@ -101,8 +98,7 @@ Result<void> metadata(QMap<QString, QString> &target, const QString &value)
     for (const QString &pair : pairs) {
         const qsizetype equals = pair.indexOf(QLatin1Char('='));
         if (equals <= 0)
-            return fail(
-                code::badInput, QStringLiteral("\"%1\" is not of the form key=value").arg(pair));
+            return invalid(QStringLiteral("\"%1\" is not of the form key=value").arg(pair));
         target.insert(pair.left(equals).trimmed(), pair.mid(equals + 1).trimmed());
     }
     return {};
@@ -119,9 +115,7 @@ Result<void> seconds(int &target, const QString &value)
 
 QString machineIdOfThisMachine()
 {
-    QFile file(QStringLiteral("/etc/machine-id"));
-    return file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readAll()).trimmed()
-                                          : QString();
+    return QString::fromLatin1(readOrEmpty(QStringLiteral("/etc/machine-id"))).trimmed();
 }
 
 Result<QMap<QString, Given>>
@@ -137,9 +131,9 @@ readFlags(const QStringList &words, QMap<QString, QString> *files, QStringList *
     for (options::GoParser parser(words); !parser.atEnd();) {
         const options::Token token = parser.next(specs);
         if (token.kind == Kind::UnknownOption)
-            return fail(code::badInput, QStringLiteral("unknown option --%1").arg(token.name));
+            return invalid(QStringLiteral("unknown option --%1").arg(token.name));
         if (token.kind == Kind::MissingValue)
-            return fail(code::badInput, QStringLiteral("--%1 needs a value").arg(token.name));
+            return invalid(QStringLiteral("--%1 needs a value").arg(token.name));
         if (token.kind != Kind::Option)
             rest->append(token.text);
         else if (kDefaultFiles.contains(token.name))
@@ -302,8 +296,7 @@ Result<void> localAccess(Config &config, const QString &value)
     config.openLocalAccess = value == QLatin1String("open");
     if (config.openLocalAccess || value == QLatin1String("restricted"))
         return {};
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("Invalid value \"%1\"; expected \"restricted\" or \"open\"").arg(value));
 }
 
@@ -336,9 +329,8 @@ QList<Setting> accessSettings()
 Result<void> oneOf(QString &target, const QString &value, const QStringList &choices)
 {
     if (!choices.contains(value))
-        return fail(
-            code::badInput, QStringLiteral("Invalid value \"%1\"; expected one of: %2")
-                                .arg(value, choices.join(QLatin1String(", "))));
+        return invalid(QStringLiteral("Invalid value \"%1\"; expected one of: %2")
+                           .arg(value, choices.join(QLatin1String(", "))));
     target = value;
     return {};
 }
@@ -391,7 +383,7 @@ QList<Setting> workloadSettings()
                         "(default: /etc/quarterdeck/manifests)"),
          [](Config &c, const QString &v) -> Result<void> {
              if (v != u"off" && !v.startsWith(u'/'))
-                 return fail(code::badInput, QStringLiteral("expected an absolute path or off"));
+                 return invalid(QStringLiteral("expected an absolute path or off"));
              c.podManifestPath = v == u"off" ? QString() : v;
              return {};
          }},

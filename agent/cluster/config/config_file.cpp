@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/config/config.h"
+#include "shared/base/invalid.h"
 #include "shared/base/nesting_limits.h"
 #include "shared/os/text_file.h"
 
@@ -34,8 +35,7 @@ Result<QString> asText(const toml::node &node, const QString &where)
         }
         return pairs.join(QLatin1Char(','));
     }
-    return fail(
-        code::badInput, where + QStringLiteral(": expected a string, an integer or a table"));
+    return invalid(where + QStringLiteral(": expected a string, an integer or a table"));
 }
 
 } // namespace
@@ -50,16 +50,15 @@ Result<QMap<QString, Given>> readConfigFile(const QString &path)
     const std::string bytes = text->toStdString();
     const toml::parse_result parsed = toml::parse(bytes, path.toStdString());
     if (!parsed)
-        return fail(
-            code::badInput, QStringLiteral("%1: %2").arg(
-                                place(path, parsed.error().source()),
-                                QString::fromUtf8(parsed.error().description().data())));
+        return invalid(QStringLiteral("%1: %2").arg(
+            place(path, parsed.error().source()),
+            QString::fromUtf8(parsed.error().description().data())));
     QMap<QString, Given> given;
     for (const auto &[key, value] : parsed.table()) {
         const QString name = QString::fromStdString(std::string(key.str()));
         const QString where = place(path, value.source());
         if (findSetting(name) == nullptr)
-            return fail(code::badInput, QStringLiteral("%1: unknown key \"%2\"").arg(where, name));
+            return invalid(QStringLiteral("%1: unknown key \"%2\"").arg(where, name));
         const auto word = asText(value, where);
         if (!word)
             return fail(word.error());

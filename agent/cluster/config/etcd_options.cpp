@@ -2,6 +2,7 @@
 #include "agent/cluster/config/etcd_options.h"
 
 #include "agent/cluster/config/config.h"
+#include "shared/base/invalid.h"
 #include "shared/base/log.h"
 #include "shared/formats/unitfile/time_span.h"
 
@@ -12,11 +13,6 @@
 namespace qd::node {
 
 namespace {
-
-tl::unexpected<Error> bad(const QString &sentence)
-{
-    return fail(code::badInput, sentence);
-}
 
 Result<void> endpoints(QList<Endpoint> &target, const QString &value)
 {
@@ -46,7 +42,8 @@ Result<void> listeners(QList<Endpoint> &target, const QString &value)
         Endpoint endpoint = *endpointFromUrl(url);
         endpoint.host = bindAddress(endpoint);
         if (QHostAddress(endpoint.host).isNull())
-            return bad(QStringLiteral("expected IP in URL for binding (%1)").arg(url.trimmed()));
+            return invalid(
+                QStringLiteral("expected IP in URL for binding (%1)").arg(url.trimmed()));
         target.append(endpoint);
     }
     return {};
@@ -56,8 +53,8 @@ Result<void> oneOf(int &target, const QString &value, const QStringList &words)
 {
     const auto at = words.indexOf(value);
     if (at < 0)
-        return bad(QStringLiteral("invalid value \"%1\"; expected one of %2")
-                       .arg(value, words.join(QStringLiteral(", "))));
+        return invalid(QStringLiteral("invalid value \"%1\"; expected one of %2")
+                           .arg(value, words.join(QStringLiteral(", "))));
     target = int(at);
     return {};
 }
@@ -76,7 +73,7 @@ Result<void> flag(bool &target, const QString &value)
         QStringLiteral("False"),
         QString()};
     if (!yes.contains(value) && !no.contains(value))
-        return bad(QStringLiteral("invalid value \"%1\"; expected true or false").arg(value));
+        return invalid(QStringLiteral("invalid value \"%1\"; expected true or false").arg(value));
     target = yes.contains(value);
     return {};
 }
@@ -86,7 +83,7 @@ Result<void> milliseconds(int &target, const QString &value)
     bool ok = false;
     const int number = value.toInt(&ok);
     if (!ok || number < 0)
-        return bad(QStringLiteral("\"%1\" is not a number of milliseconds").arg(value));
+        return invalid(QStringLiteral("\"%1\" is not a number of milliseconds").arg(value));
     target = number;
     return {};
 }
@@ -100,7 +97,7 @@ Result<void> asGiven(QString &target, const QString &value)
 Result<void> logLevel(QString &target, const QString &value)
 {
     if (!logRules(value.toUtf8()))
-        return bad(
+        return invalid(
             QStringLiteral("invalid value \"%1\"; expected debug, info, warn or error").arg(value));
     target = value;
     return {};
@@ -114,7 +111,7 @@ Result<void> webUrl(QString &target, const QString &value)
         url.isValid() && !url.host().isEmpty() &&
         (url.scheme() == QLatin1String("http") || url.scheme() == QLatin1String("https"));
     if (!value.isEmpty() && !isWeb)
-        return bad(QStringLiteral("\"%1\" is not an HTTP URL").arg(value));
+        return invalid(QStringLiteral("\"%1\" is not an HTTP URL").arg(value));
     target = value;
     return {};
 }
@@ -343,7 +340,7 @@ QList<Setting> v3Rows()
                 bool isNumber = false;
                 c.etcd.quotaBytes = v.toLongLong(&isNumber);
                 if (!isNumber && !v.isEmpty())
-                    return bad(QStringLiteral("invalid value \"%1\"; expected bytes").arg(v));
+                    return invalid(QStringLiteral("invalid value \"%1\"; expected bytes").arg(v));
                 return {};
             }),
     };
@@ -362,9 +359,10 @@ Result<void> settleCompaction(EtcdOptions &etcd)
     }
     const auto span = unitfile::parseTimeSpan(text);
     if (!span)
-        return bad(QStringLiteral("invalid --auto-compaction-retention \"%1\"; expected a number "
-                                  "or a duration such as 30m")
-                       .arg(text));
+        return invalid(
+            QStringLiteral("invalid --auto-compaction-retention \"%1\"; expected a number "
+                           "or a duration such as 30m")
+                .arg(text));
     // etcd takes the nanoseconds for a number of revisions, and so keeps everything.
     if (etcd.compactsByRevision)
         etcd.warnings.append(QStringLiteral(
@@ -425,7 +423,7 @@ Result<void> oldAddress(QList<Endpoint> &listen, QList<Endpoint> &advertise, con
 QList<Setting> oldRows()
 {
     const auto refuse = [](Config &, const QString &) {
-        return Result<void>(bad(QStringLiteral(
+        return Result<void>(invalid(QStringLiteral(
             "removed after etcd 0.4; specify the members with --initial-cluster or --discovery")));
     };
     return {
@@ -489,15 +487,15 @@ Result<void> checkMethods(const EtcdOptions &etcd)
     const int methods = int(!etcd.initialCluster.isEmpty()) + int(!etcd.discovery.isEmpty()) +
                         int(!etcd.discoverySrv.isEmpty());
     if (methods > 1)
-        return bad(QStringLiteral(
+        return invalid(QStringLiteral(
             "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", "
             "\"discovery\" or \"discovery-srv\""));
     if (etcd.existing && !etcd.discovery.isEmpty())
-        return bad(QStringLiteral(
+        return invalid(QStringLiteral(
             "discovery URL should not be set when joining existing initial cluster"));
     const bool mayBeProxy = etcd.proxy != EtcdOptions::Proxy::Off || !etcd.discovery.isEmpty();
     if (!etcd.listenClient.isEmpty() && etcd.advertiseClient.isEmpty() && !mayBeProxy)
-        return bad(QStringLiteral(
+        return invalid(QStringLiteral(
             "--advertise-client-urls is required when --listen-client-urls is set explicitly"));
     return {};
 }
@@ -507,10 +505,11 @@ Result<void> checkTls(EtcdOptions &etcd)
 {
     const ClientTls &tls = etcd.clientTls;
     if (tls.certificate.isEmpty() != tls.key.isEmpty())
-        return bad(QStringLiteral("KeyFile and CertFile must both be present[key: %1, cert: %2]")
-                       .arg(tls.key, tls.certificate));
+        return invalid(
+            QStringLiteral("KeyFile and CertFile must both be present[key: %1, cert: %2]")
+                .arg(tls.key, tls.certificate));
     if (tls.clientCertAuth && tls.trusted.isEmpty())
-        return bad(QStringLiteral(
+        return invalid(QStringLiteral(
             "--client-cert-auth requires --trusted-ca-file to verify client certificates"));
     const bool has = !tls.certificate.isEmpty() || tls.isAutomatic;
     const auto secret =
@@ -518,14 +517,14 @@ Result<void> checkTls(EtcdOptions &etcd)
             return each.isHttps();
         });
     if (secret != etcd.listenClient.end() && !has)
-        return bad(QStringLiteral("TLS key/cert (--cert-file, --key-file) must be provided for "
-                                  "client url %1 with HTTPS scheme")
-                       .arg(secret->url()));
+        return invalid(QStringLiteral("TLS key/cert (--cert-file, --key-file) must be provided for "
+                                      "client url %1 with HTTPS scheme")
+                           .arg(secret->url()));
     const bool mayBeProxy = etcd.proxy != EtcdOptions::Proxy::Off || !etcd.discovery.isEmpty();
     const bool wanted = has || !tls.trusted.isEmpty();
     if (wanted && secret == etcd.listenClient.end() && !mayBeProxy)
-        return bad(QStringLiteral("TLS flags are set, but --listen-client-urls has no https:// "
-                                  "URL, so nothing would be encrypted"));
+        return invalid(QStringLiteral("TLS flags are set, but --listen-client-urls has no https:// "
+                                      "URL, so nothing would be encrypted"));
     for (const Endpoint &endpoint : std::as_const(etcd.listenClient)) {
         if (wanted && !endpoint.isHttps())
             etcd.warnings.append(
@@ -539,10 +538,10 @@ Result<void> checkRaftTimes(const Config &config)
 {
     if (config.electionMs >= 5 * config.heartbeatMs)
         return {};
-    return bad(QStringLiteral("--election-timeout[%1ms] should be at least as 5 times as "
-                              "--heartbeat-interval[%2ms]")
-                   .arg(config.electionMs)
-                   .arg(config.heartbeatMs));
+    return invalid(QStringLiteral("--election-timeout[%1ms] should be at least as 5 times as "
+                                  "--heartbeat-interval[%2ms]")
+                       .arg(config.electionMs)
+                       .arg(config.heartbeatMs));
 }
 
 bool isConcrete(const Endpoint &endpoint)
@@ -566,7 +565,7 @@ Result<void> findAddress(Config &config)
             return {};
         }
     }
-    return bad(QStringLiteral(
+    return invalid(QStringLiteral(
         "--listen-peer-urls: no URL has an address of this node; specify one with --address"));
 }
 
@@ -597,18 +596,18 @@ Result<QList<NamedPlace>> namedPlaces(const QString &text)
     for (const QString &word : words) {
         const qsizetype equals = word.indexOf(QLatin1Char('='));
         if (equals <= 0)
-            return bad(QStringLiteral("\"%1\" is not of the form name=URL").arg(word));
+            return invalid(QStringLiteral("\"%1\" is not of the form name=URL").arg(word));
         const auto place = endpointFromUrl(word.mid(equals + 1));
         if (!place)
             return fail(place.error());
         for (const NamedPlace &other : std::as_const(out)) {
             if (other.place.isAt(*place))
-                return bad(QStringLiteral("initial cluster %1 has duplicate url").arg(text));
+                return invalid(QStringLiteral("initial cluster %1 has duplicate url").arg(text));
         }
         out.append({word.left(equals).trimmed(), *place});
     }
     if (out.isEmpty())
-        return bad(QStringLiteral("the value lists no members"));
+        return invalid(QStringLiteral("the value lists no members"));
     return out;
 }
 

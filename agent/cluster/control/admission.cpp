@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/control/admission.h"
 
+#include "agent/store/client/requests.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/trust.h"
 #include "shared/net/security/verify.h"
 #include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <QHostAddress>
-#include <QJsonDocument>
-#include <QJsonObject>
 
 namespace qd::control {
 namespace {
@@ -119,19 +120,15 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
         return done(fail(may.error()));
     const QSslCertificate root(m_authority.certificatePem());
     const auto token = security::JoinToken::make(security::keyFingerprint(root));
-    store::WriteRequest request;
-    request.key = tokenKey(token.secret);
-    request.value =
-        QJsonDocument(QJsonObject{
-                          {QStringLiteral("kind"), kind},
-                          {QStringLiteral("reusable"), reusable},
-                          {QStringLiteral("created"), QDateTime::currentSecsSinceEpoch()},
-                          {QStringLiteral("ca"), security::keyId(root)},
-                          {QStringLiteral("role"), console ? role : QString()}})
-            .toJson(QJsonDocument::Compact);
-    request.ttl = reusable ? kReusableTokenSeconds : kTokenSeconds;
-    request.ttlGiven = true;
-    request.prevExist = false;
+    const QJsonObject record{
+        {QStringLiteral("kind"), kind},
+        {QStringLiteral("reusable"), reusable},
+        {QStringLiteral("created"), QDateTime::currentSecsSinceEpoch()},
+        {QStringLiteral("ca"), security::keyId(root)},
+        {QStringLiteral("role"), console ? role : QString()}};
+    const auto request = store::createRequest(
+        tokenKey(token.secret), compactJson(record),
+        reusable ? kReusableTokenSeconds : kTokenSeconds);
     m_store.write(request, [token, done = std::move(done)](const Result<store::Event> &event) {
         if (event)
             done(token.text());
@@ -145,11 +142,9 @@ void Admission::revokeToken(const QString &text, std::function<void(Result<void>
     const auto token = security::JoinToken::parse(text);
     if (!token)
         return done(fail(token.error()));
-    store::WriteRequest request;
-    request.kind = store::WriteRequest::Kind::Delete;
-    request.key = tokenKey(token->secret);
+    const auto request = store::deleteRequest(tokenKey(token->secret));
     m_store.write(request, [done = std::move(done)](const Result<store::Event> &event) {
-        if (event || event.error().code == store::etcdErrorCode(100))
+        if (isOkOrKeyNotFound(event))
             done({});
         else
             done(fail(event.error()));
@@ -171,8 +166,7 @@ void Admission::take(
         get,
         [this, key = get.key, kind, done = std::move(done)](const Result<store::Event> &found) {
             if (!found) {
-                const bool gone = found.error().code == store::etcdErrorCode(100);
-                done(fail(gone ? unknownToken() : found.error()));
+                done(fail(isKeyNotFound(found) ? unknownToken() : found.error()));
                 return;
             }
             const QByteArray value = found->node.value;
@@ -197,9 +191,7 @@ void Admission::take(
                                                  "was replaced. Create a new token.")));
             if (json.value(QLatin1String("reusable")).toBool())
                 return done(grant);
-            store::WriteRequest remove;
-            remove.kind = store::WriteRequest::Kind::Delete;
-            remove.key = key;
+            store::WriteRequest remove = store::deleteRequest(key);
             remove.prevValue = value;
             m_store.write(remove, [grant, done](const Result<store::Event> &taken) {
                 if (taken)

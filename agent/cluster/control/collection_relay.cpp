@@ -25,9 +25,7 @@ CollectionRelay::CollectionRelay(
     , m_keyField(std::move(keyField))
     , m_role(role)
 {
-    m_again.setSingleShot(true);
     m_again.setInterval(kAgainMs);
-    connect(&m_again, &QTimer::timeout, this, &CollectionRelay::subscribe);
 }
 
 CollectionRelay::~CollectionRelay()

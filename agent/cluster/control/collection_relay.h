@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/cluster/control/node_links.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/collection.h"
 
 namespace qd::control {
@@ -42,7 +43,7 @@ private:
     Ready m_ready;
     qint64 m_sub = 0;                 ///< there; 0: none
     QMap<QString, QByteArray> m_page; ///< of a snapshot that is not complete
-    QTimer m_again;
+    SingleShotTimer m_again{[this] { subscribe(); }};
     bool m_isCurrent = false;
 };
 

@@ -2,11 +2,11 @@
 #include "agent/cluster/control/store_methods.h"
 
 #include "agent/cluster/control/store_reading.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/store.h"
 
-#include <QJsonDocument>
 #include <algorithm>
 
 namespace qd::control {
@@ -209,7 +209,7 @@ void write(
 
 QByteArray eventLine(const store::Event &event)
 {
-    return QJsonDocument(eventJson(event)).toJson(QJsonDocument::Compact) + '\n';
+    return compactJson(eventJson(event)) + '\n';
 }
 
 /// A watcher that does not read what it asked for gets no more beyond this until it has.

@@ -2,9 +2,8 @@
 #include "agent/cluster/control/store_reading.h"
 
 #include "agent/cluster/control/store_methods.h"
+#include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
-
-#include <QJsonDocument>
 
 namespace qd::control {
 namespace {
@@ -27,10 +26,8 @@ public:
 
     void fill()
     {
-        while (m_next < m_count && m_stream->queued() < kFillBelow) {
-            const QJsonDocument line(m_lineAt(m_next++));
-            m_stream->write(line.toJson(QJsonDocument::Compact) + '\n');
-        }
+        while (m_next < m_count && m_stream->queued() < kFillBelow)
+            m_stream->write(compactJson(m_lineAt(m_next++)) + '\n');
         if (m_next == m_count)
             m_stream->end();
     }

@@ -2,10 +2,10 @@
 #include "agent/cluster/control/store_v3.h"
 
 #include "agent/store/v3/history.h"
+#include "shared/base/json_text.h"
+#include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/kv.h"
-
-#include <QJsonDocument>
 
 namespace qd::control {
 namespace {
@@ -25,7 +25,7 @@ bool isKvSecret(std::string_view key)
 
 QString kvLeaseText(qint64 id)
 {
-    return id == 0 ? QString() : QStringLiteral("%1").arg(quint64(id), 16, 16, QLatin1Char('0'));
+    return id == 0 ? QString() : hex64(quint64(id));
 }
 
 /// Distinct keys have distinct names.
@@ -125,9 +125,7 @@ void listKv(kv::Client &keyspace, const rpc::CallOf<api::kKvList> &call)
 void streamKv(kv::Client &keyspace, const std::shared_ptr<rpc::Stream> &stream, KvQuery first)
 {
     rpc::Stream *const to = stream.get();
-    const auto writeLine = [to](const QJsonObject &line) {
-        to->write(QJsonDocument(line).toJson(QJsonDocument::Compact) + '\n');
-    };
+    const auto writeLine = [to](const QJsonObject &line) { to->write(compactJson(line) + '\n'); };
     if (first.range.revision <= 0)
         first.range.revision = keyspace.status().revision;
     writeLine({{QStringLiteral("revision"), first.range.revision}});

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/control/worker_directory.h"
 
+#include "agent/store/client/operations.h"
 #include "shared/async/async.h"
+#include "shared/base/invalid.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 
 #include <QHostAddress>
-#include <QJsonDocument>
-#include <QJsonObject>
 
 namespace qd::control {
 namespace {
@@ -38,9 +39,9 @@ bool isSameName(const QString &one, const QString &other)
     return std::ranges::equal(one, other, {}, fold, fold);
 }
 
-bool isAbsentKey(const Result<store::Event> &event)
+QString recordKey(const QString &nodeId)
 {
-    return !event && event.error().code == store::etcdErrorCode(100);
+    return kWorkerRecords + u'/' + nodeId;
 }
 
 } // namespace
@@ -55,14 +56,11 @@ Result<void> requireUnique(const QList<Member> &members, const Member &node)
         // Commands accept a machine ID in place of a name.
         if (isSameName(other.name, node.name) || other.nodeId == node.name ||
             other.name == node.nodeId)
-            return fail(
-                code::badInput, QStringLiteral("A node named %1 already exists.").arg(other.name));
+            return invalid(QStringLiteral("A node named %1 already exists.").arg(other.name));
         if (other.address == node.address && (!isShared || other.controlPort == node.controlPort))
-            return fail(
-                code::badInput,
-                QStringLiteral("The address %1 belongs to %2. If that node is gone, "
-                               "remove it first: qdctl node remove %2")
-                    .arg(node.address, other.name));
+            return invalid(QStringLiteral("The address %1 belongs to %2. If that node is gone, "
+                                          "remove it first: qdctl node remove %2")
+                               .arg(node.address, other.name));
     }
     return {};
 }
@@ -82,7 +80,7 @@ WorkerDirectory::WorkerDirectory(store::StoreClient &store, Membership &voters)
 void WorkerDirectory::start()
 {
     const auto local = m_store.getLocal(m_mirror.listRequest());
-    if (local || isAbsentKey(local))
+    if (local || isKeyNotFound(local))
         m_mirror.startFrom(local);
     else
         m_mirror.start();
@@ -167,8 +165,7 @@ bool WorkerDirectory::isWorker(const QString &nodeId) const
 void WorkerDirectory::admit(const NewMember &who, std::function<void(Result<Admitted>)> done)
 {
     if (isWorker(who.nodeId) && !m_promoting.contains(who.nodeId))
-        return done(fail(
-            code::badInput,
+        return done(invalid(
             QStringLiteral("The machine %1 is a worker. Promote it with: qdctl node promote %2")
                 .arg(who.nodeId, m_records.value(who.nodeId).name)));
     // The first release with workers is also the first with store format 2.
@@ -226,20 +223,8 @@ void WorkerDirectory::transferLeadership(
     const QString &nodeId, std::function<void(Result<QString>)> done)
 {
     if (isWorker(nodeId))
-        return done(fail(code::badInput, QStringLiteral("A worker cannot be the leader.")));
+        return done(invalid(QStringLiteral("A worker cannot be the leader.")));
     m_voters.transferLeadership(nodeId, std::move(done));
-}
-
-Task<store::Event> WorkerDirectory::get(QString nodeId)
-{
-    const store::GetRequest request{.key = kWorkerRecords + u'/' + nodeId, .quorum = true};
-    return fromCallback<store::Event>([this, request](auto done) { m_store.get(request, done); });
-}
-
-Task<store::Event> WorkerDirectory::write(store::WriteRequest request)
-{
-    return fromCallback<store::Event>(
-        [this, request = std::move(request)](auto done) { m_store.write(request, done); });
 }
 
 Task<> WorkerDirectory::catchUp(quint64 index)
@@ -251,8 +236,9 @@ Task<> WorkerDirectory::catchUp(quint64 index)
 
 Task<WorkerRecord> WorkerDirectory::read(QString nodeId)
 {
-    const auto stored = co_await get(nodeId);
-    if (isAbsentKey(stored))
+    const QString key = recordKey(nodeId);
+    const auto stored = co_await store::quorumGet(m_store, key);
+    if (isKeyNotFound(stored))
         co_return fail(code::notFound, QStringLiteral("Unknown worker %1.").arg(nodeId));
     if (!stored)
         co_return fail(stored.error());
@@ -263,25 +249,21 @@ Task<WorkerRecord> WorkerDirectory::read(QString nodeId)
 
 Task<> WorkerDirectory::save(QString nodeId, WorkerRecord record, bool mustExist)
 {
-    const auto stored = co_await get(nodeId);
-    if (!stored && (mustExist || !isAbsentKey(stored)))
+    const QString key = recordKey(nodeId);
+    const auto stored = co_await store::quorumGet(m_store, key);
+    if (!stored && (mustExist || !isKeyNotFound(stored)))
         co_return fail(stored.error());
     if (stored && decodeWorkerRecord(stored->node.value).value_or(WorkerRecord()).key != record.key)
-        co_return fail(
-            code::badInput, QStringLiteral("The machine %1 is already a worker. To join it again, "
-                                           "remove it first: qdctl node remove %1")
-                                .arg(nodeId));
+        co_return invalid(QStringLiteral("The machine %1 is already a worker. To join it again, "
+                                         "remove it first: qdctl node remove %1")
+                              .arg(nodeId));
     const Member self = workerMember(nodeId, record);
     if (auto unique = requireUnique(members(), self); !unique)
         co_return unique;
-    store::WriteRequest request;
-    request.key = kWorkerRecords + u'/' + nodeId;
-    request.value = QJsonDocument(api::toMap(record).toJsonObject()).toJson(QJsonDocument::Compact);
-    if (stored)
-        request.prevIndex = stored->node.modifiedIndex;
-    else
-        request.prevExist = false;
-    const auto written = co_await write(request);
+    const auto request = store::ifUnchanged(
+        store::putRequest(key, compactJson(api::toMap(record).toJsonObject())),
+        stored ? stored->node.modifiedIndex : 0);
+    const auto written = co_await store::write(m_store, request);
     if (!written)
         co_return fail(written.error());
     const quint64 index = written->node.modifiedIndex;
@@ -298,11 +280,9 @@ Task<> WorkerDirectory::save(QString nodeId, WorkerRecord record, bool mustExist
 
 Task<> WorkerDirectory::erase(QString nodeId)
 {
-    store::WriteRequest request;
-    request.kind = store::WriteRequest::Kind::Delete;
-    request.key = kWorkerRecords + u'/' + nodeId;
-    const auto erased = co_await write(request);
-    if (isAbsentKey(erased))
+    const auto request = store::deleteRequest(recordKey(nodeId));
+    const auto erased = co_await store::write(m_store, request);
+    if (isKeyNotFound(erased))
         co_return {};
     if (!erased)
         co_return fail(erased.error());

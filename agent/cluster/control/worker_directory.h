@@ -72,8 +72,6 @@ private:
     void load(const store::Node &node);
     void reset(const store::Node *root);
     void apply(const store::Event &event);
-    Task<store::Event> get(QString nodeId);
-    Task<store::Event> write(store::WriteRequest request);
     Task<> catchUp(quint64 index);
     Task<> removeEverywhere(QString nodeId);
 

@@ -2,8 +2,8 @@
 #include "agent/cluster/external_etcd/layout.h"
 
 #include "agent/cluster/external_etcd/log_state.h"
+#include "shared/base/string_utils.h"
 
-#include <QCryptographicHash>
 #include <QRandomGenerator>
 
 namespace qd::externalstore {
@@ -22,11 +22,6 @@ QByteArray paddedHex(quint64 number)
 QByteArray endOf(const QByteArray &directory)
 {
     return directory.chopped(1) + char('/' + 1);
-}
-
-QByteArray sha256Of(const QByteArray &bytes)
-{
-    return QCryptographicHash::hash(bytes, QCryptographicHash::Sha256).toHex();
 }
 
 kv::RequestOp putOp(const QByteArray &key, const QByteArray &value)
@@ -165,7 +160,7 @@ Task<QByteArray> Layout::readCheckpoint(Overview overview)
         if (!found->kvs.empty())
             state += found->kvs.front().value;
     }
-    if (sha256Of(state) != checkpoint.sha256)
+    if (sha256Hex(state).toLatin1() != checkpoint.sha256)
         co_return fail(
             code::corrupt, QStringLiteral("the checkpoint under %1 in etcd is missing or damaged")
                                .arg(QString::fromUtf8(m_client.prefix())));
@@ -187,7 +182,7 @@ Task<> Layout::writeCheckpoint(qint64 revision, QByteArray state)
         paddedHex(quint64(revision)) + '-' + paddedHex(QRandomGenerator::system()->generate64());
     const QByteArray directory = key("state/" + name + '/');
     const QByteArray pointer = QByteArray::number(revision) + ' ' + name + ' ' +
-                               QByteArray::number(chunks) + ' ' + sha256Of(state);
+                               QByteArray::number(chunks) + ' ' + sha256Hex(state).toLatin1();
     kv::TxnRequest request;
     request.compare = {isOurs(), modifiedAt(key("checkpoint"), before->checkpointKeyRevision)};
     for (qint64 chunk = 0; chunk < chunks; ++chunk) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/external_etcd/migration.h"
 
+#include "agent/store/client/operations.h"
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 
@@ -46,7 +47,7 @@ Migration::Migration(Voter voter, rpc::Methods &methods)
         prepare(call.request()).spawn(&m_tasks, call);
     });
     connect(&m_abortTimer, &QTimer::timeout, this, [this] {
-        abort(m_frozenId).spawn(&m_tasks, [](const Result<void> &) {});
+        abort(m_frozenId).spawn(&m_tasks, ignore);
     });
     m_marker.start();
 }
@@ -83,18 +84,12 @@ void Migration::markerChanged(const QByteArray &value)
     QTimer::singleShot(kRestartDelayMs, this, &Migration::restartAsked);
 }
 
-Task<store::Event> Migration::write(const store::WriteRequest &request)
-{
-    return fromCallback<store::Event>(
-        [this, request](const auto &done) { m_voter.store.write(request, done); });
-}
-
 Task<> Migration::abort(QString id)
 {
     store::WriteRequest request = markerDeletion();
     request.prevValue = kFrozen + id.toLatin1();
-    const auto deleted = co_await write(request);
-    if (!deleted && deleted.error().code != store::etcdErrorCode(100))
+    const auto deleted = co_await store::write(m_voter.store, request);
+    if (!isOkOrKeyNotFound(deleted))
         co_return fail(deleted.error());
     co_return {};
 }
@@ -196,14 +191,14 @@ Task<api::MigrationReport> Migration::migrate(api::MigrationRequest request)
 
     store::WriteRequest marker{.key = store::kFreezeKey, .value = kFrozen + plan.id.toLatin1()};
     marker.prevExist = false;
-    auto marked = co_await write(marker);
+    auto marked = co_await store::write(m_voter.store, marker);
     Result<api::MigrationReport> report = api::MigrationReport();
     if (marked)
         report = co_await copy(&layout, nodes);
     if (marked && report) {
         marker.prevExist = true;
         marker.prevValue = std::exchange(marker.value, kCommitted + plan.id.toLatin1());
-        marked = co_await write(marker);
+        marked = co_await store::write(m_voter.store, marker);
     }
     if (marked && report) {
         report->prefix = QString::fromUtf8((*client)->prefix());

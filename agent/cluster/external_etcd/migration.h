@@ -39,7 +39,6 @@ private:
     Task<> prepare(api::MigrationPlan plan);
     Task<api::MigrationReport> copy(Layout *layout, NodeList nodes);
     Result<void> requireMigratable(const NodeList &nodes) const;
-    Task<store::Event> write(const store::WriteRequest &request);
     /// Succeeds if the migration was not committed, and now never will be.
     Task<> abort(QString id);
     void markerChanged(const QByteArray &value);

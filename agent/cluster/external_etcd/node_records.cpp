@@ -2,12 +2,11 @@
 #include "agent/cluster/external_etcd/node_records.h"
 
 #include "agent/cluster/membership/member_rules.h"
+#include "agent/store/client/operations.h"
 #include "shared/async/async.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <QRandomGenerator>
 
 namespace qd::externalstore {
@@ -17,7 +16,6 @@ using node::MemberInfo;
 
 const QString kNodesKey = QStringLiteral("/_qd/nodes");
 constexpr int kNodeListVersion = 1;
-constexpr int kMaxUpdateAttempts = 20;
 constexpr int kTransferMs = 7'000;
 
 Result<NodeList> decodeNodeList(const QByteArray &value)
@@ -60,7 +58,7 @@ store::WriteRequest NodeList::creation() const
         removedArray.append(node::idText(id));
     const QJsonObject json{
         {"version", kNodeListVersion}, {"members", memberArray}, {"removed", removedArray}};
-    return {.key = kNodesKey, .value = QJsonDocument(json).toJson(QJsonDocument::Compact)};
+    return {.key = kNodesKey, .value = compactJson(json)};
 }
 
 NodeRecords::NodeRecords(
@@ -141,24 +139,14 @@ Result<MemberInfo> NodeRecords::successor() const
 
 Task<> NodeRecords::update(Edit edit)
 {
-    for (int attempt = 1;; ++attempt) {
-        auto read = fromCallback<store::Event>(
-            [this](const auto &done) { m_store.get({.key = kNodesKey, .quorum = true}, done); });
-        const auto stored = co_await read;
-        auto nodes = stored ? decodeNodeList(stored->node.value) : fail(stored.error());
-        if (const auto edited = nodes ? edit(*nodes) : fail(nodes.error()); !edited)
-            co_return edited;
-        store::WriteRequest request = nodes->creation();
-        if (request.value == stored->node.value)
-            co_return {};
-        request.prevIndex = stored->node.modifiedIndex;
-        auto write =
-            fromCallback<store::Event>([&](const auto &done) { m_store.write(request, done); });
-        const auto written = co_await write;
-        if (written || written.error().code != store::etcdErrorCode(101) ||
-            attempt == kMaxUpdateAttempts)
-            co_return written.map([](const auto &) {});
-    }
+    const auto editList =
+        [edit = std::move(edit)](const Result<QByteArray> &stored) -> Result<QByteArray> {
+        auto nodes = stored.and_then(decodeNodeList);
+        QD_TRY(nodes);
+        QD_TRY(edit(*nodes));
+        return nodes->creation().value;
+    };
+    return store::editKey(m_store, kNodesKey, editList);
 }
 
 void NodeRecords::admit(

@@ -2,18 +2,19 @@
 #include "agent/cluster/membership/discovery.h"
 
 #include "shared/base/log.h"
+#include "shared/net/http/network_reply.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
 #include <QNetworkProxy>
-#include <QNetworkReply>
 
 namespace qd::node {
 
 namespace {
 
 constexpr int kMaxRetrySeconds = 64;
+constexpr qsizetype kMaxDiscoveryResponseBytes = 64 << 20;
 constexpr int kTooManyRequests = 429;
 
 QJsonObject nodeOf(const QByteArray &json)
@@ -33,33 +34,25 @@ bool isLost(int status, const QByteArray &method)
     return status == 0 || (status >= 500 && method == "GET");
 }
 
-/// For example "HTTP 429 Too Many Requests".
-QString statusText(const QNetworkReply &reply)
-{
-    const QString text =
-        QStringLiteral("HTTP %1 %2")
-            .arg(
-                reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toString(),
-                reply.attribute(QNetworkRequest::HttpReasonPhraseAttribute).toString());
-    return text.trimmed();
-}
-
 /// Why a response ends the discovery; empty if the caller handles its status.
-QString refusalCause(const QNetworkReply &reply, int status)
+QString refusalCause(const http::FinishedReply &reply)
 {
+    const int status = reply.status;
+    const QString statusText = reply.statusText.trimmed();
+    if (reply.isTooLarge)
+        return QStringLiteral("the response is larger than 64 MiB");
     if (status >= 300 && status < 400) {
-        const QString location = QString::fromUtf8(reply.rawHeader("Location").left(300));
-        if (reply.error() == QNetworkReply::InsecureRedirectError)
+        const QString location = QString::fromUtf8(reply.headers.value("location").left(300));
+        if (reply.error == QNetworkReply::InsecureRedirectError)
             return QStringLiteral("the service redirects to another origin, %1 (%2), which is not "
                                   "followed; pass that URL to --discovery if you trust it")
-                .arg(location, statusText(reply));
+                .arg(location, statusText);
         return QStringLiteral("cannot follow the redirect to \"%1\" (%2): %3")
-            .arg(location, statusText(reply), reply.errorString());
+            .arg(location, statusText, reply.errorText);
     }
     // The keys API itself uses 400 (an expired watch index), 404 and 412.
     const bool isRefused = status > 400 && status < 500 && status != 404 && status != 412;
-    return isRefused ? QStringLiteral("the service responded with ") + statusText(reply)
-                     : QString();
+    return isRefused ? QStringLiteral("the service responded with ") + statusText : QString();
 }
 
 } // namespace
@@ -170,22 +163,22 @@ void Discovery::ask(
         request.setHeader(
             QNetworkRequest::ContentTypeHeader,
             QStringLiteral("application/x-www-form-urlencoded"));
-    QNetworkReply *const reply = m_network.sendCustomRequest(request, method, form);
-    connect(reply, &QNetworkReply::finished, this, [=, this] {
-        reply->deleteLater();
-        const int status = reply->attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
+    QNetworkReply *const sent = m_network.sendCustomRequest(request, method, form);
+    http::readReply(sent, kMaxDiscoveryResponseBytes, [=, this](const http::FinishedReply &reply) {
+        const int status = reply.status;
         const bool isThrottled = status == kTooManyRequests;
         if (!isLost(status, method) && !isThrottled) {
-            if (const QString cause = refusalCause(*reply, status); !cause.isEmpty())
+            if (const QString cause = refusalCause(reply); !cause.isEmpty())
                 return finish(bad(cause));
             m_retrySeconds = 2;
-            return heard(status, reply->readAll(), reply->rawHeader("X-Etcd-Index").toULongLong());
+            return heard(status, reply.body, reply.headers.value("x-etcd-index").toULongLong());
         }
-        if (const int wanted = reply->rawHeader("Retry-After").toInt(); wanted > 0)
+        if (const int wanted = reply.headers.value("retry-after").toInt(); wanted > 0)
             m_retrySeconds = std::min(wanted, kMaxRetrySeconds);
         qCWarning(lcNode).noquote()
             << "discovery: error connecting to" << m_url.toString() << "- retrying in"
-            << m_retrySeconds << "s:" << (status == 0 ? reply->errorString() : statusText(*reply));
+            << m_retrySeconds
+            << "s:" << (status == 0 ? reply.errorText : reply.statusText.trimmed());
         QTimer::singleShot(
             m_retrySeconds * 1'000, this, [=, this] { ask(method, below, query, form, heard); });
         m_retrySeconds = std::min(m_retrySeconds * 2, kMaxRetrySeconds);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/membership/founding.h"
 
+#include "shared/base/invalid.h"
+
 #include <QCryptographicHash>
 #include <QtEndian>
 
@@ -92,14 +94,12 @@ Result<NodeIdentity> foundedTogether(const Config &config, MemberInfo self)
     const EtcdOptions &etcd = config.etcd;
     const QList<Endpoint> named = placesNamed(etcd.initialCluster, config.name);
     if (named.isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("couldn't find local name \"%1\" in the initial cluster configuration")
                 .arg(config.name));
     const QStringList said = sortedUrls(ownPlaces(etcd, config.name));
     if (said != sortedUrls(named))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("advertise URLs of \"%1\" do not match in --initial-advertise-peer-urls "
                            "[%2] and --initial-cluster [%3]")
                 .arg(

@@ -2,6 +2,7 @@
 #include "agent/cluster/membership/member_info.h"
 
 #include "agent/store/raft/membership.h"
+#include "shared/base/string_utils.h"
 
 #include <QCborValue>
 
@@ -85,7 +86,7 @@ QList<Endpoint> endpointsFromArray(const QCborArray &urls)
 
 QString idText(quint64 id)
 {
-    return QStringLiteral("%1").arg(id, 16, 16, QLatin1Char('0'));
+    return hex64(id);
 }
 
 quint64 idFromText(const QString &text)

@@ -2,6 +2,7 @@
 #include "agent/cluster/membership/member_rules.h"
 
 #include "agent/store/etcd_api/cluster_info.h"
+#include "shared/base/invalid.h"
 
 namespace qd::node {
 
@@ -75,12 +76,10 @@ Result<MemberInfo> admitted(const QList<MemberInfo> &members, MemberInfo who)
         if (member.machineId != who.machineId && member.name != who.name)
             continue;
         if (member.machineId != who.machineId)
-            return fail(
-                code::badInput, QStringLiteral("A node named %1 already exists.").arg(who.name));
+            return invalid(QStringLiteral("A node named %1 already exists.").arg(who.name));
         // A machine whose first answer was lost may come again; one that has a log may not.
         if (!member.learner)
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("The machine %1 is already a member.").arg(who.machineId));
         before = member.id;
     }
@@ -95,8 +94,7 @@ Result<MemberInfo> admittedWhenAdded(const QList<MemberInfo> &members, const Mem
 {
     auto out = admitted(members, who);
     if (out && !hasId(members, out->id))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("unmatched member while checking PeerURLs: no member was added at %1")
                 .arg(urlsOf(who.peerEndpoints()).join(QLatin1Char(','))));
     return out;

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/paths.h"
 #include "shared/base/result.h"
+#include "shared/os/file_descriptor.h"
 
 #include <memory>
 
@@ -14,16 +15,13 @@ class StateLock {
 public:
     /// code::conflict: another agent runs on this folder. The folder must exist.
     static Result<std::unique_ptr<StateLock>> take(const NodePaths &paths);
-    ~StateLock();
-    StateLock(const StateLock &) = delete;
-    StateLock &operator=(const StateLock &) = delete;
 
 private:
-    explicit StateLock(int fd)
-        : m_fd(fd)
+    explicit StateLock(FileDescriptor file)
+        : m_file(std::move(file))
     {
     }
-    int m_fd;
+    FileDescriptor m_file;
 };
 
 } // namespace qd::node

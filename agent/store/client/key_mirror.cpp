@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/client/key_mirror.h"
 
+#include "shared/base/string_utils.h"
+
 namespace qd::store {
 namespace {
 
@@ -35,7 +37,7 @@ void forEachNode(const Node &node, const NodeHandler &visit)
 
 bool isAtOrBelow(const QString &key, const QString &directory)
 {
-    return key == directory || directory == u"/" || key.startsWith(directory + u'/');
+    return isPathWithin(key, directory);
 }
 
 KeyMirror::KeyMirror(StoreClient &store, const QString &root, const Handlers &handlers)

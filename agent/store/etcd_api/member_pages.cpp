@@ -3,10 +3,8 @@
 
 #include "agent/store/etcd_api/event_json.h"
 #include "agent/store/etcd_api/plain_answers.h"
+#include "shared/base/json_text.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <charconv>
 
 namespace qd::etcd {
@@ -66,12 +64,9 @@ std::function<void(Result<void>)> whenDone(const Answer &answer, const QByteArra
 
 Result<QList<Endpoint>> readPeerUrls(QByteArrayView json)
 {
-    QJsonParseError problem;
-    const QJsonDocument document = QJsonDocument::fromJson(json.toByteArray(), &problem);
-    if (problem.error != QJsonParseError::NoError)
-        return fail(code::badInput, QStringLiteral("invalid JSON: %1").arg(problem.errorString()));
-    const QJsonValue given = document.object().value(QLatin1String("peerURLs"));
-    if (!document.isObject() || !(given.isArray() || given.isNull() || given.isUndefined()))
+    QD_TRY_ASSIGN(document, parseJsonDocument(json.toByteArray()));
+    const QJsonValue given = document->object().value(QLatin1String("peerURLs"));
+    if (!document->isObject() || !(given.isArray() || given.isNull() || given.isUndefined()))
         return fail(code::badInput, QStringLiteral("json: expected {\"peerURLs\":[\"URL\",...]}"));
     QStringList urls;
     const QJsonArray all = given.toArray();

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/etcd_api/process_figures.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
+
 #include <QDir>
-#include <QFile>
 #include <ctime>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -10,12 +12,6 @@
 namespace qd::etcd {
 
 namespace {
-
-QByteArray contentOf(const QString &path)
-{
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
-}
 
 double secondsOf(clockid_t clock)
 {
@@ -36,15 +32,13 @@ ProcessFigures ProcessFigures::now()
     rlimit limit = {};
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         out.maxFiles = limit.rlim_cur;
-    const QByteArrayList pages = contentOf(QStringLiteral("/proc/self/statm")).split(' ');
+    const QByteArrayList pages = readOrEmpty(QStringLiteral("/proc/self/statm")).split(' ');
     const auto pageSize = quint64(sysconf(_SC_PAGESIZE));
     out.virtualBytes = pages.value(0).toULongLong() * pageSize;
     out.residentBytes = pages.value(1).toULongLong() * pageSize;
-    // proc(5): the fields stand behind the name, which may hold blanks; the 20th of them is when
-    // the process started, in ticks since the machine did.
-    const QByteArray stat = contentOf(QStringLiteral("/proc/self/stat"));
-    const QByteArrayList fields = stat.mid(stat.lastIndexOf(')') + 2).split(' ');
-    const double sinceBoot = fields.value(19).toDouble() / double(sysconf(_SC_CLK_TCK));
+    const auto stat = parseProcStat(readOrEmpty(QStringLiteral("/proc/self/stat")));
+    const double sinceBoot =
+        double(stat.value_or(ProcStat()).startTicks) / double(sysconf(_SC_CLK_TCK));
     out.startedSeconds = secondsOf(CLOCK_REALTIME) - secondsOf(CLOCK_BOOTTIME) + sinceBoot;
     return out;
 }

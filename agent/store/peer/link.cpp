@@ -10,7 +10,6 @@
 namespace qd::peer {
 
 namespace {
-constexpr int kMaxBackOffMs = 1'000;
 constexpr int kDialMs = 3'000;
 constexpr qint64 kMaxWaiting = 16 * 1024 * 1024;
 constexpr qint64 kShipAhead = 256 * 1024;
@@ -27,11 +26,9 @@ Link::Link(
     , m_framed(std::move(framed))
     , m_heard(std::move(heard))
 {
-    m_retry.setSingleShot(true);
     m_stalled.setSingleShot(true);
     m_stalled.setInterval(kStalledMs);
     connect(&m_stalled, &QTimer::timeout, this, [this] { endShipping(false); });
-    connect(&m_retry, &QTimer::timeout, this, &Link::dial);
     m_dialling.setSingleShot(true);
     m_dialling.setInterval(kDialMs);
     connect(&m_dialling, &QTimer::timeout, this, [this] {
@@ -71,7 +68,7 @@ void Link::setAddresses(const QList<Address> &addresses)
     m_at = at >= 0 ? at : addresses.size() - 1; // after it, the first is next
     if (at >= 0)
         return;
-    m_backOffMs = 50;
+    m_backoff.reset();
     m_retry.stop();
     hangUp();
     lost();
@@ -110,7 +107,7 @@ void Link::encrypted()
     m_dialling.stop();
     m_up = true;
     m_told = false;
-    m_backOffMs = 50;
+    m_backoff.reset();
     qCInfo(lcPeer).noquote() << "connected to" << node->text() << "at" << address().host;
     offer();
 }
@@ -138,8 +135,7 @@ void Link::lost()
     if (m_retry.isActive())
         return;
     m_dialling.stop();
-    m_retry.start(m_backOffMs);
-    m_backOffMs = std::min(m_backOffMs * 2, kMaxBackOffMs);
+    m_retry.start(m_backoff.next());
     if (!m_told)
         qCInfo(lcPeer).noquote() << "cannot connect to" << address().host << address().port << ":"
                                  << m_socket.errorString();

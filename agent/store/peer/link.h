@@ -4,6 +4,8 @@
 #include "agent/store/peer/frame.h"
 #include "agent/store/peer/snapshot_frames.h"
 #include "agent/store/replica/peer_transport.h"
+#include "shared/async/backoff.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/security/tls.h"
 
 #include <QSslSocket>
@@ -77,9 +79,9 @@ private:
     Heard m_heard;
     QByteArray m_buffer;
     QSslSocket m_socket;
-    QTimer m_retry;
+    SingleShotTimer m_retry{[this] { dial(); }};
     QTimer m_dialling; ///< a place that does not even refuse must not hold up the others
-    int m_backOffMs = 50;
+    Backoff m_backoff{std::chrono::milliseconds(50), std::chrono::seconds(1)};
     bool m_up = false;
     bool m_told = false;
     std::optional<Shipping> m_shipping;

@@ -2,6 +2,7 @@
 #include "agent/store/replica/alarms.h"
 
 #include "agent/store/raft/membership.h"
+#include "shared/base/string_utils.h"
 
 #include <algorithm>
 
@@ -10,7 +11,7 @@ namespace {
 
 QString idText(raft::NodeId id)
 {
-    return id == raft::kNobody ? QString() : QStringLiteral("%1").arg(id, 16, 16, QLatin1Char('0'));
+    return id == raft::kNobody ? QString() : hex64(id);
 }
 
 auto isAbout(Alarm::Kind kind, raft::NodeId member)

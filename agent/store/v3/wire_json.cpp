@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/v3/wire_schema.h"
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
-
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 
 namespace qd::kv::wire {
 
@@ -40,8 +37,7 @@ void appendJsonValue(const Field &field, const void *value, QByteArray &out)
         out += '"' + bytes->toBase64() + '"';
         return;
     case Kind::String:
-        const QJsonDocument list(QJsonArray{QString::fromUtf8(*bytes)});
-        out += list.toJson(QJsonDocument::Compact).sliced(1).chopped(1);
+        out += compactJson(QString::fromUtf8(*bytes));
     }
 }
 
@@ -153,13 +149,10 @@ Result<void> fromJson(const Schema &schema, QByteArrayView text, void *message)
 {
     if (auto checked = checkJsonNesting(text); !checked)
         return checked;
-    QJsonParseError error;
-    const QJsonDocument document = QJsonDocument::fromJson(text.toByteArray(), &error);
-    if (error.error != QJsonParseError::NoError)
-        return fail(code::badInput, QStringLiteral("invalid JSON: ") + error.errorString());
-    if (!document.isObject())
+    QD_TRY_ASSIGN(document, parseJsonDocument(text.toByteArray()));
+    if (!document->isObject())
         return fail(code::badInput, QStringLiteral("invalid JSON: expected an object"));
-    return JsonReader().read(schema, document.object(), message, 1);
+    return JsonReader().read(schema, document->object(), message, 1);
 }
 
 } // namespace qd::kv::wire

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/v3/wire_schema.h"
 
+#include "shared/base/invalid.h"
+
 #include <algorithm>
 #include <protozero/pbf_reader.hpp>
 
@@ -102,8 +104,7 @@ struct ProtobufReader {
             return {};
         }
         if (in.wire_type() != wireTypeOf(field))
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("wrong wire type for field %1").arg(QLatin1String(field.name)));
         elementsLeft -= repeated ? 1 : 0;
         void *const value = field.add(message);
@@ -134,8 +135,7 @@ Result<void> decode(const Schema &schema, QByteArrayView bytes, void *message, q
         const protozero::pbf_reader in(bytes.data(), size_t(bytes.size()));
         return ProtobufReader{elements}.read(schema, in, message, 1);
     } catch (const protozero::exception &error) {
-        return fail(
-            code::badInput, QStringLiteral("invalid protobuf: ") + QLatin1String(error.what()));
+        return invalid(QStringLiteral("invalid protobuf: ") + QLatin1String(error.what()));
     }
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/wal/posix_disk.h"
 
+#include "shared/os/files.h"
+
 #include <QDir>
 #include <QDirIterator>
 #include <QFile>
@@ -21,13 +23,8 @@ constexpr std::chrono::milliseconds kQuick{1};
 
 Error failed(const QString &what, const QByteArray &path)
 {
-    const bool isFull = errno == ENOSPC || errno == EDQUOT;
-    return Error{
-        isFull ? code::noSpace : code::io,
-        QStringLiteral("cannot %1 %2: %3")
-            .arg(what, QFile::decodeName(path), QString::fromLocal8Bit(strerror(errno))),
-        {},
-        nullptr};
+    const int number = errno;
+    return errnoError(QStringLiteral("cannot %1 %2").arg(what, QFile::decodeName(path)), number);
 }
 
 class PosixFile final : public DiskFile {

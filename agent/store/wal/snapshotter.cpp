@@ -4,6 +4,7 @@
 #include "agent/store/raft/membership.h"
 #include "shared/base/bytes.h"
 #include "shared/base/crc32c.h"
+#include "shared/base/string_utils.h"
 
 namespace qd::wal {
 
@@ -19,7 +20,7 @@ constexpr qsizetype kPiece = 1024 * 1024;
 
 QString nameOf(raft::Index index)
 {
-    return QStringLiteral("%1").arg(index, 16, 16, QLatin1Char('0')) + kSuffix;
+    return hex64(index) + kSuffix;
 }
 
 Result<QStringList> namesIn(const Disk &disk)

@@ -4,6 +4,7 @@
 #include "agent/store/raft/message.h"
 #include "agent/store/wal/segment_reader.h"
 #include "shared/base/crc32c.h"
+#include "shared/base/string_utils.h"
 
 #include <algorithm>
 
@@ -21,7 +22,7 @@ constexpr qint64 kKeptRoom = 256 * 1024;
 
 QString segmentName(quint64 sequence)
 {
-    return QStringLiteral("%1").arg(sequence, 16, 16, QLatin1Char('0')) + kSuffix;
+    return hex64(sequence) + kSuffix;
 }
 
 QStringList segmentNames(const QStringList &files)

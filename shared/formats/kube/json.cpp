@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/json.h"
 
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
 
 #include <QDateTime>
@@ -140,28 +141,22 @@ QJsonObject toJsonObject(const StringMap &map)
 
 QByteArray toCompactJson(const QJsonObject &object)
 {
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
+    return compactJson(object);
 }
 
 Result<QJsonObject> parseJsonObject(const QByteArray &text)
 {
     if (const auto bounded = checkJsonNesting(text); !bounded)
         return fail(bounded.error());
-    QJsonParseError error{};
     // Qt drops U+FEFF at the start of any string, unless it is escaped.
     const QByteArrayView bom("\xef\xbb\xbf");
     QByteArray escaped = text.startsWith(bom) ? text.mid(bom.size()) : text;
     if (escaped.contains(bom))
         escaped.replace(bom, "\\ufeff");
-    const QJsonDocument document = QJsonDocument::fromJson(escaped, &error);
-    if (error.error != QJsonParseError::NoError)
-        return fail(
-            code::badInput, QStringLiteral("Invalid JSON at byte %1: %2")
-                                .arg(error.offset)
-                                .arg(error.errorString()));
-    if (!document.isObject())
+    QD_TRY_ASSIGN(document, parseJsonDocument(escaped, "Invalid JSON at byte {offset}: {reason}"));
+    if (!document->isObject())
         return fail(code::badInput, QStringLiteral("Expected a JSON object"));
-    return document.object();
+    return document->object();
 }
 
 QString formatTime(qint64 ms)

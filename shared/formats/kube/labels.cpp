@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/labels.h"
 
+#include "shared/base/invalid.h"
+
 #include <QRegularExpression>
 #include <algorithm>
 
@@ -32,21 +34,20 @@ Result<Requirement> checked(Requirement requirement)
 {
     const auto &[key, op, values] = requirement;
     if (!isQualifiedName(key))
-        return fail(code::badInput, QStringLiteral("invalid label key \"%1\"").arg(key));
+        return invalid(QStringLiteral("invalid label key \"%1\"").arg(key));
     if (op == Operator::Gt || op == Operator::Lt) {
         bool isInteger = false;
         values.value(0).toLongLong(&isInteger);
         if (values.size() != 1 || !isInteger)
-            return fail(code::badInput, QStringLiteral("Gt and Lt need one integer value"));
+            return invalid(QStringLiteral("Gt and Lt need one integer value"));
         return requirement;
     }
     if (values.isEmpty() == (op == Operator::In || op == Operator::NotIn))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("In and NotIn need values; Exists and DoesNotExist allow none"));
     for (const QString &value : values) {
         if (!isLabelValue(value))
-            return fail(code::badInput, QStringLiteral("invalid label value \"%1\"").arg(value));
+            return invalid(QStringLiteral("invalid label value \"%1\"").arg(value));
     }
     return requirement;
 }
@@ -60,7 +61,7 @@ Result<Requirement> parseRequirement(const QString &text)
     const QString op = match.captured(3) + match.captured(5);
     const bool isNegated = match.capturedLength(1) > 0;
     if (!match.hasMatch() || (isNegated && !op.isEmpty()))
-        return fail(code::badInput, QStringLiteral("unable to parse requirement \"%1\"").arg(text));
+        return invalid(QStringLiteral("unable to parse requirement \"%1\"").arg(text));
     if (op.isEmpty())
         return checked(
             {match.captured(2), isNegated ? Operator::DoesNotExist : Operator::Exists, {}});
@@ -125,8 +126,7 @@ QString requirementText(const Requirement &requirement)
 Result<Selector> Selector::parse(const QString &text)
 {
     if (text.size() > kMaxSelectorLength)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("the selector is longer than %1 characters").arg(kMaxSelectorLength));
     Selector selector;
     if (text.trimmed().isEmpty())
@@ -162,8 +162,7 @@ Result<Selector> Selector::fromLabelSelector(const QJsonObject &selector)
     for (const QJsonObject &expression : objectsAt(selector, "matchExpressions")) {
         const QString op = stringAt(expression, "operator");
         if (!operators.contains(op))
-            return fail(
-                code::badInput, QStringLiteral("\"%1\" is not a valid selector operator").arg(op));
+            return invalid(QStringLiteral("\"%1\" is not a valid selector operator").arg(op));
         const auto requirement = checked(
             {stringAt(expression, "key"), Operator(operators.indexOf(op)),
              stringsAt(expression, "values")});

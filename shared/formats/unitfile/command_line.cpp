@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/unitfile/command_line.h"
 
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/command_warning.h"
 #include "shared/formats/unitfile/words.h"
 
@@ -8,15 +9,11 @@ namespace qd::unitfile {
 
 namespace {
 
-bool isBlank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /// Whether `text` begins with `token` as a word of its own.
 bool startsWithWord(QByteArrayView text, QByteArrayView token)
 {
-    return text.startsWith(token) && (text.size() == token.size() || isBlank(text[token.size()]));
+    return text.startsWith(token) &&
+           (text.size() == token.size() || isWordSeparator(text[token.size()]));
 }
 
 /// Takes the prefixes off a command's first word.
@@ -57,20 +54,17 @@ QString simplifiedPath(const QString &path)
 Result<void> checkPath(const QString &path, const QString &value)
 {
     if (path.isEmpty())
-        return fail(code::badInput, QStringLiteral("Empty path in command line: %1").arg(value));
+        return invalid(QStringLiteral("Empty path in command line: %1").arg(value));
     for (const QChar c : path) {
         if (c.unicode() < 32 || c.unicode() == 127)
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("Executable name contains special characters: %1").arg(path));
     }
     if (path.endsWith(u'/'))
-        return fail(
-            code::badInput, QStringLiteral("Executable path specifies a directory: %1").arg(path));
+        return invalid(QStringLiteral("Executable path specifies a directory: %1").arg(path));
     if (!path.startsWith(u'/') &&
         (path.contains(u'/') || path == u"." || path == u".." || path.size() > 255))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Neither a valid executable name nor an absolute path: %1").arg(path));
     return {};
 }
@@ -108,9 +102,7 @@ Result<void> readCommand(
         command.argv.append(*expanded);
     }
     if (command.argv.isEmpty() || command.argv.first().isEmpty())
-        return fail(
-            code::badInput,
-            QStringLiteral("Empty executable name or zeroeth argument: %1").arg(value));
+        return invalid(QStringLiteral("Empty executable name or zeroeth argument: %1").arg(value));
     command.path = simplifiedPath(*path);
     return {};
 }

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/unitfile/environment.h"
 
+#include "shared/formats/unitfile/words.h"
+
 namespace qd::unitfile {
 
 namespace {
-
-bool isBlank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
 
 bool isNewline(char c)
 {
@@ -86,7 +83,7 @@ private:
         if (m_state == BeforeKey) {
             if (c == '#' || c == ';') {
                 m_state = Comment;
-            } else if (!isBlank(c)) {
+            } else if (!isWordSeparator(c)) {
                 m_state = Key;
                 m_key = QByteArray(1, c);
             }
@@ -112,10 +109,10 @@ private:
             m_state = DoubleQuoted;
         } else if (c == '\\') {
             m_state = ValueEscape;
-        } else if (m_state == Value || !isBlank(c)) {
+        } else if (m_state == Value || !isWordSeparator(c)) {
             m_state = Value;
             m_value += c;
-            if (!isBlank(c))
+            if (!isWordSeparator(c))
                 m_solid = m_value.size();
         }
     }

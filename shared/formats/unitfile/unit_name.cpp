@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/unitfile/unit_name.h"
 
+#include "shared/base/string_utils.h"
+
 #include <QStringList>
 
 namespace qd::unitfile {
@@ -48,17 +50,6 @@ QByteArray escapeBytes(const QByteArray &bytes)
         }
     }
     return out;
-}
-
-int hexDigit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
 }
 
 std::optional<QByteArray> unescapeBytes(const QByteArray &text)

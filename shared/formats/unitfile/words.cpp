@@ -5,11 +5,6 @@ namespace qd::unitfile {
 
 namespace {
 
-bool isBlank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /// The letters after a backslash that stand for one byte; 0 for any other.
 char simpleEscape(char c)
 {
@@ -43,7 +38,7 @@ char simpleEscape(char c)
 
 void WordReader::skipBlanks()
 {
-    while (m_at < m_text.size() && isBlank(m_text[m_at]))
+    while (m_at < m_text.size() && isWordSeparator(m_text[m_at]))
         ++m_at;
 }
 
@@ -109,7 +104,7 @@ Result<std::optional<QByteArray>> WordReader::next()
     char quote = 0;
     while (!atEnd()) {
         const char c = m_text[m_at];
-        if (!quote && isBlank(c))
+        if (!quote && isWordSeparator(c))
             break;
         ++m_at;
         if (m_mode == Plain) {

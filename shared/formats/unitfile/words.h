@@ -10,6 +10,12 @@
 /// Splits values into words with systemd's quotes and escapes (ch3-systemd.md 3.2).
 namespace qd::unitfile {
 
+/// Whether `c` separates words.
+constexpr bool isWordSeparator(char c)
+{
+    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
 /// Cuts words off the front of a value, one after another. Bytes, because `\xHH` makes bytes.
 class WordReader {
 public:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/http/local_listener.h"
 
+#include "shared/os/files.h"
 #include "shared/os/unix_address.h"
 
 #include <QFile>
@@ -21,9 +22,7 @@ constexpr mode_t kForAll = 0666;
 
 tl::unexpected<Error> refused(const QByteArray &path, int reason)
 {
-    return fail(
-        code::io, QStringLiteral("cannot listen on %1: %2")
-                      .arg(QFile::decodeName(path), QString::fromLocal8Bit(std::strerror(reason))));
+    return fail(errnoError("cannot listen on " + QFile::decodeName(path), reason).as(code::io));
 }
 
 /// Whether somebody answers there.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/http/tls_context.h"
 
+#include "shared/base/invalid.h"
 #include "shared/base/log.h"
+#include "shared/net/security/openssl.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
@@ -14,39 +16,22 @@ namespace qd::http {
 
 namespace {
 
-template <auto Free>
-struct Deleter {
-    template <class T>
-    void operator()(T *object) const
-    {
-        Free(object);
-    }
-};
-using Bio = std::unique_ptr<BIO, Deleter<BIO_free>>;
-using Key = std::unique_ptr<EVP_PKEY, Deleter<EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Deleter<X509_free>>;
+using security::ssl::Bio;
+using security::ssl::Certificate;
+using security::ssl::Key;
+using security::ssl::noPassphrase;
+using security::ssl::reader;
 
 constexpr const char *kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr QByteArrayView kSession = "qd-http";
 constexpr unsigned char kProtocols[] = "\x08http/1.1\x02h2"; // in order of preference
 constexpr unsigned kHttp1Only = 9;
 
-Bio reading(const QByteArray &pem)
-{
-    return Bio(BIO_new_mem_buf(pem.constData(), int(pem.size())));
-}
-
-/// A key that is locked by a passphrase is refused: nobody is there to be asked.
-int noPassphrase(char *, int, int, void *)
-{
-    return -1;
-}
-
 /// The certificates in a PEM, in their order.
 std::vector<Certificate> certificatesIn(const QByteArray &pem)
 {
     std::vector<Certificate> out;
-    const Bio from = reading(pem);
+    const Bio from = reader(pem);
     while (X509 *const one = PEM_read_bio_X509(from.get(), nullptr, noPassphrase, nullptr))
         out.emplace_back(one);
     ERR_clear_error(); // what follows the last one is none
@@ -55,7 +40,7 @@ std::vector<Certificate> certificatesIn(const QByteArray &pem)
 
 tl::unexpected<Error> bad(const QString &path, const char *what)
 {
-    return fail(code::badInput, path + QLatin1Char(' ') + QLatin1String(what));
+    return invalid(path + QLatin1Char(' ') + QLatin1String(what));
 }
 
 /// Why OpenSSL has just rejected a well-formed certificate, such as one signed with SHA-1.
@@ -95,22 +80,20 @@ Result<void> present(SSL_CTX *context, const TlsIdentity &identity)
     if (chain.empty())
         return bad(identity.certificatePath, "contains no PEM certificate");
     if (SSL_CTX_use_certificate(context, chain.front().get()) != 1)
-        return fail(
-            code::badInput, identity.certificatePath + u' ' + rejectionOf(chain.front().get()));
+        return invalid(identity.certificatePath + u' ' + rejectionOf(chain.front().get()));
     for (size_t i = 1; i < chain.size(); ++i) {
         if (SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1)
             continue;
         const QString reason = rejectionOf(chain[i].get());
         qCWarning(lcHttp).noquote() << "Incomplete chain:" << identity.certificatePath << reason;
     }
-    const Bio from = reading(identity.key);
+    const Bio from = reader(identity.key);
     const Key key(PEM_read_bio_PrivateKey(from.get(), nullptr, noPassphrase, nullptr));
     if (!key)
         return bad(identity.keyPath, "contains no PEM private key, or the key needs a passphrase");
     if (X509_check_private_key(chain.front().get(), key.get()) != 1)
-        return fail(
-            code::badInput, QStringLiteral("the key in %1 does not match the certificate in %2")
-                                .arg(identity.keyPath, identity.certificatePath));
+        return invalid(QStringLiteral("the key in %1 does not match the certificate in %2")
+                           .arg(identity.keyPath, identity.certificatePath));
     if (SSL_CTX_use_PrivateKey(context, key.get()) != 1)
         return bad(identity.keyPath, "contains a key that OpenSSL rejects");
     return {};

@@ -1,22 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/http/url.h"
 
+#include "shared/base/string_utils.h"
+
 namespace qd::http {
 
 namespace {
 
 constexpr size_t kMostPairs = 10'000; // as in later releases of Go
-
-int hexDigit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
 
 bool mayStandInPath(char c)
 {

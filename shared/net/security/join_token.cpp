@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/security/join_token.h"
 
+#include "shared/base/invalid.h"
 #include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 
-#include <QCryptographicHash>
 #include <QStringList>
 
 namespace qd::security {
@@ -17,15 +18,13 @@ Result<QByteArray> hexOf(const QString &text, int bytes, const QString &what)
     static const QString digits = QStringLiteral("0123456789abcdef");
     for (const QChar c : text) {
         if (!digits.contains(c))
-            return fail(
-                code::badInput, QStringLiteral("The token's %1 is not hexadecimal.").arg(what));
+            return invalid(QStringLiteral("The token's %1 is not hexadecimal.").arg(what));
     }
     if (text.size() != 2 * bytes)
-        return fail(
-            code::badInput, QStringLiteral("The token's %1 has %2 digits instead of %3.")
-                                .arg(what)
-                                .arg(text.size())
-                                .arg(2 * bytes));
+        return invalid(QStringLiteral("The token's %1 has %2 digits instead of %3.")
+                           .arg(what)
+                           .arg(text.size())
+                           .arg(2 * bytes));
     return QByteArray::fromHex(text.toLatin1());
 }
 
@@ -40,9 +39,7 @@ Result<JoinToken> JoinToken::parse(const QString &text)
 {
     const QStringList parts = text.trimmed().split(QLatin1Char('.'));
     if (parts.size() != 3 || parts[0] != QLatin1String("qd1"))
-        return fail(
-            code::badInput,
-            QStringLiteral("Invalid join token; expected qd1.<secret>.<fingerprint>."));
+        return invalid(QStringLiteral("Invalid join token; expected qd1.<secret>.<fingerprint>."));
     const auto secret = hexOf(parts[1], kSecretBytes, QStringLiteral("secret"));
     if (!secret)
         return fail(secret.error());
@@ -60,8 +57,7 @@ QString JoinToken::text() const
 
 QString JoinToken::secretName(const QByteArray &secret)
 {
-    return QString::fromLatin1(
-        QCryptographicHash::hash(secret, QCryptographicHash::Sha256).toHex());
+    return sha256Hex(secret);
 }
 
 bool sameBytes(const QByteArray &a, const QByteArray &b)

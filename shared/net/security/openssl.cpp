@@ -7,22 +7,11 @@
 namespace qd::security::ssl {
 namespace {
 
-Bio reader(const QByteArray &bytes)
-{
-    return Bio(BIO_new_mem_buf(bytes.constData(), int(bytes.size())));
-}
-
 QByteArray content(BIO *bio)
 {
     char *data = nullptr;
     const long size = BIO_get_mem_data(bio, &data);
     return QByteArray(data, qsizetype(size));
-}
-
-/// A PEM key with a passphrase must not make the agent ask on its terminal.
-int noPassphrase(char *, int, int, void *)
-{
-    return -1;
 }
 
 template <class T>
@@ -44,6 +33,16 @@ Result<QByteArray> written(const QString &what, Write write)
 }
 
 } // namespace
+
+Bio reader(const QByteArray &bytes)
+{
+    return Bio(BIO_new_mem_buf(bytes.constData(), int(bytes.size())));
+}
+
+int noPassphrase(char *, int, int, void *)
+{
+    return -1;
+}
 
 Error lastError(const QString &doing)
 {

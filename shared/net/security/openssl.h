@@ -10,7 +10,7 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
-/// Ownership and PEM for OpenSSL's objects. Private to shared/net/security.
+/// Ownership and PEM for OpenSSL's objects. Private to shared/net.
 namespace qd::security::ssl {
 
 template <auto Free>
@@ -27,6 +27,11 @@ using Request = std::unique_ptr<X509_REQ, Deleter<X509_REQ_free>>;
 using Extension = std::unique_ptr<X509_EXTENSION, Deleter<X509_EXTENSION_free>>;
 using Names = std::unique_ptr<GENERAL_NAMES, Deleter<GENERAL_NAMES_free>>;
 using Bio = std::unique_ptr<BIO, Deleter<BIO_free>>;
+
+/// Reads from `bytes`, which must outlive it.
+Bio reader(const QByteArray &bytes);
+/// A passphrase callback that refuses, so that a locked key does not make OpenSSL prompt.
+int noPassphrase(char *, int, int, void *);
 
 /// code::internal with what OpenSSL has to say.
 Error lastError(const QString &doing);

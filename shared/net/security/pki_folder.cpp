@@ -103,11 +103,6 @@ Result<Authority> PkiFolder::authority() const
     return Authority::load(*certificate, *key);
 }
 
-Result<QByteArray> PkiFolder::authorityCertificate() const
-{
-    return read(kAuthorityCertificate);
-}
-
 Result<Credentials> PkiFolder::node() const
 {
     const auto certificate = read(kNodeCertificate);

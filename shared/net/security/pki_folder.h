@@ -31,7 +31,6 @@ public:
     Result<QByteArray> ensureNodeKey() const;
 
     Result<Authority> authority() const;
-    Result<QByteArray> authorityCertificate() const;
     /// The node's certificate and key, ready for serverTls and clientTls.
     Result<Credentials> node() const;
 

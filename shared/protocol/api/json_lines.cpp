@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/json_lines.h"
 
+#include "shared/base/json_text.h"
 #include "shared/base/nesting_limits.h"
-
-#include <QJsonDocument>
 
 namespace qd::api {
 namespace {
@@ -57,7 +56,7 @@ QJsonObject jsonOf(const QCborMap &fields)
 
 QByteArray jsonLineOf(const QCborMap &fields)
 {
-    return QJsonDocument(jsonOf(fields)).toJson(QJsonDocument::Compact) + '\n';
+    return compactJson(jsonOf(fields)) + '\n';
 }
 
 Result<QList<QCborMap>> JsonLineReader::feed(const QByteArray &bytes)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/health/cluster_rules.h"
 
+#include "shared/base/string_utils.h"
 #include "shared/protocol/health/alarms.h"
 
-#include <QLocale>
 #include <QMetaEnum>
 #include <QSet>
 
@@ -233,7 +233,7 @@ Problems usageProblems(const NodeUsage &usage)
             Subject::ofNode(usage.node, shownName(usage.nodeName, usage.node)),
             QStringLiteral("%1% used, %2 free")
                 .arg(int(percent))
-                .arg(QLocale::c().formattedDataSize(qMax(capacity - used, 0LL), 1))));
+                .arg(formatSize(qMax(capacity - used, 0LL)))));
     };
     checkLevel("disk.space", usage.diskBytes, usage.diskCapacityBytes);
     checkLevel("node.memory", usage.memoryBytes, usage.memoryCapacityBytes);

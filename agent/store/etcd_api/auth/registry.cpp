@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/etcd_api/auth/registry.h"
 
+#include "agent/store/client/requests.h"
+#include "shared/protocol/model/etcd_error.h"
+
 namespace qd::etcd::auth {
 
 using store::WriteRequest;
@@ -11,33 +14,10 @@ const QString kUsers = QStringLiteral("/_qd/auth/users/");
 const QString kRoles = QStringLiteral("/_qd/auth/roles/");
 const QString kEnabled = QStringLiteral("/_qd/auth/enabled");
 
-WriteRequest put(const QString &key, const QByteArray &value)
-{
-    WriteRequest out;
-    out.key = key;
-    out.value = value;
-    return out;
-}
-
-WriteRequest creation(const QString &key, const QByteArray &value)
-{
-    WriteRequest out = put(key, value);
-    out.prevExist = false;
-    return out;
-}
-
 WriteRequest replacement(const QString &key, const QByteArray &before, const QByteArray &after)
 {
-    WriteRequest out = put(key, after);
+    WriteRequest out = store::putRequest(key, after);
     out.prevValue = before;
-    return out;
-}
-
-WriteRequest removal(const QString &key)
-{
-    WriteRequest out;
-    out.kind = WriteRequest::Kind::Delete;
-    out.key = key;
     return out;
 }
 
@@ -65,8 +45,7 @@ void Registry::catchUp(Done<void> done) const
     request.key = kEnabled;
     request.quorum = true;
     m_store.get(request, [done = std::move(done)](const Result<store::Event> &event) {
-        const bool isAnswer = event || event.error().code == store::etcdErrorCode(100);
-        done(isAnswer ? Result<void>() : fail(event.error()));
+        done(isOkOrKeyNotFound(event) ? Result<void>() : fail(event.error()));
     });
 }
 
@@ -77,7 +56,7 @@ bool Registry::isEnabled() const
 
 void Registry::setEnabled(bool enabled, Done<void> done)
 {
-    write(put(kEnabled, enabled ? "true" : "false"), {}, std::move(done));
+    write(store::putRequest(kEnabled, enabled ? "true" : "false"), {}, std::move(done));
 }
 
 Result<User> Registry::user(const QString &name) const
@@ -128,7 +107,7 @@ QList<Role> Registry::rolesOf(const User &user) const
 void Registry::create(const User &user, Done<void> done)
 {
     write(
-        creation(kUsers + user.name, userJson(user, true)),
+        store::createRequest(kUsers + user.name, userJson(user, true)),
         authError(409, QStringLiteral("auth: User %1 already exists.").arg(user.name)),
         std::move(done));
 }
@@ -136,7 +115,7 @@ void Registry::create(const User &user, Done<void> done)
 void Registry::create(const Role &role, Done<void> done)
 {
     write(
-        creation(kRoles + role.name, roleJson(role)),
+        store::createRequest(kRoles + role.name, roleJson(role)),
         authError(409, QStringLiteral("auth: Role %1 already exists.").arg(role.name)),
         std::move(done));
 }
@@ -159,12 +138,12 @@ void Registry::replace(const Role &before, const Role &after, Done<void> done)
 
 void Registry::removeUser(const QString &name, Done<void> done)
 {
-    write(removal(kUsers + name), noUser(name, "does not exist"), std::move(done));
+    write(store::deleteRequest(kUsers + name), noUser(name, "does not exist"), std::move(done));
 }
 
 void Registry::removeRole(const QString &name, Done<void> done)
 {
-    write(removal(kRoles + name), noRole(name, "doesn't exist."), std::move(done));
+    write(store::deleteRequest(kRoles + name), noRole(name, "doesn't exist."), std::move(done));
 }
 
 Result<QByteArray> Registry::value(const QString &key) const
@@ -199,11 +178,7 @@ void Registry::write(const WriteRequest &request, Error ifRefused, Done<void> do
                   done = std::move(done)](const Result<store::Event> &event) {
             if (event)
                 return done({});
-            const QString &why = event.error().code;
-            const bool refused = why == store::etcdErrorCode(100) ||
-                                 why == store::etcdErrorCode(101) ||
-                                 why == store::etcdErrorCode(105);
-            done(fail(refused ? ifRefused : event.error()));
+            done(fail(isLostRace(event.error()) ? ifRefused : event.error()));
         });
 }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/etcd_api/discovery/token_pages.h"
 
+#include "agent/store/client/requests.h"
 #include "agent/store/etcd_api/plain_answers.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/log.h"
-#include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 #include "shared/net/http/site_guard.h"
 #include "shared/net/http/url.h"
 
@@ -36,7 +37,7 @@ bool isPass(Method method, const QString &rest)
 Result<int> sizeAsked(QByteArrayView query)
 {
     http::Form form;
-    (void)form.add(query);
+    ignore(form.add(query));
     const QByteArray *const given = form.find("size");
     if (given == nullptr || given->isEmpty())
         return kStandardSize;
@@ -109,11 +110,9 @@ void TokenPages::handle(const Request &request, const Answer &answer)
 
 void TokenPages::makeToken(int size, std::function<void(Result<QString>)> done)
 {
-    const QString token = QString::fromLatin1(SystemRandom::bytes(kTokenBytes).toHex());
-    store::WriteRequest write;
-    write.key = kRegistry + token + QStringLiteral("/_config/size");
-    write.value = QByteArray::number(size);
-    write.prevExist = false;
+    const QString token = randomHex(kTokenBytes);
+    const auto write = store::createRequest(
+        kRegistry + token + QStringLiteral("/_config/size"), QByteArray::number(size));
     m_store.write(write, [token, done = std::move(done)](const Result<store::Event> &written) {
         done(written ? Result<QString>(token) : fail(written.error()));
     });
@@ -141,9 +140,7 @@ void TokenPages::health(const Answer &answer)
     makeToken(kStandardSize, [&store = m_store, answer](const Result<QString> &token) {
         if (!token)
             return answer.send(plainError(400, "Unable to generate token"));
-        store::WriteRequest remove;
-        remove.kind = store::WriteRequest::Kind::Delete;
-        remove.key = kRegistry + *token;
+        store::WriteRequest remove = store::deleteRequest(kRegistry + *token);
         remove.dir = true;
         remove.recursive = true;
         store.write(remove, [answer](const Result<store::Event> &removed) {

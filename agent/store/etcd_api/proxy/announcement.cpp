@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/store/etcd_api/proxy/announcement.h"
 
+#include "shared/net/http/fetch.h"
+
 #include <QUrl>
 #include <algorithm>
 
@@ -19,23 +21,22 @@ Announcement::Announcement(const QString &machine, const QByteArray &record, int
 {
 }
 
-QByteArray Announcement::first(const QByteArray &hostField) const
+QByteArray Announcement::first(const QByteArray &host) const
 {
     const QByteArray value = QUrl::toPercentEncoding(QString::fromUtf8(m_record));
-    return request(hostField, "value=" + value + "&ttl=" + m_ttl);
+    return request(host, "value=" + value + "&ttl=" + m_ttl);
 }
 
-QByteArray Announcement::again(const QByteArray &hostField) const
+QByteArray Announcement::again(const QByteArray &host) const
 {
-    return request(hostField, "prevExist=true&refresh=true&ttl=" + m_ttl);
+    return request(host, "prevExist=true&refresh=true&ttl=" + m_ttl);
 }
 
-QByteArray Announcement::request(const QByteArray &hostField, const QByteArray &form) const
+QByteArray Announcement::request(const QByteArray &host, const QByteArray &form) const
 {
-    return "PUT " + m_key + " HTTP/1.1\r\n" + hostField +
-           "Connection: close\r\nContent-Type: application/x-www-form-urlencoded\r\n"
-           "Content-Length: " +
-           QByteArray::number(form.size()) + "\r\n\r\n" + form;
+    return http::formatRequest(
+        "PUT", m_key, host,
+        "Connection: close\r\nContent-Type: application/x-www-form-urlencoded\r\n", form);
 }
 
 } // namespace qd::etcd

@@ -13,13 +13,13 @@ public:
     /// `machine`: its id; `record`: JSON, as members read it.
     Announcement(const QString &machine, const QByteArray &record, int everyMs);
 
-    /// `hostField`: with its end of line. The first time, and when the key has gone.
-    QByteArray first(const QByteArray &hostField) const;
+    /// The first time, and when the key has gone.
+    QByteArray first(const QByteArray &host) const;
     /// Nobody who watches hears of it. 404: the key has gone.
-    QByteArray again(const QByteArray &hostField) const;
+    QByteArray again(const QByteArray &host) const;
 
 private:
-    QByteArray request(const QByteArray &hostField, const QByteArray &form) const;
+    QByteArray request(const QByteArray &host, const QByteArray &form) const;
 
     QByteArray m_key;
     QByteArray m_record;

@@ -4,13 +4,12 @@
 #include "agent/store/etcd_api/event_json.h"
 #include "agent/store/etcd_api/plain_answers.h"
 #include "agent/store/etcd_api/protection.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/net/http/client.h"
+#include "shared/net/http/fetch.h"
 #include "shared/net/http/url.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 #include <QPointer>
 #include <array>
 
@@ -24,20 +23,21 @@ namespace {
 
 constexpr int kImpatientMs = 1'000; ///< while no member is known
 constexpr int kTellMs = 5'000;      ///< for a member to say who the members are
+constexpr qsizetype kMaxMemberResponseBytes = 64 << 20;
 const QByteArray kJson = QByteArrayLiteral("Content-Type: application/json\r\n");
 
-QByteArray lineOf(const Request &request)
+QByteArray targetOf(const Request &request)
 {
-    QByteArray out = request.methodName.toByteArray() + ' ' + request.path.toByteArray();
+    QByteArray out = request.path.toByteArray();
     if (!request.query.isEmpty())
         out.append('?').append(request.query);
-    return out.append(" HTTP/1.1\r\n");
+    return out;
 }
 
-QByteArray hostField(const Endpoint &member)
+QByteArray hostOf(const Endpoint &member)
 {
     const QByteArray url = member.url().toUtf8();
-    return "Host: " + url.sliced(url.indexOf("://") + 3) + "\r\n";
+    return url.sliced(url.indexOf("://") + 3);
 }
 
 /// Fields that concern this connection, or the page that the proxy itself has let in.
@@ -72,27 +72,25 @@ QByteArray forwardedFor(const Request &request)
     return "X-Forwarded-For: " + all.join(", ") + "\r\n";
 }
 
-/// What follows the line of the request and the field Host.
-QByteArray restOf(const Request &request)
+/// The fields to send to a member, except Host and Content-Length.
+QByteArray forwardedFields(const Request &request)
 {
     QByteArray out = forwardedFor(request);
     for (const http::Field &field : request.fields) {
         if (!endsHere(field.name.toByteArray().toLower()))
             out.append(field.name).append(": ").append(field.value).append("\r\n");
     }
-    if (!request.body.isEmpty() || request.method == Method::Put || request.method == Method::Post)
-        out.append("Content-Length: ")
-            .append(QByteArray::number(request.body.size()))
-            .append("\r\n");
-    return out.append("Connection: close\r\n\r\n").append(request.body);
+    return out.append("Connection: close\r\n");
 }
 
 } // namespace
 
 /// One request under way. It lives as long as its client waits.
 struct Proxy::Call {
-    QByteArray line; ///< the request's first
-    QByteArray rest; ///< all of it behind the field Host
+    QByteArray methodName;
+    QByteArray target;
+    QByteArray fields;
+    std::optional<QByteArray> body;
     Method method = Method::Other;
     Answer answer;
     QList<Endpoint> left; ///< members that may still be asked
@@ -143,8 +141,6 @@ Proxy::Proxy(const Setup &setup, const QList<Endpoint> &first)
     , m_announcement(setup.machine, setup.record, setup.refreshMs)
     , m_server([this](const Request &request, const Answer &answer) { handle(request, answer); })
 {
-    m_refresh.setSingleShot(true);
-    connect(&m_refresh, &QTimer::timeout, this, &Proxy::refresh);
 }
 
 Proxy::~Proxy() = default;
@@ -175,44 +171,44 @@ void Proxy::ask(QList<Endpoint> whom)
         return;
     }
     const Endpoint one = whom.takeFirst();
-    const auto body = std::make_shared<QByteArray>();
-    http::Exchange::Ears ears;
-    ears.part = [body](const QByteArray &part) { body->append(part); };
-    ears.end = [this, body, one, whom](const Result<void> &how) {
+    const auto done = [this, one, whom](const Result<http::Response> &response) {
         const auto members =
-            how ? clientEndpoints(*body) : Result<QList<Endpoint>>(fail(how.error()));
-        m_asking.release()->deleteLater();
+            response.and_then([](const auto &r) { return clientEndpoints(r.body); });
         if (!members || members->isEmpty())
             return ask(whom);
         learnt(*members);
         announce(one, !m_announced);
     };
-    m_asking = std::make_unique<http::Exchange>(
-        placeOf(one), "GET /v2/members HTTP/1.1\r\n" + hostField(one) + "Connection: close\r\n\r\n",
-        http::Exchange::Times{m_setup.dialMs, m_setup.writeMs, kTellMs}, std::move(ears));
+    const QByteArray request =
+        http::formatRequest("GET", "/v2/members", hostOf(one), "Connection: close\r\n");
+    m_asking.cancel();
+    m_asking = fetch(one, request).spawn(this, done);
 }
 
 /// What comes of it matters to nobody who waits: with the next look at the members it is said
 /// again.
 void Proxy::announce(const Endpoint &member, bool isFirst)
 {
-    if (m_setup.machine.isEmpty() || m_announcing)
+    if (m_setup.machine.isEmpty() || m_announcing.isRunning())
         return;
-    const auto status = std::make_shared<int>(0);
-    http::Exchange::Ears ears;
-    ears.head = [status](const http::AnswerReader::Head &head) { *status = head.status; };
-    ears.end = [this, status, member, isFirst](const Result<void> &) {
-        m_announcing.release()->deleteLater();
-        m_announced = *status == 200 || *status == 201;
-        if (*status == 404 && !isFirst)
+    const auto done = [this, member, isFirst](const Result<http::Response> &response) {
+        const int status = response ? response->status : 0;
+        m_announced = status == 200 || status == 201;
+        if (status == 404 && !isFirst)
             return announce(member, true);
         if (!m_announced)
-            qCDebug(lcEtcd) << "proxy: cannot register with the cluster:" << *status;
+            qCDebug(lcEtcd) << "proxy: cannot register with the cluster:" << status;
     };
-    const QByteArray host = hostField(member);
-    m_announcing = std::make_unique<http::Exchange>(
-        placeOf(member), isFirst ? m_announcement.first(host) : m_announcement.again(host),
-        http::Exchange::Times{m_setup.dialMs, m_setup.writeMs, kTellMs}, std::move(ears));
+    const QByteArray host = hostOf(member);
+    const QByteArray request = isFirst ? m_announcement.first(host) : m_announcement.again(host);
+    m_announcing = fetch(member, request).spawn(this, done);
+}
+
+Task<http::Response> Proxy::fetch(const Endpoint &member, const QByteArray &request) const
+{
+    return http::fetch(
+        placeOf(member), request, {m_setup.dialMs, m_setup.writeMs, kTellMs},
+        kMaxMemberResponseBytes);
 }
 
 http::Exchange::Place Proxy::placeOf(const Endpoint &member) const
@@ -245,8 +241,7 @@ void Proxy::handle(const Request &request, const Answer &answer)
     if (gets && request.path == QByteArrayView("/v2/config/local/proxy")) {
         const QStringList urls = urlsOf(m_director.available(m_clock.monotonicMs()));
         const QJsonObject shown{{QStringLiteral("endpoints"), QJsonArray::fromStringList(urls)}};
-        return answer.send(
-            {200, kJson, QJsonDocument(shown).toJson(QJsonDocument::Compact) + '\n'});
+        return answer.send({200, kJson, compactJson(shown) + '\n'});
     }
     if (m_setup.readOnly && !gets)
         return answer.send({501, {}, {}});
@@ -258,10 +253,13 @@ void Proxy::handle(const Request &request, const Answer &answer)
     if (call->left.isEmpty())
         return answer.send({503, kJson, messageJson("proxy: zero endpoints currently available")});
     call->method = request.method;
-    call->line = lineOf(request);
-    call->rest = restOf(request);
+    call->methodName = request.methodName.toByteArray();
+    call->target = targetOf(request);
+    call->fields = forwardedFields(request);
+    if (!request.body.isEmpty() || request.method == Method::Put || request.method == Method::Post)
+        call->body.emplace().append(request.body);
     if (call->ifUnfiltered)
-        call->rest.prepend(kFilterHeader.toByteArray() + ": true\r\n");
+        call->fields.prepend(kFilterHeader.toByteArray() + ": true\r\n");
     answer.hold(call);
     pass(call);
 }
@@ -341,7 +339,9 @@ void Proxy::passTo(const std::shared_ptr<Call> &call, const Endpoint &member)
         self->pass(of);
     };
     call->exchange = std::make_unique<http::Exchange>(
-        placeOf(member), call->line + hostField(member) + call->rest,
+        placeOf(member),
+        http::formatRequest(
+            call->methodName, call->target, hostOf(member), call->fields, call->body),
         http::Exchange::Times{m_setup.dialMs, m_setup.writeMs, m_setup.readMs}, std::move(ears));
 }
 

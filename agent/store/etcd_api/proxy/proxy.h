@@ -3,7 +3,9 @@
 
 #include "agent/store/etcd_api/proxy/announcement.h"
 #include "agent/store/etcd_api/proxy/director.h"
+#include "shared/async/task.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/http/access.h"
 #include "shared/net/http/exchange.h"
 #include "shared/net/http/server.h"
@@ -56,6 +58,7 @@ private:
     void passTo(const std::shared_ptr<Call> &call, const Endpoint &member);
     void refresh();
     void ask(QList<Endpoint> whom);
+    Task<http::Response> fetch(const Endpoint &member, const QByteArray &request) const;
     http::Exchange::Place placeOf(const Endpoint &member) const;
     void learnt(const QList<Endpoint> &members);
     /// Says to a member that answers that this proxy is there.
@@ -67,11 +70,11 @@ private:
     ProxyDirector m_director;
     SystemClock m_clock;
     SystemRandom m_random;
-    QTimer m_refresh;
-    std::unique_ptr<http::Exchange> m_asking;
+    SingleShotTimer m_refresh{[this] { refresh(); }};
+    TaskHandle m_asking;
     Announcement m_announcement;
     bool m_announced = false;
-    std::unique_ptr<http::Exchange> m_announcing;
+    TaskHandle m_announcing;
     http::Server m_server;
 };
 
