@@ -15,7 +15,7 @@
 #include <optional>
 #include <utility>
 
-/// Coroutines for long asynchronous sequences. Usage and rules: shared/base/README.md.
+/// Coroutines for long asynchronous sequences. Usage and rules: shared/async/README.md.
 namespace qd {
 
 namespace task_detail {
@@ -26,53 +26,22 @@ namespace task_detail {
 /// complete synchronously, and a frame is never destroyed while it executes.
 class Runner : public std::enable_shared_from_this<Runner> {
 public:
-    /// Takes ownership of `root`. The connection to `owner` keeps the runner alive.
-    void start(QObject *owner, std::coroutine_handle<> root, std::function<void()> finished)
-    {
-        m_root = root;
-        m_finished = std::move(finished);
-        m_ownerConnection = QObject::connect(
-            owner, &QObject::destroyed, [self = shared_from_this()] { self->cancel(); });
-        resume(root);
-    }
+    static std::shared_ptr<Runner> create();
 
-    void resume(std::coroutine_handle<> next)
-    {
-        if (!isActive())
-            return;
-        m_next = next;
-        const auto keepAlive = shared_from_this();
-        m_executing = true;
-        while (m_next && !m_cancelled)
-            std::exchange(m_next, nullptr).resume();
-        m_executing = false;
-        if (m_cancelled || m_root.done())
-            finish();
-    }
+    /// Takes ownership of `root`. The connection to `owner` keeps the runner alive.
+    void start(QObject *owner, std::coroutine_handle<> root, std::function<void()> finished);
+
+    void resume(std::coroutine_handle<> next);
 
     /// For the executing frame: what runs once it has suspended.
     void continueWith(std::coroutine_handle<> next) noexcept { m_next = next; }
 
-    void cancel()
-    {
-        m_cancelled = true;
-        if (m_root && !m_executing)
-            finish();
-    }
+    void cancel();
 
     bool isActive() const { return m_root && !m_cancelled; }
 
 private:
-    void finish()
-    {
-        const auto keepAlive = shared_from_this();
-        const auto root = std::exchange(m_root, nullptr);
-        const auto finished = std::exchange(m_finished, nullptr);
-        QObject::disconnect(m_ownerConnection);
-        if (!m_cancelled)
-            finished();
-        root.destroy();
-    }
+    void finish();
 
     std::coroutine_handle<> m_root;
     std::coroutine_handle<> m_next;
@@ -117,16 +86,8 @@ public:
     }
 
     /// Has the same effect as destroying the task's owner. Does nothing if the task has ended.
-    void cancel() const
-    {
-        if (const auto runner = m_runner.lock())
-            runner->cancel();
-    }
-    bool isRunning() const
-    {
-        const auto runner = m_runner.lock();
-        return runner && runner->isActive();
-    }
+    void cancel() const;
+    bool isRunning() const;
 
 private:
     std::weak_ptr<task_detail::Runner> m_runner;
@@ -198,7 +159,7 @@ public:
     TaskHandle spawn(QObject *owner, DoneHandler done) &&
     {
         const Frame frame = std::exchange(m_frame, nullptr);
-        const auto runner = std::make_shared<task_detail::Runner>();
+        const auto runner = task_detail::Runner::create();
         frame.promise().runner = runner.get();
         runner->start(
             owner, frame, [frame, done = std::move(done)] { done(*frame.promise().result); });
@@ -256,17 +217,9 @@ Task<T> fromFuture(QFuture<Result<T>> future)
 }
 
 /// Waits without blocking the thread.
-inline Task<> sleepFor(std::chrono::milliseconds duration)
-{
-    return fromCallback<void>([duration](const auto &done) {
-        QTimer::singleShot(duration, Qt::PreciseTimer, [done] { done(Result<void>()); });
-    });
-}
+Task<> sleepFor(std::chrono::milliseconds duration);
 
 /// Resumes from the event loop, for example to leave the signal in which the task was spawned.
-inline Task<> yield()
-{
-    return sleepFor(std::chrono::milliseconds(0));
-}
+Task<> yield();
 
 } // namespace qd

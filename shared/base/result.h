@@ -18,26 +18,12 @@ struct Error {
     std::shared_ptr<const Error> cause;
 
     /// The message with those of its causes, outermost first, joined by ": ".
-    QString text() const
-    {
-        return cause ? message + QStringLiteral(": ") + cause->text() : message;
-    }
+    QString text() const;
     /// This error, wrapped in a sentence that says what was being done.
-    Error during(const QString &what) const
-    {
-        return Error{code, what, {}, std::make_shared<const Error>(*this)};
-    }
+    Error during(const QString &what) const;
     /// The same under another code.
-    Error as(const QString &otherCode) &&
-    {
-        code = otherCode;
-        return std::move(*this);
-    }
-    Error with(const QString &key, const QString &value) &&
-    {
-        detail.insert(key, value);
-        return std::move(*this);
-    }
+    Error as(const QString &otherCode) &&;
+    Error with(const QString &key, const QString &value) &&;
 };
 
 /// The codes that more than one part uses. A part's own codes stand in its own header.
@@ -67,14 +53,8 @@ template <class T>
 using Result = tl::expected<T, Error>;
 
 /// `return fail(code::notFound, "...")` in a function that returns a Result.
-inline tl::unexpected<Error> fail(const QString &errorCode, const QString &message)
-{
-    return tl::unexpected<Error>(Error{errorCode, message, {}, nullptr});
-}
-inline tl::unexpected<Error> fail(Error error)
-{
-    return tl::unexpected<Error>(std::move(error));
-}
+tl::unexpected<Error> fail(const QString &errorCode, const QString &message);
+tl::unexpected<Error> fail(Error error);
 
 /// Drops a Result on purpose: `ignore(removeFile(path))`, or `task.spawn(this, ignore)`.
 inline constexpr auto ignore = []<class T>(const Result<T> &) {};

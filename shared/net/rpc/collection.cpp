@@ -74,4 +74,9 @@ std::optional<QSet<QString>> LiveCollection::changedSince(qint64 revision) const
     return keys;
 }
 
+QStringList LiveCollection::keys() const
+{
+    return m_rows.keys();
+}
+
 } // namespace qd::rpc

@@ -27,7 +27,7 @@ public:
     void clear();
     qsizetype size() const { return m_rows.size(); }
     bool contains(const QString &key) const { return m_rows.contains(key); }
-    QStringList keys() const { return m_rows.keys(); }
+    QStringList keys() const;
 
     /// Of this run of this collection: a revision of another epoch says nothing.
     const QString &epoch() const { return m_epoch; }

@@ -288,4 +288,9 @@ void Connection::close(const Error &why)
     Q_EMIT closed(why);
 }
 
+void Connection::forgetStream(qint64 id)
+{
+    m_streams.remove(id);
+}
+
 } // namespace qd::rpc

@@ -86,7 +86,7 @@ private:
     void settle(qint64 id, Result<QCborMap> result);
     void pump();
     void beat();
-    void forgetStream(qint64 id) { m_streams.remove(id); }
+    void forgetStream(qint64 id);
     std::shared_ptr<Stream> makeStream(qint64 id);
 
     std::unique_ptr<QSslSocket> m_socket;

@@ -228,4 +228,9 @@ Result<CollectionPtr> Methods::collection(const QString &name, const QCborMap &p
     return (*it)(params);
 }
 
+QStringList Methods::names() const
+{
+    return m_methods.keys();
+}
+
 } // namespace qd::rpc

@@ -121,7 +121,7 @@ public:
     Result<CollectionPtr> collection(const QString &name, const QCborMap &params) const;
     /// Those that have to ask first, too.
     void askCollection(const QString &name, const QCborMap &params, CollectionDone done) const;
-    QStringList names() const { return m_methods.keys(); }
+    QStringList names() const;
 
 private:
     struct Method {

@@ -2,6 +2,7 @@
 #include "shared/net/rpc/serve.h"
 
 namespace qd::rpc {
+namespace {
 
 void addWithAccess(Methods &methods, const char *name, api::Access access, Handler handler)
 {
@@ -22,12 +23,27 @@ void addWithAccess(Methods &methods, const char *name, api::Access access, Handl
     }
 }
 
-void describeMethod(Methods &methods, const char *name, bool isChange, const api::Schema &request)
+} // namespace
+
+void serve_detail::addMethod(
+    Methods &methods, const char *name, api::Access access, bool isChange,
+    const api::WireType &request, MethodHandler *handler)
 {
+    const std::shared_ptr<const MethodHandler> owned(handler);
+    addWithAccess(methods, name, access, [owned](const CallPtr &call) { owned->run(call); });
+    const api::Schema schema = request.schema();
     QStringList fields;
-    for (const api::Schema &field : request.children)
+    for (const api::Schema &field : schema.children)
         fields.append(field.field);
     methods.describe(name, isChange, fields);
+}
+
+bool serve_detail::decodeRequest(Call &call, const api::WireType &type, void *request)
+{
+    const auto decoded = type.decode(request, call.params(), QString());
+    if (!decoded)
+        call.reply(fail(decoded.error()));
+    return decoded.has_value();
 }
 
 void restrictCollection(Methods &methods, const char *name, api::Access access)

@@ -49,22 +49,51 @@ using CallOf = TypedCall<
     typename std::remove_cvref_t<decltype(kMethod)>::Request,
     typename std::remove_cvref_t<decltype(kMethod)>::Reply>;
 
-void addWithAccess(Methods &methods, const char *name, api::Access access, Handler handler);
-void describeMethod(Methods &methods, const char *name, bool isChange, const api::Schema &request);
+namespace serve_detail {
+
+/// Stands in for std::function, which would be instantiated once for each method.
+class MethodHandler {
+public:
+    virtual ~MethodHandler() = default;
+    virtual void run(const CallPtr &call) const = 0;
+};
+
+/// Takes ownership of `handler`.
+void addMethod(
+    Methods &methods, const char *name, api::Access access, bool isChange,
+    const api::WireType &request, MethodHandler *handler);
+/// Decodes the call's parameters into `request`. If they are invalid, replies with the error.
+bool decodeRequest(Call &call, const api::WireType &type, void *request);
+
+template <class Request, class Reply, class Function>
+class TypedHandler final : public MethodHandler {
+public:
+    explicit TypedHandler(Function function)
+        : m_function(std::move(function))
+    {
+    }
+    void run(const CallPtr &call) const override
+    {
+        Request request;
+        if (decodeRequest(*call, api::kWireType<Request>, &request))
+            m_function(TypedCall<Request, Reply>(call, std::move(request)));
+    }
+
+private:
+    Function m_function;
+};
+
+} // namespace serve_detail
+
 void restrictCollection(Methods &methods, const char *name, api::Access access);
 
 /// Calls `handler` with a TypedCall once the caller's role and the request have been checked.
-template <class Request, class Reply, class TypedHandler>
-void serve(Methods &methods, const api::Method<Request, Reply> &method, TypedHandler handler)
+template <class Request, class Reply, class Function>
+void serve(Methods &methods, const api::Method<Request, Reply> &method, Function handler)
 {
-    addWithAccess(methods, method.name, method.access, [handler](const CallPtr &call) {
-        auto request = api::fromCbor<Request>(call->params());
-        if (request)
-            handler(TypedCall<Request, Reply>(call, std::move(*request)));
-        else
-            call->reply(fail(request.error()));
-    });
-    describeMethod(methods, method.name, method.isChange(), api::Wire<Request>::schema());
+    serve_detail::addMethod(
+        methods, method.name, method.access, method.isChange(), api::kWireType<Request>,
+        new serve_detail::TypedHandler<Request, Reply, Function>(std::move(handler)));
 }
 
 /// The same for a member function. `object` must outlive the calls.

@@ -185,4 +185,9 @@ void Server::refuse(QSslSocket &socket, const Error &why)
     socket.disconnectFromHost();
 }
 
+QList<security::Peer> Server::peers() const
+{
+    return m_peers.values();
+}
+
 } // namespace qd::rpc

@@ -40,7 +40,7 @@ public:
     /// Closes the connections that the gate no longer accepts.
     void recheck();
     /// The holders of the open connections that the gate admitted.
-    QList<security::Peer> peers() const { return m_peers.values(); }
+    QList<security::Peer> peers() const;
 
 private:
     void welcomeNext();

@@ -12,9 +12,9 @@ namespace {
 
 using StringMap = QMap<QString, QString>;
 
-QStringList splitNames(const char *names)
+bool isAbsent(const QCborValue &value)
 {
-    return QString::fromLatin1(names).remove(u' ').split(u',', Qt::SkipEmptyParts);
+    return value.isNull() || value.isUndefined();
 }
 
 QString childPath(const QString &path, const QString &field)
@@ -188,14 +188,14 @@ Schema schemaOf(const codec::Type &type)
     return schema;
 }
 
-} // namespace
-
 Result<void> wrongType(const QString &path, const char *expected, const QCborValue &found)
 {
     const QString message = QStringLiteral("Field \"%1\" must be %2, not %3.")
                                 .arg(path, QLatin1String(expected), QLatin1String(describe(found)));
     return fail(Error{code::badInput, message, {{QStringLiteral("field"), path}}, nullptr});
 }
+
+} // namespace
 
 template <class T>
 QCborValue Scalar<T>::encode(const T &value)
@@ -230,45 +230,93 @@ template struct Scalar<QByteArray>;
 template struct Scalar<QDateTime>;
 template struct Scalar<StringMap>;
 
-QCborValue encodeRecord(const char *names, const Fields &fields)
+Fields::Fields(const char *names, std::initializer_list<FieldRef> fields)
+    : m_names(QString::fromLatin1(names).remove(u' ').split(u',', Qt::SkipEmptyParts))
+    , m_fields(fields)
 {
-    const QStringList keys = splitNames(names);
+}
+
+Fields::~Fields() = default;
+
+QCborValue Fields::encode() const
+{
     QCborMap map;
-    for (qsizetype i = 0; i < keys.size(); ++i) {
-        const QCborValue value = fields[i].type->encode(fields[i].value);
+    for (qsizetype i = 0; i < m_names.size(); ++i) {
+        const QCborValue value = m_fields[i].type->encode(m_fields[i].value);
         if (!value.isUndefined())
-            map.insert(keys[i], value);
+            map.insert(m_names[i], value);
     }
     return map;
 }
 
-Result<void>
-decodeRecord(const char *names, const Fields &fields, const QCborValue &from, const QString &path)
+Result<void> Fields::decode(const QCborValue &from, const QString &path) const
 {
     if (isAbsent(from))
         return {};
     if (!from.isMap())
         return wrongType(path, "an object", from);
-    const QStringList keys = splitNames(names);
     const QCborMap map = from.toMap();
-    for (qsizetype i = 0; i < keys.size(); ++i) {
-        auto decoded =
-            fields[i].type->decode(fields[i].value, map.value(keys[i]), childPath(path, keys[i]));
+    for (qsizetype i = 0; i < m_names.size(); ++i) {
+        auto decoded = m_fields[i].type->decode(
+            m_fields[i].value, map.value(m_names[i]), childPath(path, m_names[i]));
         if (!decoded)
             return decoded;
     }
     return {};
 }
 
-Schema recordSchema(const char *names, const Fields &fields)
+Schema Fields::schema() const
 {
-    const QStringList keys = splitNames(names);
     Schema record;
-    for (qsizetype i = 0; i < keys.size(); ++i) {
-        record.children.push_back(fields[i].type->schema());
-        record.children.back().field = keys[i];
+    for (qsizetype i = 0; i < m_names.size(); ++i) {
+        record.children.push_back(m_fields[i].type->schema());
+        record.children.back().field = m_names[i];
     }
     return record;
+}
+
+QCborValue encodeList(const WireType &element, const void *first, qsizetype size, size_t stride)
+{
+    QCborArray array;
+    for (qsizetype i = 0; i < size; ++i)
+        array.append(element.encode(static_cast<const char *>(first) + i * stride));
+    return array;
+}
+
+Result<void> decodeList(
+    const WireType &element, void *list, ResetList reset, size_t stride, const QCborValue &from,
+    const QString &path)
+{
+    if (isAbsent(from))
+        return {};
+    if (!from.isArray())
+        return wrongType(path, "a list", from);
+    const QCborArray array = from.toArray();
+    char *const first = static_cast<char *>(reset(list, array.size()));
+    for (qsizetype i = 0; i < array.size(); ++i) {
+        const QString itemPath = QStringLiteral("%1[%2]").arg(path).arg(i);
+        if (isAbsent(array.at(i)))
+            return wrongType(itemPath, "a value", array.at(i));
+        QD_TRY(element.decode(first + i * stride, array.at(i), itemPath));
+    }
+    return {};
+}
+
+Schema listSchema(const WireType &element)
+{
+    return {.kind = Schema::Kind::List, .children = {element.schema()}};
+}
+
+bool isOmitted(const QCborValue &from, const QString &path)
+{
+    return isAbsent(from) || (path.isEmpty() && from.isMap() && from.toMap().isEmpty());
+}
+
+Schema optionalSchema(const WireType &value)
+{
+    Schema schema = value.schema();
+    schema.optional = true;
+    return schema;
 }
 
 QCborValue encodeGadget(const QMetaObject &meta, const void *gadget)

@@ -69,13 +69,24 @@ struct WireType {
 template <class T>
 struct Wire;
 
+namespace detail {
+
 template <class T>
-inline constexpr WireType kWireType{
-    [](const void *value) { return Wire<T>::encode(*static_cast<const T *>(value)); },
-    [](void *value, const QCborValue &from, const QString &path) {
-        return Wire<T>::decode(*static_cast<T *>(value), from, path);
-    },
-    &Wire<T>::schema};
+QCborValue encodeAs(const void *value)
+{
+    return Wire<T>::encode(*static_cast<const T *>(value));
+}
+
+template <class T>
+Result<void> decodeAs(void *value, const QCborValue &from, const QString &path)
+{
+    return Wire<T>::decode(*static_cast<T *>(value), from, path);
+}
+
+} // namespace detail
+
+template <class T>
+inline constexpr WireType kWireType{&detail::encodeAs<T>, &detail::decodeAs<T>, &Wire<T>::schema};
 
 namespace detail {
 
@@ -83,32 +94,57 @@ struct FieldRef {
     const WireType *type;
     void *value;
 };
-using Fields = std::vector<FieldRef>;
+
+/// The members of one record. Its functions are out of line, so that each record type adds little
+/// code to the sources that use it.
+class Fields {
+public:
+    Fields(const char *names, std::initializer_list<FieldRef> fields);
+    ~Fields();
+    Q_DISABLE_COPY_MOVE(Fields)
+
+    QCborValue encode() const;
+    Result<void> decode(const QCborValue &from, const QString &path) const;
+    Schema schema() const;
+
+private:
+    QStringList m_names;
+    std::vector<FieldRef> m_fields;
+};
+
+struct CollectFields {
+    const char *names;
+
+    template <class... F>
+    Fields operator()(F &...field) const
+    {
+        return Fields(names, {FieldRef{&kWireType<F>, &field}...});
+    }
+};
 
 template <class T>
 Fields fieldsOf(T &record)
 {
-    return record.visitFields([]<class... F>(F &...field) {
-        return Fields{FieldRef{&kWireType<F>, &field}...};
-    });
+    return record.visitFields(CollectFields{T::kFieldNames});
 }
 
-QCborValue encodeRecord(const char *names, const Fields &fields);
-Result<void>
-decodeRecord(const char *names, const Fields &fields, const QCborValue &from, const QString &path);
-Schema recordSchema(const char *names, const Fields &fields);
+/// Fills a list with `size` default elements and returns the first.
+using ResetList = void *(*)(void *list, qsizetype size);
+
+QCborValue encodeList(const WireType &element, const void *first, qsizetype size, size_t stride);
+Result<void> decodeList(
+    const WireType &element, void *list, ResetList reset, size_t stride, const QCborValue &from,
+    const QString &path);
+Schema listSchema(const WireType &element);
+
+/// Whether `from` leaves an optional value empty. An empty reply does so too.
+bool isOmitted(const QCborValue &from, const QString &path);
+Schema optionalSchema(const WireType &value);
 
 QCborValue encodeGadget(const QMetaObject &meta, const void *gadget);
 Result<void>
 decodeGadget(const QMetaObject &meta, void *gadget, const QCborValue &from, const QString &path);
 Schema gadgetSchema(const QMetaObject &meta);
-
-Result<void> wrongType(const QString &path, const char *expected, const QCborValue &found);
-
-inline bool isAbsent(const QCborValue &value)
-{
-    return value.isNull() || value.isUndefined();
-}
 
 template <class T>
 struct Scalar {
@@ -151,16 +187,16 @@ template <Record T>
 struct Wire<T> {
     static QCborValue encode(const T &value)
     {
-        return detail::encodeRecord(T::kFieldNames, detail::fieldsOf(const_cast<T &>(value)));
+        return detail::fieldsOf(const_cast<T &>(value)).encode();
     }
     static Result<void> decode(T &value, const QCborValue &from, const QString &path)
     {
-        return detail::decodeRecord(T::kFieldNames, detail::fieldsOf(value), from, path);
+        return detail::fieldsOf(value).decode(from, path);
     }
     static Schema schema()
     {
         T defaults;
-        return detail::recordSchema(T::kFieldNames, detail::fieldsOf(defaults));
+        return detail::fieldsOf(defaults).schema();
     }
 };
 
@@ -181,29 +217,21 @@ template <class T>
 struct Wire<QList<T>> {
     static QCborValue encode(const QList<T> &items)
     {
-        QCborArray array;
-        for (const T &item : items)
-            array.append(Wire<T>::encode(item));
-        return array;
+        return detail::encodeList(kWireType<T>, items.constData(), items.size(), sizeof(T));
     }
     static Result<void> decode(QList<T> &items, const QCborValue &from, const QString &path)
     {
-        if (detail::isAbsent(from))
-            return {};
-        if (!from.isArray())
-            return detail::wrongType(path, "a list", from);
-        const QCborArray array = from.toArray();
-        items = QList<T>(array.size());
-        for (qsizetype i = 0; i < array.size(); ++i) {
-            const QString itemPath = QStringLiteral("%1[%2]").arg(path).arg(i);
-            if (detail::isAbsent(array.at(i)))
-                return detail::wrongType(itemPath, "a value", array.at(i));
-            if (auto decoded = Wire<T>::decode(items[i], array.at(i), itemPath); !decoded)
-                return decoded;
-        }
-        return {};
+        return detail::decodeList(kWireType<T>, &items, &reset, sizeof(T), from, path);
     }
-    static Schema schema() { return {.kind = Schema::Kind::List, .children = {Wire<T>::schema()}}; }
+    static Schema schema() { return detail::listSchema(kWireType<T>); }
+
+private:
+    static void *reset(void *list, qsizetype size)
+    {
+        auto &items = *static_cast<QList<T> *>(list);
+        items = QList<T>(size);
+        return items.data();
+    }
 };
 
 template <class T>
@@ -214,17 +242,11 @@ struct Wire<std::optional<T>> {
     }
     static Result<void> decode(std::optional<T> &value, const QCborValue &from, const QString &path)
     {
-        const bool isEmptyReply = path.isEmpty() && from.isMap() && from.toMap().isEmpty();
-        if (detail::isAbsent(from) || isEmptyReply)
+        if (detail::isOmitted(from, path))
             return {};
         return Wire<T>::decode(value.emplace(), from, path);
     }
-    static Schema schema()
-    {
-        Schema inner = Wire<T>::schema();
-        inner.optional = true;
-        return inner;
-    }
+    static Schema schema() { return detail::optionalSchema(kWireType<T>); }
 };
 
 template <class T>
