@@ -2,6 +2,8 @@
 #include "agent/node/agent_run.h"
 
 #include "agent/node/client_tls.h"
+#include "agent/node/external_node.h"
+#include "agent/node/voter_node.h"
 #include "agent/node/worker_node.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
@@ -37,7 +39,7 @@ AgentRun::~AgentRun() = default;
 void AgentRun::start()
 {
     if (isWorkerFolder(m_config.paths))
-        return beWorker();
+        return startNode(std::make_unique<WorkerNode>(m_config));
     const bool isMember = loadIdentity(m_config.paths).has_value();
     // A promoted worker keeps its configuration. A new one only looks up the voters, as a proxy
     // does, so it never takes a voter's place in discovery.
@@ -99,32 +101,26 @@ void AgentRun::bootstrapped(const Result<Bootstrap::Outcome> &outcome)
         beMember();
 }
 
-void AgentRun::beExternalNode()
+void AgentRun::startNode(std::unique_ptr<Node> node)
 {
-    m_external = std::make_unique<ExternalNode>(m_config);
-    connect(m_external.get(), &ExternalNode::failed, this, &AgentRun::ended);
-    connect(m_external.get(), &ExternalNode::ready, this, &AgentRun::ready);
-    connect(m_external.get(), &ExternalNode::removed, this, &AgentRun::removed);
-    connect(m_external.get(), &ExternalNode::restartAsked, this, &AgentRun::restartAsked);
-    if (const auto started = m_external->start(); !started)
+    m_node = std::move(node);
+    connect(m_node.get(), &Node::ready, this, &AgentRun::ready);
+    connect(m_node.get(), &Node::failed, this, &AgentRun::ended);
+    connect(m_node.get(), &Node::removed, this, &AgentRun::removed);
+    connect(m_node.get(), &Node::restartAsked, this, &AgentRun::restartAsked);
+    if (const auto started = m_node->start(); !started)
         Q_EMIT ended(started.error());
 }
 
 void AgentRun::beMember()
 {
     if (usesExternalEtcd(m_config))
-        return beExternalNode();
-    m_node = std::make_unique<Node>(m_config);
-    connect(m_node.get(), &Node::failed, this, [this](const Error &why) {
+        return startNode(std::make_unique<ExternalNode>(m_config));
+    auto voter = std::make_unique<VoterNode>(m_config);
+    connect(voter.get(), &Node::failed, this, [](const Error &why) {
         qCCritical(lcNode).noquote() << "agent exiting:" << why.text();
-        Q_EMIT ended(why);
     });
-    connect(m_node.get(), &Node::removed, this, &AgentRun::removed);
-    connect(m_node.get(), &Node::restartAsked, this, &AgentRun::restartAsked);
-    const auto started = m_node->start();
-    if (started)
-        return Q_EMIT ready();
-    Q_EMIT ended(started.error());
+    startNode(std::move(voter));
 }
 
 void AgentRun::joinWorker(const QList<NamedPlace> &cluster)
@@ -138,23 +134,12 @@ void AgentRun::joinWorker(const QList<NamedPlace> &cluster)
     joinAsWorker(m_config, QString::fromUtf8(*token), peers, QDeadlineTimer::Forever)
         .spawn(this, [this](const Result<WorkerIdentity> &joined) {
             if (joined)
-                return beWorker();
+                return startNode(std::make_unique<WorkerNode>(m_config));
             Error why = joined.error().during(QStringLiteral("cannot join as a worker"));
             if (why.code == code::denied) // that status means "removed", and prevents a restart
                 why.code = code::badInput;
             Q_EMIT ended(why);
         });
-}
-
-void AgentRun::beWorker()
-{
-    m_worker = std::make_unique<WorkerNode>(m_config);
-    connect(m_worker.get(), &WorkerNode::removed, this, &AgentRun::removed);
-    connect(m_worker.get(), &WorkerNode::restartAsked, this, &AgentRun::restartAsked);
-    const auto started = m_worker->start();
-    if (started)
-        return Q_EMIT ready();
-    Q_EMIT ended(started.error());
 }
 
 void AgentRun::beProxy(const QList<NamedPlace> &cluster)
@@ -173,8 +158,6 @@ void AgentRun::beProxy(const QList<NamedPlace> &cluster)
 
 void AgentRun::stop()
 {
-    if (m_external)
-        return m_external->stop([this] { Q_EMIT ended(std::nullopt); });
     if (!m_node)
         return Q_EMIT ended(std::nullopt);
     m_node->stop([this] { Q_EMIT ended(std::nullopt); });

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/node/external_node.h"
 #include "agent/node/node.h"
 #include "agent/node/proxy_node.h"
 #include "agent/node/setup/bootstrap.h"
 
 namespace qd::node {
-
-class WorkerNode;
 
 /// The life of an agent's process: it comes to a cluster first when etcd's flags say how, then it
 /// is a member or a proxy, until it is told to stop.
@@ -36,17 +33,14 @@ Q_SIGNALS:
 private:
     void bootstrapped(const Result<Bootstrap::Outcome> &outcome);
     void beMember();
-    void beExternalNode();
+    void startNode(std::unique_ptr<Node> node);
     void joinWorker(const QList<NamedPlace> &cluster);
-    void beWorker();
     void beProxy(const QList<NamedPlace> &cluster);
 
     Config m_config;
     std::unique_ptr<Bootstrap> m_bootstrap;
     std::unique_ptr<Node> m_node;
-    std::unique_ptr<ExternalNode> m_external;
     std::unique_ptr<ProxyNode> m_proxy;
-    std::unique_ptr<WorkerNode> m_worker;
 };
 
 } // namespace qd::node

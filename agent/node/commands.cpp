@@ -11,18 +11,23 @@
 #include "agent/host/enginelink/log_forwarder.h"
 #include "agent/host/systemd/systemd1_backend.h"
 #include "agent/node/agent_run.h"
+#include "agent/node/external_node.h"
 #include "agent/node/heap.h"
 #include "agent/node/host_share.h"
 #include "agent/node/install/activation.h"
 #include "agent/node/install/start.h"
 #include "agent/node/removal.h"
+#include "agent/node/run_task.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
+#include "agent/store/wal/posix_disk.h"
+#include "agent/store/wal/wal.h"
 #include "shared/base/crash_report.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/formats/unitfile/time_span.h"
 #include "shared/options/gnu_parser.h"
+#include "shared/os/files.h"
 #include "shared/os/open_files.h"
 #include "shared/os/stop_signals.h"
 #include "shared/os/text_file.h"
@@ -34,7 +39,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include <vector>
@@ -155,11 +159,8 @@ int replaceProcess(const QString &program, const QStringList &command)
         arguments.push_back(word.data());
     arguments.push_back(nullptr);
     execv(QFile::encodeName(program).constData(), arguments.data());
-    return complain(
-        {code::io,
-         QStringLiteral("cannot run %1: %2").arg(program, QString::fromLocal8Bit(strerror(errno))),
-         {},
-         nullptr});
+    const int number = errno;
+    return complain(errnoError("cannot run " + program, number));
 }
 
 int runWith(const Config &config)
@@ -193,21 +194,6 @@ int runWith(const Config &config)
     }
     return again && status == kDone ? replaceProcess(program, QCoreApplication::arguments())
                                     : status;
-}
-
-/// Runs the event loop until the task has ended.
-template <class T>
-Result<T> runTask(Task<T> task)
-{
-    QObject owner;
-    std::optional<Result<T>> outcome;
-    std::move(task).spawn(&owner, [&](const Result<T> &result) {
-        outcome = result;
-        QCoreApplication::exit();
-    });
-    while (!outcome)
-        QCoreApplication::exec();
-    return *outcome;
 }
 
 int exitStatusOf(const Result<void> &result)

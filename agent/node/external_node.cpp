@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/external_node.h"
 
-#include "agent/node/client_tls.h"
 #include "agent/node/setup/setup.h"
+#include "shared/base/invalid.h"
 #include "shared/base/log.h"
 #include "shared/net/security/pki_folder.h"
 
@@ -55,41 +55,14 @@ Task<NodeIdentity> initExternalCluster(Config config)
 }
 
 ExternalNode::ExternalNode(Config config)
-    : m_config(std::move(config))
+    : Node(std::move(config))
 {
     connect(&m_certificateTimer, &QTimer::timeout, this, &ExternalNode::renewCertificate);
 }
 
 ExternalNode::~ExternalNode()
 {
-    if (m_access)
-        m_access->stop(); // it uses the services, which are destroyed first
-}
-
-Result<void> ExternalNode::enterStateDirectory()
-{
-    if (const auto known = loadIdentity(m_config.paths); !known)
-        return fail(known.error());
-    auto lock = StateLock::take(m_config.paths);
-    auto identity = lock ? loadIdentity(m_config.paths) : fail(lock.error());
-    if (!identity)
-        return fail(identity.error());
-    m_lock = std::move(*lock);
-    m_identity = std::move(*identity);
-    if (m_identity.removed)
-        return fail(
-            code::denied,
-            QStringLiteral("this node was removed from the cluster \"%1\" and cannot rejoin as the "
-                           "same member; delete the directory %2 and join with a new token")
-                .arg(m_identity.clusterName, m_config.paths.state));
-    MemberInfo &self = m_identity.self;
-    if (!m_config.address.isEmpty())
-        self.address = m_config.address;
-    self.etcdAddress = etcdAddress(m_config, self.address);
-    self.etcdPort = m_config.etcdPort;
-    self.controlPort = m_config.controlPort;
-    self.clientUrls = m_config.etcd.advertiseClient;
-    return {};
+    destroyServices();
 }
 
 /// Only once: an empty prefix later means that the data was lost, or that the prefix is wrong.
@@ -103,9 +76,7 @@ Result<ExternalEtcdOptions> ExternalNode::etcdOptions() const
 {
     const QString path = m_config.paths.externalEtcd();
     if (m_config.etcd.forceNewCluster)
-        return fail(
-            code::badInput,
-            QStringLiteral("--force-new-cluster does not apply to an external etcd"));
+        return invalid(QStringLiteral("--force-new-cluster does not apply to an external etcd"));
     if (QFile::exists(path))
         return loadExternalEtcd(path).map([this](const ExternalEtcdOptions &stored) {
             return overridden(stored, m_config.externalEtcd);
@@ -121,10 +92,11 @@ Result<ExternalEtcdOptions> ExternalNode::etcdOptions() const
 
 Result<void> ExternalNode::start()
 {
-    const auto options = enterStateDirectory().and_then([this] { return etcdOptions(); });
-    auto client = options.and_then(externalstore::EtcdClient::create);
-    if (!client)
-        return fail(client.error());
+    QD_TRY(enterStateDirectory());
+    applyClientAddresses();
+    QD_TRY_ASSIGN(options, etcdOptions());
+    auto client = externalstore::EtcdClient::create(*options);
+    QD_TRY(client);
     m_client = std::move(*client);
     externalstore::ExternalStore::Setup setup{
         m_identity.cluster, m_identity.self.id,
@@ -157,8 +129,7 @@ void ExternalNode::loadFinished(const std::optional<Error> &error)
     }
     if (!error && (!m_identity.started || !m_hasTriedServices)) {
         m_identity.started = true;
-        if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
-            qCWarning(lcNode).noquote() << saved.error().text();
+        persistIdentity();
     }
     startServicesOnce();
 }
@@ -169,40 +140,16 @@ void ExternalNode::startServicesOnce()
         return;
     if (const auto started = startServices(); !started)
         return Q_EMIT failed(started.error());
-    const MemberInfo &self = m_identity.self;
-    qCInfo(lcNode).noquote() << "node" << self.name << self.machineId << "of cluster"
-                             << m_identity.clusterName << "running at" << self.address
-                             << "on the external etcd" << urlsOf(m_client->endpoints()).join(u',');
-    Q_EMIT ready();
-}
-
-security::Subject ExternalNode::subject() const
-{
-    const MemberInfo &self = m_identity.self;
-    return {
-        {security::Identity::Kind::Node, self.machineId, security::Role::None, self.name},
-        {self.address, self.name}};
+    reportReady("on the external etcd " + urlsOf(m_client->endpoints()).join(u','));
 }
 
 Result<void> ExternalNode::startServices()
 {
-    const security::PkiFolder pki(m_config.paths.pki());
-    if (const auto finished = pki.finishInstall(subject()); !finished)
-        return fail(finished.error().during(QStringLiteral("Cannot install the new CA")));
-    renewCertificate();
-    const auto credentials = pki.node();
-    const auto authority = credentials ? pki.authority() : fail(credentials.error());
-    const auto tls =
-        authority ? memberTls(m_config, m_identity.self, *authority) : fail(authority.error());
-    if (!tls)
-        return fail(tls.error());
+    QD_TRY(loadMemberCredentials());
     m_backend = std::make_unique<ExternalBackend>(
         m_identity, ExternalBackend::Core{*m_client, *m_store, *m_nodes, m_clock});
     m_network = std::make_unique<peer::Network>(
-        *credentials, m_identity.cluster, m_identity.self.id, peer::Network::Receivers());
-    m_services = std::make_unique<Services>(
-        m_config, m_identity, *credentials, *authority, *tls, Services::Core{*m_backend, m_clock});
-    connect(m_services.get(), &Services::restartAsked, this, &ExternalNode::restartAsked);
+        m_credentials, m_identity.cluster, m_identity.self.id, peer::Network::Receivers());
     const access::Service::Cluster cluster{
         *m_store,
         *m_network,
@@ -210,56 +157,36 @@ Result<void> ExternalNode::startServices()
         [this] { return rosterOf(m_nodes->list()); },
         [this] { return m_store->leader(); },
         false};
-    m_access = std::make_unique<access::Service>(
-        access::LocalCa::Setup{
-            m_config.paths.pki(), m_identity.clusterName, subject(), m_identity.self.id},
-        cluster);
+    QD_TRY(createMemberServices(cluster));
     connect(
         m_nodes.get(), &externalstore::NodeRecords::changed, m_access.get(),
         &access::Service::membersChanged);
-    if (const auto started = m_access->start(m_services->control()); !started)
-        return started;
-    rpc::serve(m_services->control().methods(), api::kNodeDemote, [](const auto &call) {
-        call.reply(fail(
-            code::unsupported, QStringLiteral("Nodes cannot be demoted on an external store.")));
-    });
+    QD_TRY(m_access->start(m_services->control()));
     m_certificateTimer.start(kCertificateCheckMs);
-    return m_services->start(*m_access);
+    return m_services->start(m_access.get());
 }
 
 void ExternalNode::renewCertificate()
 {
     const QDateTime now = QDateTime::currentDateTimeUtc();
-    if (m_access) {
-        const QSslCertificate &current = m_access->credentials().certificate;
-        if (now >= current.effectiveDate() && !security::isRenewalDue(current, now))
-            return;
-    }
-    auto renewed = security::PkiFolder(m_config.paths.pki()).renewIfDue(subject(), now);
-    if (renewed && *renewed && m_access)
-        renewed = m_access->reloadCertificate().map([] { return true; });
-    if (!renewed)
+    const QSslCertificate &current = m_access->credentials().certificate;
+    const bool isDue = now < current.effectiveDate() || security::isRenewalDue(current, now);
+    if (!isDue || !renewIfDue(now))
+        return;
+    if (const auto reloaded = m_access->reloadCertificate(); reloaded)
+        restartForAutoTls();
+    else
         qCWarning(lcNode).noquote()
-            << "cannot renew the node's certificate:" << renewed.error().text();
-    // The certificate of --auto-tls is issued only at startup.
-    else if (
-        *renewed && m_access && m_config.etcd.clientTls.isAutomatic && m_services->mayRestart())
-        Q_EMIT restartAsked();
+            << "cannot renew the node's certificate:" << reloaded.error().text();
 }
 
 void ExternalNode::wasRemoved()
 {
     if (std::exchange(m_identity.removed, true))
         return;
-    qCWarning(lcNode).noquote() << "this node was removed from the cluster"
-                                << m_identity.clusterName << "- stopping its units and exiting";
-    if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
-        qCWarning(lcNode).noquote() << saved.error().text();
+    persistIdentity();
     m_store->resign();
-    if (m_services)
-        m_services->fleet().leave([this] { Q_EMIT removed(); });
-    else
-        Q_EMIT removed();
+    leaveCluster();
 }
 
 Task<> ExternalNode::handOver()

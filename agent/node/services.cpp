@@ -11,7 +11,6 @@
 #include "agent/node/etcd_tunnel.h"
 #include "agent/node/features.h"
 #include "agent/node/http_access.h"
-#include "agent/node/workers/feed.h"
 #include "agent/node/workers/local_methods.h"
 #include "agent/node/workload_features.h"
 #include "agent/update/disk/boot_record.h"
@@ -201,9 +200,6 @@ Services::Services(
     , m_core(core)
     , m_startedUs(core.clock.wallUs())
     , m_self(identity.self)
-    , m_machineId(identity.self.machineId)
-    , m_etcdAddress(identity.self.etcdAddress)
-    , m_journalFolder(journalFolder(config, identity.self))
     , m_control(
           controlSetup(identity, credentials, authority), core.backend.store(),
           core.backend.membership(), core.backend.raft(), core.clock)
@@ -248,17 +244,15 @@ Result<void> Services::start(access::Service *access)
 {
     m_core.backend.attach(m_control, m_etcd);
     m_features = startFeatures(
-        {m_control.methods(), m_core.backend.store(), m_control.links(), m_core.clock, m_machineId,
-         m_journalFolder, engineSocket(m_config), m_events, m_self.name, m_control.membership(),
-         workloadSettings(m_config, m_self.address), m_core.backend.isWorker()},
+        {m_control.methods(), m_core.backend.store(), m_control.links(), m_core.clock,
+         m_self.machineId, journalFolder(m_config, m_self), engineSocket(m_config), m_events,
+         m_self.name, m_control.membership(), workloadSettings(m_config, m_self.address),
+         m_core.backend.isWorker()},
         {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
          [this](const http::Change &change) { m_events.audit(change); }, m_control.membership(),
          m_etcd});
     if (m_core.backend.isWorker())
         m_control.methods().setGuard(workers::checkServedByWorker);
-    else
-        m_features.push_back(workers::startFeed(
-            m_control.methods(), m_core.backend.store(), m_control.membership(), m_core.clock));
     m_events.start();
     addAgentMethods();
     control::addKvMethods(m_control.methods(), m_core.backend.kv());
@@ -290,13 +284,14 @@ void Services::startFleetServer()
 
 void Services::addAgentMethods()
 {
-    const QStringList warnings =
-        m_core.backend.isWorker() ? QStringList() : accessWarnings(m_config, m_etcdAddress, true);
+    const QStringList warnings = m_core.backend.isWorker()
+                                     ? QStringList()
+                                     : accessWarnings(m_config, m_self.etcdAddress, true);
     for (const QString &warning : warnings)
         qCWarning(lcSecurity).noquote() << warning;
     rpc::serve(m_control.methods(), api::kAgentAbout, [this, warnings](const auto &call) {
-        call.reply(
-            api::AgentInfo{m_machineId, m_startedUs / 1000, QStringLiteral(QD_VERSION), warnings});
+        call.reply(api::AgentInfo{
+            m_self.machineId, m_startedUs / 1000, QStringLiteral(QD_VERSION), warnings});
     });
     rpc::serve(m_control.methods(), api::kAgentRestart, [this](const auto &call) {
         if (const auto may = mayRestart(); !may)
@@ -341,7 +336,7 @@ Result<void> Services::startDiscovery()
         return {};
     m_tokens = std::make_unique<etcd::TokenPages>(
         etcd::TokenPages::Setup{
-            QHostAddress(m_etcdAddress), m_config.discoveryPort, m_config.discoveryBase},
+            QHostAddress(m_self.etcdAddress), m_config.discoveryPort, m_config.discoveryBase},
         m_publicStore,
         [this](const http::Request &request, QByteArrayView key, const http::Answer &answer) {
             m_etcd.keys(request, key, answer);

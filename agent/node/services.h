@@ -43,7 +43,6 @@ public:
     ~Services() override;
 
     /// code::io: an address that is taken.
-    Result<void> start(access::Service &access) { return start(&access); }
     /// A worker has no access service, and serves neither the etcd API nor the fleet API itself.
     Result<void> start(access::Service *access);
     /// code::conflict: something would be forgotten if the agent started anew now.
@@ -82,9 +81,6 @@ private:
     Core m_core;
     qint64 m_startedUs;
     MemberInfo m_self;
-    QString m_machineId;
-    QString m_etcdAddress;
-    QString m_journalFolder;
     control::ControlService m_control;
     events::Service m_events;
     fleet::BootClock m_fleetClock;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/node/node.h"
+#include "agent/node/voter_node.h"
 
-#include "agent/cluster/access/service.h"
 #include "agent/cluster/external_etcd/migration.h"
 #include "agent/cluster/membership/recovery.h"
-#include "agent/node/client_tls.h"
 #include "agent/node/heap.h"
 #include "agent/node/role_changes.h"
+#include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/store/raft/membership.h"
 #include "shared/base/log.h"
@@ -98,84 +97,52 @@ access::Roster rosterOf(const ClusterMembership &membership, const store::Replic
 
 } // namespace
 
-Node::Node(Config config)
-    : m_config(std::move(config))
+VoterNode::VoterNode(Config config)
+    : Node(std::move(config))
 {
     m_ticks.setTimerType(Qt::PreciseTimer);
     m_ticks.setInterval(tickMs(m_config));
-    connect(&m_ticks, &QTimer::timeout, this, &Node::tick);
-    connect(&m_looksAtCertificate, &QTimer::timeout, this, &Node::lookAtCertificate);
-    connect(&m_repairTimer, &QTimer::timeout, this, &Node::repairCertificate);
+    connect(&m_ticks, &QTimer::timeout, this, &VoterNode::tick);
+    connect(this, &Node::removed, &m_ticks, &QTimer::stop);
+    connect(&m_looksAtCertificate, &QTimer::timeout, this, &VoterNode::lookAtCertificate);
+    connect(&m_repairTimer, &QTimer::timeout, this, &VoterNode::repairCertificate);
 }
 
-Node::~Node()
+VoterNode::~VoterNode()
 {
     m_roleChanges.reset();
-    if (m_access)
-        m_access->stop(); // it uses the services, which are destroyed first
+    m_migration.reset();
+    destroyServices();
 }
 
-/// Nothing in the folder is read that counts, let alone written, before it is ours.
-Result<void> Node::enterStateFolder()
+Result<void> VoterNode::start()
 {
-    if (const auto known = loadIdentity(m_config.paths); !known)
-        return fail(known.error()); // no lock where no node lives
-    auto lock = StateLock::take(m_config.paths);
-    if (!lock)
-        return fail(lock.error());
-    m_lock = std::move(*lock);
-    auto identity = loadIdentity(m_config.paths);
-    if (!identity)
-        return fail(identity.error());
-    m_identity = std::move(*identity);
-    if (m_identity.removed)
-        return fail(
-            code::denied,
-            QStringLiteral("this node was removed from the cluster \"%1\" and cannot rejoin as the "
-                           "same member; delete the directory %2 and join with a new token")
-                .arg(m_identity.clusterName, m_config.paths.state));
+    QD_TRY(enterStateDirectory());
     if (!m_identity.diverged.isEmpty())
         return fail(
             code::denied,
             QStringLiteral("this node was stopped: %1. Keep the directory %2 for diagnosis, remove "
                            "the node from the cluster and join again")
                 .arg(m_identity.diverged, m_config.paths.state));
-    return {};
-}
-
-Result<void> Node::start()
-{
-    if (const auto entered = enterStateFolder(); !entered)
-        return entered;
     MemberInfo &self = m_identity.self;
     const QString before = self.address;
-    if (!m_config.address.isEmpty())
-        self.address = m_config.address;
-    self.etcdAddress = etcdAddress(m_config, self.address);
+    applyClientAddresses();
     self.peerPort = m_config.peerPort;
-    self.etcdPort = m_config.etcdPort;
-    self.controlPort = m_config.controlPort;
     self.peerUrls = m_config.etcd.advertisePeer;
-    self.clientUrls = m_config.etcd.advertiseClient;
-    if (const auto alone = becomeOnlyMember(); !alone)
-        return alone;
-    if (const auto renewed = renewCertificate(); !renewed)
-        return renewed;
-    if (const auto started = startConsensus(); !started)
-        return started;
-    if (const auto started = startServices(); !started)
-        return started;
-    if (self.address != before) { // it is there from now on, whether or not it is said again
-        if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
-            qCWarning(lcNode).noquote() << saved.error().text();
-    }
-    qCInfo(lcNode).noquote() << "node" << self.name << self.machineId << "of cluster"
-                             << m_identity.clusterName << "running at" << self.address
-                             << "as member" << idText(self.id);
+    QD_TRY(becomeOnlyMember());
+    QD_TRY(loadMemberCredentials());
+    const QSslCertificate &mine = m_credentials.certificate;
+    const qint64 life = mine.effectiveDate().secsTo(mine.expiryDate());
+    m_looksAtCertificate.start(int(std::clamp<qint64>(life, 100, 36'000'000))); // a thousandth
+    QD_TRY(startConsensus());
+    QD_TRY(startServices());
+    if (self.address != before) // it is there from now on, whether or not it is said again
+        persistIdentity();
+    reportReady("as member " + idText(self.id));
     return {};
 }
 
-Result<void> Node::becomeOnlyMember()
+Result<void> VoterNode::becomeOnlyMember()
 {
     if (!m_config.etcd.forceNewCluster) {
         QFile::remove(m_config.paths.madeAlone());
@@ -191,40 +158,11 @@ Result<void> Node::becomeOnlyMember()
     return {};
 }
 
-security::Subject Node::subject() const
-{
-    const MemberInfo &self = m_identity.self;
-    return {
-        {security::Identity::Kind::Node, self.machineId, security::Role::None, self.name},
-        {self.address, self.name}};
-}
-
-Result<void> Node::renewCertificate()
-{
-    const security::PkiFolder pki(m_config.paths.pki());
-    if (const auto finished = pki.finishInstall(subject()); !finished)
-        return fail(finished.error().during(QStringLiteral("Cannot install the new CA")));
-    const auto renewed = pki.renewIfDue(subject(), QDateTime::currentDateTimeUtc());
-    if (!renewed) // the old one lasts for months yet, and a disk may be full
-        qCWarning(lcNode).noquote()
-            << "cannot renew the node's certificate:" << renewed.error().text();
-    else if (*renewed)
-        qCInfo(lcNode) << "the node's certificate was renewed";
-    auto credentials = pki.node();
-    if (!credentials)
-        return fail(credentials.error());
-    m_credentials = std::move(*credentials);
-    const QSslCertificate &mine = m_credentials.certificate;
-    const qint64 life = mine.effectiveDate().secsTo(mine.expiryDate());
-    m_looksAtCertificate.start(int(std::clamp<qint64>(life, 100, 36'000'000))); // a thousandth
-    return {};
-}
-
 /// An agent may run for longer than its certificate counts. All that it listens and calls with was
 /// made at the start, so it starts anew; the members one after the other, within a twelfth of that
 /// time. A date that was another one at the last look may be wrong: what began then might not count
 /// yet when the clock has been set right.
-void Node::lookAtCertificate()
+void VoterNode::lookAtCertificate()
 {
     constexpr qint64 kDayMs = 86'400'000;
     const qint64 ahead = m_clock.wallUs() / 1'000 - m_clock.monotonicMs();
@@ -238,13 +176,7 @@ void Node::lookAtCertificate()
     const qint64 life = mine.effectiveDate().secsTo(mine.expiryDate());
     const qint64 wait = life / 12 * qint64(m_identity.self.id % 1'000) / 1'000;
     const QDateTime delayed = QDateTime::currentDateTimeUtc().addSecs(-wait);
-    if (!security::isRenewalDue(mine, delayed))
-        return;
-    const auto renewed = security::PkiFolder(m_config.paths.pki()).renewIfDue(subject(), delayed);
-    if (!renewed)
-        qCWarning(lcNode).noquote()
-            << "cannot renew the node's certificate:" << renewed.error().text();
-    if (!renewed || !*renewed)
+    if (!security::isRenewalDue(mine, delayed) || !renewIfDue(delayed))
         return;
     qCInfo(lcNode) << "the node's certificate was renewed; restarting the agent to use it";
     m_looksAtCertificate.stop();
@@ -252,46 +184,26 @@ void Node::lookAtCertificate()
 }
 
 /// A certificate that was issued under a wrong clock is not valid once the clock is corrected.
-void Node::repairCertificate()
+void VoterNode::repairCertificate()
 {
     const QSslCertificate &mine = m_access->credentials().certificate;
     const QDateTime now = QDateTime::currentDateTimeUtc();
     if (now >= mine.effectiveDate() && now <= mine.expiryDate())
         return;
-    const auto repaired =
-        security::PkiFolder(m_config.paths.pki()).renewIfDue(subject(), now).and_then([this](bool) {
-            return m_access->reloadCertificate();
-        });
+    const security::PkiFolder pki(m_config.paths.pki());
+    const auto renewed = pki.renewIfDue(certificateSubject(m_identity.self), now);
+    const auto repaired = renewed.and_then([this](bool) { return m_access->reloadCertificate(); });
     if (!repaired) {
         qCWarning(lcNode).noquote()
             << "Cannot reissue the node's certificate:" << repaired.error().text();
         return;
     }
     qCWarning(lcNode) << "Reissued the node's certificate: it was not valid at the current time";
-    // The certificate of --auto-tls has the same dates, and is issued only at startup.
-    if (m_config.etcd.clientTls.isAutomatic && m_services->mayRestart())
-        Q_EMIT restartAsked();
-}
-
-Result<void> Node::startAccess()
-{
-    const access::Service::Cluster cluster{
-        *m_store, *m_network, m_clock, [this] { return rosterOf(*m_membership, *m_replica); },
-        [this] { return m_replica->leader(); }};
-    m_access = std::make_unique<access::Service>(
-        access::LocalCa::Setup{
-            m_config.paths.pki(), m_identity.clusterName, subject(), m_identity.self.id},
-        cluster);
-    if (const auto started = m_access->start(m_services->control()); !started)
-        return started;
-    m_roleChanges = std::make_unique<RoleChanges>(
-        m_config, m_identity.self, m_services->control(), m_access->workers(), m_services->fleet());
-    m_repairTimer.start(kRepairCheckMs);
-    return {};
+    restartForAutoTls();
 }
 
 /// A removed member learns that it was removed, and has no other effect on this one.
-void Node::answerRemoved(
+void VoterNode::answerRemoved(
     raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted)
 {
     if (kind == store::PeerKind::Asks)
@@ -312,13 +224,13 @@ void Node::answerRemoved(
     m_network->send(from, kind, raft::encodeMessage(notice));
 }
 
-void Node::schedulePump()
+void VoterNode::schedulePump()
 {
     QMetaObject::invokeMethod(
         this, [this] { m_replica->pump(); }, Qt::QueuedConnection);
 }
 
-void Node::makeReplica()
+void VoterNode::makeReplica()
 {
     peer::Network::Receivers receivers;
     receivers.frame = [this](raft::NodeId from, store::PeerKind kind, QByteArrayView payload) {
@@ -331,7 +243,7 @@ void Node::makeReplica()
     receivers.memberOf = [this](const QString &machineId) {
         return m_membership->memberOf(machineId);
     };
-    receivers.removedFrame = std::bind_front(&Node::answerRemoved, this);
+    receivers.removedFrame = std::bind_front(&VoterNode::answerRemoved, this);
     m_network = std::make_unique<peer::Network>(
         m_credentials, m_identity.cluster, m_identity.self.id, std::move(receivers));
     m_keyspace = std::make_unique<store::Keyspace>(
@@ -380,7 +292,7 @@ void Node::makeReplica()
 }
 
 /// As etcd's flag says, else at the node's address.
-QList<std::pair<QHostAddress, quint16>> Node::peerListeners() const
+QList<std::pair<QHostAddress, quint16>> VoterNode::peerListeners() const
 {
     QList<std::pair<QHostAddress, quint16>> out;
     for (const Endpoint &endpoint : m_config.etcd.listenPeer)
@@ -390,7 +302,7 @@ QList<std::pair<QHostAddress, quint16>> Node::peerListeners() const
     return out;
 }
 
-Result<void> Node::startConsensus()
+Result<void> VoterNode::startConsensus()
 {
     auto disk = wal::PosixDisk::open(m_config.paths.wal());
     if (!disk)
@@ -413,14 +325,14 @@ Result<void> Node::startConsensus()
     return {};
 }
 
-Result<void> Node::rememberStart()
+Result<void> VoterNode::rememberStart()
 {
     m_identity.started = true;
     return saveIdentity(m_config.paths, m_identity);
 }
 
 /// Nobody needs it to live: one who has it already may keep it.
-void Node::listenToOldPort()
+void VoterNode::listenToOldPort()
 {
     if (m_config.peerOldPort == 0)
         return;
@@ -430,7 +342,7 @@ void Node::listenToOldPort()
             << "not listening on the legacy peer port:" << old.error().text();
 }
 
-void Node::membersChanged()
+void VoterNode::membersChanged()
 {
     if (!m_membership)
         return;
@@ -445,64 +357,48 @@ void Node::membersChanged()
         m_access->membersChanged();
 }
 
-void Node::hasDiverged(const Error &why)
+void VoterNode::hasDiverged(const Error &why)
 {
     m_ticks.stop();
     m_identity.diverged = why.message;
-    if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
-        qCWarning(lcNode).noquote() << saved.error().text();
+    persistIdentity();
     // The hash of its state is on its way to the others, who raise the alarm: they may not have had
     // it yet when this member, who had theirs, knew.
     QTimer::singleShot(kFarewellMs, this, [this, why] { Q_EMIT failed(why); });
 }
 
-void Node::wasRemoved()
+void VoterNode::wasRemoved()
 {
     m_identity.removed = true;
-    if (const auto saved = saveIdentity(m_config.paths, m_identity); !saved)
-        qCWarning(lcNode).noquote() << saved.error().text();
+    persistIdentity();
     m_membership->stop();
     if (isWorkerFolder(m_config.paths)) {
         qCInfo(lcNode) << "this node was demoted; restarting as a worker";
         return QTimer::singleShot(kFarewellMs, this, &Node::restartAsked);
     }
-    qCWarning(lcNode).noquote() << "this node was removed from the cluster"
-                                << m_identity.clusterName << "- stopping its units and exiting";
-    const auto gone = [this] {
-        m_ticks.stop();
-        Q_EMIT removed();
-    };
-    if (m_services)
-        m_services->fleet().leave(gone);
-    else
-        gone();
+    leaveCluster();
 }
 
-Result<void> Node::startServices()
+Result<void> VoterNode::startServices()
 {
-    const auto authority = security::PkiFolder(m_config.paths.pki()).authority();
-    if (!authority)
-        return fail(authority.error());
-    const auto tls = memberTls(m_config, m_identity.self, *authority);
-    if (!tls)
-        return fail(tls.error());
     m_backend = std::make_unique<VoterBackend>(
         m_identity,
         VoterBackend::Core{*m_replica, *m_keyspace, *m_store, *m_membership, *m_syncs, m_clock});
-    const Services::Core core{*m_backend, m_clock};
-    m_services =
-        std::make_unique<Services>(m_config, m_identity, m_credentials, *authority, *tls, core);
-    connect(m_services.get(), &Services::restartAsked, this, &Node::restartAsked);
-    if (const auto started = startAccess(); !started)
-        return started;
+    const access::Service::Cluster cluster{
+        *m_store, *m_network, m_clock, [this] { return rosterOf(*m_membership, *m_replica); },
+        [this] { return m_replica->leader(); }};
+    QD_TRY(createMemberServices(cluster));
+    QD_TRY(m_access->start(m_services->control()));
+    m_roleChanges = std::make_unique<RoleChanges>(
+        m_config, m_identity.self, m_services->control(), m_access->workers(), m_services->fleet());
+    m_repairTimer.start(kRepairCheckMs);
     offerMigration();
-    if (const auto started = m_services->start(*m_access); !started)
-        return started;
+    QD_TRY(m_services->start(m_access.get()));
     m_membership->start();
     return {};
 }
 
-void Node::offerMigration()
+void VoterNode::offerMigration()
 {
     const auto nodes = [this] {
         const auto &removed = m_replica->membership().removed;
@@ -517,7 +413,7 @@ void Node::offerMigration()
     connect(m_migration.get(), &externalstore::Migration::restartAsked, this, &Node::restartAsked);
 }
 
-void Node::tick()
+void VoterNode::tick()
 {
     for (int due = m_ticks.interval() / tickMs(m_config); due > 0; --due)
         m_replica->tick();
@@ -539,7 +435,7 @@ void Node::tick()
     std::exchange(m_stopped, {})();
 }
 
-void Node::stop(std::function<void()> done)
+void VoterNode::stop(std::function<void()> done)
 {
     if (!m_replica || !m_membership) {
         done();

@@ -32,11 +32,9 @@ int followLimitMs(const QSslCertificate &certificate)
 } // namespace
 
 WorkerNode::WorkerNode(Config config)
-    : m_config(std::move(config))
-    , m_etcd([this] { return m_store->connection(); })
+    : Node(std::move(config))
+    , m_etcd(std::make_unique<EtcdTunnelListener>([this] { return m_store->connection(); }))
 {
-    m_followTimer.setSingleShot(true);
-    connect(&m_followTimer, &QTimer::timeout, this, &WorkerNode::followVoters);
 }
 
 WorkerNode::~WorkerNode()
@@ -44,60 +42,54 @@ WorkerNode::~WorkerNode()
     m_following.cancel();
     if (m_store)
         m_store->disconnect(this);
+    m_promotion.reset();
+    m_etcd.reset();
+    destroyServices();
 }
 
 Result<void> WorkerNode::start()
 {
     if (m_config.etcd.proxy == EtcdOptions::Proxy::ReadOnly)
         return fail(code::badInput, QStringLiteral("a worker does not support --proxy readonly"));
-    auto started = loadState();
-    if (!started)
-        return started;
-    m_store = std::make_unique<workers::RemoteStore>(m_identity.machineId, m_clock);
-    m_backend = makeWorkerBackend(m_identity, m_config.controlPort, *m_store);
-    started = loadCredentials().and_then([this] { return startServices(); }).and_then([this] {
-        return listenForEtcd();
-    });
-    if (!started)
-        return started;
+    QD_TRY(loadState());
+    m_store = std::make_unique<workers::RemoteStore>(m_worker.machineId, m_clock);
+    m_backend = makeWorkerBackend(m_worker, m_config.controlPort, *m_store);
+    QD_TRY(loadCredentials());
+    QD_TRY(startServices());
+    QD_TRY(listenForEtcd());
     connect(m_store.get(), &workers::RemoteStore::connected, this, &WorkerNode::followVoters);
     connect(m_store.get(), &workers::RemoteStore::refused, this, &WorkerNode::handleRefusal);
     m_store->setVoters(m_backend->membership().members());
     m_store->start();
-    qCInfo(lcNode).noquote() << "node" << m_identity.name << m_identity.machineId << "of cluster"
-                             << m_identity.clusterName << "running at" << m_identity.address
-                             << "as a worker";
+    reportReady(QStringLiteral("as a worker"));
     return {};
 }
 
 Result<void> WorkerNode::loadState()
 {
-    auto lock = StateLock::take(m_config.paths);
-    if (!lock)
-        return fail(lock.error());
-    m_lock = std::move(*lock);
+    QD_TRY(lockStateDirectory());
     auto identity = loadWorkerIdentity(m_config.paths);
     if (!identity)
         return fail(identity.error());
-    m_identity = std::move(*identity);
-    if (m_identity.removed)
+    m_worker = std::move(*identity);
+    if (m_worker.removed)
         return fail(
             code::denied,
             QStringLiteral("this worker was removed from the cluster \"%1\"; delete the "
                            "directory %2 and join again")
-                .arg(m_identity.clusterName, m_config.paths.state));
+                .arg(m_worker.clusterName, m_config.paths.state));
     QString address = m_config.address;
-    if (address.isEmpty() && !isOwnAddress(m_identity.address)) // DHCP has assigned another one
-        address = localAddressTowards(m_identity.voters.constFirst().address);
+    if (address.isEmpty() && !isOwnAddress(m_worker.address)) // DHCP has assigned another one
+        address = localAddressTowards(m_worker.voters.constFirst().address);
     address = QHostAddress(address).toString();
-    if (!address.isEmpty() && std::exchange(m_identity.address, address) != address)
-        saveIdentity();
+    if (!address.isEmpty() && std::exchange(m_worker.address, address) != address)
+        saveWorker();
     return discardVoterState(m_config.paths);
 }
 
-void WorkerNode::saveIdentity() const
+void WorkerNode::saveWorker() const
 {
-    if (const auto saved = saveWorkerIdentity(m_config.paths, m_identity); !saved)
+    if (const auto saved = saveWorkerIdentity(m_config.paths, m_worker); !saved)
         qCWarning(lcNode).noquote() << saved.error().text();
 }
 
@@ -116,18 +108,14 @@ Result<void> WorkerNode::loadCredentials()
 
 Result<void> WorkerNode::startServices()
 {
-    NodeIdentity identity;
-    identity.cluster = idFromText(m_identity.clusterId);
-    identity.clusterName = m_identity.clusterName;
+    m_identity.cluster = idFromText(m_worker.clusterId);
+    m_identity.clusterName = m_worker.clusterName;
     // From here on, also for a promotion, the stored identity overrides the defaults.
-    m_config.machineId = m_identity.machineId;
-    m_config.name = m_identity.name;
-    m_config.address = m_identity.address;
-    identity.self = thisMachine(m_config).value_or(MemberInfo());
-    m_services = std::make_unique<Services>(
-        m_config, identity, m_credentials, std::nullopt, std::nullopt,
-        Services::Core{*m_backend, m_clock});
-    connect(m_services.get(), &Services::restartAsked, this, &WorkerNode::restartAsked);
+    m_config.machineId = m_worker.machineId;
+    m_config.name = m_worker.name;
+    m_config.address = m_worker.address;
+    m_identity.self = thisMachine(m_config).value_or(MemberInfo());
+    createServices(std::nullopt, std::nullopt);
     control::ControlService &control = m_services->control();
     control.server().setGate(*this);
     rpc::serve(control.methods(), api::kWorkerBecomeVoter, this, &WorkerNode::becomeVoter);
@@ -137,18 +125,18 @@ Result<void> WorkerNode::startServices()
 Result<void> WorkerNode::listenForEtcd()
 {
     for (const Endpoint &url : std::as_const(m_config.etcd.listenClient)) {
-        if (auto listening = m_etcd.listen({QHostAddress(url.host), url.port, url.isHttps()});
+        if (auto listening = m_etcd->listen({QHostAddress(url.host), url.port, url.isHttps()});
             !listening)
             return listening;
     }
     if (!m_config.etcd.listenClient.isEmpty())
         return {};
-    const QHostAddress address(etcdAddress(m_config, m_identity.address));
+    const QHostAddress address(etcdAddress(m_config, m_worker.address));
     if (m_config.etcdOldPort != 0) {
-        if (const auto old = m_etcd.listen({address, m_config.etcdOldPort}); !old)
+        if (const auto old = m_etcd->listen({address, m_config.etcdOldPort}); !old)
             qCWarning(lcNode).noquote() << old.error().text();
     }
-    return m_etcd.listen({address, m_config.etcdPort});
+    return m_etcd->listen({address, m_config.etcdPort});
 }
 
 Result<security::Peer> WorkerNode::identify(const QList<QSslCertificate> &chain) const
@@ -160,11 +148,10 @@ Result<security::Peer> WorkerNode::identify(const QList<QSslCertificate> &chain)
 Result<void> WorkerNode::check(const security::Peer &peer) const
 {
     if (peer.identity.kind == security::Identity::Kind::Node &&
-        std::ranges::count(m_identity.voters, peer.identity.nodeId, &api::Voter::machineId) > 0)
+        std::ranges::count(m_worker.voters, peer.identity.nodeId, &api::Voter::machineId) > 0)
         return {};
     return fail(
-        code::denied,
-        QStringLiteral("%1 is a worker and accepts only voters.").arg(m_identity.name));
+        code::denied, QStringLiteral("%1 is a worker and accepts only voters.").arg(m_worker.name));
 }
 
 Task<QCborMap> WorkerNode::callVoter(QString method, QCborMap params, int deadlineMs)
@@ -205,8 +192,8 @@ Task<> WorkerNode::followOnce()
     report.known.ca = m_caId;
     // Without known voters the response comes at once, even if the report is rejected.
     if (!std::exchange(m_followFailed, false) && renewed)
-        report.known.voters = m_identity.voters;
-    report.address = m_identity.address;
+        report.known.voters = m_worker.voters;
+    report.address = m_worker.address;
     report.controlPort = m_config.controlPort;
     report.expiry = m_credentials.certificate.expiryDate().toSecsSinceEpoch();
     const auto answer = co_await callVoter(
@@ -220,9 +207,9 @@ Task<> WorkerNode::followOnce()
     if (set->voters.isEmpty())
         co_return fail(code::conflict, QStringLiteral("The voter knows no members yet"));
     m_clusterCa = set->ca;
-    if (set->voters != m_identity.voters && !m_promotion) {
-        m_identity.voters = set->voters;
-        saveIdentity();
+    if (set->voters != m_worker.voters && !m_promotion) {
+        m_worker.voters = set->voters;
+        saveWorker();
         m_store->setVoters(m_backend->membership().members());
         m_services->control().server().recheck();
     }
@@ -258,12 +245,10 @@ void WorkerNode::handleRefusal(const Error &error)
 {
     // A promotion ends with the revocation of the worker's certificate.
     if (error.detail.value(QStringLiteral("reason")) != security::reason::revoked || m_promotion ||
-        std::exchange(m_identity.removed, true))
+        std::exchange(m_worker.removed, true))
         return;
-    qCWarning(lcNode).noquote() << "this node was removed from the cluster"
-                                << m_identity.clusterName << "- stopping its units and exiting";
-    saveIdentity();
-    m_services->fleet().leave([this] { Q_EMIT removed(); });
+    saveWorker();
+    leaveCluster();
 }
 
 void WorkerNode::becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/cluster/membership/state_lock.h"
 #include "agent/node/etcd_tunnel.h"
-#include "agent/node/services.h"
+#include "agent/node/node.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/node/workers/remote_store.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::node {
 
@@ -14,19 +14,13 @@ namespace qd::node {
 /// reachable, and keeps its certificate and its list of voters current.
 ///
 /// It is also the gate of its control port, which admits only the voters.
-class WorkerNode final : public QObject, private rpc::Gate {
-    Q_OBJECT
+class WorkerNode final : public Node, private rpc::Gate {
 public:
     explicit WorkerNode(Config config);
     ~WorkerNode() override;
 
-    /// code::denied: it was removed; code::conflict: the state directory is in use; code::io.
-    Result<void> start();
-
-Q_SIGNALS:
-    /// It was removed from the cluster and has stopped its units. The process must end.
-    void removed();
-    void restartAsked();
+    Result<void> start() override;
+    void stop(std::function<void()> done) override { done(); }
 
 private:
     Result<security::Peer> identify(const QList<QSslCertificate> &chain) const override;
@@ -45,26 +39,20 @@ private:
     Task<> followOnce();
     Task<> renewCertificate();
     Task<QCborMap> callVoter(QString method, QCborMap params, int deadlineMs);
-    void saveIdentity() const;
+    void saveWorker() const;
     void handleRefusal(const Error &error);
     void becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call);
 
-    Config m_config;
-    WorkerIdentity m_identity;
-    security::Credentials m_credentials;
-    SystemClock m_clock;
+    WorkerIdentity m_worker;
     QString m_caId;
     QString m_clusterCa; ///< the CA that the voters last reported
     bool m_followFailed = false;
     QString m_lastError;
-    QTimer m_followTimer;
+    SingleShotTimer m_followTimer{[this] { followVoters(); }};
     TaskHandle m_following;
 
-    std::unique_ptr<StateLock> m_lock;
     std::unique_ptr<workers::RemoteStore> m_store;
-    std::unique_ptr<Backend> m_backend;
-    std::unique_ptr<Services> m_services;
-    EtcdTunnelListener m_etcd;
+    std::unique_ptr<EtcdTunnelListener> m_etcd;
     std::unique_ptr<Joining> m_promotion;
 };
 

@@ -5,6 +5,7 @@
 #include "agent/cluster/membership/founding.h"
 #include "agent/node/setup/setup.h"
 #include "agent/store/v2/command.h"
+#include "shared/base/invalid.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/net/security/pki_folder.h"
@@ -18,13 +19,6 @@ namespace qd::node {
 namespace {
 
 constexpr int kAskMs = 25'000;
-
-security::Subject subjectOf(const MemberInfo &self)
-{
-    return {
-        {security::Identity::Kind::Node, self.machineId, security::Role::None, self.name},
-        {self.address, self.name}};
-}
 
 Error noAuthority()
 {
@@ -89,8 +83,7 @@ void Bootstrap::discover()
         if (etcd.advertisePeer.isEmpty() && !m_config.address.isEmpty())
             etcd.advertisePeer = {{QStringLiteral("http"), m_config.address, m_config.peerPort}};
         if (etcd.advertisePeer.isEmpty())
-            return m_done(fail(
-                code::badInput,
+            return m_done(invalid(
                 QStringLiteral("--discovery requires --initial-advertise-peer-urls, so that the "
                                "other members can reach this one")));
         id = QString::number(memberIdOf(etcd.advertisePeer, etcd.discovery), 16);
@@ -130,9 +123,9 @@ void Bootstrap::lookUp()
         *m_resolver, m_config.etcd.discoverySrv, m_config.etcd.discoveryName);
     const QList<Endpoint> own = isProxy() ? QList<Endpoint>() : m_config.etcd.advertisePeer;
     if (own.isEmpty() && !isProxy())
-        return m_done(fail(
-            code::badInput, QStringLiteral("--discovery-srv requires --initial-advertise-peer-urls "
-                                           "to be one of the SRV targets")));
+        return m_done(
+            invalid(QStringLiteral("--discovery-srv requires --initial-advertise-peer-urls "
+                                   "to be one of the SRV targets")));
     m_lookup->start(m_config.name, own, [this](const Result<SrvLookup::Found> &answer) {
         if (!answer)
             return m_done(fail(answer.error()));
@@ -186,7 +179,7 @@ Result<void> Bootstrap::makeCredentials(const MemberInfo &self, bool alone)
     const auto key = security::makeKey();
     if (!key)
         return fail(key.error());
-    const auto certificate = authority->issueForKey(*key, subjectOf(self));
+    const auto certificate = authority->issueForKey(*key, certificateSubject(self));
     if (!certificate)
         return fail(certificate.error());
     m_authorityCertificate = authority->certificatePem();

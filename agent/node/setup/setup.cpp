@@ -7,6 +7,7 @@
 #include "agent/node/setup/network_setup.h"
 #include "agent/store/v2/command.h"
 #include "shared/base/host_port.h"
+#include "shared/base/invalid.h"
 #include "shared/base/random.h"
 #include "shared/net/security/pki_folder.h"
 #include "shared/net/security/verify.h"
@@ -49,8 +50,7 @@ Result<void> saveStoreSettings(const Config &config, const QCborMap &answer)
 Result<MemberInfo> thisMachine(const Config &config)
 {
     if (config.machineId.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("/etc/machine-id is missing; specify --machine-id"));
+        return invalid(QStringLiteral("/etc/machine-id is missing; specify --machine-id"));
     MemberInfo self;
     self.machineId = config.machineId;
     self.name = config.name;
@@ -62,6 +62,13 @@ Result<MemberInfo> thisMachine(const Config &config)
     self.peerUrls = config.etcd.advertisePeer;
     self.clientUrls = config.etcd.advertiseClient;
     return self;
+}
+
+security::Subject certificateSubject(const MemberInfo &member)
+{
+    return {
+        {security::Identity::Kind::Node, member.machineId, security::Role::None, member.name},
+        {member.address, member.name}};
 }
 
 Result<NodeIdentity> initCluster(const Config &config)
@@ -82,9 +89,7 @@ Result<NodeIdentity> initCluster(const Config &config)
     identity.cluster = newId();
     identity.clusterName = config.clusterName;
     identity.founder = true;
-    const security::Subject subject{
-        {security::Identity::Kind::Node, machine->machineId, security::Role::None, machine->name},
-        {machine->address, machine->name}};
+    const security::Subject subject = certificateSubject(*machine);
     const auto made = security::PkiFolder(config.paths.pki()).create(config.clusterName, subject);
     if (!made)
         return fail(made.error());

@@ -6,6 +6,7 @@
 #include "shared/async/task.h"
 #include "shared/net/rpc/dial.h"
 #include "shared/net/rpc/join_client.h"
+#include "shared/net/security/authority.h"
 #include "shared/protocol/api/methods/cluster.h"
 
 #include <QObject>
@@ -14,6 +15,8 @@ namespace qd::node {
 
 /// This machine as a member that has no id yet. code::badInput: it has no machine id.
 Result<MemberInfo> thisMachine(const Config &config);
+/// The identity and the host names in a member's certificate.
+security::Subject certificateSubject(const MemberInfo &member);
 
 /// Makes a cluster with this machine as its first node: authority, certificate, identity.
 /// code::conflict when a node lives in the state folder already.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/node/node.h"
 #include "agent/node/setup/setup.h"
+#include "agent/node/voter_node.h"
 #include "agent/store/raft/membership.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/pki_folder.h"
@@ -33,7 +33,7 @@ struct Machine {
     }
     Result<void> up()
     {
-        node = std::make_unique<node::Node>(config);
+        node = std::make_unique<node::VoterNode>(config);
         return node->start();
     }
     bool down()
@@ -88,7 +88,7 @@ struct Machine {
 
     QTemporaryDir dir;
     Config config;
-    std::unique_ptr<node::Node> node;
+    std::unique_ptr<node::VoterNode> node;
     Error refusal;
 };
 
@@ -121,7 +121,7 @@ Result<void> removed(Machine &by, Machine &whom)
         [&](auto done) { by.node->membership().remove(whom.config.machineId, done); });
 }
 
-bool isReachable(node::Node &leader, raft::NodeId id)
+bool isReachable(node::VoterNode &leader, raft::NodeId id)
 {
     const raft::Status status = leader.replica().status().raft;
     return std::any_of(status.peers.begin(), status.peers.end(), [id](const auto &peer) {
@@ -260,7 +260,7 @@ void TestNode::aSecondAgentOnTheFolderChangesNothing()
           QString(one.config.address).replace(QStringLiteral(".0."), QStringLiteral(".1."))}) {
         Config again = one.config;
         again.address = address;
-        node::Node second(again);
+        node::VoterNode second(again);
         const auto started = second.start();
         QCOMPARE(started.error().code, code::conflict);
         QVERIFY(started.error().message.contains(one.config.paths.state));
