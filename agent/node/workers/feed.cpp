@@ -5,7 +5,8 @@
 #include "agent/kube/server/engine/node_name.h"
 #include "agent/node/workers/channel.h"
 #include "agent/node/workers/engine/write_policy.h"
-#include "agent/store/client/mirror.h"
+#include "agent/store/client/key_mirror.h"
+#include "agent/store/client/operations.h"
 #include "agent/store/v2/command.h"
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
@@ -41,7 +42,7 @@ public:
 private:
     Result<Worker> describe(const QString &machineId) const;
     void startMirrors();
-    void load(const store::Node &node);
+    void load(const store::Node &root);
     void apply(const store::Event &event);
     void sendSnapshot(Session &session);
     void sync(Session &session, store::EventHandler done);
@@ -147,12 +148,12 @@ void Feed::startMirrors()
     }
 }
 
-void Feed::load(const store::Node &node)
+void Feed::load(const store::Node &root)
 {
-    if (!node.dir)
-        m_views.put(node, m_clock.monotonicMs());
-    for (const store::Node &child : node.children)
-        load(child);
+    store::forEachNode(root, [this](const store::Node &node) {
+        if (!node.dir)
+            m_views.put(node, m_clock.monotonicMs());
+    });
 }
 
 void Feed::apply(const store::Event &event)
@@ -182,10 +183,9 @@ void Feed::sync(Session &session, store::EventHandler done)
                          done = std::move(done)](const Result<store::Event> &read) {
         if (!alive)
             return;
-        if (!read && read.error().code != store::etcdErrorCode(100))
+        if (!isOkOrKeyNotFound(read))
             return done(read);
-        const quint64 index =
-            read ? read->etcdIndex : read.error().detail.value("index").toULongLong();
+        const quint64 index = store::storeIndex(read);
         done(store::Event{
             .etcdIndex = std::max(index, m_index), .raftIndex = read ? read->raftIndex : 0});
     };
@@ -254,6 +254,13 @@ control::Feature startFeed(
     auto feed = std::make_unique<Feed>(store, membership, clock);
     rpc::serve(methods, api::kWorkerFeed, feed.get(), &Feed::accept);
     return feed;
+}
+
+control::Feature startVoterFeed(const control::FeatureContext &context)
+{
+    if (context.isWorker)
+        return nullptr;
+    return startFeed(context.methods, context.store, context.membership, context.clock);
 }
 
 } // namespace qd::workers

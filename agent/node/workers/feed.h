@@ -11,5 +11,7 @@ namespace qd::workers {
 control::Feature startFeed(
     rpc::Methods &methods, store::StoreClient &store, const control::Membership &membership,
     const Clock &clock);
+/// The same for the agent. Does nothing on a worker.
+control::Feature startVoterFeed(const control::FeatureContext &context);
 
 } // namespace qd::workers
