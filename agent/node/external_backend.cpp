@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/control_service.h"
 #include "agent/cluster/external_etcd/migration.h"
+#include "shared/base/invalid.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/worker_membership.h"
 
@@ -11,8 +12,7 @@ namespace {
 
 tl::unexpected<Error> belongsToEtcdOperator()
 {
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("this cluster uses an external etcd: change its members with etcdctl at its "
                        "own endpoints, and add nodes with `quarterdeckd join`"));
 }

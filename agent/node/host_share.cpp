@@ -3,9 +3,9 @@
 
 #include "agent/cluster/config/control_port.h"
 #include "agent/cluster/membership/identity.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/unix_address.h"
 
-#include <QCryptographicHash>
 #include <QHostAddress>
 #include <QNetworkProxy>
 #include <QTcpServer>
@@ -28,8 +28,7 @@ QString derivedMachineId(const Config &config, const QString &address)
 {
     const QString seed =
         QStringLiteral("%1 %2 %3").arg(config.machineId, address).arg(config.peerPort);
-    const QByteArray hash = QCryptographicHash::hash(seed.toUtf8(), QCryptographicHash::Sha256);
-    return QString::fromLatin1(hash.toHex().first(32));
+    return sha256Hex(seed.toUtf8()).first(32);
 }
 
 } // namespace

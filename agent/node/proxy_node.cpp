@@ -4,6 +4,8 @@
 #include "agent/cluster/membership/identity.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/http_access.h"
+#include "shared/base/invalid.h"
+#include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/net/http/client_tls.h"
 #include "shared/os/replace_file.h"
@@ -72,7 +74,7 @@ QByteArray recordOf(const Config &config)
         {QStringLiteral("Address"), urls.isEmpty() ? config.address : urls.first().host},
         {QStringLiteral("ClientURLs"), QJsonArray::fromStringList(urlsOf(urls))},
         {QStringLiteral("Version"), QStringLiteral(QD_VERSION)}};
-    return QJsonDocument(record).toJson(QJsonDocument::Compact);
+    return compactJson(record);
 }
 
 etcd::Proxy::Setup setupOf(const Config &config)
@@ -137,9 +139,8 @@ Result<void> ProxyNode::start()
         return loaded;
     const ClientTls &said = m_config.etcd.clientTls;
     if (said.isAutomatic && said.certificate.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("--auto-tls: a proxy has no CA to issue a certificate; "
-                                           "use --cert-file and --key-file"));
+        return invalid(QStringLiteral("--auto-tls: a proxy has no CA to issue a certificate; "
+                                      "use --cert-file and --key-file"));
     const auto tls = clientTls(m_config.etcd);
     if (!tls)
         return fail(tls.error());
@@ -171,8 +172,7 @@ Result<void> ProxyNode::load()
         m_clients = endpointsFrom(json, kClientUrls);
     }
     if (m_peers.isEmpty() && m_clients.isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("a proxy requires --initial-cluster, --discovery or --discovery-srv"));
     return save();
 }
@@ -182,8 +182,7 @@ Result<void> ProxyNode::save() const
     const QJsonObject json{
         {kPeerUrls, QJsonArray::fromStringList(urlsOf(m_peers))},
         {kClientUrls, QJsonArray::fromStringList(urlsOf(m_clients))}};
-    return replaceFile(fileOf(m_config.paths), QJsonDocument(json).toJson(QJsonDocument::Compact))
-        .map_error(uncapitalized);
+    return replaceFile(fileOf(m_config.paths), compactJson(json)).map_error(uncapitalized);
 }
 
 } // namespace qd::node

@@ -4,11 +4,10 @@
 #include "agent/cluster/membership/identity.h"
 #include "agent/host/systemd/systemd1_backend.h"
 #include "agent/kube/kubelet/pod_files.h"
+#include "agent/node/run_task.h"
 #include "agent/node/services.h"
 #include "agent/node/setup/worker_setup.h"
-#include "shared/async/task.h"
 
-#include <QCoreApplication>
 #include <QDeadlineTimer>
 #include <QDir>
 
@@ -78,14 +77,7 @@ Result<void> stopLeftovers(const Config &config, Leftovers which)
         units += engine.files().keys();
     if (units.isEmpty())
         return {};
-    std::optional<Result<void>> outcome;
-    stopRunningUnits(engine, units).spawn(&engine, [&outcome](const Result<void> &result) {
-        outcome = result;
-        QCoreApplication::exit();
-    });
-    while (!outcome)
-        QCoreApplication::exec();
-    return *outcome;
+    return runTask(stopRunningUnits(engine, units));
 }
 
 } // namespace qd::node

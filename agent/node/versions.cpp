@@ -7,6 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/versions.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <QDBusVariant>
 #include <QJsonDocument>
@@ -40,7 +41,7 @@ Result<api::Items<api::NodeVersions>> readVersions(const store::StoreClient &sto
     const auto machines =
         store.getLocal({.key = keys.prefix() + QStringLiteral("/machines"), .recursive = true});
     api::Items<api::NodeVersions> all;
-    if (!machines && machines.error().code == store::etcdErrorCode(100))
+    if (isKeyNotFound(machines))
         return all;
     if (!machines)
         return fail(machines.error());

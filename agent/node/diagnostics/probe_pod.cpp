@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/diagnostics/probe_pod.h"
 
-#include "agent/containers/native/blocking.h"
 #include "agent/containers/native/instance.h"
 #include "agent/network/overlay/driver/socket_address.h"
 #include "agent/node/diagnostics/probes.h"
+#include "shared/os/files.h"
 
 #include <QDir>
 #include <fcntl.h>
@@ -15,7 +15,6 @@ namespace qd::diagnostics {
 namespace {
 
 using nativeruntime::AddressRange;
-using nativeruntime::systemError;
 
 constexpr quint16 kEchoPort = 7;
 

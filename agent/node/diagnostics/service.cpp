@@ -8,7 +8,7 @@
 #include "shared/async/async.h"
 #include "shared/async/run_all.h"
 #include "shared/base/log.h"
-#include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
 
 #include <QDir>
@@ -115,8 +115,7 @@ private:
 
     Task<api::ProbePod> addPod()
     {
-        const QString id =
-            ProbePod::kIdPrefix + QString::fromLatin1(SystemRandom::bytes(8).toHex());
+        const QString id = ProbePod::kIdPrefix + randomHex(8);
         ProbePod &pod =
             *m_pods.emplace(id, std::make_unique<ProbePod>(*m_runtime, id)).first->second;
         const auto attached = co_await pod.attach();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/events/event_log.h"
 
+#include "agent/store/client/key_mirror.h"
 #include "shared/formats/codec/codec.h"
 
 namespace qd::events {
@@ -50,8 +51,6 @@ EventLog::EventLog(const Setup &setup, store::StoreClient &store, const Clock &c
                },
            .changed = [this](const store::Event &change) { applyFleet(change); }})
 {
-    m_holdTimer.setSingleShot(true);
-    connect(&m_holdTimer, &QTimer::timeout, this, [this] { release(false); });
     m_summaryTimer.setInterval(RepeatLimiter<ClusterEvent>::kFirstSummaryMs / 2);
     connect(&m_summaryTimer, &QTimer::timeout, this, [this] { summarize(false); });
 }
@@ -75,11 +74,11 @@ QDateTime EventLog::now() const
     return QDateTime::fromMSecsSinceEpoch(m_clock.wallUs() / 1000, Qt::UTC);
 }
 
-void EventLog::loadFleet(const store::Node &node)
+void EventLog::loadFleet(const store::Node &root)
 {
-    m_fleetEvents.load(node.key, node.dir ? std::nullopt : std::optional(node.value));
-    for (const store::Node &child : node.children)
-        loadFleet(child);
+    store::forEachNode(root, [this](const store::Node &node) {
+        m_fleetEvents.load(node.key, node.dir ? std::nullopt : std::optional(node.value));
+    });
 }
 
 void EventLog::applyFleet(const store::Event &change)

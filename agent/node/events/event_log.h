@@ -5,6 +5,7 @@
 #include "agent/node/events/engine/raft_events.h"
 #include "agent/node/events/engine/repeat_limiter.h"
 #include "agent/node/events/replicated_log.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::events {
 
@@ -43,7 +44,7 @@ private:
         qint64 dueMs = 0;
     };
 
-    void loadFleet(const store::Node &node);
+    void loadFleet(const store::Node &root);
     void applyFleet(const store::Event &change);
     void noteStored(const Entry &entry);
     void addDerived(const QList<ClusterEvent> &events);
@@ -65,7 +66,7 @@ private:
     RepeatLimiter<ClusterEvent> m_derivedRepeats;
     RepeatLimiter<ClusterEvent> m_localRepeats;
     QList<Held> m_held;
-    QTimer m_holdTimer;
+    SingleShotTimer m_holdTimer{[this] { release(false); }};
     QTimer m_summaryTimer;
     ReplicatedLog m_log;
     store::Mirror m_fleet;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/events/log_writer.h"
+#include "agent/store/client/requests.h"
 
 #include <QPointer>
 #include <algorithm>
@@ -23,8 +24,6 @@ LogWriter::LogWriter(Setup setup, store::StoreClient &store, const Clock &clock)
     , m_clock(clock)
     , m_file(m_setup.queuePath)
 {
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, this, &LogWriter::write);
 }
 
 LogWriter::~LogWriter()
@@ -144,11 +143,8 @@ void LogWriter::write()
         m_inFlight.append(m_queue.takeFirst());
         appendEntry(m_segment, m_inFlight.constLast());
     }
-    store::WriteRequest request;
-    request.key = m_setup.keyPrefix + QString::number(m_segmentNumber);
-    request.value = m_segment;
-    request.ttl = kRetentionSeconds;
-    request.ttlGiven = true;
+    const auto request = store::putRequest(
+        m_setup.keyPrefix + QString::number(m_segmentNumber), m_segment, kRetentionSeconds);
     m_store.write(request, [self = QPointer(this)](const Result<store::Event> &written) {
         if (!self)
             return;

@@ -4,9 +4,9 @@
 #include "agent/node/events/queue_file.h"
 #include "agent/store/client/store_client.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QObject>
-#include <QTimer>
 
 namespace qd::events {
 
@@ -82,7 +82,7 @@ private:
     int m_segmentNumber = 0;
     qint64 m_segmentOpenedMs = 0;
     qint64 m_pacedUntilMs = 0; ///< when the allowance of kBurstWrites is full again
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { write(); }};
 };
 
 } // namespace qd::events

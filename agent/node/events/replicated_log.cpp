@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/events/replicated_log.h"
 
+#include "agent/store/client/requests.h"
 #include "shared/base/log.h"
 
 #include <QPointer>
@@ -38,9 +39,6 @@ ReplicatedLog::ReplicatedLog(Setup setup, store::StoreClient &store, const Clock
             m_writers.back().get(), &LogWriter::progressed, this, &ReplicatedLog::answerIfFlushed,
             Qt::QueuedConnection);
     }
-    m_flushDeadline.setSingleShot(true);
-    m_flushDeadline.setInterval(kMaxFlushWaitMs);
-    connect(&m_flushDeadline, &QTimer::timeout, this, &ReplicatedLog::answerSubscribers);
 }
 
 void ReplicatedLog::start()
@@ -153,9 +151,7 @@ void ReplicatedLog::trim(const Partition &partition)
     std::sort(segments.begin(), segments.end(), [](auto a, auto b) { return a->index < b->index; });
     for (auto it = segments.cbegin(); bytes > maxBytes; ++it) {
         bytes -= std::max((*it)->bytes.size(), kMinSegmentCost);
-        store::WriteRequest request;
-        request.kind = store::WriteRequest::Kind::Delete;
-        request.key = it->key();
+        auto request = store::deleteRequest(it->key());
         request.prevIndex = (*it)->index; // its writer may have appended since
         m_deleting.insert(request.key);
         m_store.write(request, [self = QPointer(this), key = request.key](const auto &) {
@@ -168,8 +164,7 @@ void ReplicatedLog::trim(const Partition &partition)
 void ReplicatedLog::subscribe(rpc::CollectionDone done)
 {
     m_subscribers.push_back(std::move(done));
-    if (!m_flushDeadline.isActive())
-        m_flushDeadline.start();
+    m_flushDeadline.schedule();
     for (const auto &writer : m_writers)
         writer->flush();
     answerIfFlushed();

@@ -3,6 +3,7 @@
 
 #include "agent/node/events/log_writer.h"
 #include "agent/store/client/mirror.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/methods.h"
 
 #include <memory>
@@ -73,7 +74,7 @@ private:
     QSet<QString> m_deleting;
     rpc::CollectionPtr m_rows = std::make_shared<rpc::LiveCollection>();
     std::vector<rpc::CollectionDone> m_subscribers;
-    QTimer m_flushDeadline;
+    SingleShotTimer m_flushDeadline{[this] { answerSubscribers(); }, kMaxFlushWaitMs};
     store::Mirror m_mirror;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/events/service.h"
 
-#include "shared/base/random.h"
+#include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/events.h"
@@ -59,9 +59,7 @@ Service::Service(
     : m_machineId(setup.machineId)
     , m_isWorker(setup.isWorker)
     , m_readNames(setup.memberNames)
-    , m_runId(
-          (m_isWorker ? m_machineId + u'-' : QString()) +
-          QString::fromLatin1(SystemRandom::bytes(6).toHex()))
+    , m_runId((m_isWorker ? m_machineId + u'-' : QString()) + randomHex(6))
     , m_methods(methods)
     , m_events(
           {setup.nodeName, m_runId, setup.queueDirectory,

@@ -47,8 +47,6 @@ ClusterModel::ClusterModel(const Setup &setup, Sources sources)
     , m_problems{failedCheck("health", QStringLiteral("The checks have just started"))}
     , m_rows(std::make_shared<rpc::Collection<HealthProblem>>(&HealthProblem::id))
 {
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, this, &ClusterModel::startRound);
     m_timer.start(0);
 }
 

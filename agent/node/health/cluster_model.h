@@ -3,6 +3,7 @@
 
 #include "agent/node/health/local_rows.h"
 #include "agent/node/health/setup.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/cluster_rules.h"
 #include "shared/protocol/model/raft_status.h"
@@ -63,7 +64,7 @@ private:
     Problems m_problems;
     std::shared_ptr<rpc::Collection<HealthProblem>> m_rows;
     QList<Waiter> m_waiting;
-    QTimer m_timer;
+    SingleShotTimer m_timer{[this] { startRound(); }};
     QObject m_tasks; ///< last, so that the task is cancelled first
 };
 

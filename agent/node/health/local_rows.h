@@ -42,7 +42,7 @@ public:
         const QStringList keys = changed ? changed->values() : m_rows.keys() + m_source->keys();
         for (qsizetype i = 0; i < keys.size(); ++i) {
             if (i % kBatch == kBatch - 1)
-                co_await sleepFor(std::chrono::milliseconds(0));
+                co_await yield();
             if (const auto decoded = decode(keys.at(i)); !decoded) {
                 m_revision.reset();
                 co_return decoded;

@@ -48,23 +48,23 @@ NodeChecks::NodeChecks(const Setup &setup, std::function<void()> onComplete)
           {.socket = setup.agent.engineSocket, .callMs = kEngineCallMs},
           systemd::Client::Subscription::JobResults)
     , m_checks{
-          {"usage", &NodeChecks::checkUsage, 2'000},
-          {"update", &NodeChecks::checkUpdate, 2'000},
-          {"units", &NodeChecks::checkUnits, 2'000},
-          {"versions", &NodeChecks::checkVersions, 2'000},
-          {"network", &NodeChecks::checkNetworkStatus, 1'000},
-          {"overlay", &NodeChecks::checkOverlay, 1'000},
-          {"dns", &NodeChecks::checkDns, 2'000}}
+          {"usage", [this] { return checkUsage(); }, 2'000},
+          {"update", [this] { return checkUpdate(); }, 2'000},
+          {"units", [this] { return checkUnits(); }, 2'000},
+          {"versions", [this] { return checkVersions(); }, 2'000},
+          {"network", [this] { return checkNetworkStatus(); }, 1'000},
+          {"overlay", [this] { return checkOverlay(); }, 1'000},
+          {"dns", [this] { return checkDns(); }, 2'000}}
 {
     for (Check &check : m_checks)
-        repeat(check).spawn(&m_tasks, [](const Result<void> &) {}); // it never ends
+        repeat(check).spawn(&m_tasks, ignore); // it never ends
 }
 
 Task<> NodeChecks::repeat(Check &check)
 {
-    co_await sleepFor(std::chrono::milliseconds(0));
+    co_await yield();
     for (;;) {
-        auto running = (this->*check.run)();
+        auto running = check.run();
         const auto found = co_await running;
         check.problems = found.value_or(Problems());
         if (!found)

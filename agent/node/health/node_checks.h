@@ -24,7 +24,7 @@ public:
 private:
     struct Check {
         const char *name;
-        Task<Problems> (NodeChecks::*run)();
+        std::function<Task<Problems>()> run;
         int pauseMs;
         std::optional<Problems> problems = {};
         qint64 finishedMs = 0;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QTimer>
+#include "shared/base/single_shot_timer.h"
+
 #include <memory>
 
 namespace qd::health {
@@ -10,12 +11,6 @@ namespace qd::health {
 template <class T>
 class OnDemand {
 public:
-    OnDemand()
-    {
-        m_expiry.setSingleShot(true);
-        QObject::connect(&m_expiry, &QTimer::timeout, [this] { m_object.reset(); });
-    }
-
     /// Creates the object from the arguments if necessary, and keeps it for at least `keepMs`.
     template <class... Arguments>
     T &use(int keepMs, Arguments &&...arguments)
@@ -28,7 +23,7 @@ public:
 
 private:
     std::unique_ptr<T> m_object;
-    QTimer m_expiry;
+    SingleShotTimer m_expiry{[this] { m_object.reset(); }};
 };
 
 } // namespace qd::health

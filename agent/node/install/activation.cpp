@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/activation.h"
 
-#include "agent/localcluster/process.h"
 #include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/node/install/invitation.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
-#include "agent/store/client/store_client.h"
 #include "shared/base/host_port.h"
+#include "shared/os/process.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <QCoreApplication>
 #include <QFile>
@@ -25,7 +25,6 @@
 namespace qd::install {
 namespace {
 
-constexpr int kEtcdKeyNotFound = 100;
 constexpr int kCommandTimeoutMs = 60'000;
 constexpr std::chrono::milliseconds kReadyPoll(100);
 /// How long after the store is ready the agent may take to learn that there is a pod network.
@@ -33,12 +32,12 @@ constexpr std::chrono::seconds kPodNetworkNotice(5);
 
 Result<QString> runChecked(const QStringList &command, int timeoutMs = kCommandTimeoutMs)
 {
-    const auto finished = host::runToEnd(command, timeoutMs);
+    const auto finished = os::runBlocking({command, timeoutMs});
     if (!finished)
         return fail(finished.error());
     if (finished->exitCode != 0)
-        return fail(code::io, finished->errors.trimmed());
-    return finished->output;
+        return fail(code::io, QString::fromUtf8(finished->errors).trimmed());
+    return QString::fromUtf8(finished->output);
 }
 
 Task<QList<Node>> listNodes(node::Config config)
@@ -55,7 +54,7 @@ Task<QByteArray> readKey(node::Config config, QString key)
 {
     const QCborMap request = api::toMap(api::StoreGet{.key = std::move(key), .after = {}});
     const auto answer = co_await node::callOwnAgent(config, api::kStoreGet.name, request);
-    if (!answer && answer.error().code == store::etcdErrorCode(kEtcdKeyNotFound))
+    if (isKeyNotFound(answer))
         co_return QByteArray();
     co_return answer
         .and_then([](const QCborMap &map) { return api::fromCbor<api::StoreContents>(map); })

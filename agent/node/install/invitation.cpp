@@ -2,6 +2,7 @@
 #include "agent/node/install/invitation.h"
 
 #include "shared/base/host_port.h"
+#include "shared/base/invalid.h"
 #include "shared/net/security/join_token.h"
 
 #include <QRegularExpression>
@@ -11,8 +12,7 @@ namespace qd::install {
 Result<Invitation> Invitation::parse(const QString &text)
 {
     if (text.size() > kMaxInvitationChars)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("the token is longer than %1 characters").arg(kMaxInvitationChars));
     const auto token = security::JoinToken::parse(text.section(u'@', 0, 0));
     if (!token)

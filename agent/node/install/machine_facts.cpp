@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/machine_facts.h"
 
-#include "agent/localcluster/process.h"
 #include "agent/node/setup/worker_setup.h"
 #include "shared/base/host_port.h"
-#include "shared/os/text_file.h"
+#include "shared/base/invalid.h"
+#include "shared/os/files.h"
+#include "shared/os/process.h"
 
 #include <QFile>
 #include <QHostInfo>
@@ -28,18 +29,14 @@ constexpr long kMaxClockErrorUs = 16'000'000;
 
 bool succeeds(const QStringList &command)
 {
-    const auto finished = host::runToEnd(command, kProbeTimeoutMs);
+    const auto finished = os::runBlocking({command, kProbeTimeoutMs});
     return finished && finished->exitCode == 0;
 }
 
 QString outputOf(const QStringList &command)
 {
-    return host::runToEnd(command, kProbeTimeoutMs).value_or(host::Finished()).output;
-}
-
-bool fileContains(const QString &path, const char *word)
-{
-    return readFileBytes(path, kMaxConfigFileBytes).value_or(QByteArray()).contains(word);
+    const auto finished = os::runBlocking({command, kProbeTimeoutMs});
+    return finished ? QString::fromUtf8(finished->output) : QString();
 }
 
 QString networkOf(const QHostAddress &address)
@@ -76,7 +73,8 @@ QStringList missingPackages()
 QStringList missingKernelFeatures()
 {
     QStringList missing;
-    if (!fileContains("/proc/filesystems", "\toverlay\n") && !succeeds({"modprobe", "overlay"}))
+    if (!readOrEmpty("/proc/filesystems").contains("\toverlay\n") &&
+        !succeeds({"modprobe", "overlay"}))
         missing << "overlayfs";
     for (const auto &[feature, probe] :
          {std::pair{"bridges", "ip link add probe type bridge"},
@@ -152,8 +150,7 @@ Result<QString> findAddress(const QString &peer)
     }
     if (candidates.size() == 1)
         return candidates.first();
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("this machine has no default route; specify --address (available: %1)")
             .arg(candidates.isEmpty() ? "none" : candidates.join(u", ")));
 }
@@ -168,8 +165,9 @@ MachineFacts gatherFacts(const node::Config &config, const QString &address, boo
         if (facts.missingPackages.isEmpty()) // the probes need the tools
             facts.missingKernelFeatures = missingKernelFeatures();
     }
-    facts.hasMemoryController = fileContains("/sys/fs/cgroup/cgroup.controllers", "memory") ||
-                                QFile::exists("/sys/fs/cgroup/memory");
+    facts.hasMemoryController =
+        readOrEmpty("/sys/fs/cgroup/cgroup.controllers").contains("memory") ||
+        QFile::exists("/sys/fs/cgroup/memory");
     facts.ports = probePorts(config, address, asWorker);
     timex clock = {};
     facts.isClockSynchronized = adjtimex(&clock) >= 0 && clock.maxerror < kMaxClockErrorUs;

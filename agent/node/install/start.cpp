@@ -7,6 +7,7 @@
 #include "agent/node/setup/network_setup.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/unitfile/time_span.h"
 #include "shared/net/security/pki_folder.h"
 #include "shared/net/security/verify.h"
@@ -188,17 +189,14 @@ extractStartOptions(QStringList &words, const QProcessEnvironment &environment)
     if (const auto text = options::extractOption(words, QStringLiteral("timeout"))) {
         const auto us = unitfile::parseTimeSpan(*text);
         if (!us || *us < unitfile::kSecond || *us > kMaxTimeoutUs)
-            return fail(
-                code::badInput,
-                QStringLiteral("invalid --timeout \"%1\"; expected a span from 1s to 1d")
-                    .arg(*text));
+            return invalid(QStringLiteral("invalid --timeout \"%1\"; expected a span from 1s to 1d")
+                               .arg(*text));
         options.timeout = std::chrono::milliseconds(*us / 1000);
     }
     if (const QString name = firstUnstored(words, environment); !name.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("%1 would not reach the service that --start enables; "
-                                           "use /etc/quarterdeck/agent.toml instead")
-                                .arg(name));
+        return invalid(QStringLiteral("%1 would not reach the service that --start enables; "
+                                      "use /etc/quarterdeck/agent.toml instead")
+                           .arg(name));
     return options;
 }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/metrics/kernel_counters.h"
 
-#include "shared/os/file_descriptor.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 
+#include <QFile>
 #include <dirent.h>
-#include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -14,42 +15,14 @@ namespace {
 constexpr int kMaxCgroupDepth = 8;
 constexpr qsizetype kContainerIdLength = 64;
 
-/// Empty if the file is missing. QFile would cost several system calls more for each file.
 QByteArray readKernelText(const QByteArray &path)
 {
-    const FileDescriptor file(::open(path.constData(), O_RDONLY | O_CLOEXEC));
-    QByteArray text;
-    char buffer[8192];
-    while (file.isValid() && text.size() < kMaxKernelFileBytes) {
-        const ssize_t count = ::read(file.get(), buffer, sizeof buffer);
-        if (count <= 0)
-            break;
-        text.append(buffer, count);
-    }
-    return text;
+    return readOrEmpty(QFile::decodeName(path), kMaxKernelFileBytes);
 }
 
 bool pathExists(const QByteArray &path)
 {
     return ::access(path.constData(), F_OK) == 0;
-}
-
-/// The words that follow `label` on the line that starts with it.
-QByteArrayList wordsAfter(const QByteArray &text, const QByteArray &label)
-{
-    const qsizetype line = text.startsWith(label) ? 0 : text.indexOf('\n' + label) + 1;
-    if (line == 0 && !text.startsWith(label))
-        return {};
-    const qsizetype start = line + label.size();
-    const qsizetype end = text.indexOf('\n', start);
-    return text.mid(start, end < 0 ? -1 : end - start).simplified().split(' ');
-}
-
-qint64 numberAfter(const QByteArray &text, const QByteArray &label = {})
-{
-    bool isNumber = false;
-    const qint64 number = wordsAfter(text, label).value(0).toLongLong(&isNumber);
-    return isNumber && number >= 0 ? number : -1;
 }
 
 /// `total + amount * factor`; -1 if an operand is unknown or the result overflows.

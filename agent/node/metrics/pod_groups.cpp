@@ -78,8 +78,6 @@ PodGroups::PodGroups(kube::Cache &cache, const QString &machineId)
     , m_cache(&cache)
     , m_machineId(machineId)
 {
-    m_batchTimer.setSingleShot(true);
-    connect(&m_batchTimer, &QTimer::timeout, this, &PodGroups::readBatch);
     for (const auto &entry : cache.state().all(kube::Kind::Pod))
         enqueue(*entry.second);
     connect(&cache, &kube::Cache::changed, this, [this](const kube::Change &change) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/cache.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/collection.h"
 #include "shared/protocol/model/usage.h"
 
@@ -37,7 +38,7 @@ private:
     QHash<QString, std::map<kube::Key, PodState>> m_byNode; ///< by node name
     QSet<QString> m_changedNodes;
     QList<std::function<void()>> m_waiting;
-    QTimer m_batchTimer;
+    SingleShotTimer m_batchTimer{[this] { readBatch(); }};
 };
 
 } // namespace qd::metrics

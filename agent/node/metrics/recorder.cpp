@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/metrics/recorder.h"
+#include "shared/base/invalid.h"
 
 namespace qd::metrics {
 namespace {
@@ -120,20 +121,17 @@ Result<api::UsageHistory> Recorder::history(const api::UsageQuery &query) const
 {
     const int step = query.stepSeconds;
     if (step < kSlotSeconds || step > kMaxStepSeconds || step % kSlotSeconds != 0)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid stepSeconds %1; expected a multiple of 10 from 10 to 600")
                 .arg(step));
     const bool isNode = query.kind.isEmpty() || query.kind == u"node";
     if (!isNode && query.kind != u"unit" && query.kind != u"pod" && query.kind != u"container")
-        return fail(
-            code::badInput,
-            QStringLiteral("Unknown kind \"%1\"; expected node, unit, pod or container")
-                .arg(query.kind));
+        return invalid(QStringLiteral("Unknown kind \"%1\"; expected node, unit, pod or container")
+                           .arg(query.kind));
     if (isNode != query.name.isEmpty())
-        return fail(
-            code::badInput, isNode ? QStringLiteral("A name needs a kind: unit, pod or container")
-                                   : QStringLiteral("The %1 needs a name").arg(query.kind));
+        return invalid(
+            isNode ? QStringLiteral("A name needs a kind: unit, pod or container")
+                   : QStringLiteral("The %1 needs a name").arg(query.kind));
 
     const int perValue = step / kSlotSeconds;
     const qint64 last = (isNode ? m_node[0].newestSlot() : m_cgroupsSlot) / perValue * perValue;

@@ -38,7 +38,7 @@ Service::Service(
     rpc::serveEach(context.methods, api::kPodGroups, [this](const auto &scope, const auto &done) {
         openPodGroups(scope, done);
     });
-    sampleForever().spawn(&m_tasks, [](const Result<void> &) {});
+    sampleForever().spawn(&m_tasks, ignore);
 }
 
 void Service::followPods(const kube::Context &kubernetes)

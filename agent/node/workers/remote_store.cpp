@@ -65,8 +65,6 @@ RemoteStore::RemoteStore(const QString &machineId, const Clock &clock)
           machineId, {std::bind_front(&RemoteStore::receive, this),
                       std::bind_front(&RemoteStore::linkEnded, this)})
 {
-    m_timeout.setSingleShot(true);
-    connect(&m_timeout, &QTimer::timeout, this, &RemoteStore::expireRequests);
 }
 
 RemoteStore::~RemoteStore() = default;

@@ -4,6 +4,7 @@
 #include "agent/node/workers/engine/local_copy.h"
 #include "agent/node/workers/voter_link.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <map>
 
@@ -80,7 +81,7 @@ private:
     std::map<quint64, Request> m_inFlight; ///< by ID
     quint64 m_lastId = 0;
     bool m_isConnected = false;
-    QTimer m_timeout;
+    SingleShotTimer m_timeout{[this] { expireRequests(); }};
     VoterLink m_link;
 };
 

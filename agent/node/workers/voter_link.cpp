@@ -21,14 +21,12 @@ constexpr int kSnapshotSilenceMs = 8'000;
 VoterLink::VoterLink(QString machineId, Channel::Callbacks callbacks)
     : m_machineId(std::move(machineId))
     , m_callbacks(std::move(callbacks))
+    , m_silence(
+          [this] {
+              failOver({code::deadline, QStringLiteral("The voter did not send its data in time")});
+          },
+          kSnapshotSilenceMs)
 {
-    m_retry.setSingleShot(true);
-    connect(&m_retry, &QTimer::timeout, this, &VoterLink::dialNext);
-    m_silence.setSingleShot(true);
-    m_silence.setInterval(kSnapshotSilenceMs);
-    connect(&m_silence, &QTimer::timeout, this, [this] {
-        failOver({code::deadline, QStringLiteral("The voter did not send its data in time")});
-    });
 }
 
 void VoterLink::setVoters(const QList<control::Member> &members)

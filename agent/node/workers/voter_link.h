@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/interfaces.h"
 #include "agent/node/workers/channel.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/dial.h"
 #include "shared/net/security/tls.h"
 
@@ -40,8 +41,8 @@ private:
     QList<control::Member> m_untried; ///< in this round
     QString m_voterId;
     int m_failures = 0; ///< since the last confirm()
-    QTimer m_retry;
-    QTimer m_silence; ///< until the snapshot is complete
+    SingleShotTimer m_retry{[this] { dialNext(); }};
+    SingleShotTimer m_silence; ///< until the snapshot is complete
     std::shared_ptr<rpc::Connection> m_connection;
     std::unique_ptr<Channel> m_channel;
 };
