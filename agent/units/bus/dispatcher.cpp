@@ -6,8 +6,8 @@
 #include "agent/units/bus/peer_pid.h"
 #include "agent/units/bus/wire_types.h"
 
+#include "shared/os/files.h"
 #include <QDBusMetaType>
-#include <QFile>
 
 namespace qd::units::bus {
 
@@ -164,9 +164,7 @@ bool Dispatcher::answerStandard(const Call &call, const Node &node) const
         return true;
     }
     if (interface == kPeer && member == QLatin1String("GetMachineId")) {
-        QFile file(QStringLiteral("/etc/machine-id"));
-        const bool open = file.open(QIODevice::ReadOnly);
-        call.reply({open ? QString::fromLatin1(file.read(64).trimmed()) : QString()});
+        call.reply({QString::fromLatin1(readOrEmpty("/etc/machine-id", 64).trimmed())});
         return true;
     }
     if (interface != kPropertiesInterface)

@@ -28,4 +28,11 @@ inline const QString unknownProperty = QStringLiteral("org.freedesktop.DBus.Erro
 inline const QString propertyReadOnly =
     QStringLiteral("org.freedesktop.DBus.Error.PropertyReadOnly");
 
+inline tl::unexpected<Error> cannotSet(const QString &property)
+{
+    return fail(
+        propertyReadOnly,
+        QStringLiteral("Cannot set property %1, or unknown property.").arg(property));
+}
+
 } // namespace qd::units::bus::error

@@ -69,12 +69,11 @@ void addTraits(QVariantMap &out, const ProcessTraits &traits)
     out[QStringLiteral("CPUAffinityFromNUMA")] = traits.cpusOfNodes;
     out[QStringLiteral("NUMAPolicy")] = memoryPolicyOf(traits).value_or(-1);
     out[QStringLiteral("NUMAMask")] = unitfile::bitsOfCpus(traits.memoryNodes);
-    out[QStringLiteral("TimerSlackNSec")] =
-        QVariant::fromValue<qulonglong>(traits.timerSlackNs.value_or(kUsualSlackNs));
+    out[QStringLiteral("TimerSlackNSec")] = qulonglong(traits.timerSlackNs.value_or(kUsualSlackNs));
     out[QStringLiteral("KeyringMode")] = keyrings.value(int(traits.keyring));
     out[QStringLiteral("Personality")] = personality;
     out[QStringLiteral("CoredumpFilter")] =
-        QVariant::fromValue<qulonglong>(traits.coredumpFilter.value_or(unitfile::kUsualCoredump));
+        qulonglong(traits.coredumpFilter.value_or(unitfile::kUsualCoredump));
 }
 
 /// The last line of an option that is read elsewhere.
@@ -92,7 +91,7 @@ void addLogLimits(QVariantMap &out, const Unit &unit)
 {
     const quint64 interval =
         unitfile::parseTimeSpan(valueOf(unit, "LogRateLimitIntervalSec")).value_or(0);
-    out[QStringLiteral("LogRateLimitIntervalUSec")] = QVariant::fromValue<qulonglong>(interval);
+    out[QStringLiteral("LogRateLimitIntervalUSec")] = qulonglong(interval);
     out[QStringLiteral("LogRateLimitBurst")] = valueOf(unit, "LogRateLimitBurst").toUInt();
     out[QStringLiteral("LogExtraFields")] = QVariant::fromValue(unit.exec.logExtraFields);
 }
@@ -115,7 +114,7 @@ void addAbsent(QVariantMap &out)
     out[QStringLiteral("RestrictFileSystems")] = QVariant::fromValue(PermissionList());
     out[QStringLiteral("ExtensionDirectories")] = QStringList();
     out[QStringLiteral("UtmpMode")] = QStringLiteral("init");
-    out[QStringLiteral("TimeoutCleanUSec")] = QVariant::fromValue<qulonglong>(unitfile::kInfinity);
+    out[QStringLiteral("TimeoutCleanUSec")] = qulonglong(unitfile::kInfinity);
 }
 
 void addTerminal(QVariantMap &out, const TerminalCare &terminal)
@@ -163,8 +162,8 @@ void addLimits(QVariantMap &out, const QString &prefix, const QMap<QString, Limi
     for (const QString &key : limitNames()) {
         const auto set = limits.constFind(key);
         const Limit limit = set == limits.cend() ? defaultLimit(key) : *set;
-        out[prefix + key] = QVariant::fromValue<qulonglong>(limit.hard);
-        out[prefix + key + QStringLiteral("Soft")] = QVariant::fromValue<qulonglong>(limit.soft);
+        out[prefix + key] = qulonglong(limit.hard);
+        out[prefix + key + QStringLiteral("Soft")] = qulonglong(limit.soft);
     }
 }
 

@@ -308,9 +308,8 @@ void Face::startForBus(const QString &unit)
 void Face::startupFinished()
 {
     m_context.finished = now();
-    const auto took = QVariant::fromValue<qulonglong>(
-        m_context.finished.monotonicUs - m_context.started.monotonicUs);
-    const auto none = QVariant::fromValue<qulonglong>(0);
+    const auto took = qulonglong(m_context.finished.monotonicUs - m_context.started.monotonicUs);
+    const auto none = qulonglong(0);
     // Firmware, loader, kernel, first file system: not ours. Then the engine's own start.
     tell(QStringLiteral("StartupFinished"), {none, none, none, none, took, took});
 }

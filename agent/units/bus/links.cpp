@@ -9,11 +9,6 @@
 
 namespace qd::units::bus {
 
-QString baseName(const QString &path)
-{
-    return path.section(QLatin1Char('/'), -1);
-}
-
 bool isThere(const QString &path)
 {
     const QFileInfo info(path);

@@ -7,8 +7,6 @@
 /// Symbolic links on disk, of which enabling, masking and linking consist.
 namespace qd::units::bus {
 
-/// The last part of a path.
-QString baseName(const QString &path);
 /// A file, or a link, wherever that leads.
 bool isThere(const QString &path);
 /// Where a link leads, as a whole path, without following further; empty when it is no link.

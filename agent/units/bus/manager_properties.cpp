@@ -11,11 +11,6 @@ namespace qd::units::bus {
 
 namespace {
 
-QVariant us(quint64 value)
-{
-    return QVariant::fromValue<qulonglong>(value);
-}
-
 quint32 failedUnits(const QList<const Unit *> &units)
 {
     return quint32(std::count_if(units.begin(), units.end(), [](const Unit *unit) {
@@ -34,8 +29,8 @@ QString systemState(const Context &context, quint32 failed)
 
 void addMoment(QVariantMap &out, const QString &name, const Moment &moment)
 {
-    out[name] = us(moment.realtimeUs);
-    out[name + QStringLiteral("Monotonic")] = us(moment.monotonicUs);
+    out[name] = qulonglong(moment.realtimeUs);
+    out[name + QStringLiteral("Monotonic")] = qulonglong(moment.monotonicUs);
 }
 
 /// Stages of a machine's start. The engine's own stand for all; a machine's before it are unknown.
@@ -62,14 +57,14 @@ void addDefaults(QVariantMap &out, const Manager &manager)
     const ResourceSettings resources = manager.usualResources();
     out[QStringLiteral("DefaultStandardOutput")] = usual.standardOutput;
     out[QStringLiteral("DefaultStandardError")] = usual.standardError;
-    out[QStringLiteral("DefaultTimeoutStartUSec")] = us(usual.timeoutStartUs);
-    out[QStringLiteral("DefaultTimeoutStopUSec")] = us(usual.timeoutStopUs);
+    out[QStringLiteral("DefaultTimeoutStartUSec")] = qulonglong(usual.timeoutStartUs);
+    out[QStringLiteral("DefaultTimeoutStopUSec")] = qulonglong(usual.timeoutStopUs);
     out[QStringLiteral("DefaultTimeoutAbortUSec")] =
-        us(usual.timeoutAbortUs.value_or(usual.timeoutStopUs));
-    out[QStringLiteral("DefaultDeviceTimeoutUSec")] = us(usual.timeoutDeviceUs);
-    out[QStringLiteral("DefaultTimerAccuracyUSec")] = us(usual.timerAccuracyUs);
-    out[QStringLiteral("DefaultRestartUSec")] = us(usual.restartUs);
-    out[QStringLiteral("DefaultStartLimitIntervalUSec")] = us(usual.startLimitIntervalUs);
+        qulonglong(usual.timeoutAbortUs.value_or(usual.timeoutStopUs));
+    out[QStringLiteral("DefaultDeviceTimeoutUSec")] = qulonglong(usual.timeoutDeviceUs);
+    out[QStringLiteral("DefaultTimerAccuracyUSec")] = qulonglong(usual.timerAccuracyUs);
+    out[QStringLiteral("DefaultRestartUSec")] = qulonglong(usual.restartUs);
+    out[QStringLiteral("DefaultStartLimitIntervalUSec")] = qulonglong(usual.startLimitIntervalUs);
     out[QStringLiteral("DefaultStartLimitBurst")] = quint32(usual.startLimitBurst);
     out[QStringLiteral("DefaultOOMScoreAdjust")] = usual.oomScoreAdjust.value_or(0);
     out[QStringLiteral("DefaultOOMPolicy")] = toText(resources.usualOomPolicy);
@@ -77,7 +72,7 @@ void addDefaults(QVariantMap &out, const Manager &manager)
     out[QStringLiteral("DefaultMemoryAccounting")] = resources.memoryAccounting;
     out[QStringLiteral("DefaultTasksAccounting")] = resources.tasksAccounting;
     out[QStringLiteral("DefaultBlockIOAccounting")] = resources.blockIoAccounting;
-    out[QStringLiteral("DefaultTasksMax")] = us(resources.tasksMax);
+    out[QStringLiteral("DefaultTasksMax")] = qulonglong(resources.tasksMax);
     addLimits(out, QStringLiteral("DefaultLimit"), usual.limits);
 }
 

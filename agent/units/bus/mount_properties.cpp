@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/bus/properties.h"
 
-#include <QMetaType>
-
 namespace qd::units::bus {
 
 namespace {
@@ -35,7 +33,7 @@ QVariantMap mountProperties(const Unit &unit)
     const MountSettings &mount = unit.mount;
     QVariantMap out = livingProperties(unit);
     out[QStringLiteral("Where")] = mount.where;
-    out[QStringLiteral("TimeoutUSec")] = QVariant::fromValue<qulonglong>(mount.timeoutUs);
+    out[QStringLiteral("TimeoutUSec")] = qulonglong(mount.timeoutUs);
     out[QStringLiteral("DirectoryMode")] = quint32(mount.directoryMode);
     out[QStringLiteral("SloppyOptions")] = mount.sloppyOptions;
     out[QStringLiteral("LazyUnmount")] = mount.lazyUnmount;

@@ -17,8 +17,7 @@ QVariantMap pathProperties(const Unit &unit)
         {QStringLiteral("Paths"), QVariant::fromValue(lines)},
         {QStringLiteral("MakeDirectory"), path.makeDirectory},
         {QStringLiteral("DirectoryMode"), quint32(path.directoryMode)},
-        {QStringLiteral("TriggerLimitIntervalUSec"),
-         QVariant::fromValue<qulonglong>(path.triggerLimitIntervalUs)},
+        {QStringLiteral("TriggerLimitIntervalUSec"), qulonglong(path.triggerLimitIntervalUs)},
         {QStringLiteral("TriggerLimitBurst"), quint32(path.triggerLimitBurst)},
         {QStringLiteral("Result"), toText(unit.result)}};
 }

@@ -3,16 +3,9 @@
 #include "agent/units/bus/properties.h"
 #include "agent/units/engine/options/resource_options.h"
 
-#include <QMetaType>
-
 namespace qd::units::bus {
 
 namespace {
-
-QVariant us(quint64 value)
-{
-    return QVariant::fromValue<qulonglong>(value);
-}
 
 QStringList swapCommands()
 {
@@ -33,7 +26,7 @@ QVariantMap automountProperties(const Unit &unit)
     out[QStringLiteral("Where")] = automount.where;
     out[QStringLiteral("ExtraOptions")] = automount.extraOptions;
     out[QStringLiteral("DirectoryMode")] = quint32(automount.directoryMode);
-    out[QStringLiteral("TimeoutIdleUSec")] = us(automount.timeoutIdleUs);
+    out[QStringLiteral("TimeoutIdleUSec")] = qulonglong(automount.timeoutIdleUs);
     return out;
 }
 
@@ -54,7 +47,7 @@ ChangedProperties changedSwapProperties(const Unit &unit)
 QVariantMap swapProperties(const Unit &unit)
 {
     QVariantMap out = changedSwapProperties(unit).values;
-    out[QStringLiteral("TimeoutUSec")] = us(unit.swap.timeoutUs);
+    out[QStringLiteral("TimeoutUSec")] = qulonglong(unit.swap.timeoutUs);
     addCommandProperties(out, unit, swapCommands());
     addProcessProperties(out, unit);
     return out;
@@ -71,9 +64,9 @@ ChangedProperties changedScopeProperties(const Unit &unit)
 QVariantMap scopeProperties(const Unit &unit)
 {
     QVariantMap out = changedScopeProperties(unit).values;
-    out[QStringLiteral("TimeoutStopUSec")] = us(unit.scope.timeoutStopUs);
-    out[QStringLiteral("RuntimeMaxUSec")] = us(unit.scope.runtimeMaxUs);
-    out[QStringLiteral("RuntimeRandomizedExtraUSec")] = us(unit.scope.runtimeExtraUs);
+    out[QStringLiteral("TimeoutStopUSec")] = qulonglong(unit.scope.timeoutStopUs);
+    out[QStringLiteral("RuntimeMaxUSec")] = qulonglong(unit.scope.runtimeMaxUs);
+    out[QStringLiteral("RuntimeRandomizedExtraUSec")] = qulonglong(unit.scope.runtimeExtraUs);
     out[QStringLiteral("OOMPolicy")] = toText(oomPolicyOf(unit.resources));
     addGroupProperties(out, unit);
     return out;

@@ -22,21 +22,12 @@ struct Change {
     QStringList values;
 };
 
-Error cannotSet(const QString &property)
-{
-    return Error{
-        error::propertyReadOnly,
-        QStringLiteral("Cannot set property %1, or unknown property.").arg(property),
-        {},
-        nullptr};
-}
-
 Result<Change> changeOf(const Unit &unit, const Setting &setting)
 {
     if (setting.name == u"Description") {
         const QString text = setting.value.toString().simplified();
         if (text.endsWith(u'\\'))
-            return fail(cannotSet(setting.name));
+            return error::cannotSet(setting.name);
         return Change{
             QStringLiteral("Unit"),
             setting.name,
@@ -46,7 +37,7 @@ Result<Change> changeOf(const Unit &unit, const Setting &setting)
     const bool hasGroup = unit.type == UnitType::Slice || !unit.slice.isEmpty();
     const auto lines = resourceLines(setting);
     if (!lines || !hasGroup || !isLive(setting.name))
-        return fail(cannotSet(setting.name));
+        return error::cannotSet(setting.name);
     Change out{type.left(1).toUpper() + type.mid(1), lines->first().option, {}};
     for (const SettingLine &line : *lines)
         out.values.append(line.value);

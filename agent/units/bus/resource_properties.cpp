@@ -10,11 +10,6 @@ namespace {
 
 constexpr qulonglong kUnknown = ~0ULL;
 
-QVariant number(quint64 value)
-{
-    return QVariant::fromValue<qulonglong>(value);
-}
-
 /// The value of an option of the table, with systemd's type.
 struct Value {
     const ResourceSettings &resources;
@@ -22,7 +17,7 @@ struct Value {
     QVariant operator()(bool ResourceSettings::*member) const { return resources.*member; }
     QVariant operator()(quint64 ResourceSettings::*member) const
     {
-        return number(resources.*member);
+        return qulonglong(resources.*member);
     }
     QVariant operator()(QList<int> ResourceSettings::*member) const
     {
@@ -75,7 +70,7 @@ void addResourceProperties(QVariantMap &out, const Unit &unit)
          {"MemoryCurrent", "MemoryAvailable", "CPUUsageNSec", "TasksCurrent", "IOReadBytes",
           "IOReadOperations", "IOWriteBytes", "IOWriteOperations", "IPIngressBytes",
           "IPIngressPackets", "IPEgressBytes", "IPEgressPackets"})
-        out[QLatin1String(name)] = number(kUnknown);
+        out[QLatin1String(name)] = qulonglong(kUnknown);
     for (const char *name : {"ManagedOOMSwap", "ManagedOOMMemoryPressure"})
         out[QLatin1String(name)] = QStringLiteral("auto");
     out[QStringLiteral("ManagedOOMPreference")] = QStringLiteral("none");
@@ -89,13 +84,13 @@ void addUse(QVariantMap &out, const Context &context, const Unit &unit)
     const ResourceSettings &r = unit.resources;
     const ResourceUse use = context.manager.use(unit);
     if (r.memoryAccounting)
-        out[QStringLiteral("MemoryCurrent")] = number(use.memory);
+        out[QStringLiteral("MemoryCurrent")] = qulonglong(use.memory);
     if (r.tasksAccounting)
-        out[QStringLiteral("TasksCurrent")] = number(use.tasks);
+        out[QStringLiteral("TasksCurrent")] = qulonglong(use.tasks);
     if (r.cpuAccounting)
         out[QStringLiteral("CPUUsageNSec")] =
-            number(use.cpuNs == kUnknown ? unit.lastCpuNs : use.cpuNs);
-    out[QStringLiteral("MemoryAvailable")] = number(memoryLeft(context, unit));
+            qulonglong(use.cpuNs == kUnknown ? unit.lastCpuNs : use.cpuNs);
+    out[QStringLiteral("MemoryAvailable")] = qulonglong(memoryLeft(context, unit));
 }
 
 } // namespace qd::units::bus

@@ -81,7 +81,7 @@ void addSyscalls(QVariantMap &out, const SyscallRules &rules)
     out[QStringLiteral("RestrictAddressFamilies")] = listed(rules.families);
     out[QStringLiteral("SystemCallArchitectures")] = rules.architectures;
     out[QStringLiteral("SystemCallErrorNumber")] = rules.errorNumber;
-    out[QStringLiteral("RestrictNamespaces")] = QVariant::fromValue<qulonglong>(rules.namespaces);
+    out[QStringLiteral("RestrictNamespaces")] = qulonglong(rules.namespaces);
     out[QStringLiteral("RestrictRealtime")] = rules.noRealtime;
     out[QStringLiteral("RestrictSUIDSGID")] = rules.noSuidSgid;
     out[QStringLiteral("MemoryDenyWriteExecute")] = rules.noWriteExecute;
@@ -102,11 +102,9 @@ void addSandboxProperties(QVariantMap &out, const ExecSettings &exec)
     out[QStringLiteral("ProtectSystem")] = toText(sandbox.system);
     out[QStringLiteral("ProtectProc")] = sandbox.protectProc;
     out[QStringLiteral("ProcSubset")] = sandbox.procSubset;
-    out[QStringLiteral("MountFlags")] =
-        QVariant::fromValue<qulonglong>(propagation(sandbox.mountFlags));
-    out[QStringLiteral("CapabilityBoundingSet")] =
-        QVariant::fromValue<qulonglong>(boundingSet(sandbox));
-    out[QStringLiteral("AmbientCapabilities")] = QVariant::fromValue<qulonglong>(sandbox.ambient);
+    out[QStringLiteral("MountFlags")] = qulonglong(propagation(sandbox.mountFlags));
+    out[QStringLiteral("CapabilityBoundingSet")] = qulonglong(boundingSet(sandbox));
+    out[QStringLiteral("AmbientCapabilities")] = qulonglong(sandbox.ambient);
     out[QStringLiteral("SecureBits")] = sandbox.secureBits;
 }
 

@@ -10,11 +10,6 @@ namespace qd::units::bus {
 
 namespace {
 
-QVariant us(quint64 value)
-{
-    return QVariant::fromValue<qulonglong>(value);
-}
-
 ExecRow rowOf(const ExecCommand &command)
 {
     ExecRow row;
@@ -64,17 +59,17 @@ QVariantMap livingProperties(const Unit &unit)
     out[QStringLiteral("ControlPID")] = quint32(run.controlPid);
     out[QStringLiteral("StatusText")] = run.statusText;
     out[QStringLiteral("StatusErrno")] = run.statusErrno;
-    out[QStringLiteral("WatchdogUSec")] = us(watchdogOf(unit));
+    out[QStringLiteral("WatchdogUSec")] = qulonglong(watchdogOf(unit));
     out[QStringLiteral("Result")] = toText(run.result);
     out[QStringLiteral("ReloadResult")] = toText(run.reloadResult);
     out[QStringLiteral("CleanResult")] = toText(ServiceResult::Success);
     out[QStringLiteral("NRestarts")] = quint32(run.restarts);
     out[QStringLiteral("UID")] = ~0U;
     out[QStringLiteral("GID")] = ~0U;
-    out[QStringLiteral("ExecMainStartTimestamp")] = us(run.main.start.realtimeUs);
-    out[QStringLiteral("ExecMainStartTimestampMonotonic")] = us(run.main.start.monotonicUs);
-    out[QStringLiteral("ExecMainExitTimestamp")] = us(run.main.stop.realtimeUs);
-    out[QStringLiteral("ExecMainExitTimestampMonotonic")] = us(run.main.stop.monotonicUs);
+    out[QStringLiteral("ExecMainStartTimestamp")] = qulonglong(run.main.start.realtimeUs);
+    out[QStringLiteral("ExecMainStartTimestampMonotonic")] = qulonglong(run.main.start.monotonicUs);
+    out[QStringLiteral("ExecMainExitTimestamp")] = qulonglong(run.main.stop.realtimeUs);
+    out[QStringLiteral("ExecMainExitTimestampMonotonic")] = qulonglong(run.main.stop.monotonicUs);
     out[QStringLiteral("ExecMainPID")] = quint32(run.main.pid);
     out[QStringLiteral("ExecMainCode")] = int(run.main.code);
     out[QStringLiteral("ExecMainStatus")] = int(run.main.status);
@@ -105,15 +100,15 @@ void addServiceSettings(QVariantMap &out, const ServiceSettings &service)
     out[QStringLiteral("NotifyAccess")] = toText(service.notifyAccess);
     out[QStringLiteral("TimeoutStartFailureMode")] = toText(service.startFailure);
     out[QStringLiteral("TimeoutStopFailureMode")] = toText(service.stopFailure);
-    out[QStringLiteral("RestartUSec")] = us(service.restartUs);
-    out[QStringLiteral("TimeoutStartUSec")] = us(service.timeoutStartUs);
-    out[QStringLiteral("TimeoutStopUSec")] = us(service.timeoutStopUs);
+    out[QStringLiteral("RestartUSec")] = qulonglong(service.restartUs);
+    out[QStringLiteral("TimeoutStartUSec")] = qulonglong(service.timeoutStartUs);
+    out[QStringLiteral("TimeoutStopUSec")] = qulonglong(service.timeoutStopUs);
     out[QStringLiteral("TimeoutAbortUSec")] =
-        us(service.timeoutAbortUs.value_or(service.timeoutStopUs));
-    out[QStringLiteral("RuntimeMaxUSec")] = us(service.runtimeMaxUs);
-    out[QStringLiteral("RuntimeRandomizedExtraUSec")] = us(service.runtimeExtraUs);
-    out[QStringLiteral("WatchdogTimestamp")] = us(0);
-    out[QStringLiteral("WatchdogTimestampMonotonic")] = us(0);
+        qulonglong(service.timeoutAbortUs.value_or(service.timeoutStopUs));
+    out[QStringLiteral("RuntimeMaxUSec")] = qulonglong(service.runtimeMaxUs);
+    out[QStringLiteral("RuntimeRandomizedExtraUSec")] = qulonglong(service.runtimeExtraUs);
+    out[QStringLiteral("WatchdogTimestamp")] = qulonglong(0);
+    out[QStringLiteral("WatchdogTimestampMonotonic")] = qulonglong(0);
     out[QStringLiteral("FileDescriptorStoreMax")] = service.mostStoredFiles;
     out[QStringLiteral("SuccessExitStatus")] = exitSet(service.success);
     out[QStringLiteral("RestartPreventExitStatus")] = exitSet(service.restartPrevent);

@@ -8,11 +8,6 @@ namespace qd::units::bus {
 
 namespace {
 
-QVariant wide(quint64 value)
-{
-    return QVariant::fromValue<qulonglong>(value);
-}
-
 QVariantMap livingProperties(const Unit &unit)
 {
     QVariantMap out;
@@ -52,14 +47,14 @@ void addNumbers(QVariantMap &out, const SocketSettings &socket)
     out[QStringLiteral("MaxConnections")] = socket.maxConnections;
     out[QStringLiteral("MaxConnectionsPerSource")] = socket.maxConnectionsPerSource;
     out[QStringLiteral("TriggerLimitBurst")] = quint32(socket.triggerLimitBurst);
-    out[QStringLiteral("TriggerLimitIntervalUSec")] = wide(socket.triggerLimitIntervalUs);
-    out[QStringLiteral("TimeoutUSec")] = wide(socket.timeoutUs);
-    out[QStringLiteral("DeferAcceptUSec")] = wide(socket.deferAcceptUs);
-    out[QStringLiteral("KeepAliveTimeUSec")] = wide(socket.keepAliveTimeUs);
-    out[QStringLiteral("KeepAliveIntervalUSec")] = wide(socket.keepAliveIntervalUs);
-    out[QStringLiteral("PipeSize")] = wide(socket.pipeSize);
-    out[QStringLiteral("ReceiveBuffer")] = wide(socket.receiveBuffer);
-    out[QStringLiteral("SendBuffer")] = wide(socket.sendBuffer);
+    out[QStringLiteral("TriggerLimitIntervalUSec")] = qulonglong(socket.triggerLimitIntervalUs);
+    out[QStringLiteral("TimeoutUSec")] = qulonglong(socket.timeoutUs);
+    out[QStringLiteral("DeferAcceptUSec")] = qulonglong(socket.deferAcceptUs);
+    out[QStringLiteral("KeepAliveTimeUSec")] = qulonglong(socket.keepAliveTimeUs);
+    out[QStringLiteral("KeepAliveIntervalUSec")] = qulonglong(socket.keepAliveIntervalUs);
+    out[QStringLiteral("PipeSize")] = qulonglong(socket.pipeSize);
+    out[QStringLiteral("ReceiveBuffer")] = qulonglong(socket.receiveBuffer);
+    out[QStringLiteral("SendBuffer")] = qulonglong(socket.sendBuffer);
     out[QStringLiteral("IPTOS")] = socket.ipTos;
     out[QStringLiteral("IPTTL")] = socket.ipTtl;
     out[QStringLiteral("Mark")] = socket.mark;

@@ -8,11 +8,6 @@ namespace qd::units::bus {
 
 namespace {
 
-QVariant us(quint64 value)
-{
-    return QVariant::fromValue<qulonglong>(value);
-}
-
 /// "OnActiveUSec" of OnActiveSec=.
 QString nameOf(TimerBase base)
 {
@@ -23,10 +18,10 @@ QVariantMap livingProperties(const Unit &unit)
 {
     const TimerRuntime &timing = unit.timing;
     QVariantMap out;
-    out[QStringLiteral("NextElapseUSecRealtime")] = us(timing.nextRealtimeUs);
-    out[QStringLiteral("NextElapseUSecMonotonic")] = us(timing.nextMonotonicUs);
-    out[QStringLiteral("LastTriggerUSec")] = us(timing.lastTrigger.realtimeUs);
-    out[QStringLiteral("LastTriggerUSecMonotonic")] = us(timing.lastTrigger.monotonicUs);
+    out[QStringLiteral("NextElapseUSecRealtime")] = qulonglong(timing.nextRealtimeUs);
+    out[QStringLiteral("NextElapseUSecMonotonic")] = qulonglong(timing.nextMonotonicUs);
+    out[QStringLiteral("LastTriggerUSec")] = qulonglong(timing.lastTrigger.realtimeUs);
+    out[QStringLiteral("LastTriggerUSecMonotonic")] = qulonglong(timing.lastTrigger.monotonicUs);
     out[QStringLiteral("Result")] = toText(unit.result);
     return out;
 }
@@ -49,8 +44,8 @@ QVariantMap timerProperties(const Unit &unit)
     }
     out[QStringLiteral("TimersCalendar")] = QVariant::fromValue(calendars);
     out[QStringLiteral("TimersMonotonic")] = QVariant::fromValue(spans);
-    out[QStringLiteral("AccuracyUSec")] = us(timer.accuracyUs);
-    out[QStringLiteral("RandomizedDelayUSec")] = us(timer.randomizedDelayUs);
+    out[QStringLiteral("AccuracyUSec")] = qulonglong(timer.accuracyUs);
+    out[QStringLiteral("RandomizedDelayUSec")] = qulonglong(timer.randomizedDelayUs);
     out[QStringLiteral("FixedRandomDelay")] = timer.fixedRandomDelay;
     out[QStringLiteral("OnClockChange")] = timer.onClockChange;
     out[QStringLiteral("OnTimezoneChange")] = timer.onTimezoneChange;

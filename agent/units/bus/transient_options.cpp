@@ -176,15 +176,6 @@ Values plain(const QString &property, const QVariant &value)
     return text ? Values(QStringList{*text}) : std::nullopt;
 }
 
-Error cannotSet(const QString &property)
-{
-    return Error{
-        error::propertyReadOnly,
-        QStringLiteral("Cannot set property %1, or unknown property.").arg(property),
-        {},
-        nullptr};
-}
-
 /// Builds the lines; each of an option that the engine acts on.
 class Builder {
 public:
@@ -577,7 +568,7 @@ optionsOf(const QString &unit, const Setting &setting, const QList<Setting> &all
     if (!builder.wrong().isEmpty())
         return fail(error::invalidArgs, builder.wrong());
     if (!isAdded)
-        return fail(cannotSet(setting.name));
+        return error::cannotSet(setting.name);
     return builder.options();
 }
 

@@ -5,6 +5,7 @@
 #include "agent/units/bus/unit_files.h"
 #include "shared/formats/unitfile/unit_name.h"
 
+#include "agent/units/driver/unit_folders.h"
 #include <QDir>
 #include <QFileInfo>
 

@@ -6,6 +6,7 @@
 #include "agent/units/driver/read_file.h"
 #include "shared/formats/unitfile/unit_name.h"
 
+#include "agent/units/driver/unit_folders.h"
 #include <QDir>
 #include <QDirIterator>
 #include <QFileInfo>

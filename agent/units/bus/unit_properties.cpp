@@ -9,8 +9,8 @@ namespace {
 
 void addMoment(QVariantMap &out, const QString &name, const Moment &moment)
 {
-    out[name] = QVariant::fromValue<qulonglong>(moment.realtimeUs);
-    out[name + QStringLiteral("Monotonic")] = QVariant::fromValue<qulonglong>(moment.monotonicUs);
+    out[name] = qulonglong(moment.realtimeUs);
+    out[name + QStringLiteral("Monotonic")] = qulonglong(moment.monotonicUs);
 }
 
 void addMoments(QVariantMap &out, const Unit &unit)
@@ -89,12 +89,10 @@ void addSettings(QVariantMap &out, const UnitSettings &settings)
     out[QStringLiteral("StopWhenUnneeded")] = settings.stopWhenUnneeded;
     out[QStringLiteral("Conditions")] = conditionsOf(settings.conditions);
     out[QStringLiteral("Asserts")] = conditionsOf(settings.asserts);
-    out[QStringLiteral("StartLimitIntervalUSec")] =
-        QVariant::fromValue<qulonglong>(settings.startLimitIntervalUs);
+    out[QStringLiteral("StartLimitIntervalUSec")] = qulonglong(settings.startLimitIntervalUs);
     out[QStringLiteral("StartLimitBurst")] = quint32(settings.startLimitBurst);
-    out[QStringLiteral("JobTimeoutUSec")] = QVariant::fromValue<qulonglong>(settings.jobTimeoutUs);
-    out[QStringLiteral("JobRunningTimeoutUSec")] =
-        QVariant::fromValue<qulonglong>(settings.jobRunningTimeoutUs);
+    out[QStringLiteral("JobTimeoutUSec")] = qulonglong(settings.jobTimeoutUs);
+    out[QStringLiteral("JobRunningTimeoutUSec")] = qulonglong(settings.jobRunningTimeoutUs);
     out[QStringLiteral("OnFailureJobMode")] = toText(settings.onFailureJobMode);
     out[QStringLiteral("OnSuccessJobMode")] = toText(settings.onSuccessJobMode);
     const auto action = [&out](const char *name, const QString &value) {

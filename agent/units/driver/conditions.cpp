@@ -5,6 +5,8 @@
 #include "agent/units/driver/machine_conditions.h"
 #include "shared/formats/unitfile/values.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDateTime>
 #include <QDir>
 #include <QFile>
@@ -26,9 +28,7 @@ namespace {
 
 QString firstLine(const QString &path)
 {
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readLine()).trimmed()
-                                          : QString();
+    return QString::fromUtf8(readOrEmpty(path)).section(u'\n', 0, 0).trimmed();
 }
 
 bool matches(const QString &text, const QString &pattern)
@@ -118,8 +118,7 @@ QString virtualization()
         return QString::fromUtf8(container.readAll()).trimmed();
     if (firstLine(QStringLiteral("/proc/sys/kernel/osrelease")).contains(QLatin1String("WSL")))
         return QStringLiteral("wsl");
-    QFile cpu(QStringLiteral("/proc/cpuinfo"));
-    const bool guest = cpu.open(QIODevice::ReadOnly) && cpu.readAll().contains(" hypervisor");
+    const bool guest = readOrEmpty(QStringLiteral("/proc/cpuinfo")).contains(" hypervisor");
     return guest ? QStringLiteral("vm-other") : QString();
 }
 
@@ -197,15 +196,8 @@ bool hasCapability(const QString &wanted)
             .split(u' ');
     const QString name = wanted.toUpper();
     const qsizetype number = name.startsWith(u"CAP_") ? names.indexOf(name.mid(4)) : -1;
-    QFile status(QStringLiteral("/proc/self/status"));
-    if (number < 0 || !status.open(QIODevice::ReadOnly))
-        return false;
-    const QList<QByteArray> lines = status.readAll().split('\n');
-    for (const QByteArray &line : lines) {
-        if (line.startsWith("CapBnd:"))
-            return line.mid(7).trimmed().toULongLong(nullptr, 16) >> number & 1U;
-    }
-    return false;
+    const QByteArray set = wordsAfter(readOrEmpty("/proc/self/status"), "CapBnd:").value(0);
+    return number >= 0 && (set.toULongLong(nullptr, 16) >> number & 1U) != 0;
 }
 
 /// Whether /usr is newer than what was made of it in /etc or /var.

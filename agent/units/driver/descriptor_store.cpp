@@ -5,6 +5,7 @@
 #include "shared/base/log.h"
 #include "shared/os/unix_address.h"
 
+#include "shared/os/files.h"
 #include <QFile>
 #include <array>
 #include <cerrno>
@@ -22,11 +23,6 @@ namespace qd::units {
 namespace {
 
 constexpr int kPatienceSeconds = 3; ///< with a keeper that does not answer
-
-tl::unexpected<Error> systemFail(const QString &what)
-{
-    return fail(code::io, what + QStringLiteral(": ") + QString::fromLocal8Bit(strerror(errno)));
-}
 
 } // namespace
 
@@ -74,7 +70,7 @@ Result<void> DescriptorStore::connectTo(const QByteArray &path)
     setsockopt(m_connection, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
     if (connect(m_connection, reinterpret_cast<const sockaddr *>(&*address), sizeof *address) == 0)
         return {};
-    const auto error = systemFail(QStringLiteral("cannot connect to the file descriptor store"));
+    const auto error = errnoFailure(QStringLiteral("cannot connect to the file descriptor store"));
     ::close(std::exchange(m_connection, -1));
     return error;
 }
@@ -93,7 +89,7 @@ Result<void> DescriptorStore::startKeeper()
     umask(before);
     if (!listens) {
         const auto error =
-            systemFail(QStringLiteral("cannot listen for the file descriptor store"));
+            errnoFailure(QStringLiteral("cannot listen for the file descriptor store"));
         if (listening >= 0)
             ::close(listening);
         return error;
@@ -124,7 +120,7 @@ Result<void> DescriptorStore::startKeeper()
     errno = error;
     if (error != 0) {
         ::unlink(m_path.constData());
-        return systemFail(QStringLiteral("cannot start %1").arg(QFile::decodeName(m_program)));
+        return errnoFailure(QStringLiteral("cannot start %1").arg(QFile::decodeName(m_program)));
     }
     return connectTo(m_path);
 }
@@ -133,7 +129,7 @@ Result<std::vector<DescriptorStore::Kept>> DescriptorStore::listen()
 {
     std::vector<Kept> out;
     if (!send(QByteArray(1, keeper::kTell) + '\0'))
-        return systemFail(QStringLiteral("cannot send to the file descriptor store"));
+        return errnoFailure(QStringLiteral("cannot send to the file descriptor store"));
     std::vector<char> bytes(keeper::kMostBytes);
     for (;;) {
         alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
@@ -147,7 +143,7 @@ Result<std::vector<DescriptorStore::Kept>> DescriptorStore::listen()
         if (size < 0 && errno == EINTR)
             continue;
         if (size <= 0)
-            return systemFail(QStringLiteral("the file descriptor store is not responding"));
+            return errnoFailure(QStringLiteral("the file descriptor store is not responding"));
         const QByteArray packet(bytes.data() + 1, size - 1);
         const qsizetype end = packet.indexOf('\0');
         if (end <= 0)

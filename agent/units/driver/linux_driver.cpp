@@ -17,10 +17,12 @@
 #include "agent/units/driver/folders.h"
 #include "agent/units/driver/notify_socket.h"
 #include "agent/units/driver/output_stream.h"
-#include "agent/units/driver/proc.h"
 #include "shared/base/log.h"
 #include "shared/formats/unitfile/values.h"
 
+#include "shared/base/invalid.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
@@ -59,15 +61,6 @@ void onChild(int)
     if (const int file = g_childEnded; file >= 0)
         eventfd_write(file, 1);
     errno = before;
-}
-
-Error systemError(const QString &what)
-{
-    return Error{
-        code::io,
-        what + QStringLiteral(": ") + QString::fromLocal8Bit(strerror(errno)),
-        {},
-        nullptr};
 }
 
 /// A stopped process would not see that it is asked to end.
@@ -271,7 +264,7 @@ Result<qint32> LinuxDriver::spawn(const SpawnRequest &request)
         plan.reportFile = report[1];
         pid = forkInto(plan);
     }
-    const Error error = systemError(QStringLiteral("Failed to fork"));
+    const Error error = errnoError(QStringLiteral("Failed to fork"), errno);
     // Closed before anything else is started: an open end would keep the stream alive.
     if (*output >= 0)
         ::close(*output);
@@ -682,9 +675,9 @@ Result<void> LinuxDriver::addSockets(const SpawnRequest &request, OpenFiles &fil
             return fail(code::notFound, QStringLiteral("No file descriptor named %1.").arg(name));
     }
     if (isStream && files.sockets.size() != 1)
-        return fail(
-            code::badInput, files.sockets.empty() ? QStringLiteral("Got no socket.")
-                                                  : QStringLiteral("Got more than one socket."));
+        return invalid(
+            files.sockets.empty() ? QStringLiteral("Got no socket.")
+                                  : QStringLiteral("Got more than one socket."));
     if (isStream) { // programs that know nothing of sockets expect to wait
         const int file = files.sockets.front();
         fcntl(file, F_SETFL, fcntl(file, F_GETFL) & ~O_NONBLOCK);
@@ -741,7 +734,7 @@ Result<void> LinuxDriver::adoptProcesses(
             taken = write(file, number.constData(), size_t(number.size())) > 0 && taken;
         m_groups->started(controlGroup, pid, invocationId);
     }
-    const Error error = systemError(QStringLiteral("Failed to move a process"));
+    const Error error = errnoError(QStringLiteral("Failed to move a process"), errno);
     m_invocations.insert(controlGroup, invocationId);
     m_busy.insert(controlGroup);
     closeAll(*files);

@@ -5,6 +5,8 @@
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/proc.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QFile>
 #include <fcntl.h>
 #include <unistd.h>
@@ -81,12 +83,10 @@ ResourceUse LinuxDriver::use(const QString &controlGroup) const
 
 Result<void> LinuxDriver::freezeGroup(const QString &controlGroup, bool frozen)
 {
-    QFile file(m_groups->unifiedFolder() + controlGroup + QStringLiteral("/cgroup.freeze"));
-    if (file.open(QIODevice::WriteOnly | QIODevice::ExistingOnly | QIODevice::Unbuffered) &&
-        file.write(frozen ? "1" : "0") == 1)
-        return {};
-    return fail(
-        code::io, QStringLiteral("cannot write %1: %2").arg(file.fileName(), file.errorString()));
+    const QString path = m_groups->unifiedFolder() + controlGroup + "/cgroup.freeze";
+    if (!writeKernelFile(path, frozen ? "1" : "0"))
+        return errnoFailure("cannot write " + path);
+    return {};
 }
 
 /// What a service may divide further belongs to its user.

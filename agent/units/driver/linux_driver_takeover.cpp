@@ -6,9 +6,9 @@
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/notify_socket.h"
 #include "agent/units/driver/output_stream.h"
-#include "agent/units/driver/proc.h"
 #include "agent/units/driver/process_end.h"
 
+#include "shared/os/proc.h"
 #include <QCborArray>
 #include <QCborValue>
 #include <QSocketNotifier>

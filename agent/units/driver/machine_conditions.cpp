@@ -8,6 +8,7 @@
 #include "shared/formats/unitfile/values.h"
 #include "shared/formats/unitfile/words.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
@@ -22,12 +23,6 @@
 namespace qd::units {
 
 namespace {
-
-QByteArray textOf(const QString &path)
-{
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
-}
 
 QStringList wordsOf(const QString &text)
 {
@@ -58,7 +53,7 @@ bool isRelease(const QString &wanted)
     static const QRegularExpression form(QStringLiteral("^([^!$<>=\\s]+)(\\S.*)$"));
     const QString own = QStringLiteral("/etc/os-release");
     const auto fields = unitfile::environmentMap(unitfile::parseEnvironmentFile(
-        textOf(QFile::exists(own) ? own : QStringLiteral("/usr/lib/os-release"))));
+        readOrEmpty(QFile::exists(own) ? own : QStringLiteral("/usr/lib/os-release"))));
     const QStringList words = wordsOf(wanted);
     return !words.isEmpty() && std::all_of(words.begin(), words.end(), [&](const QString &word) {
         const auto match = form.match(word);
@@ -74,7 +69,7 @@ bool hasCpuFeature(const QString &wanted)
         {QStringLiteral("fma3"), QStringLiteral("fma")},
         {QStringLiteral("pclmul"), QStringLiteral("pclmulqdq")},
         {QStringLiteral("osxsave"), QStringLiteral("xsave")}};
-    for (const QByteArray &line : textOf(QStringLiteral("/proc/cpuinfo")).split('\n')) {
+    for (const QByteArray &line : readOrEmpty(QStringLiteral("/proc/cpuinfo")).split('\n')) {
         if (line.startsWith("flags"))
             return line.split(' ').contains(others.value(wanted, wanted).toLatin1());
     }
@@ -107,7 +102,7 @@ bool isAtEase(const char *resource, const QString &wanted)
         return false;
     const QString slice = match.captured(1);
     const QString name = QLatin1String(resource);
-    const QByteArray text = textOf(
+    const QByteArray text = readOrEmpty(
         slice.isEmpty() ? QStringLiteral("/proc/pressure/") + name
                         : QStringLiteral("/sys/fs/cgroup") + slicePath(slice) + u'/' + name +
                               QStringLiteral(".pressure"));
@@ -130,8 +125,8 @@ bool hasAudit()
 bool bootsSecurely()
 {
     // Four bytes about the variable, then the variable.
-    return textOf(QStringLiteral("/sys/firmware/efi/efivars/"
-                                 "SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c"))
+    return readOrEmpty(QStringLiteral("/sys/firmware/efi/efivars/"
+                                      "SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c"))
         .mid(4)
         .startsWith('\1');
 }
@@ -144,7 +139,8 @@ bool hasSecurity(const QString &wanted)
         {QStringLiteral("tomoyo"), QStringLiteral("/sys/kernel/security/tomoyo/version")},
         {QStringLiteral("ima"), QStringLiteral("/sys/kernel/security/ima")}};
     if (wanted == u"apparmor")
-        return textOf(QStringLiteral("/sys/module/apparmor/parameters/enabled")).startsWith('Y');
+        return readOrEmpty(QStringLiteral("/sys/module/apparmor/parameters/enabled"))
+            .startsWith('Y');
     if (wanted == u"audit")
         return hasAudit();
     if (wanted == u"uefi-secureboot")
@@ -167,14 +163,14 @@ bool isFirmware(const QString &wanted)
     const auto match = form.match(wanted);
     const QString about = match.captured(2).trimmed();
     if (match.captured(1) == u"device-tree-compatible")
-        return textOf(QStringLiteral("/proc/device-tree/compatible"))
+        return readOrEmpty(QStringLiteral("/proc/device-tree/compatible"))
             .split('\0')
             .contains(about.toUtf8());
     static const QRegularExpression field(QStringLiteral("^(\\w+)\\s*(\\S.*)$"));
     const auto parts = field.match(about);
     const QString path = QStringLiteral("/sys/class/dmi/id/") + parts.captured(1);
     return match.captured(1) == u"smbios-field" && parts.hasMatch() && QFile::exists(path) &&
-           fits(QString::fromUtf8(textOf(path)).trimmed(), parts.captured(2)).value_or(false);
+           fits(QString::fromUtf8(readOrEmpty(path)).trimmed(), parts.captured(2)).value_or(false);
 }
 
 /// "v2", or the controllers that are all to be there. Who knows none of a name leaves it out.
@@ -184,11 +180,11 @@ bool hasControllers(const QString &wanted)
     const bool isUnified = QFile::exists(unified);
     if (wanted == u"v1" || wanted == u"v2")
         return isUnified == (wanted == u"v2");
-    QStringList there = QString::fromLatin1(textOf(unified)).simplified().split(u' ');
+    QStringList there = QString::fromLatin1(readOrEmpty(unified)).simplified().split(u' ');
     static const QStringList used =
         QStringLiteral("cpu cpuacct blkio memory devices pids").split(u' ');
     for (const QByteArray &line :
-         isUnified ? QByteArrayList() : textOf("/proc/cgroups").split('\n')) {
+         isUnified ? QByteArrayList() : readOrEmpty("/proc/cgroups").split('\n')) {
         const QByteArrayList row = line.simplified().split(' ');
         if (row.value(3) == "1" && used.contains(QLatin1String(row.first())))
             there.append(QString::fromLatin1(row.first()));
@@ -203,7 +199,7 @@ bool hasControllers(const QString &wanted)
 /// By the kernel's folder of a block device: it, or all that it is made of.
 bool isEncrypted(const QString &device)
 {
-    if (textOf(device + QStringLiteral("/dm/uuid")).startsWith("CRYPT-"))
+    if (readOrEmpty(device + QStringLiteral("/dm/uuid")).startsWith("CRYPT-"))
         return true;
     const QString folder = device + QStringLiteral("/slaves");
     const QStringList parts = QDir(folder).entryList(QDir::AllEntries | QDir::NoDotAndDotDot);
@@ -229,9 +225,9 @@ bool hasPower(const QString &wanted)
     bool isOff = false;
     for (const QString &name : supplies.entryList(QDir::AllEntries | QDir::NoDotAndDotDot)) {
         const QString own = supplies.filePath(name);
-        if (textOf(own + QStringLiteral("/type")).trimmed() != "Mains")
+        if (readOrEmpty(own + QStringLiteral("/type")).trimmed() != "Mains")
             continue;
-        const bool isPlugged = textOf(own + QStringLiteral("/online")).trimmed() == "1";
+        const bool isPlugged = readOrEmpty(own + QStringLiteral("/online")).trimmed() == "1";
         isOn = isOn || isPlugged;
         isOff = isOff || !isPlugged;
     }

@@ -3,6 +3,7 @@
 
 #include "shared/base/log.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 #include <cstdio>
@@ -35,14 +36,10 @@ void Notes::write(const QString &name, const QByteArray &text) const
 {
     if (m_folder.isEmpty())
         return;
-    QFile file(m_folder + kFresh);
-    const QByteArray place = QFile::encodeName(m_folder + u'/' + name);
-    const bool isWritten =
-        file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) && file.write(text) == text.size();
-    file.close();
-    if (!isWritten ||
-        rename(QFile::encodeName(file.fileName()).constData(), place.constData()) != 0)
-        qCWarning(lcUnits).noquote() << "cannot write" << QFile::decodeName(place);
+    const QString fresh = m_folder + kFresh;
+    const QString place = m_folder + u'/' + name;
+    if (!overwriteFile(fresh, text) || !renamePath(fresh, place))
+        qCWarning(lcUnits).noquote() << "cannot write" << place;
 }
 
 void Notes::remove(const QString &name) const

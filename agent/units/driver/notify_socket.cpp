@@ -3,8 +3,8 @@
 
 #include "shared/os/unix_address.h"
 
+#include "shared/os/files.h"
 #include <QFile>
-#include <cerrno>
 #include <climits>
 #include <cstring>
 #include <sys/socket.h>
@@ -43,12 +43,7 @@ NotifySocket::NotifySocket(QObject *parent)
 {
 }
 
-NotifySocket::~NotifySocket()
-{
-    m_notifier.reset();
-    if (m_fd >= 0)
-        ::close(m_fd);
-}
+NotifySocket::~NotifySocket() = default;
 
 Result<void> NotifySocket::open(const QString &path)
 {
@@ -57,14 +52,12 @@ Result<void> NotifySocket::open(const QString &path)
     if (!address)
         return fail(code::io, QStringLiteral("socket path %1 is too long").arg(path));
     ::unlink(name.constData());
-    m_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    m_fd = FileDescriptor(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const int on = 1;
-    if (m_fd < 0 || setsockopt(m_fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||
-        bind(m_fd, reinterpret_cast<const sockaddr *>(&*address), sizeof *address) != 0 ||
+    if (!m_fd.isValid() || setsockopt(m_fd.get(), SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||
+        bind(m_fd.get(), reinterpret_cast<const sockaddr *>(&*address), sizeof *address) != 0 ||
         chmod(name.constData(), 0777) != 0)
-        return fail(
-            code::io, QStringLiteral("cannot create the socket %1: %2")
-                          .arg(path, QString::fromLocal8Bit(strerror(errno))));
+        return errnoFailure("cannot create the socket " + path);
     m_path = path;
     watch();
     return {};
@@ -73,19 +66,19 @@ Result<void> NotifySocket::open(const QString &path)
 void NotifySocket::takeOver(const QString &path, int file)
 {
     m_path = path;
-    m_fd = file;
+    m_fd = FileDescriptor(file);
     watch();
 }
 
 void NotifySocket::watch()
 {
-    m_notifier = std::make_unique<QSocketNotifier>(m_fd, QSocketNotifier::Read);
+    m_notifier = std::make_unique<QSocketNotifier>(m_fd.get(), QSocketNotifier::Read);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, [this] { (void)readOne(); });
 }
 
 void NotifySocket::drain()
 {
-    while (m_fd >= 0 && readOne()) {
+    while (m_fd.isValid() && readOne()) {
     }
 }
 
@@ -99,7 +92,7 @@ bool NotifySocket::readOne()
     message.msg_iovlen = 1;
     message.msg_control = control;
     message.msg_controllen = sizeof control;
-    const ssize_t size = recvmsg(m_fd, &message, MSG_PEEK | MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    const ssize_t size = recvmsg(m_fd.get(), &message, MSG_PEEK | MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (size < 0)
         return false;
     ucred sender{};
@@ -109,7 +102,7 @@ bool NotifySocket::readOne()
     // A sender that waits until we have read its message (systemd-notify does) sees them closed.
     for (const int file : takeFiles())
         ::close(file);
-    (void)recv(m_fd, nullptr, 0, MSG_DONTWAIT); // removes the message, with its descriptors
+    (void)recv(m_fd.get(), nullptr, 0, MSG_DONTWAIT); // removes the message, with its descriptors
     return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include "shared/base/result.h"
 
+#include "shared/os/file_descriptor.h"
 #include <QObject>
 #include <QSocketNotifier>
 #include <memory>
@@ -26,7 +27,7 @@ public:
     /// The socket of an engine before this one, with what was sent since.
     void takeOver(const QString &path, int file);
     const QString &path() const { return m_path; }
-    int file() const { return m_fd; }
+    int file() const { return m_fd.get(); }
     /// Takes what is there now, so that the last words of a process come before its end.
     void drain();
     /// Descriptors that came with the message that is being told. What nobody takes is closed.
@@ -42,7 +43,7 @@ private:
     void watch();
 
     QString m_path;
-    int m_fd = -1;
+    FileDescriptor m_fd;
     std::vector<int> m_files;
     std::unique_ptr<QSocketNotifier> m_notifier;
 };

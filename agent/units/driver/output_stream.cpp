@@ -5,6 +5,8 @@
 #include "agent/units/driver/proc.h"
 #include "shared/base/log_line.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QCborArray>
 #include <QElapsedTimer>
 #include <QFileInfo>
@@ -132,9 +134,7 @@ Result<int> OutputStream::open()
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-        return fail(
-            code::io, QStringLiteral("cannot create an output stream: %1")
-                          .arg(QString::fromLocal8Bit(strerror(errno))));
+        return errnoFailure(QStringLiteral("cannot create an output stream"));
     m_fd = ends[0];
     const int on = 1;
     setsockopt(m_fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on);
@@ -155,9 +155,7 @@ void OutputStream::watch()
 {
     m_notifier = std::make_unique<QSocketNotifier>(m_fd, QSocketNotifier::Read);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, &OutputStream::readSome);
-    m_rest.setSingleShot(true);
     m_rest.setTimerType(Qt::PreciseTimer);
-    connect(&m_rest, &QTimer::timeout, this, &OutputStream::readSome);
 }
 
 void OutputStream::readSome()

@@ -4,9 +4,9 @@
 #include "agent/units/engine/driver.h"
 #include "agent/units/engine/journal_sink.h"
 
+#include "shared/base/single_shot_timer.h"
 #include <QObject>
 #include <QSocketNotifier>
-#include <QTimer>
 #include <memory>
 #include <sys/socket.h>
 
@@ -64,7 +64,7 @@ private:
     QByteArray m_pending;
     int m_fd = -1;
     std::unique_ptr<QSocketNotifier> m_notifier;
-    QTimer m_rest;
+    SingleShotTimer m_rest{[this] { readSome(); }};
 };
 
 } // namespace qd::units

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/proc.h"
 
-#include "agent/units/driver/read_file.h"
-
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <algorithm>
 #include <climits>
-#include <fcntl.h>
 #include <unistd.h>
 
 namespace qd::units {
@@ -40,11 +39,6 @@ QByteArray quoted(const QByteArray &word)
     return out.append('"');
 }
 
-QByteArray pathOf(pid_t pid, const char *name)
-{
-    return "/proc/" + QByteArray::number(pid) + '/' + name;
-}
-
 } // namespace
 
 QString unescapedTableField(const QByteArray &field)
@@ -59,55 +53,13 @@ QString unescapedTableField(const QByteArray &field)
     return QString::fromUtf8(out);
 }
 
-/// By hand: QFile asks the kernel twice as often, and an engine that comes again reads thousands.
-QByteArray kernelFile(const QByteArray &path, qsizetype enough)
-{
-    const int file = open(path.constData(), O_RDONLY | O_CLOEXEC);
-    if (file < 0)
-        return {};
-    QByteArray out = readOn(file, enough);
-    close(file);
-    return out;
-}
-
-QByteArray procFile(pid_t pid, const char *name)
-{
-    return kernelFile(pathOf(pid, name), kMostBytes);
-}
-
-std::optional<ProcStat> procStat(pid_t pid)
-{
-    const QByteArray line = procFile(pid, "stat");
-    // The name before the last bracket may hold anything.
-    const QList<QByteArray> fields = line.mid(line.lastIndexOf(')') + 2).split(' ');
-    if (fields.size() < 4 || fields.at(0).isEmpty())
-        return std::nullopt;
-    ProcStat out;
-    out.state = fields.at(0).at(0);
-    out.parent = fields.at(1).toInt();
-    out.processGroup = fields.at(2).toInt();
-    out.session = fields.at(3).toInt();
-    return out;
-}
-
-QList<pid_t> allProcesses()
-{
-    QList<pid_t> out;
-    const QDir proc(QStringLiteral("/proc"));
-    for (const QString &entry : proc.entryList(QDir::Dirs | QDir::NoDotAndDotDot, QDir::Unsorted)) {
-        if (const pid_t pid = entry.toInt(); pid > 0)
-            out.append(pid);
-    }
-    return out;
-}
-
 QList<pid_t> procChildren(pid_t pid)
 {
     QList<pid_t> out;
     const QString tasks = QStringLiteral("/proc/%1/task").arg(pid);
     for (const QString &task : QDir(tasks).entryList(QDir::Dirs | QDir::NoDotAndDotDot)) {
         const QString path = tasks + u'/' + task + QStringLiteral("/children");
-        for (const QByteArray &word : kernelFile(path.toLatin1()).split(' ')) {
+        for (const QByteArray &word : readOrEmpty(path).split(' ')) {
             if (const pid_t child = word.toInt(); child > 0)
                 out.append(child);
         }
@@ -118,7 +70,7 @@ QList<pid_t> procChildren(pid_t pid)
 QByteArray procEnvironment(pid_t pid, const QByteArray &name)
 {
     const QByteArray wanted = name + '=';
-    for (const QByteArray &entry : procFile(pid, "environ").split('\0')) {
+    for (const QByteArray &entry : procFile(pid, "environ", kMostBytes).split('\0')) {
         if (entry.startsWith(wanted))
             return entry.mid(wanted.size());
     }
@@ -128,13 +80,14 @@ QByteArray procEnvironment(pid_t pid, const QByteArray &name)
 QByteArray procProgram(pid_t pid)
 {
     QByteArray out(PATH_MAX, '\0');
-    const ssize_t size = readlink(pathOf(pid, "exe").constData(), out.data(), size_t(out.size()));
+    const QByteArray link = "/proc/" + QByteArray::number(pid) + "/exe";
+    const ssize_t size = readlink(link.constData(), out.data(), size_t(out.size()));
     return size > 0 ? out.first(size) : QByteArray();
 }
 
 QByteArray procCommandLine(pid_t pid)
 {
-    QByteArray text = procFile(pid, "cmdline");
+    QByteArray text = procFile(pid, "cmdline", kMostBytes);
     if (text.isEmpty()) {
         const QByteArray name = procFile(pid, "comm").trimmed();
         return name.isEmpty() ? name : '[' + name + ']';

@@ -4,33 +4,15 @@
 #include <QByteArray>
 #include <QList>
 #include <QString>
-#include <limits>
-#include <optional>
 #include <sys/types.h>
 
 /// What /proc tells of processes. A process may end at any moment: then there is nothing.
 namespace qd::units {
 
-struct ProcStat {
-    char state = '?';
-    pid_t parent = 0;
-    pid_t processGroup = 0;
-    pid_t session = 0;
-};
-
-std::optional<ProcStat> procStat(pid_t pid);
-/// Every process that can be seen.
-QList<pid_t> allProcesses();
 /// The children of a process and of its threads, the ended ones that are not reaped as well.
 QList<pid_t> procChildren(pid_t pid);
 /// A field of /proc/mounts and its like, where "\\040" is a blank.
 QString unescapedTableField(const QByteArray &field);
-/// A file that the kernel writes as it is read (/proc, control groups); empty when there is none.
-/// When there is as much as `enough`, no more of it is read.
-QByteArray
-kernelFile(const QByteArray &path, qsizetype enough = std::numeric_limits<qsizetype>::max());
-/// The same of /proc/PID, some 64 KiB of it.
-QByteArray procFile(pid_t pid, const char *name);
 /// The value of a variable in the environment that the process began with.
 QByteArray procEnvironment(pid_t pid, const QByteArray &name);
 /// The program that it runs; empty when it may not be known.

@@ -13,8 +13,4 @@ namespace qd::units {
 /// nor a device like /dev/null, or is larger than 4 MiB, counts as unreadable.
 Result<QByteArray> readFile(const QString &path);
 
-/// What an open file still has; when there is as much as `enough`, no more of it is read. Piece by
-/// piece: room for the largest file costs more than reading a usual one.
-QByteArray readOn(int file, qsizetype enough);
-
 } // namespace qd::units

@@ -19,11 +19,6 @@ namespace {
 constexpr int kMostAliases = 10;
 const QString kNull = QStringLiteral("/dev/null");
 
-QString baseName(const QString &path)
-{
-    return path.section(QLatin1Char('/'), -1);
-}
-
 /// A link to /dev/null, or an empty file.
 bool isMask(const QFileInfo &info)
 {
@@ -263,6 +258,11 @@ QStringList UnitFolders::fitting(const QString &pattern) const
     }
     globfree(&found);
     return out.isEmpty() ? QStringList{pattern} : out;
+}
+
+QString baseName(const QString &path)
+{
+    return path.section(QLatin1Char('/'), -1);
 }
 
 } // namespace qd::units

@@ -43,4 +43,7 @@ private:
     mutable FolderNames m_names; ///< what lies there, read when it has changed
 };
 
+/// The last part of a path.
+QString baseName(const QString &path);
+
 } // namespace qd::units

@@ -20,6 +20,7 @@
 #include "agent/units/engine/unit_types/timer_machine.h"
 #include "shared/formats/unitfile/unit_name.h"
 
+#include "shared/base/invalid.h"
 #include <algorithm>
 
 namespace qd::units {
@@ -93,10 +94,9 @@ Result<Unit *> Manager::loadedUnit(const QString &name)
 {
     switch (unitfile::nameKind(name)) {
     case unitfile::NameKind::Invalid:
-        return fail(code::badInput, QStringLiteral("Unit name %1 is not valid.").arg(name));
+        return invalid(QStringLiteral("Unit name %1 is not valid.").arg(name));
     case unitfile::NameKind::Template:
-        return fail(
-            code::badInput, QStringLiteral("Unit name %1 is missing the instance name.").arg(name));
+        return invalid(QStringLiteral("Unit name %1 is missing the instance name.").arg(name));
     default:
         break;
     }
@@ -215,13 +215,12 @@ Result<void> Manager::refuse(const JobRequest &request, JobType type, const Unit
             QStringLiteral("Cannot %1: power management is not available on this node.")
                 .arg(powerVerb(unit.id)));
     if (request.mode == JobMode::Isolate && type != JobType::Start)
-        return fail(code::badInput, QStringLiteral("Isolate is only valid for start."));
+        return invalid(QStringLiteral("Isolate is only valid for start."));
     if (request.mode == JobMode::Isolate && !unit.settings.allowIsolate)
         return fail(
             error::noIsolation, QStringLiteral("Operation refused, unit may not be isolated."));
     if (request.mode == JobMode::Triggering && type != JobType::Stop)
-        return fail(
-            code::badInput, QStringLiteral("--job-mode=triggering is only valid for stop."));
+        return invalid(QStringLiteral("--job-mode=triggering is only valid for stop."));
     return {};
 }
 
@@ -437,7 +436,7 @@ Result<QString> Manager::createSnapshot(const QString &wanted, bool cleanup)
     if (unitfile::nameType(name).isEmpty())
         name += QStringLiteral(".snapshot");
     if (!unitfile::isValidName(name) || unitTypeOf(name) != UnitType::Snapshot)
-        return fail(code::badInput, QStringLiteral("Invalid snapshot name %1.").arg(name));
+        return invalid(QStringLiteral("Invalid snapshot name %1.").arg(name));
     if (find(name))
         return fail(error::unitExists, QStringLiteral("Snapshot %1 exists already.").arg(name));
     QStringList active;

@@ -8,6 +8,7 @@
 #include "agent/units/engine/registry.h"
 #include "agent/units/engine/unit_types/mount_machine.h"
 #include "agent/units/engine/unit_types/service_machine.h"
+#include "shared/base/string_utils.h"
 
 namespace qd::units {
 
@@ -453,9 +454,7 @@ QString Manager::freshId()
 {
     const quint64 high = (m_parts.random->next() & ~0xf000ULL) | 0x4000ULL;
     const quint64 low = (m_parts.random->next() & ~(0x3ULL << 62)) | (0x2ULL << 62);
-    return QStringLiteral("%1%2")
-        .arg(high, 16, 16, QLatin1Char('0'))
-        .arg(low, 16, 16, QLatin1Char('0'));
+    return hex64(high) + hex64(low);
 }
 
 } // namespace qd::units

@@ -41,7 +41,6 @@ struct ResourceSettings {
     bool tasksAccounting = true;
     bool ioAccounting = false;
     bool blockIoAccounting = false;
-    bool ipAccounting = false;
     quint64 cpuWeight = unitfile::kUnsetWeight; ///< 0 = "idle"
     quint64 startupCpuWeight = unitfile::kUnsetWeight;
     quint64 cpuShares = unitfile::kUnsetWeight;

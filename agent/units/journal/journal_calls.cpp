@@ -3,6 +3,7 @@
 
 #include "agent/units/journal/journal_writer.h"
 
+#include "shared/base/json_text.h"
 #include <QJsonDocument>
 #include <QJsonObject>
 #include <QLocalSocket>
@@ -19,7 +20,7 @@ const QString kServer = QStringLiteral("/run/systemd/journal/io.systemd.journal"
 
 QByteArray message(const QJsonObject &object)
 {
-    return QJsonDocument(object).toJson(QJsonDocument::Compact) + '\0';
+    return compactJson(object) + '\0';
 }
 
 } // namespace

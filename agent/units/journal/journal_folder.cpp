@@ -3,6 +3,7 @@
 
 #include "shared/base/log.h"
 
+#include "shared/base/string_utils.h"
 #include <QDateTime>
 #include <QDir>
 #include <QFile>
@@ -14,11 +15,6 @@ namespace qd::journal {
 namespace {
 
 const QString kUnborn = QStringLiteral("system@unitd.new");
-
-QString hex(quint64 number)
-{
-    return QStringLiteral("%1").arg(number, 16, 16, QLatin1Char('0'));
-}
 
 qint64 nowUs()
 {
@@ -35,7 +31,7 @@ JournalFolder::JournalFolder(QString path, FileOrigin origin)
 
 JournalFolder::~JournalFolder()
 {
-    (void)sync();
+    ignore(sync());
 }
 
 Result<void> JournalFolder::open()
@@ -60,7 +56,7 @@ void JournalFolder::setAside()
 {
     const QString name =
         QStringLiteral("system@%1-%2.journal~")
-            .arg(hex(quint64(nowUs())), hex(QRandomGenerator::global()->generate64()));
+            .arg(hex64(quint64(nowUs())), hex64(QRandomGenerator::global()->generate64()));
     QFile::rename(pathOf(kActiveFile), pathOf(name));
 }
 
@@ -96,8 +92,8 @@ void JournalFolder::archive()
         qsizetype(m_origin.seqnumId.size()));
     const QString name = QStringLiteral("system@%1-%2-%3.journal")
                              .arg(
-                                 QString::fromLatin1(count.toHex()), hex(m_file->headSeqnum()),
-                                 hex(m_file->headRealtime()));
+                                 QString::fromLatin1(count.toHex()), hex64(m_file->headSeqnum()),
+                                 hex64(m_file->headRealtime()));
     m_file->archive();
     m_file.reset();
     QFile::rename(pathOf(kActiveFile), pathOf(name));

@@ -4,8 +4,9 @@
 #include "agent/units/journal/journal_folder.h"
 #include "shared/base/log.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
-#include <QFile>
 #include <QSysInfo>
 #include <algorithm>
 #include <csignal>
@@ -35,14 +36,6 @@ qint64 nowUs(clockid_t clock)
     timespec now{};
     clock_gettime(clock, &now);
     return qint64(now.tv_sec) * 1'000'000 + now.tv_nsec / 1000;
-}
-
-QByteArray hexIdIn(const QString &path)
-{
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return {};
-    return file.read(64).trimmed().replace('-', QByteArray());
 }
 
 journal::format::Id idOf(const QByteArray &hex)
@@ -135,7 +128,7 @@ JournalWriter::JournalWriter(Options options, QObject *parent)
     , m_patience(kPatience)
 {
     if (m_machineId.isEmpty())
-        m_machineId = hexIdIn(QStringLiteral("/etc/machine-id"));
+        m_machineId = readOrEmpty("/etc/machine-id", 64).trimmed().replace('-', "");
     m_settings = settingsIn(m_options.configFolders);
 }
 
@@ -153,7 +146,7 @@ QString JournalWriter::folder() const
 
 journal::FileOrigin JournalWriter::origin() const
 {
-    const QByteArray bootId = hexIdIn(QStringLiteral("/proc/sys/kernel/random/boot_id"));
+    const QByteArray bootId = kernelBootId().replace('-', "");
     QByteArray hostname = m_options.hostname.toUtf8();
     if (hostname.isEmpty())
         hostname = QSysInfo::machineHostName().toUtf8();
@@ -253,7 +246,7 @@ void JournalWriter::finish(Done done)
     if (!isFirst)
         return;
     order(
-        [](JournalFolder &folder) { (void)folder.sync(); },
+        [](JournalFolder &folder) { ignore(folder.sync()); },
         [this, done = std::move(done)] {
             m_thread.join();
             m_folder.reset();
@@ -270,12 +263,12 @@ void JournalWriter::finish(Done done)
 
 void JournalWriter::sync(Done done)
 {
-    order([](JournalFolder &folder) { (void)folder.sync(); }, std::move(done));
+    order([](JournalFolder &folder) { ignore(folder.sync()); }, std::move(done));
 }
 
 void JournalWriter::rotate(Done done)
 {
-    order([](JournalFolder &folder) { (void)folder.rotate(); }, std::move(done));
+    order([](JournalFolder &folder) { ignore(folder.rotate()); }, std::move(done));
 }
 
 void JournalWriter::configure()
@@ -336,7 +329,7 @@ void JournalWriter::run()
             syncAt = now + std::chrono::microseconds(m_folder->syncUs());
         m_folder->tellWatchers();
         if (syncAt <= now) {
-            (void)m_folder->sync();
+            ignore(m_folder->sync());
             m_folder->tidy();
             syncAt = kNever;
         }
@@ -347,7 +340,7 @@ void JournalWriter::run()
             roomAt = now;
         }
     }
-    (void)m_folder->sync();
+    ignore(m_folder->sync());
 }
 
 JournalWriter::Work JournalWriter::await(SteadyTime until)

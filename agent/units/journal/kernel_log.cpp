@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/journal/kernel_log.h"
 
-#include <QFile>
+#include "shared/os/files.h"
 #include <QSocketNotifier>
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -62,25 +61,17 @@ KernelLog::KernelLog(QString numberFile, Sink sink, QObject *parent)
     , m_numberFile(std::move(numberFile))
     , m_sink(std::move(sink))
 {
-    QFile file(m_numberFile);
-    if (file.open(QIODevice::ReadOnly))
-        m_next = file.readAll().trimmed().toULongLong();
+    m_next = readOrEmpty(m_numberFile).trimmed().toULongLong();
 }
 
-KernelLog::~KernelLog()
-{
-    if (m_file >= 0)
-        ::close(m_file);
-}
+KernelLog::~KernelLog() = default;
 
 Result<void> KernelLog::open(const QString &path)
 {
-    m_file = ::open(QFile::encodeName(path).constData(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (m_file < 0)
-        return fail(
-            code::io, QStringLiteral("cannot read %1: %2")
-                          .arg(path, QString::fromLocal8Bit(strerror(errno))));
-    m_notifier = new QSocketNotifier(m_file, QSocketNotifier::Read, this);
+    m_file = openFile(path, O_RDONLY | O_NONBLOCK);
+    if (!m_file.isValid())
+        return errnoFailure("cannot read " + path);
+    m_notifier = new QSocketNotifier(m_file.get(), QSocketNotifier::Read, this);
     connect(m_notifier, &QSocketNotifier::activated, this, &KernelLog::read);
     read();
     return {};
@@ -91,7 +82,7 @@ void KernelLog::read()
     const quint64 before = m_next;
     std::array<char, kRecordBytes> buffer{};
     for (;;) {
-        const ssize_t size = ::read(m_file, buffer.data(), buffer.size());
+        const ssize_t size = ::read(m_file.get(), buffer.data(), buffer.size());
         if (size < 0 && (errno == EPIPE || errno == EINTR))
             continue; // what was next is overwritten already: on with what there is
         if (size <= 0) {
@@ -104,9 +95,8 @@ void KernelLog::read()
                 take(line);
         }
     }
-    QFile file(m_numberFile);
-    if (m_next != before && file.open(QIODevice::WriteOnly))
-        file.write(QByteArray::number(m_next));
+    if (m_next != before)
+        ignore(overwriteFile(m_numberFile, QByteArray::number(m_next)));
 }
 
 void KernelLog::take(const QByteArray &line)

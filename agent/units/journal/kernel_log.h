@@ -4,6 +4,7 @@
 #include "agent/units/journal/entry.h"
 #include "shared/base/result.h"
 
+#include "shared/os/file_descriptor.h"
 #include <QObject>
 #include <functional>
 #include <optional>
@@ -40,7 +41,7 @@ private:
 
     QString m_numberFile;
     Sink m_sink;
-    int m_file = -1;
+    FileDescriptor m_file;
     QSocketNotifier *m_notifier = nullptr;
     quint64 m_next = 0; ///< what comes before it was read
 };

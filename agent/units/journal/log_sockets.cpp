@@ -4,6 +4,7 @@
 #include "shared/base/log.h"
 #include "shared/os/unix_address.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
@@ -34,15 +35,6 @@ constexpr int kMostStreamsOfOne = 256; ///< of a user who is not root
 constexpr int kAcceptRestMs = 1000;
 constexpr qsizetype kMostLine = 48 * 1024; ///< as journald's LineMax
 constexpr int kReceiveBuffer = 8 * 1024 * 1024;
-
-Error systemError(const QString &what)
-{
-    return Error{
-        code::io,
-        what + QStringLiteral(": ") + QString::fromLocal8Bit(strerror(errno)),
-        {},
-        nullptr};
-}
 
 /// Whether somebody has a socket there already, of whichever type.
 bool isTaken(const QString &path)
@@ -173,7 +165,7 @@ Result<int> LogSockets::listen(const QString &path, int type)
         chmod(address->sun_path, 0666) == 0 &&
         (type != SOCK_STREAM || ::listen(file, SOMAXCONN) == 0);
     if (!made) {
-        const Error error = systemError(QStringLiteral("cannot create the socket ") + path);
+        const Error error = errnoError("cannot create the socket " + path, errno);
         if (file >= 0)
             ::close(file);
         return fail(error);

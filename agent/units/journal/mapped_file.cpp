@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/journal/mapped_file.h"
 
+#include "shared/os/files.h"
 #include <QFile>
 #include <array>
 #include <atomic>
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <fcntl.h>
 #include <mutex>
 #include <sys/file.h>
@@ -69,16 +69,12 @@ int guard(const char *memory, quint64 bytes)
     return -1;
 }
 
-Error systemError(const QString &what, int number)
+Error mappingError(const QString &what, int number)
 {
-    const bool isFull = number == ENOSPC || number == EDQUOT;
-    return Error{
-        isFull             ? code::noSpace
-        : number == ENOENT ? code::notFound
-                           : code::io,
-        what + QStringLiteral(": ") + QString::fromLocal8Bit(strerror(number)),
-        {},
-        nullptr};
+    Error error = errnoError(what, number);
+    if (number == ENOENT)
+        error.code = code::notFound;
+    return error;
 }
 
 } // namespace
@@ -98,7 +94,7 @@ Result<void> MappedFile::open(const QString &path, Mode mode, quint64 most)
     const int creating = mode == Mode::Create ? O_CREAT | O_EXCL : 0;
     m_file = ::open(QFile::encodeName(path).constData(), O_RDWR | O_CLOEXEC | creating, kMode);
     if (m_file < 0)
-        return fail(systemError(QStringLiteral("cannot open %1").arg(path), errno));
+        return fail(mappingError(QStringLiteral("cannot open %1").arg(path), errno));
     if (flock(m_file, LOCK_EX | LOCK_NB) != 0)
         return fail(code::conflict, QStringLiteral("another process is writing to %1").arg(path));
     struct stat info {};
@@ -108,7 +104,7 @@ Result<void> MappedFile::open(const QString &path, Mode mode, quint64 most)
     m_most = std::max(most, m_size);
     void *memory = mmap(nullptr, m_most, PROT_READ | PROT_WRITE, MAP_SHARED, m_file, 0);
     if (memory == MAP_FAILED)
-        return fail(systemError(QStringLiteral("cannot map %1").arg(path), errno));
+        return fail(mappingError(QStringLiteral("cannot map %1").arg(path), errno));
     m_memory = static_cast<char *>(memory);
     madvise(m_memory, m_most, MADV_DONTFORK); // a service that starts has no use for it
     m_guard = guard(m_memory, m_most);
@@ -122,7 +118,7 @@ Result<void> MappedFile::grow(quint64 bytes)
     if (bytes > m_most)
         return fail(code::limit, QStringLiteral("the file is full"));
     if (const int error = posix_fallocate(m_file, off_t(m_size), off_t(bytes - m_size)))
-        return fail(systemError(QStringLiteral("cannot extend the file"), error));
+        return fail(mappingError(QStringLiteral("cannot extend the file"), error));
     m_size = bytes;
     return {};
 }
@@ -136,7 +132,7 @@ void MappedFile::cut(quint64 bytes)
 Result<void> MappedFile::sync()
 {
     if (fsync(m_file) != 0)
-        return fail(systemError(QStringLiteral("cannot sync"), errno));
+        return fail(mappingError(QStringLiteral("cannot sync"), errno));
     return {};
 }
 

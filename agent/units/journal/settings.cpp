@@ -5,8 +5,8 @@
 #include "shared/formats/unitfile/unit_file.h"
 #include "shared/formats/unitfile/values.h"
 
+#include "shared/os/files.h"
 #include <QDir>
-#include <QFile>
 #include <QMap>
 #include <algorithm>
 
@@ -77,12 +77,6 @@ void takeOption(Settings &out, const QString &name, const QString &value)
         take(out.rate.burst, numberOf(value));
 }
 
-QByteArray textOf(const QString &path)
-{
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.read(kMostBytes) : QByteArray();
-}
-
 } // namespace
 
 Settings readSettings(const QByteArrayList &texts)
@@ -114,9 +108,9 @@ QByteArrayList settingsTexts(const QStringList &folders, const QString &file)
                 dropIns.insert(name, own.filePath(name));
         }
     }
-    QByteArrayList out{textOf(folders.value(0) + u'/' + file)};
+    QByteArrayList out{readOrEmpty(folders.value(0) + u'/' + file, kMostBytes)};
     for (const QString &path : std::as_const(dropIns))
-        out.append(textOf(path));
+        out.append(readOrEmpty(path, kMostBytes));
     return out;
 }
 

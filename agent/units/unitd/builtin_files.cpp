@@ -4,6 +4,7 @@
 #include "agent/units/engine/builtin_units.h"
 #include "agent/units/unitd/machine_units.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 
@@ -33,13 +34,11 @@ writeBuiltinUnits(const QString &runDirectory, DockerMode dockerMode, bool withM
     const MachineUnits machine = withMachineUnits ? machineUnits() : MachineUnits();
     texts.insert(machine.files);
     for (auto unit = texts.cbegin(); unit != texts.cend(); ++unit) {
-        QFile file(directory.filePath(unit.key()));
-        if (file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) &&
-            file.write(*unit) == unit->size())
-            continue;
-        const QString reason = file.errorString();
-        file.remove(); // an empty file would mask the unit
-        return fail(code::io, QStringLiteral("cannot write %1: %2").arg(file.fileName(), reason));
+        const QString path = directory.filePath(unit.key());
+        if (auto written = overwriteFile(path, *unit); !written) {
+            QFile::remove(path); // an empty file would mask the unit
+            return written;
+        }
     }
     auto aliases = builtinAliases();
     aliases.insert(machine.links);

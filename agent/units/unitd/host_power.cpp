@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/unitd/host_power.h"
 
-#include <QProcess>
+#include "shared/os/process.h"
 #include <QStringList>
 
 namespace qd::units {
@@ -28,14 +28,11 @@ QStringList systemctlArguments(const QString &request)
 
 Result<void> requestHostPower(const QString &systemctl, const QString &request)
 {
-    QProcess process;
-    process.start(systemctl, systemctlArguments(request));
-    const bool finished = process.waitForFinished(kSystemctlTimeoutMs);
-    if (finished && process.exitStatus() == QProcess::NormalExit && process.exitCode() == 0)
+    const auto ran = os::runBlocking(
+        {QStringList{systemctl} + systemctlArguments(request), kSystemctlTimeoutMs});
+    if (ran && ran->exitCode == 0)
         return {};
-    const QString reason = finished
-                               ? QString::fromLocal8Bit(process.readAllStandardError()).trimmed()
-                               : process.errorString();
+    const QString reason = ran ? QString::fromLocal8Bit(ran->errors).trimmed() : ran.error().text();
     return fail(code::io, QStringLiteral("%1 %2 failed: %3").arg(systemctl, request, reason));
 }
 

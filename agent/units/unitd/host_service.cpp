@@ -2,8 +2,10 @@
 #include "agent/units/unitd/host_service.h"
 
 #include "agent/units/driver/cgroups/control_groups.h"
-#include "agent/units/driver/proc.h"
 
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDBusConnection>
 #include <QDBusMessage>
 #include <QDBusVariant>
@@ -18,13 +20,9 @@ constexpr int kReexecuteTimeoutMs = 60'000;
 
 Result<void> moveIntoCgroup(const QString &directory)
 {
-    QFile processes(directory + QStringLiteral("/cgroup.procs"));
-    if (processes.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly) &&
-        processes.write("0\n") == 2)
-        return {};
-    return fail(
-        code::io,
-        QStringLiteral("cannot enter the cgroup %1: %2").arg(directory, processes.errorString()));
+    if (!enterCgroup(directory))
+        return errnoFailure("cannot enter the cgroup " + directory);
+    return {};
 }
 
 /// This process's cgroup in each mounted hierarchy in which it is a service's.

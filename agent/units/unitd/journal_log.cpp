@@ -3,6 +3,7 @@
 
 #include "agent/units/driver/proc.h"
 
+#include "shared/os/proc.h"
 #include <algorithm>
 #include <ctime>
 #include <unistd.h>

@@ -5,6 +5,8 @@
 #include "agent/units/driver/exec/users.h"
 #include "shared/formats/unitfile/environment.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QFile>
 #include <QSysInfo>
 #include <sys/utsname.h>
@@ -15,12 +17,6 @@ namespace qd::units {
 namespace {
 
 constexpr qint64 kMostBytes = 64 * 1024;
-
-QByteArray textOf(const QString &path)
-{
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.read(kMostBytes) : QByteArray();
-}
 
 QString architecture(const utsname &machine)
 {
@@ -37,14 +33,13 @@ unitfile::SpecifierContext machineSpecifiers()
     unitfile::SpecifierContext out;
     utsname machine{};
     uname(&machine);
-    out.machineId = QString::fromLatin1(textOf(QStringLiteral("/etc/machine-id")).trimmed());
-    out.bootId = QString::fromLatin1(
-        textOf(QStringLiteral("/proc/sys/kernel/random/boot_id")).trimmed().replace('-', ""));
+    out.machineId = QString::fromLatin1(readOrEmpty("/etc/machine-id", kMostBytes).trimmed());
+    out.bootId = QString::fromLatin1(kernelBootId().replace('-', ""));
     out.hostName = QSysInfo::machineHostName();
     out.kernel = QString::fromLatin1(machine.release);
     out.architecture = architecture(machine);
     out.osRelease = unitfile::environmentMap(
-        unitfile::parseEnvironmentFile(textOf(QStringLiteral("/etc/os-release"))));
+        unitfile::parseEnvironmentFile(readOrEmpty("/etc/os-release", kMostBytes)));
     if (const auto user = findUser(QString::number(geteuid()))) {
         out.user = user->name;
         out.userId = QString::number(user->uid);
@@ -58,11 +53,8 @@ unitfile::SpecifierContext machineSpecifiers()
 
 quint64 bootUs()
 {
-    // The fields behind the name in brackets; the 22nd of all is the time of its start.
-    const QByteArray stat = textOf(QStringLiteral("/proc/1/stat"));
-    constexpr qsizetype startTime = 22 - 3;
-    const QList<QByteArray> fields = stat.mid(stat.lastIndexOf(')') + 2).split(' ');
-    return fields.value(startTime).toULongLong() * 1'000'000 / quint64(sysconf(_SC_CLK_TCK));
+    const auto ticks = quint64(procStat(1).value_or(ProcStat()).startTicks);
+    return ticks * 1'000'000 / quint64(sysconf(_SC_CLK_TCK));
 }
 
 QStringList serviceEnvironment()
@@ -71,7 +63,7 @@ QStringList serviceEnvironment()
         "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin")};
     const QString usual = QStringLiteral("/etc/locale.conf");
     const QString path = QFile::exists(usual) ? usual : QStringLiteral("/etc/default/locale");
-    return out + unitfile::languageVariables(kernelWords(), textOf(path));
+    return out + unitfile::languageVariables(kernelWords(), readOrEmpty(path, kMostBytes));
 }
 
 } // namespace qd::units

@@ -3,6 +3,7 @@
 
 #include "shared/options/gnu_parser.h"
 
+#include "shared/base/invalid.h"
 #include <QDir>
 #include <QFile>
 #include <QMap>
@@ -93,9 +94,9 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
         // -h is not in the table because it cannot be grouped. Switches ignore an attached value.
         const bool isShortHelp = token.text.section(u'=', 0, 0) == u"-h";
         if (token.specIndex < 0 && !isShortHelp)
-            return fail(code::badInput, QStringLiteral("unknown option %1").arg(token.text));
+            return invalid(QStringLiteral("unknown option %1").arg(token.text));
         if (token.kind == options::Token::Kind::MissingValue)
-            return fail(code::badInput, QStringLiteral("%1 needs a value").arg(token.text));
+            return invalid(QStringLiteral("%1 needs a value").arg(token.text));
         if (isShortHelp || token.name == u"help") {
             out.help = true;
         } else if (token.name == u"version") {
@@ -105,10 +106,10 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
         } else if (token.name == u"verify") { // the rest are files
             out.verify = parser.takeRest();
             if (out.verify.isEmpty())
-                return fail(code::badInput, QStringLiteral("--verify needs a file"));
+                return invalid(QStringLiteral("--verify needs a file"));
         } else if (token.name == u"docker") {
             if (token.value != u"own" && token.value != u"host" && token.value != u"off")
-                return fail(code::badInput, QStringLiteral("--docker must be own, host or off"));
+                return invalid(QStringLiteral("--docker must be own, host or off"));
             out.docker = token.value == u"own"    ? DockerMode::Own
                          : token.value == u"host" ? DockerMode::Host
                                                   : DockerMode::Off;
@@ -117,8 +118,7 @@ Result<DaemonOptions> parseDaemonOptions(const QStringList &words)
         }
     }
     if (!out.power.isEmpty() && !out.powerCommand.isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("--power and --power-command cannot be combined"));
+        return invalid(QStringLiteral("--power and --power-command cannot be combined"));
     fillUnitPaths(out);
     if (out.control.isEmpty())
         out.control = out.persistentUnits() + QStringLiteral(".control");

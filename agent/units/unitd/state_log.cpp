@@ -4,6 +4,7 @@
 #include "shared/base/crc32c.h"
 #include "shared/base/log.h"
 
+#include "shared/os/files.h"
 #include <QCborValue>
 #include <QFile>
 #include <QtEndian>
@@ -34,18 +35,6 @@ QByteArray recordOf(const QCborMap &map)
     return out + body;
 }
 
-bool writeAll(int file, const QByteArray &bytes)
-{
-    qsizetype done = 0;
-    while (done < bytes.size()) {
-        const ssize_t size = write(file, bytes.constData() + done, size_t(bytes.size() - done));
-        if (size < 0 && errno != EINTR)
-            return false;
-        done += std::max<ssize_t>(size, 0);
-    }
-    return true;
-}
-
 } // namespace
 
 StateLog::StateLog(QString path, QByteArray boot)
@@ -54,11 +43,7 @@ StateLog::StateLog(QString path, QByteArray boot)
 {
 }
 
-StateLog::~StateLog()
-{
-    if (m_file >= 0)
-        ::close(m_file);
-}
+StateLog::~StateLog() = default;
 
 Result<std::optional<SavedState>> StateLog::read() const
 {
@@ -105,7 +90,7 @@ bool StateLog::keep(const QCborMap &changes)
     if (m_hasEnded)
         return true;
     const QByteArray record = recordOf(changes);
-    if (m_file < 0 || m_size + record.size() > m_limit || !writeAll(m_file, record))
+    if (!m_file.isValid() || m_size + record.size() > m_limit || !writeAll(m_file.get(), record))
         return false;
     m_size += record.size();
     return true;
@@ -117,11 +102,9 @@ void StateLog::keepAll(const QCborMap &everything)
     const QByteArray text = m_head + recordOf(everything);
     const QByteArray path = QFile::encodeName(m_path);
     const QByteArray fresh = path + ".new";
-    if (m_file >= 0)
-        ::close(m_file);
-    m_file = ::open(
-        fresh.constData(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
-    if (m_file >= 0 && writeAll(m_file, text) &&
+    m_file.reset();
+    m_file = openFile(QFile::decodeName(fresh), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND);
+    if (m_file.isValid() && writeAll(m_file.get(), text) &&
         ::rename(fresh.constData(), path.constData()) == 0) {
         m_size = text.size();
         m_limit = std::max(kLeastLimit, kGrowth * m_size);
@@ -132,8 +115,7 @@ void StateLog::keepAll(const QCborMap &everything)
             << "cannot save the unit engine's state to" << m_path << ':' << strerror(errno);
     // A state that is not of now is worse than none.
     ::unlink(path.constData());
-    if (m_file >= 0)
-        ::close(std::exchange(m_file, -1));
+    m_file.reset();
 }
 
 void StateLog::end()

@@ -4,6 +4,7 @@
 #include "agent/units/engine/saved_state.h"
 #include "shared/base/result.h"
 
+#include "shared/os/file_descriptor.h"
 #include <QByteArray>
 #include <QString>
 
@@ -34,7 +35,7 @@ public:
 private:
     QString m_path;
     QByteArray m_head;
-    int m_file = -1;
+    FileDescriptor m_file;
     qint64 m_size = 0;
     qint64 m_limit = 0; ///< then everything is written anew
     bool m_hasComplained = false;

@@ -3,6 +3,8 @@
 
 #include "agent/units/driver/proc.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QFile>
 #include <QSocketNotifier>
 #include <QTimer>
@@ -26,15 +28,6 @@ namespace qd::units {
 namespace {
 
 constexpr quint64 kSecondUs = 1'000'000;
-
-Error systemError(const char *what)
-{
-    return Error{
-        code::io,
-        QStringLiteral("%1: %2").arg(QLatin1String(what), QString::fromLocal8Bit(strerror(errno))),
-        {},
-        nullptr};
-}
 
 /// As the kernel numbers devices in one word.
 quint32 encodedDevice(dev_t device)
@@ -114,7 +107,7 @@ Result<void> Autofs::mountIt(int pipe) const
         options += ',' + m_automount.extraOptions.toUtf8();
     const QByteArray name = "systemd-" + QByteArray::number(getpid());
     if (mount(name.constData(), where.constData(), "autofs", 0, options.constData()) != 0)
-        return fail(systemError("mount"));
+        return errnoFailure("mount");
     return {};
 }
 
@@ -128,7 +121,7 @@ Result<void> Autofs::openControl(dev_t device)
     memcpy(bytes.data(), &opening, sizeof opening);
     memcpy(bytes.data() + sizeof opening, where.constData(), size_t(where.size()));
     if (ioctl(m_device, kOpenMount, bytes.data()) < 0)
-        return fail(systemError("open"));
+        return errnoFailure("open");
     memcpy(&opening, bytes.data(), sizeof opening);
     m_control = opening.place;
     fcntl(m_control, F_SETFD, FD_CLOEXEC);
@@ -137,7 +130,7 @@ Result<void> Autofs::openControl(dev_t device)
     const quint64 seconds = (m_automount.timeoutIdleUs + kSecondUs - 1) / kSecondUs;
     memcpy(timeout.words.data(), &seconds, sizeof seconds); // one number of both words
     if (ioctl(m_device, kTimeout, &timeout) < 0)
-        return fail(systemError("timeout"));
+        return errnoFailure("timeout");
     return {};
 }
 
@@ -145,10 +138,10 @@ Result<void> Autofs::open()
 {
     m_device = ::open("/dev/autofs", O_CLOEXEC | O_RDONLY);
     if (m_device < 0)
-        return fail(systemError("/dev/autofs"));
+        return errnoFailure("/dev/autofs");
     int pipe[2];
     if (pipe2(pipe, O_NONBLOCK | O_CLOEXEC) != 0)
-        return fail(systemError("pipe"));
+        return errnoFailure("pipe");
     m_pipe = pipe[0];
     const auto mounted = mountIt(pipe[1]);
     ::close(pipe[1]);
@@ -158,7 +151,7 @@ Result<void> Autofs::open()
     }
     struct stat found {};
     if (stat(QFile::encodeName(m_automount.where).constData(), &found) != 0)
-        return fail(systemError("stat"));
+        return errnoFailure("stat");
     if (const auto control = openControl(found.st_dev); !control)
         return control;
     watch();
@@ -170,7 +163,7 @@ Result<void> Autofs::connectPipe()
 {
     int pipe[2];
     if (pipe2(pipe, O_NONBLOCK | O_CLOEXEC) != 0)
-        return fail(systemError("pipe"));
+        return errnoFailure("pipe");
     m_pipe = pipe[0];
     DeviceArguments nobody;
     nobody.place = m_control;
@@ -179,7 +172,7 @@ Result<void> Autofs::connectPipe()
     connecting.words[0] = quint32(pipe[1]);
     const bool done =
         ioctl(m_device, kCatatonic, &nobody) == 0 && ioctl(m_device, kSetPipe, &connecting) == 0;
-    const Error error = systemError("takeover");
+    const Error error = errnoError("takeover", errno);
     ::close(pipe[1]);
     return done ? Result<void>() : fail(error);
 }
@@ -188,7 +181,7 @@ Result<void> Autofs::takeOver(int pipe)
 {
     m_device = ::open("/dev/autofs", O_CLOEXEC | O_RDONLY);
     if (m_device < 0)
-        return fail(systemError("/dev/autofs"));
+        return errnoFailure("/dev/autofs");
     const auto device = automounterAt(m_automount.where);
     if (!device)
         return fail(code::io, QStringLiteral("the automount no longer exists"));

@@ -34,19 +34,14 @@ ClockWatch::ClockWatch(QObject *parent)
 {
     m_zone = zone();
     watchZone();
-    if (m_file < 0)
+    if (!m_file.isValid())
         return; // the calendar's timers are then late after the clock was set
-    m_notifier = std::make_unique<QSocketNotifier>(m_file, QSocketNotifier::Read);
+    m_notifier = std::make_unique<QSocketNotifier>(m_file.get(), QSocketNotifier::Read);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, [this] { readable(); });
     arm();
 }
 
-ClockWatch::~ClockWatch()
-{
-    m_notifier.reset();
-    if (m_file >= 0)
-        close(m_file);
-}
+ClockWatch::~ClockWatch() = default;
 
 /// Anew after each change: a watch of a link that is gone sees nothing.
 void ClockWatch::watchZone()
@@ -73,13 +68,14 @@ void ClockWatch::arm() const
 {
     itimerspec never{};
     never.it_value.tv_sec = std::numeric_limits<time_t>::max();
-    (void)timerfd_settime(m_file, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, nullptr);
+    (void)timerfd_settime(
+        m_file.get(), TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, nullptr);
 }
 
 void ClockWatch::readable()
 {
     quint64 times = 0;
-    const bool cancelled = read(m_file, &times, sizeof times) < 0 && errno == ECANCELED;
+    const bool cancelled = read(m_file.get(), &times, sizeof times) < 0 && errno == ECANCELED;
     arm();
     if (cancelled)
         Q_EMIT clockChanged();

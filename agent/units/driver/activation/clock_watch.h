@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/os/file_descriptor.h"
 #include <QObject>
 #include <QString>
 #include <memory>
@@ -30,7 +31,7 @@ private:
     void arm() const;
     void readable();
 
-    int m_file = -1;
+    FileDescriptor m_file;
     std::unique_ptr<QSocketNotifier> m_notifier;
     std::unique_ptr<PathWatch> m_zoneWatch;
     QString m_zone;

@@ -3,10 +3,9 @@
 
 #include "agent/units/driver/proc.h"
 
-#include <QFile>
+#include "shared/os/files.h"
 #include <QSocketNotifier>
-#include <array>
-#include <fcntl.h>
+#include <limits>
 #include <poll.h>
 #include <unistd.h>
 
@@ -52,44 +51,29 @@ QList<MountPoint> parseMountTable(const QByteArray &text)
 
 MountTable::MountTable(QObject *parent)
     : QObject(parent)
-    , m_file(open(kPath, O_RDONLY | O_CLOEXEC))
-    , m_watched(open(kPath, O_RDONLY | O_CLOEXEC))
+    , m_file(openFile(kPath))
+    , m_watched(openFile(kPath))
 {
-    if (m_watched < 0)
+    if (!m_watched.isValid())
         return;
-    m_notifier = std::make_unique<QSocketNotifier>(m_watched, QSocketNotifier::Exception);
+    m_notifier = std::make_unique<QSocketNotifier>(m_watched.get(), QSocketNotifier::Exception);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, &MountTable::changed);
 }
 
-MountTable::~MountTable()
-{
-    m_notifier.reset();
-    for (const int file : {m_file, m_watched}) {
-        if (file >= 0)
-            close(file);
-    }
-}
+MountTable::~MountTable() = default;
 
 bool MountTable::isStale() const
 {
-    pollfd state{m_file, POLLPRI, 0};
+    pollfd state{m_file.get(), POLLPRI, 0};
     return !m_read || (poll(&state, 1, 0) > 0 && (state.revents & (POLLPRI | POLLERR)) != 0);
 }
 
 const QList<MountPoint> &MountTable::mounts()
 {
-    if (m_file < 0 || !isStale())
+    if (!m_file.isValid() || !isStale())
         return m_mounts;
-    QByteArray text;
-    std::array<char, 16 * 1024> bytes;
-    lseek(m_file, 0, SEEK_SET);
-    for (;;) {
-        const ssize_t size = read(m_file, bytes.data(), bytes.size());
-        if (size <= 0)
-            break;
-        text.append(bytes.data(), size);
-    }
-    m_mounts = parseMountTable(text);
+    lseek(m_file.get(), 0, SEEK_SET);
+    m_mounts = parseMountTable(readUpTo(m_file.get(), std::numeric_limits<qsizetype>::max()));
     m_read = true;
     return m_mounts;
 }

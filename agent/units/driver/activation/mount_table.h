@@ -3,6 +3,7 @@
 
 #include "agent/units/engine/settings.h"
 
+#include "shared/os/file_descriptor.h"
 #include <QObject>
 #include <memory>
 
@@ -30,8 +31,8 @@ Q_SIGNALS:
 private:
     bool isStale() const;
 
-    int m_file = -1;    ///< to read, and to ask whether it has changed since
-    int m_watched = -1; ///< another one: who has asked once is not told again
+    FileDescriptor m_file;    ///< to read, and to ask whether it has changed since
+    FileDescriptor m_watched; ///< another one: who has asked once is not told again
     std::unique_ptr<QSocketNotifier> m_notifier;
     QList<MountPoint> m_mounts;
     bool m_read = false;

@@ -54,25 +54,20 @@ PathWatch::PathWatch(const QList<PathLine> &paths, QObject *parent)
     : QObject(parent)
     , m_file(inotify_init1(IN_NONBLOCK | IN_CLOEXEC))
 {
-    if (m_file < 0)
+    if (!m_file.isValid())
         return; // no more watches for this user: the path is looked at when its service ends
     for (const PathLine &line : paths)
         watch(line);
-    m_notifier = std::make_unique<QSocketNotifier>(m_file, QSocketNotifier::Read);
+    m_notifier = std::make_unique<QSocketNotifier>(m_file.get(), QSocketNotifier::Read);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, [this] { readEvents(); });
 }
 
-PathWatch::~PathWatch()
-{
-    m_notifier.reset();
-    if (m_file >= 0)
-        close(m_file);
-}
+PathWatch::~PathWatch() = default;
 
 int PathWatch::add(const QString &path, quint32 events)
 {
     const int id =
-        inotify_add_watch(m_file, QFile::encodeName(path).constData(), events | IN_MASK_ADD);
+        inotify_add_watch(m_file.get(), QFile::encodeName(path).constData(), events | IN_MASK_ADD);
     if (id >= 0 && !m_waitsForChange.contains(id))
         m_waitsForChange.insert(id, false);
     return id;
@@ -113,7 +108,7 @@ void PathWatch::readEvents()
     bool any = false;
     bool touched = false;
     for (;;) {
-        const ssize_t size = read(m_file, buffer.data(), buffer.size());
+        const ssize_t size = read(m_file.get(), buffer.data(), buffer.size());
         if (size <= 0)
             break;
         for (ssize_t at = 0; at < size;) {

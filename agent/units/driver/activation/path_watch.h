@@ -3,6 +3,7 @@
 
 #include "agent/units/engine/settings.h"
 
+#include "shared/os/file_descriptor.h"
 #include <QHash>
 #include <QObject>
 #include <memory>
@@ -30,7 +31,7 @@ private:
     int add(const QString &path, quint32 events);
     void readEvents();
 
-    int m_file = -1;
+    FileDescriptor m_file;
     std::unique_ptr<QSocketNotifier> m_notifier;
     QHash<int, bool> m_waitsForChange; ///< by watch: whether its events are what a path waits for
 };

@@ -4,6 +4,7 @@
 #include "agent/units/driver/activation/socket_options.h"
 #include "agent/units/driver/folders.h"
 
+#include "shared/os/files.h"
 #include <QFile>
 #include <arpa/inet.h>
 #include <array>
@@ -27,15 +28,10 @@ namespace {
 
 using Family = unitfile::SocketAddress::Family;
 
-Error systemError()
-{
-    return Error{code::io, QString::fromLocal8Bit(strerror(errno)), {}, nullptr};
-}
-
 /// Closes `file` unless something was wrong before already; the words are of the first failure.
 Result<int> failClosing(int file)
 {
-    const Error error = systemError();
+    const Error error = errnoError({}, errno);
     if (file >= 0)
         close(file);
     return fail(error);
@@ -149,7 +145,7 @@ Result<int> openSocket(const ListenLine &wanted, const SocketSettings &settings)
         bound.storage.ss_family, typeOf(line.kind) | SOCK_CLOEXEC | SOCK_NONBLOCK,
         line.address.isIp() ? settings.protocol : 0);
     if (file < 0)
-        return fail(systemError());
+        return errnoFailure();
     setBindOptions(file, line, settings);
     if (!bindFile(file, bound, line, settings) ||
         (line.takesConnections() && listen(file, int(settings.backlog)) != 0))
@@ -188,7 +184,7 @@ Result<int> openFifo(const ListenLine &line, const SocketSettings &socket)
     makeFoldersAbove(line.text, socket.directoryMode);
     const ExactMode exact(socket.mode);
     if (mkfifo(path.constData(), mode_t(socket.mode)) != 0 && errno != EEXIST)
-        return fail(systemError());
+        return errnoFailure();
     const int file =
         open(path.constData(), O_RDWR | O_CLOEXEC | O_NOCTTY | O_NONBLOCK | O_NOFOLLOW);
     if (file < 0 || !isOurs(file, mode_t(socket.mode), true))

@@ -3,10 +3,8 @@
 
 #include "agent/units/driver/proc.h"
 
-#include <QFile>
+#include "shared/os/files.h"
 #include <QSocketNotifier>
-#include <fcntl.h>
-#include <unistd.h>
 
 namespace qd::units {
 
@@ -32,25 +30,19 @@ QList<SwapArea> parseSwapTable(const QByteArray &text)
 
 SwapTable::SwapTable(QObject *parent)
     : QObject(parent)
-    , m_watched(open(kPath, O_RDONLY | O_CLOEXEC))
+    , m_watched(openFile(kPath))
 {
-    if (m_watched < 0)
+    if (!m_watched.isValid())
         return; // a kernel without swaps
-    m_notifier = std::make_unique<QSocketNotifier>(m_watched, QSocketNotifier::Exception);
+    m_notifier = std::make_unique<QSocketNotifier>(m_watched.get(), QSocketNotifier::Exception);
     connect(m_notifier.get(), &QSocketNotifier::activated, this, &SwapTable::changed);
 }
 
-SwapTable::~SwapTable()
-{
-    m_notifier.reset();
-    if (m_watched >= 0)
-        close(m_watched);
-}
+SwapTable::~SwapTable() = default;
 
 QList<SwapArea> SwapTable::areas() const
 {
-    QFile file(QString::fromLatin1(kPath));
-    return file.open(QIODevice::ReadOnly) ? parseSwapTable(file.readAll()) : QList<SwapArea>();
+    return parseSwapTable(readOrEmpty(kPath));
 }
 
 } // namespace qd::units

@@ -3,6 +3,7 @@
 
 #include "agent/units/engine/settings.h"
 
+#include "shared/os/file_descriptor.h"
 #include <QObject>
 #include <memory>
 
@@ -27,7 +28,7 @@ Q_SIGNALS:
     void changed();
 
 private:
-    int m_watched = -1;
+    FileDescriptor m_watched;
     std::unique_ptr<QSocketNotifier> m_notifier;
 };
 

@@ -5,13 +5,14 @@
 #include "agent/units/driver/proc.h"
 #include "shared/base/log.h"
 
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
 #include <QUuid>
-#include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -23,48 +24,9 @@ namespace {
 constexpr int kMostKillRounds = 50;
 const QString kOwnBase = QStringLiteral("/quarterdeck-unitd-");
 
-/// "\040" -> " ", as mountinfo escapes.
-QString unescaped(const QByteArray &text)
-{
-    QByteArray out;
-    for (qsizetype i = 0; i < text.size(); ++i) {
-        bool isOctal = false;
-        const int byte = text.at(i) == '\\' ? text.mid(i + 1, 3).toInt(&isOctal, 8) : 0;
-        out.append(isOctal ? char(byte) : text.at(i));
-        i += isOctal ? 3 : 0;
-    }
-    return QFile::decodeName(out);
-}
-
 QString withoutSlash(const QString &path)
 {
     return path == QLatin1String("/") ? QString() : path;
-}
-
-QList<qint32> numbersIn(const QString &path)
-{
-    QList<qint32> out;
-    for (const QByteArray &line : kernelFile(QFile::encodeName(path)).split('\n')) {
-        if (const qint32 pid = line.toInt(); pid > 0)
-            out.append(pid);
-    }
-    return out;
-}
-
-/// The kernel counts groups in the links of the folder above them: it rarely has to be read.
-QStringList groupsBelow(const QString &folder)
-{
-    constexpr nlink_t kNone = 2;
-    struct stat about {};
-    if (stat(QFile::encodeName(folder).constData(), &about) != 0 || about.st_nlink == kNone)
-        return {};
-    return QDir(folder).entryList(QDir::Dirs | QDir::Hidden | QDir::NoDotAndDotDot);
-}
-
-bool enter(const QString &folder)
-{
-    QFile file(folder + QStringLiteral("/cgroup.procs"));
-    return file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) && file.write("0\n") == 2;
 }
 
 class ControlGroups final : public ProcessGroups {
@@ -79,7 +41,7 @@ public:
     ~ControlGroups() override
     {
         if (m_ownBase)
-            removeGroups(m_place.folderOf(m_base));
+            removeCgroupTree(m_place.folderOf(m_base));
     }
     ControlGroups(const ControlGroups &) = delete;
     ControlGroups &operator=(const ControlGroups &) = delete;
@@ -90,9 +52,7 @@ public:
         QDir().mkpath(folder);
         const int file = openEntrance(folder, m_place.unified, who);
         if (file < 0)
-            return fail(
-                code::io, QStringLiteral("cannot create the cgroup %1: %2")
-                              .arg(folder, QString::fromLocal8Bit(strerror(errno))));
+            return errnoFailure("cannot create the cgroup " + folder);
         return std::vector<int>{file};
     }
 
@@ -118,7 +78,7 @@ public:
     void release(const QString &group) override
     {
         if (!group.isEmpty())
-            removeGroups(folderOf(group));
+            removeCgroupTree(folderOf(group));
     }
 
     QString unifiedFolder() const override
@@ -156,15 +116,14 @@ private:
     /// Below slices; a group that is left empty goes.
     void collectUnits(const QString &slice, QStringList &out) const
     {
-        const QStringList below = groupsBelow(folderOf(slice));
-        for (const QString &name : below) {
+        for (const QString &name : childCgroups(folderOf(slice))) {
             const QString group = slice + QLatin1Char('/') + name;
             if (name.endsWith(QLatin1String(".slice")))
                 collectUnits(group, out);
             else if (!slice.isEmpty() && !processes(group).isEmpty())
                 out.append(group);
             else if (!slice.isEmpty())
-                removeGroups(folderOf(group));
+                removeCgroupTree(folderOf(group));
         }
     }
 
@@ -198,10 +157,8 @@ std::optional<QString> baseBefore(const QString &runFolder)
 
 void rememberBase(const QString &runFolder, const QString &base)
 {
-    QFile file(recordIn(runFolder));
-    const QByteArray text = QFile::encodeName(base) + '\n';
-    if (!file.open(QIODevice::WriteOnly | QIODevice::Truncate) || file.write(text) != text.size())
-        qCWarning(lcUnits).noquote() << "cannot write" << file.fileName();
+    if (!overwriteFile(recordIn(runFolder), QFile::encodeName(base) + '\n'))
+        qCWarning(lcUnits).noquote() << "cannot write" << recordIn(runFolder);
 }
 
 /// What may be made and entered in a folder may be made and entered for units. `own`: where this
@@ -210,7 +167,7 @@ bool isUsable(const QString &folder, const QString &own)
 {
     const QString probe = folder + QStringLiteral("/quarterdeck-probe");
     QDir().mkpath(probe);
-    const bool out = enter(probe) && enter(own);
+    const bool out = enterCgroup(probe) && enterCgroup(own);
     ::rmdir(QFile::encodeName(probe).constData());
     return out;
 }
@@ -236,18 +193,9 @@ int openEntrance(const QString &folder, bool unified, Entrant who)
 
 void collectProcesses(const QString &folder, QList<qint32> &out)
 {
-    out += numbersIn(folder + QStringLiteral("/cgroup.procs"));
-    const QStringList below = groupsBelow(folder);
-    for (const QString &child : below)
+    out += cgroupProcesses(folder);
+    for (const QString &child : childCgroups(folder))
         collectProcesses(folder + QLatin1Char('/') + child, out);
-}
-
-void removeGroups(const QString &folder)
-{
-    const QStringList below = groupsBelow(folder);
-    for (const QString &child : below)
-        removeGroups(folder + QLatin1Char('/') + child);
-    ::rmdir(QFile::encodeName(folder).constData());
 }
 
 GroupOwner ownerOfGroup(const QString &group)
@@ -267,14 +215,9 @@ GroupOwner ownerOfGroup(const QString &group)
 
 std::optional<QString> pathIn(const QByteArray &cgroups, bool unified)
 {
-    for (const QByteArray &line : cgroups.split('\n')) {
-        const qsizetype first = line.indexOf(':');
-        const qsizetype second = line.indexOf(':', first + 1);
-        if (first < 0 || second < 0)
-            continue;
-        const QByteArray controllers = line.mid(first + 1, second - first - 1);
-        if (unified ? controllers.isEmpty() : controllers == "name=systemd")
-            return withoutSlash(QFile::decodeName(line.mid(second + 1)));
+    for (const auto &[controllers, path] : parseProcCgroups(cgroups)) {
+        if (unified ? controllers.isEmpty() : controllers == u"name=systemd")
+            return withoutSlash(path);
     }
     return std::nullopt;
 }
@@ -301,8 +244,8 @@ std::optional<MountLine> mountLine(const QByteArray &line)
 std::optional<GroupPlace> placeIn(const MountLine &mount, const QString &path)
 {
     GroupPlace place;
-    place.mountPoint = unescaped(mount.point);
-    place.mountRoot = withoutSlash(unescaped(mount.root));
+    place.mountPoint = unescapedTableField(mount.point);
+    place.mountRoot = withoutSlash(unescapedTableField(mount.root));
     place.ownPath = path;
     place.unified = mount.type == "cgroup2";
     const bool reachable = !path.startsWith(QStringLiteral("/..")) &&
@@ -335,10 +278,9 @@ std::optional<GroupPlace>
 findHierarchy(const QByteArray &cgroups, const QByteArray &mountInfo, const QByteArray &controller)
 {
     std::optional<QString> path;
-    for (const QByteArray &line : cgroups.split('\n')) {
-        const QList<QByteArray> parts = line.split(':');
-        if (parts.size() >= 3 && parts.at(1).split(',').contains(controller))
-            path = withoutSlash(QFile::decodeName(parts.mid(2).join(':')));
+    for (const CgroupMembership &membership : parseProcCgroups(cgroups)) {
+        if (membership.controllers.toLatin1().split(',').contains(controller))
+            path = withoutSlash(membership.path);
     }
     std::optional<GroupPlace> out;
     for (const QByteArray &line : path ? mountInfo.split('\n') : QList<QByteArray>()) {

@@ -47,8 +47,6 @@ int openEntrance(const QString &folder, bool unified, Entrant who);
 
 /// The processes in a group's folder and in all below it.
 void collectProcesses(const QString &folder, QList<qint32> &out);
-/// A group's folder with all below it, as far as nobody is in them.
-void removeGroups(const QString &folder);
 
 /// The path in a /proc/PID/cgroup for the hierarchy of `place`; nothing when it is not there.
 std::optional<QString> pathIn(const QByteArray &cgroups, bool unified);

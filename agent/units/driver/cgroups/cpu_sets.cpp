@@ -3,6 +3,7 @@
 
 #include "shared/formats/unitfile/resource_values.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 #include <algorithm>
@@ -27,20 +28,13 @@ QString above(const QString &folder)
 
 QList<int> read(const QString &path)
 {
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return {};
-    const QString text = QString::fromLatin1(file.readAll()).trimmed();
+    const QString text = QString::fromLatin1(readOrEmpty(path)).trimmed();
     return unitfile::parseCpuList(text).value_or(QList<int>());
 }
 
 int write(const QString &path, const QList<int> &numbers)
 {
-    QFile file(path);
-    const QByteArray text = unitfile::cpuListText(numbers, u',').toLatin1();
-    const bool isWritten =
-        file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) && file.write(text) == text.size();
-    return isWritten ? 0 : errno;
+    return writeKernelFile(path, unitfile::cpuListText(numbers, u',').toLatin1()) ? 0 : errno;
 }
 
 QList<int> both(QList<int> some, const QList<int> &others)

@@ -3,6 +3,7 @@
 #include "agent/units/driver/proc.h"
 #include "shared/base/log.h"
 
+#include "shared/os/proc.h"
 #include <QFile>
 #include <QHash>
 #include <QSet>

@@ -2,16 +2,17 @@
 #include "agent/units/driver/cgroups/resource_groups.h"
 
 #include "agent/units/driver/cgroups/device_numbers.h"
-#include "agent/units/driver/proc.h"
 #include "shared/base/log.h"
 
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
 #include <QUuid>
 #include <cerrno>
 #include <cstring>
-#include <fcntl.h>
 #include <unistd.h>
 
 namespace qd::units {
@@ -20,20 +21,14 @@ namespace {
 
 QByteArray readText(const QString &path)
 {
-    return kernelFile(QFile::encodeName(path)).trimmed();
+    return readOrEmpty(path).trimmed();
 }
 
 /// 0, or an error's number.
 int writeText(const QString &path, const QByteArray &text)
 {
-    const int file = open(QFile::encodeName(path).constData(), O_WRONLY | O_CLOEXEC);
-    if (file < 0)
-        return errno;
-    const QByteArray line = text.isEmpty() ? QByteArray("\n") : text; // an empty write is ignored
-    const ssize_t written = ::write(file, line.constData(), size_t(line.size()));
-    const int error = written < 0 ? errno : 0;
-    ::close(file);
-    return error;
+    // An empty write is ignored.
+    return writeKernelFile(path, text.isEmpty() ? QByteArray("\n") : text) ? 0 : errno;
 }
 
 void removeSlices(const QString &folder)
@@ -41,7 +36,7 @@ void removeSlices(const QString &folder)
     const QStringList slices =
         QDir(folder).entryList({QStringLiteral("*.slice")}, QDir::Dirs | QDir::NoDotAndDotDot);
     for (const QString &slice : slices)
-        removeGroups(folder + QLatin1Char('/') + slice);
+        removeCgroupTree(folder + QLatin1Char('/') + slice);
 }
 
 QString parentOf(const QString &group)
@@ -77,44 +72,28 @@ ResourceSettings askedFor(ResourceSettings resources)
 /// The engine's own name in hierarchies at whose top it is; it outlives a kill -9.
 QString ownName(const QString &runFolder)
 {
-    QFile file(runFolder + QStringLiteral("/unitd.resources"));
-    if (!runFolder.isEmpty() && file.open(QIODevice::ReadOnly)) {
-        const QString name = QString::fromLatin1(file.readAll()).trimmed();
-        if (name.startsWith(QStringLiteral("/quarterdeck-unitd-")))
-            return name;
-        file.close();
-    }
-    const QString name =
-        QStringLiteral("/quarterdeck-unitd-") + QUuid::createUuid().toString(QUuid::Id128);
-    if (!runFolder.isEmpty() &&
-        (!file.open(QIODevice::WriteOnly | QIODevice::Truncate) || file.write(name.toLatin1()) < 0))
-        qCWarning(lcUnits).noquote() << "cannot write" << file.fileName();
+    const QString prefix = QStringLiteral("/quarterdeck-unitd-");
+    const QString path = runFolder + QStringLiteral("/unitd.resources");
+    const QString saved = runFolder.isEmpty() ? QString() : QString::fromLatin1(readText(path));
+    if (saved.startsWith(prefix))
+        return saved;
+    const QString name = prefix + QUuid::createUuid().toString(QUuid::Id128);
+    if (!runFolder.isEmpty() && !overwriteFile(path, name.toLatin1()))
+        qCWarning(lcUnits).noquote() << "cannot write" << path;
     return name;
 }
 
 /// Whoever is in a group itself, the engine and what stands beside it, goes into another.
 void moveAll(const QString &from, const QString &to)
 {
-    constexpr int kMostTurns = 10; // who forks meanwhile leaves a child behind
     QDir().mkpath(to);
-    for (int turn = 0; turn < kMostTurns; ++turn) {
-        const QByteArray pids = readText(from + QStringLiteral("/cgroup.procs"));
-        if (pids.isEmpty())
-            return;
-        for (const QByteArray &pid : pids.split('\n'))
-            writeText(to + QStringLiteral("/cgroup.procs"), pid);
-    }
+    moveCgroupProcesses(from, to);
 }
 
 /// "oom_kill 3" -> 3
 quint64 endedIn(const QByteArray &events)
 {
-    const QByteArray name = "oom_kill ";
-    for (const QByteArray &line : events.split('\n')) {
-        if (line.startsWith(name))
-            return line.mid(name.size()).toULongLong();
-    }
-    return 0;
+    return quint64(qMax(numberAfter(events, "oom_kill "), qint64(0)));
 }
 
 /// The folder of all groups in the unified hierarchy, if that one has the memory.
@@ -169,7 +148,7 @@ ResourceGroups::~ResourceGroups()
     for (const QString &folder : legacyFolders())
         removeSlices(folder);
     for (const QString &folder : std::as_const(m_ownFolders))
-        removeGroups(folder);
+        removeCgroupTree(folder);
 }
 
 QString ResourceGroups::description() const
@@ -403,7 +382,7 @@ void ResourceGroups::release(const QString &group)
     m_memory.remove(m_places.value(Controller::Memory).folder + group);
     m_sets.forget(m_places.value(Controller::Cpuset).folder + group);
     for (const QString &folder : legacyFolders())
-        removeGroups(folder + group);
+        removeCgroupTree(folder + group);
 }
 
 /// As the kernel counts them.
@@ -478,11 +457,8 @@ ResourceUse ResourceGroups::use(const QString &group) const
         out.cpuNs = numberIn(time);
         return out;
     }
-    const QByteArray stat = readText(time);
-    for (const QByteArray &line : stat.split('\n')) {
-        if (line.startsWith("usage_usec "))
-            out.cpuNs = line.mid(qsizetype(strlen("usage_usec "))).toULongLong() * 1000;
-    }
+    if (const qint64 us = numberAfter(readText(time), "usage_usec "); us >= 0)
+        out.cpuNs = quint64(us) * 1000;
     return out;
 }
 

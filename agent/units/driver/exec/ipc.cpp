@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/exec/ipc.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 #include <functional>
@@ -28,10 +29,7 @@ struct Owner {
 /// The ids in a table of /proc/sysvipc that are the owner's. Its first line names the columns.
 QList<int> idsIn(const QString &table, const char *id, const Owner &owner)
 {
-    QFile file(QStringLiteral("/proc/sysvipc/") + table);
-    if (!file.open(QIODevice::ReadOnly))
-        return {};
-    const QByteArrayList lines = file.readAll().split('\n');
+    const QByteArrayList lines = readOrEmpty("/proc/sysvipc/" + table).split('\n');
     const auto fields = [](const QByteArray &line) { return line.simplified().split(' '); };
     const QByteArrayList names = fields(lines.first());
     QList<int> out;

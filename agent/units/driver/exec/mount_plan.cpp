@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/exec/mount_plan.h"
 
+#include "shared/base/string_utils.h"
 #include <QFile>
 #include <QMap>
 #include <sys/mount.h>
@@ -23,11 +24,6 @@ struct Entry {
     bool isFolder = true;
     bool isOptional = false; ///< what cannot be protected is left as it is
 };
-
-bool isBelow(const QString &path, const QString &top)
-{
-    return top == u"/" || path == top || path.startsWith(top + u'/');
-}
 
 class Planner {
 public:
@@ -222,7 +218,7 @@ private:
     {
         return std::any_of(m_entries.keyBegin(), m_entries.keyEnd(), [&](const QString &top) {
             return top != path && m_entries.value(top).effect == Effect::Hidden &&
-                   isBelow(path, top);
+                   isPathWithin(path, top);
         });
     }
 
@@ -232,7 +228,7 @@ private:
         for (auto it = m_entries.cbegin(); it != m_entries.cend(); ++it) {
             const bool isNew = it->effect == Effect::Bind || it->effect == Effect::Memory ||
                                it->effect == Effect::Devices || it->effect == Effect::Proc;
-            if (isNew && mount != it.key() && isBelow(mount, it.key()))
+            if (isNew && mount != it.key() && isPathWithin(mount, it.key()))
                 return true;
         }
         return false;
@@ -241,7 +237,7 @@ private:
     /// Where a path of the process is on the machine, until the process has gone into its root.
     QString outside(const QString &path) const
     {
-        if (m_scene.root.isEmpty() || isBelow(path, m_scene.staging))
+        if (m_scene.root.isEmpty() || isPathWithin(path, m_scene.staging))
             return path;
         return path == u"/" ? m_scene.root : m_scene.root + path;
     }
@@ -319,8 +315,8 @@ private:
     {
         QStringList out;
         for (auto it = m_entries.cbegin(); it != m_entries.cend(); ++it) {
-            if (it->effect == Effect::Bind && isBelow(it.key(), path) &&
-                isBelow(it->source, outside(path)))
+            if (it->effect == Effect::Bind && isPathWithin(it.key(), path) &&
+                isPathWithin(it->source, outside(path)))
                 out.append(it.key());
         }
         return out;
@@ -383,7 +379,7 @@ private:
     {
         const Entry *out = nullptr;
         for (auto it = m_entries.cbegin(); it != m_entries.cend(); ++it) {
-            if (isBelow(mount, it.key()))
+            if (isPathWithin(mount, it.key()))
                 out = &*it; // in order: the longest one is the last
         }
         return out;
@@ -417,7 +413,7 @@ private:
         for (const QString &mount : m_execs.isEmpty() ? QStringList() : allMounts()) {
             std::optional<bool> mayExec;
             for (auto it = m_execs.cbegin(); it != m_execs.cend(); ++it) {
-                if (isBelow(mount, it.key()))
+                if (isPathWithin(mount, it.key()))
                     mayExec = *it;
             }
             if (mayExec && !*mayExec)

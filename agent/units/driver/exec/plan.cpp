@@ -6,6 +6,7 @@
 #include "shared/formats/unitfile/environment.h"
 #include "shared/formats/unitfile/resource_values.h"
 
+#include "shared/os/files.h"
 #include <QFile>
 #include <algorithm>
 #include <fcntl.h>
@@ -188,8 +189,7 @@ void planResources(ChildPlan &plan, const ExecSettings &exec)
 /// A user namespace of somebody who is not root forbids setting groups.
 bool mayTheSetGroups()
 {
-    QFile file(QStringLiteral("/proc/self/setgroups"));
-    return !file.open(QIODevice::ReadOnly) || file.readAll().trimmed() != "deny";
+    return readOrEmpty(QStringLiteral("/proc/self/setgroups")).trimmed() != "deny";
 }
 
 void planGroups(ChildPlan &plan, const ExecSettings &exec, const std::optional<UserInfo> &user)

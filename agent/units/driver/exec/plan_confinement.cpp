@@ -2,9 +2,9 @@
 #include "agent/units/driver/activation/mount_table.h"
 #include "agent/units/driver/exec/plan.h"
 #include "agent/units/driver/exit_status.h"
-#include "agent/units/driver/proc.h"
 #include "agent/units/engine/own_folders.h"
 
+#include "shared/os/proc.h"
 #include <QFile>
 #include <QFileInfo>
 #include <cerrno>

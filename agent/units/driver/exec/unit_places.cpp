@@ -4,6 +4,8 @@
 #include "agent/units/driver/folders.h"
 #include "shared/base/log.h"
 
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
 #include <sys/stat.h>
@@ -15,9 +17,7 @@ namespace {
 
 QString makePrivate(const QString &parent, const QString &unit)
 {
-    QFile boot(QStringLiteral("/proc/sys/kernel/random/boot_id"));
-    const bool isOpen = boot.open(QIODevice::ReadOnly);
-    const QByteArray id = isOpen ? boot.readAll().trimmed().replace("-", "") : QByteArray();
+    const QByteArray id = kernelBootId().replace("-", "");
     QByteArray name = QFile::encodeName(parent) + "/systemd-private-" + id + '-' +
                       QFile::encodeName(unit) + "-XXXXXX";
     if (mkdtemp(name.data()) == nullptr)
@@ -41,9 +41,7 @@ void UnitPlaces::setHiding(const QString &folder)
     m_hiding = folder;
     QDir().mkpath(staging());
     QDir().mkpath(folder + QStringLiteral("/dir"));
-    QFile file(folder + QStringLiteral("/reg"));
-    (void)file.open(QIODevice::WriteOnly);
-    file.close();
+    ignore(overwriteFile(folder + QStringLiteral("/reg"), {}));
     for (const char *name : {"/dir", "/reg"})
         (void)chmod(QFile::encodeName(folder + QLatin1String(name)).constData(), 0);
     const QMap<QString, QByteArray> old = m_notes.open(folder + QStringLiteral("/private"));

@@ -5,7 +5,7 @@
 #include "shared/formats/unitfile/resource_values.h"
 #include "shared/formats/unitfile/words.h"
 
-#include <QCryptographicHash>
+#include "shared/base/string_utils.h"
 #include <algorithm>
 #include <array>
 #include <sched.h>
@@ -193,8 +193,7 @@ QString userOfUnit(const QString &unit)
     const QString prefix = unitfile::namePrefix(unit);
     if (isUserName(prefix))
         return prefix;
-    const QByteArray sum = QCryptographicHash::hash(prefix.toUtf8(), QCryptographicHash::Sha256);
-    return QStringLiteral("_du") + QString::fromLatin1(sum.toHex().first(16));
+    return QStringLiteral("_du") + sha256Hex(prefix.toUtf8()).first(16);
 }
 
 } // namespace

@@ -113,12 +113,6 @@ void addDevice(R &resources, const QString &value)
         resources.devices.prepend(*rule);
 }
 
-bool isWordOption(const QString &name)
-{
-    return name == u"Delegate" || name == u"DisableControllers" || name == u"DevicePolicy" ||
-           name == u"DeviceAllow";
-}
-
 } // namespace
 
 ResourceSettings defaultResources(const MachineSizes &sizes, bool isSlice)
@@ -198,11 +192,6 @@ const ResourceOption *resourceProperty(const QString &property)
             return &option;
     }
     return nullptr;
-}
-
-bool isResourceOption(const QString &name)
-{
-    return resourceOption(name) || isWordOption(name);
 }
 
 void setResource(

@@ -30,8 +30,6 @@ const ResourceOption *resourceProperty(const QString &property);
 void setResource(
     ResourceSettings &resources, const QString &name, const QString &value,
     const MachineSizes &sizes, bool isSlice);
-/// Whether setResource() knows an option.
-bool isResourceOption(const QString &name);
 
 QString toText(DevicePolicy policy);
 QString toText(OomPolicy policy);

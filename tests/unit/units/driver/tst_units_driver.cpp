@@ -8,8 +8,8 @@
 #include "agent/units/driver/folders.h"
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/output_stream.h"
-#include "agent/units/driver/proc.h"
 #include "shared/base/clock.h"
+#include "shared/os/proc.h"
 #include "tests/support/proof.h"
 
 #include <QDir>
