@@ -4,6 +4,9 @@
 #include "agent/host/cloudconfig/files.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
+#include "shared/os/files.h"
+#include "shared/os/process.h"
 #include <QFile>
 #include <QSet>
 #include <cerrno>
@@ -12,10 +15,7 @@
 #include <grp.h>
 #include <pwd.h>
 #include <shadow.h>
-#include <spawn.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 // NOLINTBEGIN(concurrency-mt-unsafe): only the program's main thread looks up accounts
 namespace qd::cloudconfig {
@@ -26,32 +26,16 @@ namespace {
 Result<void>
 runAccountTool(const QString &name, const QStringList &arguments, const QByteArray &input = {})
 {
-    const FileDescriptor standardInput(memfd_create("input", MFD_CLOEXEC));
-    if (pwrite(standardInput.get(), input.constData(), size_t(input.size()), 0) != input.size())
-        return systemFailure(name);
-    QByteArrayList words{"/usr/sbin/" + name.toLatin1()};
-    for (const QString &argument : arguments)
-        words.append(argument.toUtf8());
-    std::vector<char *> argv;
-    for (QByteArray &word : words)
-        argv.push_back(word.data());
-    argv.push_back(nullptr);
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, standardInput.get(), STDIN_FILENO);
-    pid_t child = 0;
-    const int error = posix_spawn(&child, argv[0], &actions, nullptr, argv.data(), environ);
-    posix_spawn_file_actions_destroy(&actions);
-    errno = error;
-    int status = 0;
-    if (error != 0 || TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0)
-        return systemFailure(name);
-    if (status == 0)
+    const auto ran = os::runBlocking(
+        {.arguments = QStringList{"/usr/sbin/" + name} + arguments,
+         .input = input,
+         .forwardsOutput = true});
+    if (!ran && ran.error().detail.contains("errno"))
+        return fail(errnoError(name, ran.error().detail.value("errno").toInt()));
+    QD_TRY(ran);
+    if (ran->exitCode == 0)
         return {};
-    return fail(
-        code::io, QStringLiteral("%1 failed with status %2")
-                      .arg(name)
-                      .arg(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)));
+    return fail(code::io, QStringLiteral("%1 failed with status %2").arg(name).arg(ran->exitCode));
 }
 
 bool groupExists(const QString &name)
@@ -110,7 +94,7 @@ Result<QByteArray> readAuthorizedKeys(const FileDescriptor &directory, uid_t use
         return QByteArray();
     struct stat status {};
     if (!file.isValid() || fstat(file.get(), &status) != 0)
-        return systemFailure(name);
+        return errnoFailure(name);
     const bool isPublic = (status.st_mode & S_IROTH) != 0 && status.st_nlink == 1;
     if (!S_ISREG(status.st_mode) || (status.st_uid != user && !isPublic))
         return fail(code::denied, name + QStringLiteral(" is not a regular file of the user"));
@@ -152,7 +136,7 @@ Result<void> authorizeKeys(const QString &user, const QString &setName, const QB
     const FileDescriptor directory(
         openat(home->get(), ".ssh", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     if (!directory.isValid() || (isNew && fchown(directory.get(), owner.user, owner.group) != 0))
-        return systemFailure(homePath + QStringLiteral("/.ssh"));
+        return errnoFailure(homePath + QStringLiteral("/.ssh"));
     const auto before = readAuthorizedKeys(directory, owner.user);
     if (!before)
         return fail(before.error());
@@ -198,9 +182,8 @@ Result<QByteArray> hashPassword(const QByteArray &password, const QByteArray &se
                                  ? nullptr
                                  : crypt_rn(password.constData(), salt, state.get(), sizeof *state);
     if (hash == nullptr)
-        return fail(
-            code::badInput, QStringLiteral("Invalid password or salt; expected a salt such as "
-                                           "$6$SALT, $6$rounds=N$SALT or $1$SALT"));
+        return invalid(QStringLiteral("Invalid password or salt; expected a salt such as "
+                                      "$6$SALT, $6$rounds=N$SALT or $1$SALT"));
     return QByteArray(hash);
 }
 

@@ -5,6 +5,7 @@
 #include "agent/host/cloudconfig/files.h"
 #include "shared/base/random.h"
 
+#include "shared/os/files.h"
 #include <QRegularExpression>
 
 namespace qd::cloudconfig {
@@ -66,7 +67,7 @@ Result<void> Run::hostName(const QString &name)
         return {};
     const QByteArray bytes = name.toLatin1();
     if (m_root.isEmpty() && sethostname(bytes.constData(), size_t(bytes.size())) != 0)
-        return systemFailure(QStringLiteral("Cannot set the host name"));
+        return errnoFailure(QStringLiteral("Cannot set the host name"));
     if (m_root.isEmpty())
         m_say(QStringLiteral("Set hostname to %1").arg(name));
     return file({QStringLiteral("/etc/hostname"), bytes + '\n', 0644, {}});

@@ -3,6 +3,7 @@
 
 #include "agent/host/cloudconfig/user_data.h"
 
+#include "shared/base/invalid.h"
 #include <QStringList>
 #include <algorithm>
 
@@ -12,8 +13,7 @@ namespace {
 
 tl::unexpected<Error> refuse(const QByteArray &encoding)
 {
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("content cannot be decoded as \"%1\"").arg(QString::fromUtf8(encoding)));
 }
 

@@ -4,6 +4,7 @@
 #include "agent/host/cloudconfig/content.h"
 #include "shared/base/random.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
 #include <cerrno>
@@ -29,26 +30,7 @@ bool isLinkIn(const FileDescriptor &directory, const QByteArray &name)
            S_ISLNK(status.st_mode);
 }
 
-bool writeAllTo(const FileDescriptor &file, const QByteArray &bytes)
-{
-    for (qsizetype done = 0; done < bytes.size();) {
-        const ssize_t n = write(file.get(), bytes.constData() + done, size_t(bytes.size() - done));
-        if (n < 0 && errno != EINTR)
-            return false;
-        done += n > 0 ? n : 0;
-    }
-    return true;
-}
-
 } // namespace
-
-tl::unexpected<Error> systemFailure(const QString &what)
-{
-    const int number = errno;
-    return fail(
-        number == ENOSPC || number == EDQUOT ? code::noSpace : code::io,
-        QStringLiteral("%1: %2").arg(what, qt_error_string(number)));
-}
 
 Result<FileDescriptor>
 openDirectory(const QString &root, const QString &path, MissingDirectories missing)
@@ -59,7 +41,7 @@ openDirectory(const QString &root, const QString &path, MissingDirectories missi
         QDir().mkpath(root);
     FileDescriptor directory(open(QFile::encodeName(root + u'/').constData(), flags));
     if (!directory.isValid())
-        return systemFailure(root + u'/');
+        return errnoFailure(root + u'/');
     QString walked = root;
     for (const QString &part : cleaned(path).split(u'/', Qt::SkipEmptyParts)) {
         walked += u'/' + part;
@@ -70,11 +52,11 @@ openDirectory(const QString &root, const QString &path, MissingDirectories missi
                 code::denied,
                 walked + QStringLiteral(": refusing a symbolic link that a user can change"));
         if (creates && mkdirat(directory.get(), name.constData(), 0755) != 0 && errno != EEXIST)
-            return systemFailure(walked);
+            return errnoFailure(walked);
         const int next =
             openat(directory.get(), name.constData(), flags | (mayFollow ? 0 : O_NOFOLLOW));
         if (next < 0)
-            return systemFailure(walked);
+            return errnoFailure(walked);
         directory = FileDescriptor(next);
     }
     return directory;
@@ -89,11 +71,11 @@ Result<void> replaceFileIn(
     const FileDescriptor file(
         openat(parent, temporary.constData(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!file.isValid())
-        return systemFailure(name);
-    if (!writeAllTo(file, content) || fchown(file.get(), owner.user, owner.group) != 0 ||
+        return errnoFailure(name);
+    if (!writeAll(file.get(), content) || fchown(file.get(), owner.user, owner.group) != 0 ||
         fchmod(file.get(), mode_t(mode)) != 0 || fsync(file.get()) != 0 ||
         renameat(parent, temporary.constData(), parent, QFile::encodeName(name).constData()) != 0) {
-        auto failure = systemFailure(name);
+        auto failure = errnoFailure(name);
         unlinkat(parent, temporary.constData(), 0);
         return failure;
     }

@@ -7,9 +7,6 @@
 /// Writes files as root into directories that other users may control.
 namespace qd::cloudconfig {
 
-/// The error for errno, as "`what`: reason".
-tl::unexpected<Error> systemFailure(const QString &what);
-
 enum class MissingDirectories { Create, Fail };
 
 /// Opens `path` below `root`. Follows a symbolic link only in a directory that no other user can

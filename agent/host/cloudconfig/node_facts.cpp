@@ -4,6 +4,7 @@
 #include "shared/formats/unitfile/specifier.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
 #include <QDir>
 #include <QFileInfo>
 #include <QSysInfo>
@@ -77,8 +78,7 @@ Result<QMap<QString, QString>> localNodeMetadata(const QString &machineId)
         return fail(text.error());
     for (const QString &pair : text->split(u',', Qt::SkipEmptyParts)) {
         if (pair.indexOf(u'=') <= 0)
-            return fail(
-                code::badInput, QStringLiteral("\"%1\" is not of the form key=value").arg(pair));
+            return invalid(QStringLiteral("\"%1\" is not of the form key=value").arg(pair));
         metadata.insert(pair.section(u'=', 0, 0).trimmed(), pair.section(u'=', 1).trimmed());
     }
     return metadata;

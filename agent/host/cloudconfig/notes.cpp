@@ -3,8 +3,8 @@
 
 #include "agent/host/cloudconfig/schema.h"
 
+#include "shared/base/string_utils.h"
 #include <QHash>
-#include <QRegularExpression>
 
 namespace qd::cloudconfig {
 
@@ -33,19 +33,12 @@ void warnAt(QList<Finding> &out, const YamlNode &node, const QString &message)
     out.append({node.line, Finding::Kind::Warning, message});
 }
 
-bool matchesWhole(const char *pattern, const QString &text)
-{
-    return QRegularExpression(QRegularExpression::anchoredPattern(QString::fromLatin1(pattern)))
-        .match(text)
-        .hasMatch();
-}
-
 /// Whether these endpoints mean the node's own store, which the agent uses anyway.
 bool isOwnStore(const QByteArray &endpoints)
 {
     return matchesWhole(
-        R"(((https?://)?(localhost|127\.0\.0\.1):(2379|4001)/?,? *)+)",
-        QString::fromUtf8(endpoints));
+        QString::fromUtf8(endpoints),
+        R"(((https?://)?(localhost|127\.0\.0\.1):(2379|4001)/?,? *)+)");
 }
 
 bool writesWorkerToken(const YamlNode *files)
@@ -64,7 +57,7 @@ void noteServiceKeys(const YamlNode &root, bool isLocalNode, QList<Finding> &out
         if (section == nullptr || section->kind != YamlNode::Kind::Map)
             continue;
         const QString sectionName = QString::fromLatin1(name);
-        if (isLocalNode && matchesWhole("etcd2?|fleet", sectionName)) {
+        if (isLocalNode && matchesWhole(sectionName, "etcd2?|fleet")) {
             const bool hasMetadata = sectionName == u"fleet" && child(section, "metadata");
             if (section->keys.size() > int(hasMetadata))
                 warnAt(
@@ -79,7 +72,7 @@ void noteServiceKeys(const YamlNode &root, bool isLocalNode, QList<Finding> &out
                 isOwnStore(value->text))
                 continue;
             for (const IneffectiveKeys &rule : kIneffectiveKeys) {
-                if (matchesWhole(rule.section, sectionName) && matchesWhole(rule.keys, field.key))
+                if (matchesWhole(sectionName, rule.section) && matchesWhole(field.key, rule.keys))
                     warnAt(
                         out, *value,
                         QStringLiteral("\"%1.%2\" is not supported: %3")

@@ -3,6 +3,7 @@
 
 #include "shared/options/go_parser.h"
 
+#include "shared/base/invalid.h"
 #include <QRegularExpression>
 
 namespace qd::cloudconfig {
@@ -18,9 +19,7 @@ struct Flag {
 Result<void> setSwitch(bool &target, const QString &value)
 {
     if (value != QLatin1String("true") && value != QLatin1String("false"))
-        return fail(
-            code::badInput,
-            QStringLiteral("invalid value \"%1\"; expected true or false").arg(value));
+        return invalid(QStringLiteral("invalid value \"%1\"; expected true or false").arg(value));
     target = value == QLatin1String("true");
     return {};
 }
@@ -28,7 +27,7 @@ Result<void> setSwitch(bool &target, const QString &value)
 Result<void> setText(QString &target, const QString &value)
 {
     if (value.isEmpty())
-        return fail(code::badInput, QStringLiteral("the value is empty"));
+        return invalid(QStringLiteral("the value is empty"));
     target = value;
     return {};
 }
@@ -48,7 +47,7 @@ Result<void> setOption(CloudinitOptions &options, const QString &value)
 Result<void> setKeySet(CloudinitOptions &options, const QString &value)
 {
     if (!QRegularExpression(QStringLiteral("^[A-Za-z0-9_.-]+\\z")).match(value).hasMatch())
-        return fail(code::badInput, QStringLiteral("expected letters, digits, '_', '.' and '-'"));
+        return invalid(QStringLiteral("expected letters, digits, '_', '.' and '-'"));
     return setText(options.keySet, value);
 }
 
@@ -88,7 +87,7 @@ const QMap<QString, Flag> &flags()
               bool good = false;
               o.patienceMs = qint64(v.toUInt(&good)) * 1000;
               return good ? Result<void>()
-                          : fail(code::badInput, QStringLiteral("\"%1\" is not a number").arg(v));
+                          : invalid(QStringLiteral("\"%1\" is not a number").arg(v));
           }}},
         {QStringLiteral("root"),
          {"DIR", "write files under this directory, for inspection",
@@ -109,14 +108,13 @@ Result<void> checkSource(const CloudinitOptions &options)
     if (options.help || options.version || modes == 1)
         return {};
     if (options.sources.contains(Source::Kind::File) && options.sources.contains(Source::Kind::Url))
-        return fail(code::badInput, QStringLiteral("-from-file and -from-url cannot be combined"));
+        return invalid(QStringLiteral("-from-file and -from-url cannot be combined"));
     if (modes > 1)
-        return fail(code::badInput, QStringLiteral("Provide only one source or password flag"));
-    return fail(
-        code::badInput,
+        return invalid(QStringLiteral("Provide only one source or password flag"));
+    return invalid(
         QStringLiteral("Provide at least one of -from-file, -from-url, -from-configdrive, "
                        "-from-ec2-metadata, -from-proc-cmdline, -boot\n") +
-            cloudinitHelp());
+        cloudinitHelp());
 }
 
 } // namespace
@@ -131,16 +129,13 @@ Result<CloudinitOptions> parseCloudinitOptions(const QStringList &words)
     for (options::GoParser parser(words); !parser.atEnd();) {
         const options::Token token = parser.next(specs);
         if (token.kind == Kind::UnknownOption)
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("flag provided but not defined: -%1\n").arg(token.name) +
-                    cloudinitHelp());
+                cloudinitHelp());
         if (token.kind == Kind::MissingValue)
-            return fail(
-                code::badInput, QStringLiteral("flag needs an argument: -%1").arg(token.name));
+            return invalid(QStringLiteral("flag needs an argument: -%1").arg(token.name));
         if (token.kind != Kind::Option)
-            return fail(
-                code::badInput, QStringLiteral("unexpected argument \"%1\"").arg(token.text));
+            return invalid(QStringLiteral("unexpected argument \"%1\"").arg(token.text));
         if (const auto good = flags().value(token.name).apply(options, token.value); !good)
             return fail(good.error().during(QStringLiteral("-") + token.name));
     }

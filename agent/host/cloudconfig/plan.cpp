@@ -7,6 +7,7 @@
 #include "agent/host/cloudconfig/unit_notes.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
 #include <QRegularExpression>
 
 namespace qd::cloudconfig {
@@ -247,8 +248,7 @@ Result<void> Planner::addFile(const YamlNode &item, qsizetype at)
     const QString name = QStringLiteral("write_files[%1]").arg(at);
     const QString path = QString::fromUtf8(text(item, "path"));
     if (!path.startsWith(u'/'))
-        return fail(
-            code::badInput, QStringLiteral("%1: the path \"%2\" is not absolute").arg(name, path));
+        return invalid(QStringLiteral("%1: the path \"%2\" is not absolute").arg(name, path));
     const auto content = decoded(text(item, "content"), text(item, "encoding"));
     if (!content)
         return fail(content.error().during(name + QStringLiteral(": ") + path));
@@ -258,8 +258,7 @@ Result<void> Planner::addFile(const YamlNode &item, qsizetype at)
     if (!mode.isEmpty())
         file.mode = mode.toInt(&good, 8);
     if (!good || file.mode < 0 || file.mode > 07777)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("%1: %2: invalid value %3").arg(name, path, QString::fromUtf8(mode)));
     if (file.content.isEmpty() && isUnitFilePath(path))
         warn(item.line, path + QStringLiteral(" is empty, which masks the unit"));
@@ -294,7 +293,7 @@ Result<void> Planner::addHosts(const YamlNode *value)
     if (value == nullptr || value->kind == Kind::Nothing)
         return {};
     if (value->text != "localhost")
-        return fail(code::badInput, QStringLiteral("Invalid option to manage_etc_hosts"));
+        return invalid(QStringLiteral("Invalid option to manage_etc_hosts"));
     // Both names: the real tool writes the node's alone, the book says localhost.
     const QString name = m_plan.hostName.isEmpty() ? m_facts.hostName : m_plan.hostName;
     m_plan.files.append(
@@ -330,7 +329,7 @@ Result<void> Planner::addFlannel(const YamlNode *flannel)
     QByteArray content;
     for (auto it = variables.cbegin(); it != variables.cend(); ++it) {
         if (it->trimmed().contains('\n'))
-            return fail(code::badInput, it.key() + QStringLiteral(" must be a single line"));
+            return invalid(it.key() + QStringLiteral(" must be a single line"));
         content += it.key().toUtf8() + '=' + it->trimmed() + '\n';
     }
     if (!content.isEmpty())
@@ -360,8 +359,7 @@ Result<void> Planner::addUnit(const YamlNode &source, qsizetype at)
         return {};
     }
     if (unit.name.contains(u'/'))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("units[%1]: invalid unit name \"%2\"").arg(at).arg(unit.name));
     const YamlNode *const content = source.find(QStringLiteral("content"));
     // An empty unit file would mask the unit.
@@ -511,7 +509,7 @@ Result<Plan> planOf(const YamlNode &root, const NodeFacts &facts)
     const QList<Finding> findings = validateTree(root);
     for (const Finding &finding : findings) {
         if (finding.kind == Finding::Kind::Error)
-            return fail(code::badInput, finding.text());
+            return invalid(finding.text());
     }
     auto plan = Planner(facts).plan(root);
     if (!plan)
@@ -528,14 +526,13 @@ Result<Plan> planUserData(const QByteArray &userData, const NodeFacts &facts)
         return fail(text.error());
     const UserDataKind kind = kindOf(*text);
     if (kind == UserDataKind::Unknown)
-        return fail(code::badInput, validate(*text).first().text());
+        return invalid(validate(*text).first().text());
     if (kind == UserDataKind::Ignition)
         return Plan{.remarks = {QStringLiteral("An Ignition config is not applied")}};
     const QByteArray document = substituted(*text, facts.addresses);
     auto tree = readYaml(kind == UserDataKind::CloudConfig ? document : QByteArray());
     if (!tree)
-        return fail(
-            code::badInput,
+        return invalid(
             Finding{tree.error().line, Finding::Kind::Error, tree.error().text()}.text());
     if (tree->kind == Kind::Nothing)
         tree->kind = Kind::Map;

@@ -4,6 +4,8 @@
 #include "agent/host/cloudconfig/node_facts.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
+#include "shared/net/http/network_reply.h"
 #include <QElapsedTimer>
 #include <QFileInfo>
 #include <QNetworkProxy>
@@ -20,63 +22,34 @@ constexpr int kTokenRequestMs = 5'000;
 constexpr qint64 kLongestPauseMs = 30'000;
 constexpr qsizetype kMaxMetadataValueBytes = 64 << 10;
 
-QString failureOf(const QNetworkReply &reply)
+QString failureOf(const http::FinishedReply &reply)
 {
-    const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-    if (status >= 300)
-        return QStringLiteral("HTTP %1 %2")
-            .arg(status)
-            .arg(reply.attribute(QNetworkRequest::HttpReasonPhraseAttribute).toString());
-    if (reply.error() == QNetworkReply::OperationCanceledError)
+    if (reply.status >= 300)
+        return reply.statusText;
+    if (reply.error == QNetworkReply::OperationCanceledError)
         return QStringLiteral("timed out after %1 s without data").arg(kTransferMs / 1000);
-    return reply.errorString();
+    return reply.errorText;
 }
-
-using BodyHandler = std::function<void(const Result<QByteArray> &)>;
 
 /// code::notFound for HTTP 404, code::limit above `maxBytes`, otherwise code::unreachable.
-void readBody(QNetworkReply *reply, qsizetype maxBytes, const BodyHandler &done)
-{
-    const QString action = QStringLiteral("Cannot download %1").arg(reply->url().toDisplayString());
-    reply->setReadBufferSize(maxBytes);
-    const auto body = std::make_shared<QByteArray>();
-    const auto receive = [reply, body, maxBytes] {
-        if (reply->isOpen())
-            *body +=
-                reply->read(std::min<qint64>(reply->bytesAvailable(), maxBytes + 1 - body->size()));
-        const qint64 announced = reply->header(QNetworkRequest::ContentLengthHeader).toLongLong();
-        return std::max<qint64>(body->size(), announced) <= maxBytes;
-    };
-    QObject::connect(reply, &QNetworkReply::readyRead, reply, [reply, receive] {
-        if (!receive())
-            reply->abort();
-    });
-    const auto finish = [reply, body, maxBytes, action, receive, done] {
-        reply->deleteLater();
-        if (!receive())
-            return done(fail(sizeLimitError(maxBytes).during(action)));
-        const int status = reply->attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-        if (reply->error() == QNetworkReply::NoError && status < 300)
-            return done(*body);
-        const QString errorCode = status == 404 ? code::notFound : code::unreachable;
-        done(fail(Error{errorCode, failureOf(*reply), {}, nullptr}.during(action)));
-    };
-    // Queued, because the task may destroy the reply when it resumes.
-    QObject::connect(reply, &QNetworkReply::finished, reply, finish, Qt::QueuedConnection);
-}
-
 Task<QByteArray> bodyOf(QNetworkReply *reply, qsizetype maxBytes)
 {
-    return fromCallback<QByteArray>(
-        [reply, maxBytes](const auto &done) { readBody(reply, maxBytes, done); });
+    const QString action = QStringLiteral("Cannot download %1").arg(reply->url().toDisplayString());
+    QD_CO_TRY_ASSIGN(finished, co_await http::readReply(reply, maxBytes));
+    if (finished->isTooLarge)
+        co_return fail(sizeLimitError(maxBytes).during(action));
+    if (finished->error == QNetworkReply::NoError && finished->status < 300)
+        co_return finished->body;
+    const Error error{
+        finished->status == 404 ? code::notFound : code::unreachable, failureOf(*finished)};
+    co_return fail(error.during(action));
 }
 
 Result<QNetworkRequest> requestFor(const QString &text)
 {
     const QUrl url(text);
     if (!url.isValid() || !QNetworkAccessManager().supportedSchemes().contains(url.scheme()))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid URL \"%1\"; expected http://HOST/PATH or https://HOST/PATH")
                 .arg(text));
     QNetworkRequest request(url);
@@ -220,8 +193,7 @@ Task<Fetched> fetchOnce(Source source)
     const bool isUrl = source.kind == Source::Kind::Url;
     const QString url = isUrl ? source.location : urlOnCommandLine(source.location);
     if (url.isEmpty())
-        co_return fail(
-            code::badInput, QStringLiteral("The kernel command line has no cloud-config-url"));
+        co_return invalid(QStringLiteral("The kernel command line has no cloud-config-url"));
     co_return co_await fetchUrl(&network, url);
 }
 

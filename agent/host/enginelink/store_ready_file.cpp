@@ -3,10 +3,10 @@
 
 #include "shared/base/log.h"
 
+#include "agent/store/client/operations.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
-#include <QPointer>
 #include <QTimer>
 #include <memory>
 
@@ -14,7 +14,6 @@ namespace qd::enginelink {
 
 namespace {
 
-constexpr int kKeyNotFound = 100;
 constexpr int kProbeRetryMs = 250;
 
 class StoreReadyFile : public QObject {
@@ -34,20 +33,14 @@ public:
 private:
     void probe()
     {
-        store::GetRequest request;
-        request.key = QStringLiteral("/_ready"); // need not exist
-        request.quorum = true;
-        m_store.get(request, [self = QPointer(this)](const Result<store::Event> &event) {
-            if (!self)
-                return;
+        const QString key = QStringLiteral("/_ready"); // need not exist
+        store::quorumGet(m_store, key).spawn(this, [this](const Result<store::Event> &event) {
             // A worker is refused the key, but only after a quorum has responded.
-            self->m_storeServes = event ||
-                                  event.error().code == store::etcdErrorCode(kKeyNotFound) ||
-                                  event.error().code == code::denied;
-            if (self->m_storeServes)
-                self->createIfReady();
+            m_storeServes = isOkOrKeyNotFound(event) || event.error().code == code::denied;
+            if (m_storeServes)
+                createIfReady();
             else
-                QTimer::singleShot(kProbeRetryMs, self.data(), &StoreReadyFile::probe);
+                QTimer::singleShot(kProbeRetryMs, this, &StoreReadyFile::probe);
         });
     }
 

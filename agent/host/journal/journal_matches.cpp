@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/journal/journal_matches.h"
 
+#include "shared/base/invalid.h"
 #include <QFile>
 #include <QFileInfo>
 #include <QRegularExpression>
@@ -213,20 +214,16 @@ Result<void> checkQuery(const JournalQuery &query)
     static const QRegularExpression boot(QStringLiteral("^([0-9a-f]{32})?([+-]?[0-9]{1,9})?$"));
     for (const QString &unit : query.units) {
         if (unit.isEmpty() || unit.contains(QChar::Null) || unit.size() > 256)
-            return fail(code::badInput, QStringLiteral("Invalid unit name %1").arg(unit));
+            return invalid(QStringLiteral("Invalid unit name %1").arg(unit));
     }
     for (const QString &one : query.matches) {
         if (!match.match(one).hasMatch())
-            return fail(
-                code::badInput,
-                QStringLiteral("Invalid match \"%1\"; expected FIELD=value.").arg(one));
+            return invalid(QStringLiteral("Invalid match \"%1\"; expected FIELD=value.").arg(one));
     }
     if (!query.invocationId.isEmpty() && !isId(query.invocationId))
-        return fail(
-            code::badInput, QStringLiteral("Invalid invocation ID; expected 32 hex digits"));
+        return invalid(QStringLiteral("Invalid invocation ID; expected 32 hex digits"));
     if (!boot.match(query.boot).hasMatch())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral(
                 "Invalid boot \"%1\"; expected a boot ID or an offset from the last boot (0).")
                 .arg(query.boot));

@@ -5,8 +5,8 @@
 #include "agent/host/systemd/systemd1_wire.h"
 #include "shared/formats/codec/codec.h"
 
+#include "shared/base/json_text.h"
 #include <QDBusUnixFileDescriptor>
-#include <QJsonDocument>
 #include <cstdlib>
 #include <fcntl.h>
 #include <unistd.h>
@@ -211,7 +211,7 @@ void CommandRun::end(const QVariantMap &properties)
 
 void CommandRun::tell(const UnitRunNews &news)
 {
-    m_stream->write(QJsonDocument(codec::toJson(news)).toJson(QJsonDocument::Compact) + '\n');
+    m_stream->write(compactJson(codec::toJson(news)) + '\n');
 }
 
 /// What was told is on its way; when it has gone, the stream is over, and so is this.

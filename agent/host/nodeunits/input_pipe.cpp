@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/nodeunits/input_pipe.h"
 
+#include "shared/os/terminal.h"
 #include <QtEndian>
 #include <cerrno>
 #include <csignal>
 #include <fcntl.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace qd::nodeunits {
@@ -100,10 +100,8 @@ void InputPipe::unpack()
 
 void InputPipe::resize(const char *size) const
 {
-    winsize window{};
-    window.ws_row = qFromBigEndian<quint16>(size);
-    window.ws_col = qFromBigEndian<quint16>(size + sizeof(quint16));
-    (void)ioctl(m_write, TIOCSWINSZ, &window);
+    const int rows = qFromBigEndian<quint16>(size);
+    setWindowSize(m_write, {qFromBigEndian<quint16>(size + sizeof(quint16)), rows});
 }
 
 void InputPipe::write()

@@ -10,6 +10,7 @@
 #include "agent/host/systemd/private_files.h"
 #include "shared/formats/unitfile/unit_name.h"
 
+#include "shared/base/invalid.h"
 #include <QFile>
 #include <QStandardPaths>
 #include <QUuid>
@@ -317,8 +318,7 @@ void NodeUnitMethods::save(const rpc::CallOf<api::kNodeUnitSave> &call)
     const auto engine = bus();
     const QString unit = call->name;
     if (!unitfile::isValidName(unit))
-        return call.reply(
-            fail(code::badInput, QStringLiteral("Invalid unit name \"%1\".").arg(unit)));
+        return call.reply(invalid(QStringLiteral("Invalid unit name \"%1\".").arg(unit)));
     withFolder(engine, call.raw(), [engine, unit, call](const QString &folder) {
         readProperties(
             engine, unit, [engine, unit, call, folder](const Result<QVariantMap> &properties) {

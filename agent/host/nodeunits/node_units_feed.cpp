@@ -23,21 +23,18 @@ NodeUnitsFeed::NodeUnitsFeed(EngineBus::Setup setup, const Clock &clock)
     , m_clock(clock)
     , m_units(&NodeUnit::name)
     , m_jobs(&NodeJob::id)
+    , m_jobsChanged([this] { readJobs(); }, kGatherMs)
+    , m_filesChanged([this] { readFiles(); }, kGatherMs)
+    , m_unitsNew([this] { nextDetails(); }, kGatherMs)
+    , m_readAgain(
+          [this] {
+              if (m_bus.isOpen())
+                  readAll();
+          },
+          kReadAgainMs)
 {
-    for (QTimer *timer : {&m_jobsChanged, &m_filesChanged, &m_unitsNew, &m_readAgain}) {
-        timer->setSingleShot(true);
-        timer->setInterval(kGatherMs);
-    }
-    m_readAgain.setInterval(kReadAgainMs);
     m_mounts.start(kMountsMs);
     connect(&m_mounts, &QTimer::timeout, this, &NodeUnitsFeed::measureMounts);
-    connect(&m_unitsNew, &QTimer::timeout, this, &NodeUnitsFeed::nextDetails);
-    connect(&m_readAgain, &QTimer::timeout, this, [this] {
-        if (m_bus.isOpen())
-            readAll();
-    });
-    connect(&m_jobsChanged, &QTimer::timeout, this, &NodeUnitsFeed::readJobs);
-    connect(&m_filesChanged, &QTimer::timeout, this, &NodeUnitsFeed::readFiles);
     connect(&m_bus, &EngineBus::connected, this, &NodeUnitsFeed::readAll);
     connect(&m_bus, &EngineBus::lost, this, [this] {
         m_rows.clear();
@@ -54,10 +51,7 @@ NodeUnitsFeed::NodeUnitsFeed(EngineBus::Setup setup, const Clock &clock)
     connect(&m_bus, &EngineBus::unitNew, this, &NodeUnitsFeed::wantDetails);
     connect(&m_bus, &EngineBus::unitRemoved, this, &NodeUnitsFeed::forget);
     connect(&m_bus, &EngineBus::changed, this, &NodeUnitsFeed::takeChange);
-    connect(&m_bus, &EngineBus::jobNew, this, [this] {
-        if (!m_jobsChanged.isActive())
-            m_jobsChanged.start();
-    });
+    connect(&m_bus, &EngineBus::jobNew, this, [this] { m_jobsChanged.schedule(); });
     connect(&m_bus, &EngineBus::jobRemoved, this, &NodeUnitsFeed::jobEnded);
     connect(&m_bus, &EngineBus::filesChanged, &m_filesChanged, [this] { m_filesChanged.start(); });
     connect(&m_bus, &EngineBus::reloaded, this, &NodeUnitsFeed::readAll);
@@ -252,8 +246,7 @@ void NodeUnitsFeed::wantDetails(const QString &unit)
 {
     m_wanted.insert(unit);
     socketChanged(unit);
-    if (!m_unitsNew.isActive())
-        m_unitsNew.start();
+    m_unitsNew.schedule();
 }
 
 /// A connection of a socket with Accept=yes has come or gone as an instance of its service; the
@@ -266,8 +259,7 @@ void NodeUnitsFeed::socketChanged(const QString &connection)
     if (!m_rows.contains(socket))
         return;
     m_wanted.insert(socket);
-    if (!m_unitsNew.isActive())
-        m_unitsNew.start();
+    m_unitsNew.schedule();
 }
 
 void NodeUnitsFeed::measureMounts()

@@ -4,6 +4,7 @@
 #include "agent/host/nodeunits/engine_rows.h"
 #include "agent/host/systemd/engine_bus.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/collection.h"
 
 namespace qd::nodeunits {
@@ -55,12 +56,12 @@ private:
         m_asked;            ///< units whose details are under way, with the question's number
     QSet<QString> m_unread; ///< units whose first details have not come yet
     quint64 m_questions = 0;
-    int m_asking = 0;     ///< calls for details that are not answered
-    QTimer m_jobsChanged; ///< jobs come in flocks: they are looked at together
-    QTimer m_filesChanged;
-    QTimer m_unitsNew;  ///< many a new unit is gone again at once
-    QTimer m_readAgain; ///< after a read that failed
-    QTimer m_mounts;    ///< how full they are is told by nobody
+    int m_asking = 0;              ///< calls for details that are not answered
+    SingleShotTimer m_jobsChanged; ///< jobs come in flocks: they are looked at together
+    SingleShotTimer m_filesChanged;
+    SingleShotTimer m_unitsNew;  ///< many a new unit is gone again at once
+    SingleShotTimer m_readAgain; ///< after a read that failed
+    QTimer m_mounts;             ///< how full they are is told by nobody
     QList<Ready> m_waiting;
     bool m_isListed = false; ///< units and jobs have come
     bool m_isReady = false;

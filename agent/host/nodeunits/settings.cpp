@@ -12,6 +12,7 @@
 #include "shared/formats/unitfile/unit_name.h"
 #include "shared/formats/unitfile/values.h"
 
+#include "shared/base/invalid.h"
 #include <limits>
 
 namespace qd::nodeunits {
@@ -225,14 +226,12 @@ Result<QList<Setting>> settingsOf(const QString &unit, const QString &line)
     const QString name = line.left(qMax(qsizetype(0), equals)).trimmed();
     const QString text = line.mid(equals + 1).trimmed();
     if (name.isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid property assignment \"%1\"; expected NAME=VALUE.").arg(line));
     const auto kind = kindOf(unit, name);
     if (!kind)
-        return fail(
-            code::badInput, QStringLiteral("Unknown property \"%2\" for a %1 unit.")
-                                .arg(unitfile::nameType(unit), name));
+        return invalid(QStringLiteral("Unknown property \"%2\" for a %1 unit.")
+                           .arg(unitfile::nameType(unit), name));
     if (name == u"TimeoutSec" && unitfile::nameType(unit) == u"service") // two in one
         return settingsOf(
             unit, QStringList{
@@ -240,11 +239,10 @@ Result<QList<Setting>> settingsOf(const QString &unit, const QString &line)
                       QStringLiteral("TimeoutStopSec=") + text});
     const auto settings = read(name, *kind, text);
     if (!settings)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("%1 can be set only in a unit file; use systemctl edit.").arg(name));
     if (!*settings)
-        return fail(code::badInput, QStringLiteral("Invalid value \"%1\" for %2.").arg(text, name));
+        return invalid(QStringLiteral("Invalid value \"%1\" for %2.").arg(text, name));
     return **settings;
 }
 

@@ -5,6 +5,7 @@
 #include "agent/host/systemd/systemd1_wire.h"
 #include "shared/formats/unitfile/unit_name.h"
 
+#include "shared/base/invalid.h"
 #include <QFile>
 #include <QStandardPaths>
 #include <QUuid>
@@ -42,8 +43,7 @@ void ShellMethod::open(const rpc::CallOf<api::kNodeShell> &call)
     if (call->unit.isEmpty())
         return start(call, std::nullopt);
     if (!unitfile::isValidName(call->unit) || !call->unit.endsWith(QLatin1String(".service")))
-        return call.reply(fail(
-            code::badInput,
+        return call.reply(invalid(
             QStringLiteral("Cannot open a shell in \"%1\": it is not a service.").arg(call->unit)));
     auto *const bus = new EngineBus(m_engine, this);
     if (!bus->open()) {

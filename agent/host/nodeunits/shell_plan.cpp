@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/nodeunits/shell_plan.h"
 
+#include "shared/base/invalid.h"
 #include <QRegularExpression>
 
 namespace qd::nodeunits {
@@ -16,19 +17,14 @@ Result<void> checkShell(const api::NodeShell &request)
 {
     const auto isSize = [](int size) { return size >= 1 && size <= kMaxShellSize; };
     if (!isSize(request.columns) || !isSize(request.rows))
-        return fail(
-            code::badInput,
-            QStringLiteral("Invalid terminal size; expected 1 to %1 columns and rows.")
-                .arg(kMaxShellSize));
+        return invalid(QStringLiteral("Invalid terminal size; expected 1 to %1 columns and rows.")
+                           .arg(kMaxShellSize));
     if (!isPlainName(request.terminalType))
-        return fail(
-            code::badInput,
-            QStringLiteral("Invalid terminal type \"%1\".").arg(request.terminalType));
+        return invalid(QStringLiteral("Invalid terminal type \"%1\".").arg(request.terminalType));
     if (!request.user.isEmpty() && !isPlainName(request.user))
-        return fail(code::badInput, QStringLiteral("Invalid user name \"%1\".").arg(request.user));
+        return invalid(QStringLiteral("Invalid user name \"%1\".").arg(request.user));
     if (!request.user.isEmpty() && !request.unit.isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("A shell in a unit runs as that unit's user; omit the user."));
     return {};
 }

@@ -4,6 +4,8 @@
 #include "agent/host/nodeunits/engine_rows.h"
 #include "shared/formats/unitfile/values.h"
 
+#include "shared/base/invalid.h"
+#include "shared/os/file_descriptor.h"
 #include <algorithm>
 #include <cerrno>
 #include <sys/syscall.h>
@@ -20,22 +22,16 @@ public:
         : m_fd(int(syscall(SYS_pidfd_open, pid_t(pid), 0)))
     {
     }
-    ~HeldProcess()
-    {
-        if (m_fd >= 0)
-            close(m_fd);
-    }
-    Q_DISABLE_COPY_MOVE(HeldProcess)
     /// 0, or errno.
     int send(int signal) const
     {
-        if (m_fd < 0)
+        if (!m_fd.isValid())
             return ESRCH;
-        return syscall(SYS_pidfd_send_signal, m_fd, signal, nullptr, 0) == 0 ? 0 : errno;
+        return syscall(SYS_pidfd_send_signal, m_fd.get(), signal, nullptr, 0) == 0 ? 0 : errno;
     }
 
 private:
-    int m_fd;
+    FileDescriptor m_fd;
 };
 
 Result<void> sentTo(quint32 pid, int problem)
@@ -83,8 +79,7 @@ void kill(
     const auto signal =
         unitfile::parseSignal(what.signal.isEmpty() ? QStringLiteral("TERM") : what.signal);
     if (!signal)
-        return done(
-            fail(code::badInput, QStringLiteral("Unknown signal \"%1\".").arg(what.signal)));
+        return done(invalid(QStringLiteral("Unknown signal \"%1\".").arg(what.signal)));
     if (what.pid != 0)
         return killOne(bus, what, *signal, done);
     const QString whom = what.whom.isEmpty() ? QStringLiteral("all") : what.whom;

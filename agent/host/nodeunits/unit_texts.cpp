@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/nodeunits/unit_texts.h"
 
-#include <QCryptographicHash>
+#include "shared/base/string_utils.h"
 #include <QDir>
 #include <QFileInfo>
 #include <QTemporaryFile>
@@ -16,11 +16,6 @@ namespace qd::nodeunits {
 namespace {
 
 constexpr qint64 kMostBytes = 256 * 1024;
-
-QString sumOf(const QByteArray &bytes)
-{
-    return QString::fromLatin1(QCryptographicHash::hash(bytes, QCryptographicHash::Sha256).toHex());
-}
 
 tl::unexpected<Error> cannot(const char *what, const QString &path, const QString &why)
 {
@@ -99,7 +94,7 @@ Result<UnitText> readText(const QString &path)
     const QByteArray bytes = file.read(kMostBytes + 1);
     if (bytes.size() > kMostBytes)
         return fail(code::limit, QStringLiteral("%1 is larger than 256 KiB.").arg(path));
-    return UnitText{path, QString::fromUtf8(bytes), sumOf(bytes)};
+    return UnitText{path, QString::fromUtf8(bytes), sha256Hex(bytes)};
 }
 
 Result<QList<UnitText>> readTexts(const QVariantMap &properties)

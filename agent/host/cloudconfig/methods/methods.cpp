@@ -10,6 +10,7 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
 #include <QDir>
 #include <QScopeGuard>
 
@@ -43,7 +44,7 @@ Result<api::StoredCloudConfig> readStored()
     if (!text)
         return fail(text.error());
     if (firstNonUtf8Line(*text) != 0)
-        return fail(code::badInput, kUserDataPath + QStringLiteral(" is not UTF-8 text"));
+        return invalid(kUserDataPath + QStringLiteral(" is not UTF-8 text"));
     return api::StoredCloudConfig{kUserDataPath, QString::fromUtf8(*text)};
 }
 
@@ -53,8 +54,7 @@ Result<void> validateAndStore(const QByteArray &text, const QString &nodeName)
     if (!checked)
         return fail(checked.error());
     if (const api::CloudConfigFinding *const error = firstError(*checked))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid user data: line %1: %2").arg(error->line).arg(error->message));
     return replaceFile({}, kUserDataPath, text, 0600);
 }
