@@ -9,6 +9,7 @@
 #include "shared/base/endpoint.h"
 #include "shared/options/gnu_parser.h"
 
+#include "shared/base/invalid.h"
 #include <QDir>
 #include <QFile>
 #include <QHostAddress>
@@ -212,20 +213,18 @@ Result<NetworkSettings> requestedNetwork(const LocalOptions &options)
     if (!options.network.isEmpty())
         settings->isOwn = options.network == u"own";
     if (!settings->isOwn && !(options.tools + options.hostPorts).isEmpty())
-        return fail(code::badInput, QStringLiteral("--tools and --host-ports need --network own"));
+        return invalid(QStringLiteral("--tools and --host-ports need --network own"));
     if (!settings->isOwn && !options.cloudConfig.isEmpty())
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("--cloud-config needs --network own: on a shared network it would "
                            "change this machine's files, users and interfaces"));
     if (!options.tools.isEmpty())
         settings->tools = options.tools == u"none" ? QString() : QDir(options.tools).absolutePath();
     if (settings->isOwn && !settings->tools.isEmpty() &&
         !QFileInfo(settings->tools + "/usr").isDir())
-        return fail(
-            code::badInput, QStringLiteral("%1 contains no usr directory; pass --tools with a "
-                                           "directory of unpacked packages, or --tools none")
-                                .arg(settings->tools));
+        return invalid(QStringLiteral("%1 contains no usr directory; pass --tools with a "
+                                      "directory of unpacked packages, or --tools none")
+                           .arg(settings->tools));
     if (!options.hostPorts.isEmpty()) {
         const auto ports = parseHostPorts(options.hostPorts);
         if (!ports)
@@ -338,7 +337,7 @@ Result<void> up(const LocalOptions &options)
     if (started)
         started = cluster->up();
     if (!started && !cluster->hasRunningNode())
-        (void)cluster->down(); // stops the switch
+        ignore(cluster->down()); // stops the switch
     if (started)
         warnIfLimitsAreNotEnforced(*cluster);
     return started;

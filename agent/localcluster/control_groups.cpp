@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/machine.h"
 
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
-#include <unistd.h>
 
 namespace qd::host {
 
 namespace {
 
-/// This process's place in the hierarchy that `line` of /proc/self/cgroup tells of.
-QString ownFolder(const QString &line)
+/// The directory of a cgroup; empty if nodes do not use its hierarchy.
+QString ownFolder(const CgroupMembership &membership)
 {
-    const QString controllers = line.section(QLatin1Char(':'), 1, 1);
-    const QString path = line.section(QLatin1Char(':'), 2);
+    const auto &[controllers, path] = membership;
     if (controllers == QLatin1String("name=systemd"))
         return QStringLiteral("/sys/fs/cgroup/systemd") + path;
     const QString legacy = QStringLiteral("/sys/fs/cgroup/") + controllers;
@@ -31,72 +32,40 @@ void inheritSets(const QString &folder)
 {
     if (!QFile::exists(folder + QStringLiteral("/tasks")))
         return;
-    for (const char *name : {"/cpuset.cpus", "/cpuset.mems"}) {
-        QFile above(QDir::cleanPath(folder + QStringLiteral("/..")) + QLatin1String(name));
-        QFile own(folder + QLatin1String(name));
-        if (above.open(QIODevice::ReadOnly) &&
-            own.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly))
-            own.write(above.readAll());
-    }
-}
-
-bool enter(const QString &folder)
-{
-    QFile procs(folder + QStringLiteral("/cgroup.procs"));
-    return procs.open(QIODevice::WriteOnly | QIODevice::Unbuffered) &&
-           procs.write(QByteArray::number(getpid())) > 0;
+    const QString above = QDir::cleanPath(folder + QStringLiteral("/.."));
+    for (const char *name : {"/cpuset.cpus", "/cpuset.mems"})
+        writeKernelFile(folder + name, readOrEmpty(above + name));
 }
 
 } // namespace
 
-void removeCgroupTree(const QString &folder)
-{
-    const QStringList children =
-        QDir(folder).entryList(QDir::Dirs | QDir::Hidden | QDir::NoDotAndDotDot);
-    for (const QString &child : children)
-        removeCgroupTree(folder + QLatin1Char('/') + child);
-    ::rmdir(QFile::encodeName(folder).constData());
-}
-
 void thawCgroupTree(const QString &directory)
 {
-    QFile state(directory + QStringLiteral("/freezer.state"));
-    if (!state.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly))
+    if (!writeKernelFile(directory + "/freezer.state", "THAWED"))
         return;
-    state.write("THAWED");
-    const QStringList children =
-        QDir(directory).entryList(QDir::Dirs | QDir::Hidden | QDir::NoDotAndDotDot);
-    for (const QString &child : children)
+    for (const QString &child : childCgroups(directory))
         thawCgroupTree(directory + u'/' + child);
 }
 
 void joinControlGroupsOf(pid_t pid)
 {
-    QFile table(QStringLiteral("/proc/%1/cgroup").arg(pid));
-    if (!table.open(QIODevice::ReadOnly))
-        return;
-    for (const QString &line :
-         QString::fromUtf8(table.readAll()).split(u'\n', Qt::SkipEmptyParts)) {
+    for (const CgroupMembership &line : parseProcCgroups(procFile(pid, "cgroup"))) {
         if (const QString directory = ownFolder(line); !directory.isEmpty())
-            enter(directory);
+            enterCgroup(directory);
     }
 }
 
 QStringList enterControlGroups(const QString &name)
 {
-    QFile own(QStringLiteral("/proc/self/cgroup"));
-    if (!own.open(QIODevice::ReadOnly))
-        return {};
     QStringList entered;
-    const QStringList lines = QString::fromUtf8(own.readAll()).split(u'\n', Qt::SkipEmptyParts);
-    for (const QString &line : lines) {
+    for (const CgroupMembership &line : parseProcCgroups(readOrEmpty("/proc/self/cgroup"))) {
         const QString parent = ownFolder(line);
         if (parent.isEmpty())
             continue;
         const QString folder = QDir::cleanPath(parent + QStringLiteral("/quarterdeck-") + name);
         QDir().mkpath(folder);
         inheritSets(folder);
-        if (enter(folder))
+        if (enterCgroup(folder))
             entered.append(folder);
     }
     return entered;
@@ -105,7 +74,7 @@ QStringList enterControlGroups(const QString &name)
 void leaveControlGroups(const QStringList &groups)
 {
     for (const QString &group : groups) {
-        enter(QDir::cleanPath(group + QStringLiteral("/..")));
+        enterCgroup(QDir::cleanPath(group + QStringLiteral("/..")));
         removeCgroupTree(group);
     }
 }

@@ -15,16 +15,18 @@
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
+#include "shared/os/process.h"
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
 #include <QHostAddress>
 #include <QJsonArray>
 #include <QJsonDocument>
-#include <cerrno>
 #include <csignal>
 #include <cstdio>
-#include <cstring>
 #include <poll.h>
 #include <unistd.h>
 
@@ -47,7 +49,7 @@ QString ownProgram(const QString &name)
 /// Runs one of our programs; its complaint becomes the error.
 Result<QString> ask(const QStringList &command, int timeoutMs = kProgramTimeoutMs)
 {
-    const auto finished = runToEnd(command, timeoutMs);
+    const auto finished = os::runBlocking({command, timeoutMs});
     if (!finished)
         return fail(finished.error());
     if (finished->exitCode != 0)
@@ -55,17 +57,16 @@ Result<QString> ask(const QStringList &command, int timeoutMs = kProgramTimeoutM
             code::internal, QStringLiteral("%1 %2 failed: %3")
                                 .arg(
                                     QFileInfo(command.value(0)).fileName(), command.value(1),
-                                    finished->errors.trimmed()));
-    return finished->output.trimmed();
+                                    QString::fromUtf8(finished->errors).trimmed()));
+    return QString::fromUtf8(finished->output).trimmed();
 }
 
 bool wasRemoved(const NodeSpec &spec)
 {
-    QFile file(spec.stateDir() + QStringLiteral("/identity.json"));
-    if (!file.exists())
-        file.setFileName(spec.stateDir() + QStringLiteral("/worker/worker.json"));
-    return file.open(QIODevice::ReadOnly) &&
-           QJsonDocument::fromJson(file.readAll())[QLatin1String("removed")].toBool();
+    QString path = spec.stateDir() + QStringLiteral("/identity.json");
+    if (!QFile::exists(path))
+        path = spec.stateDir() + QStringLiteral("/worker/worker.json");
+    return QJsonDocument::fromJson(readOrEmpty(path))[QLatin1String("removed")].toBool();
 }
 
 template <class Nodes>
@@ -110,6 +111,12 @@ QString tailOf(const NodeSpec &spec)
 void awaitClearedUp(pid_t host)
 {
     awaitGone(host, kTeardownTimeoutMs);
+}
+
+/// 0 if the process is gone.
+pid_t parentOf(pid_t pid)
+{
+    return procStat(pid).value_or(ProcStat()).parent;
 }
 
 /// With its own network, a node has no first process for a moment while it reboots.
@@ -258,20 +265,16 @@ LocalCluster::create(const QString &dir, const QString &base, int count, int wor
 {
     const QHostAddress first(base);
     if (!first.isLoopback() || first.protocol() != QAbstractSocket::IPv4Protocol)
-        return fail(
-            code::badInput, QStringLiteral("--base %1 is not a loopback IPv4 address").arg(base));
+        return invalid(QStringLiteral("--base %1 is not a loopback IPv4 address").arg(base));
     if (count < 1 || count > kMaxNodes)
-        return fail(code::badInput, QStringLiteral("--nodes must be from 1 to %1").arg(kMaxNodes));
+        return invalid(QStringLiteral("--nodes must be from 1 to %1").arg(kMaxNodes));
     if (workers < 0 || workers > kMaxNodes - count)
-        return fail(
-            code::badInput,
-            QStringLiteral("--workers must be from 0 to %1").arg(kMaxNodes - count));
+        return invalid(QStringLiteral("--workers must be from 0 to %1").arg(kMaxNodes - count));
     const int total = count + workers;
     if (first.toIPv4Address() + quint32(total) > kLoopbackBroadcast)
-        return fail(
-            code::badInput, QStringLiteral("--base %1 leaves no loopback addresses for %2 nodes")
-                                .arg(base)
-                                .arg(total));
+        return invalid(QStringLiteral("--base %1 leaves no loopback addresses for %2 nodes")
+                           .arg(base)
+                           .arg(total));
     LocalCluster cluster;
     cluster.dir = dir;
     cluster.base = base;
@@ -309,10 +312,9 @@ Result<void> LocalCluster::save() const
 Result<NodeSpec> LocalCluster::node(int number) const
 {
     if (number < 1 || number > int(nodes.size()))
-        return fail(
-            code::badInput, QStringLiteral("unknown node %1; the cluster has nodes 1 to %2")
-                                .arg(number)
-                                .arg(nodes.size()));
+        return invalid(QStringLiteral("unknown node %1; the cluster has nodes 1 to %2")
+                           .arg(number)
+                           .arg(nodes.size()));
     return nodes.at(size_t(number - 1));
 }
 
@@ -610,18 +612,8 @@ Result<void> LocalCluster::enter(int number, const QStringList &command)
         words << qEnvironmentVariable("SHELL", QStringLiteral("/bin/sh"));
     else
         words << command;
-    std::vector<QByteArray> bytes;
-    for (const QString &word : words)
-        bytes.push_back(QFile::encodeName(word));
-    std::vector<char *> arguments;
-    arguments.reserve(bytes.size() + 1);
-    for (QByteArray &word : bytes)
-        arguments.push_back(word.data());
-    arguments.push_back(nullptr);
-    execvp(arguments[0], arguments.data());
-    return fail(
-        code::io,
-        QStringLiteral("cannot run nsenter: %1").arg(QString::fromLocal8Bit(strerror(errno))));
+    replaceProcess(words);
+    return errnoFailure(QStringLiteral("cannot run nsenter"));
 }
 
 } // namespace qd::host

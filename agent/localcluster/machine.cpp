@@ -10,12 +10,11 @@
 #include "agent/localcluster/user_data.h"
 #include "shared/base/clock.h"
 
+#include "shared/os/files.h"
 #include <QDir>
 #include <QFile>
-#include <cerrno>
 #include <csignal>
 #include <cstdio>
-#include <cstring>
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <sched.h>
@@ -27,53 +26,7 @@
 
 namespace qd::host {
 
-/// A field of /proc/PID/stat, by its number in proc(5), from the third on.
-static QByteArray statField(pid_t pid, qsizetype number)
-{
-    QFile stat(QStringLiteral("/proc/%1/stat").arg(pid));
-    if (!stat.open(QIODevice::ReadOnly))
-        return {};
-    const QByteArray line = stat.readAll();
-    return line.mid(line.lastIndexOf(')') + 2).split(' ').value(number - 3);
-}
-
-quint64 startTime(pid_t pid)
-{
-    return statField(pid, 22).toULongLong();
-}
-
-pid_t parentOf(pid_t pid)
-{
-    return statField(pid, 4).toInt();
-}
-
 namespace {
-
-Error system(const QString &what)
-{
-    return Error{
-        code::io,
-        what + QStringLiteral(": ") + QString::fromLocal8Bit(strerror(errno)),
-        {},
-        nullptr};
-}
-
-Result<void> writeTo(const QString &path, const QByteArray &text)
-{
-    QFile file(path);
-    if (!file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || file.write(text) < 0)
-        return fail(code::io, QStringLiteral("cannot write %1: %2").arg(path, file.errorString()));
-    return {};
-}
-
-Result<void> mountOn(
-    const QString &target, const char *source, const char *type, unsigned long flags,
-    const char *data = nullptr)
-{
-    if (mount(source, QFile::encodeName(target).constData(), type, flags, data) != 0)
-        return fail(system(QStringLiteral("cannot mount %1").arg(target)));
-    return {};
-}
 
 Result<void> bind(const QString &from, const QString &to)
 {
@@ -94,7 +47,7 @@ void mountControlGroups(const QStringList &groups, bool unifiedOnly)
     if (!mountOn(top, "cgroup", "tmpfs", MS_NOSUID | MS_NOEXEC | MS_NODEV, "mode=755"))
         return;
     if (unifiedOnly) { // over the tmpfs: the kernel refuses to mount a file system on itself
-        (void)mountOn(top, "cgroup2", "cgroup2", MS_NOSUID | MS_NOEXEC | MS_NODEV);
+        ignore(mountOn(top, "cgroup2", "cgroup2", MS_NOSUID | MS_NOEXEC | MS_NODEV));
         return;
     }
     for (const QString &group : groups) {
@@ -105,9 +58,9 @@ void mountControlGroups(const QStringList &groups, bool unifiedOnly)
             name == u"systemd" ? QByteArray("none,name=systemd") : QFile::encodeName(name);
         const QString point = top + u'/' + name;
         QDir().mkpath(point);
-        (void)mountOn(
+        ignore(mountOn(
             point, "cgroup", unified ? "cgroup2" : "cgroup", MS_NOSUID | MS_NOEXEC | MS_NODEV,
-            unified ? nullptr : controllers.constData());
+            unified ? nullptr : controllers.constData()));
     }
 }
 
@@ -130,10 +83,8 @@ Result<void> prepareFiles(const NodeSpec &spec)
         if (!QDir().mkpath(folder))
             return fail(code::io, QStringLiteral("cannot create the directory %1").arg(folder));
     }
-    const auto named =
-        writeTo(spec.dir + QStringLiteral("/etc/machine-id"), spec.machineId.toLatin1() + '\n');
-    return named ? writeTo(spec.dir + QStringLiteral("/etc/environment"), environmentOf(spec))
-                 : named;
+    QD_TRY(overwriteFile(spec.dir + "/etc/machine-id", spec.machineId.toLatin1() + '\n'));
+    return overwriteFile(spec.dir + "/etc/environment", environmentOf(spec));
 }
 
 /// An empty one, as after each start of a machine.
@@ -143,41 +94,31 @@ Result<void> mountRun()
     for (const char *folder : {"/run/quarterdeck", "/run/systemd", "/run/systemd/system"})
         mkdir(folder, 0755);
     // The machine's kernel and its start are none of the node's.
-    return done ? writeTo(QStringLiteral("/run/systemd/container"), "quarterdeck\n") : done;
+    return done ? overwriteFile(QStringLiteral("/run/systemd/container"), "quarterdeck\n") : done;
 }
 
 Result<void> arrangeMounts(const NodeSpec &spec, const QStringList &groups)
 {
     if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
-        return fail(system(QStringLiteral("cannot set private propagation on the node's mounts")));
+        return errnoFailure(QStringLiteral("cannot set private propagation on the node's mounts"));
     const QString etc = spec.dir + QStringLiteral("/etc");
     const bool unifiedOnly = unified::isInUse(); // asked while /sys is still the host's
-    Result<void> done =
-        spec.network ? mountNodeFilesystem(spec, *spec.network) : mountSharedFilesystem(spec);
-    if (done)
-        done = bind(etc + QStringLiteral("/coreos"), QStringLiteral("/etc/coreos"));
-    if (done)
-        done = bind(etc + QStringLiteral("/systemd/system"), QStringLiteral("/etc/systemd/system"));
-    if (done)
-        done = bind(etc + QStringLiteral("/machine-id"), QStringLiteral("/etc/machine-id"));
-    if (done && hasOwnRoot(spec)) // a cloud-config could not replace a mount point
-        done = saveFile(QStringLiteral("/etc/environment"), environmentOf(spec), 0644);
-    else if (done)
-        done = bind(etc + QStringLiteral("/environment"), QStringLiteral("/etc/environment"));
-    if (done)
-        done = bind(spec.logDir(), QStringLiteral("/var/log"));
-    if (done)
-        done = mountRun();
-    if (done)
-        done = mountOn(QStringLiteral("/proc"), "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC);
-    if (done)
-        done = bind(spec.bootIdFile(), QStringLiteral("/proc/sys/kernel/random/boot_id"));
-    if (done)
-        mountControlGroups(groups, unifiedOnly);
+    QD_TRY(spec.network ? mountNodeFilesystem(spec, *spec.network) : mountSharedFilesystem(spec));
+    for (const char *name : {"/coreos", "/systemd/system", "/machine-id"})
+        QD_TRY(bind(etc + name, QStringLiteral("/etc") + name));
+    if (hasOwnRoot(spec)) // a cloud-config could not replace a mount point
+        QD_TRY(saveFile(QStringLiteral("/etc/environment"), environmentOf(spec), 0644));
+    else
+        QD_TRY(bind(etc + QStringLiteral("/environment"), QStringLiteral("/etc/environment")));
+    QD_TRY(bind(spec.logDir(), QStringLiteral("/var/log")));
+    QD_TRY(mountRun());
+    QD_TRY(mountOn(QStringLiteral("/proc"), "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC));
+    QD_TRY(bind(spec.bootIdFile(), QStringLiteral("/proc/sys/kernel/random/boot_id")));
+    mountControlGroups(groups, unifiedOnly);
     // Container engines need this. The peer groups are new, so nothing propagates to the host.
-    if (done && spec.network)
-        done = mountOn(QStringLiteral("/"), nullptr, nullptr, MS_REC | MS_SHARED);
-    return done;
+    if (spec.network)
+        return mountOn(QStringLiteral("/"), nullptr, nullptr, MS_REC | MS_SHARED);
+    return {};
 }
 
 constexpr qint64 kLeastDelayMs = 200;
@@ -443,16 +384,11 @@ Result<void> enterUserNamespace()
     if (user == 0)
         return {};
     if (unshare(CLONE_NEWUSER) != 0)
-        return fail(system(QStringLiteral(
-            "a local node needs root, or a kernel that allows unprivileged user namespaces")));
-    auto done = writeTo(QStringLiteral("/proc/self/setgroups"), "deny");
-    if (done)
-        done =
-            writeTo(QStringLiteral("/proc/self/uid_map"), "0 " + QByteArray::number(user) + " 1\n");
-    if (done)
-        done = writeTo(
-            QStringLiteral("/proc/self/gid_map"), "0 " + QByteArray::number(group) + " 1\n");
-    return done;
+        return errnoFailure(QStringLiteral(
+            "a local node needs root, or a kernel that allows unprivileged user namespaces"));
+    QD_TRY(overwriteFile("/proc/self/setgroups", "deny"));
+    QD_TRY(overwriteFile("/proc/self/uid_map", "0 " + QByteArray::number(user) + " 1\n"));
+    return overwriteFile("/proc/self/gid_map", "0 " + QByteArray::number(group) + " 1\n");
 }
 
 int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int hostPipe)
@@ -465,12 +401,10 @@ int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int 
         opened = power.open();
     if (opened)
         opened = power.renewBootId();
+    if (opened)
+        opened = arrangeMounts(spec, controlGroups);
     if (!opened) {
         fprintf(stderr, "node: %s\n", qPrintable(opened.error().text()));
-        return 1;
-    }
-    if (const auto arranged = arrangeMounts(spec, controlGroups); !arranged) {
-        fprintf(stderr, "node: %s\n", qPrintable(arranged.error().text()));
         return 1;
     }
     const QByteArray name = spec.name.toUtf8();

@@ -9,12 +9,6 @@
 /// The parts of a node that only Linux has: namespaces, control groups, mounts, the first process.
 namespace qd::host {
 
-/// Field 22 of /proc/PID/stat: clock ticks after boot at which the process began; 0 when it is
-/// gone.
-quint64 startTime(pid_t pid);
-/// Field 4 of it; 0 when it is gone.
-pid_t parentOf(pid_t pid);
-
 /// For a user who is not root: a user namespace in which he is. Does nothing for root.
 Result<void> enterUserNamespace();
 
@@ -24,8 +18,6 @@ Result<void> enterUserNamespace();
 /// subreaper).
 QStringList enterControlGroups(const QString &name);
 void leaveControlGroups(const QStringList &groups);
-/// Removes a cgroup and its descendants, as far as they contain no processes.
-void removeCgroupTree(const QString &folder);
 /// Thaws a cgroup of the v1 freezer and its descendants. Does nothing in other hierarchies.
 void thawCgroupTree(const QString &directory);
 /// Moves this process into the v1 cgroups of another process, as far as it may.

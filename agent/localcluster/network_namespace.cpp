@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/network_namespace.h"
 
-#include "agent/localcluster/process.h"
-
-#include <QFile>
+#include "shared/os/files.h"
+#include "shared/os/process.h"
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <fcntl.h>
 #include <optional>
 #include <sched.h>
@@ -28,12 +26,6 @@ int homeNamespace()
 
 } // namespace
 
-tl::unexpected<Error> errnoFailure(const QString &what)
-{
-    const QString reason = QString::fromLocal8Bit(strerror(errno));
-    return fail(code::io, what + QStringLiteral(": ") + reason);
-}
-
 NetworkNamespace::NetworkNamespace(FileDescriptor handle)
     : m_handle(std::move(handle))
 {
@@ -50,7 +42,7 @@ Result<NetworkNamespace> NetworkNamespace::create()
 
 Result<NetworkNamespace> NetworkNamespace::open(const QString &path)
 {
-    FileDescriptor handle(::open(QFile::encodeName(path).constData(), O_RDONLY | O_CLOEXEC));
+    FileDescriptor handle = openFile(path);
     if (!handle.isValid())
         return errnoFailure(QStringLiteral("cannot open the network namespace %1").arg(path));
     return NetworkNamespace(std::move(handle));
@@ -85,10 +77,10 @@ Result<void> NetworkNamespace::configure(const QStringList &commands) const
 {
     const FileDescriptor batch(memfd_create("ip-batch", 0)); // inherited by ip
     const QByteArray text = commands.join(u'\n').toUtf8() + '\n';
-    if (::write(batch.get(), text.constData(), size_t(text.size())) != text.size())
+    if (!writeAll(batch.get(), text))
         return errnoFailure(QStringLiteral("cannot pass commands to ip"));
     const QStringList ip{"ip", "-batch", QStringLiteral("/proc/self/fd/%1").arg(batch.get())};
-    const auto finished = call([&] { return std::optional(runToEnd(ip, kIpTimeoutMs)); });
+    const auto finished = call([&] { return std::optional(os::runBlocking({ip, kIpTimeoutMs})); });
     if (!finished)
         return errnoFailure(QStringLiteral("cannot enter a network namespace"));
     if (!*finished)
@@ -96,7 +88,7 @@ Result<void> NetworkNamespace::configure(const QStringList &commands) const
     if ((*finished)->exitCode == 0)
         return {};
     // The last line is "Command failed FILE:LINE".
-    const QString errors = (*finished)->errors.trimmed();
+    const QString errors = QString::fromUtf8((*finished)->errors).trimmed();
     const QString command = commands.value(errors.section(u':', -1).toInt() - 1);
     return fail(
         code::io, QStringLiteral("\"ip %1\" failed: %2").arg(command, errors.section(u'\n', 0, 0)));
@@ -105,14 +97,9 @@ Result<void> NetworkNamespace::configure(const QStringList &commands) const
 Result<void> NetworkNamespace::setSysctls(const QStringList &settings) const
 {
     for (const QString &setting : settings) {
-        const QByteArray path = "/proc/sys/net/" + setting.section(u'=', 0, 0).toLatin1();
+        const QString path = "/proc/sys/net/" + setting.section(u'=', 0, 0);
         const QByteArray value = setting.section(u'=', 1).toLatin1();
-        const bool isSet = call([&] {
-            const FileDescriptor file(::open(path.constData(), O_WRONLY | O_CLOEXEC));
-            return file.isValid() &&
-                   ::write(file.get(), value.constData(), size_t(value.size())) == value.size();
-        });
-        if (!isSet)
+        if (!call([&] { return writeKernelFile(path, value); }))
             return errnoFailure(QStringLiteral("cannot set the sysctl net/%1").arg(setting));
     }
     return {};

@@ -8,9 +8,6 @@
 
 namespace qd::host {
 
-/// The code::io error "WHAT: reason", with the reason taken from errno.
-tl::unexpected<Error> errnoFailure(const QString &what);
-
 /// A handle that keeps a network namespace alive. The process itself stays in the namespace in
 /// which it started, and enters another only for the duration of a call.
 class NetworkNamespace {

@@ -5,6 +5,7 @@
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
 #include <QFile>
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -75,12 +76,10 @@ Result<QList<quint16>> parseHostPorts(const QString &text)
     for (const QString &word : text.split(u',')) {
         const quint16 port = word.toUShort();
         if (port == 0)
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("--host-ports: invalid port \"%1\"; expected 1 to 65535").arg(word));
         if (std::ranges::find(kAgentPorts, port) != kAgentPorts.end())
-            return fail(
-                code::badInput,
+            return invalid(
                 QStringLiteral("--host-ports: the nodes use port %1 themselves").arg(port));
         if (!ports.contains(port))
             ports.append(port);

@@ -6,6 +6,8 @@
 #include "agent/localcluster/process.h"
 #include "shared/base/clock.h"
 
+#include "shared/os/files.h"
+#include "shared/os/process.h"
 #include <QCoreApplication>
 #include <QFile>
 #include <csignal>
@@ -74,7 +76,8 @@ void failDnsFastWhenOffline(const NetworkNamespace &space)
                        "add rule ip uplink forward iifname tap0 icmp type destination-unreachable "
                        "icmp code { net-unreachable, host-unreachable } @th,136,8 17 @th,240,16 53 "
                        "icmp code set port-unreachable");
-    space.call([&] { return runToEnd({"/usr/sbin/nft", rules}, kSwitchTimeoutMs).has_value(); });
+    const os::Command nft{{"/usr/sbin/nft", rules}, kSwitchTimeoutMs};
+    space.call([&] { return os::runBlocking(nft).has_value(); });
 }
 
 void reportNoUplink(const Error &error)
@@ -151,19 +154,18 @@ bool isSwitchRunning(const QString &clusterDirectory)
 
 Result<void> startSwitch(const QString &clusterDirectory)
 {
-    QFile log(switchLogFile(clusterDirectory));
-    log.remove();
+    const QString log = switchLogFile(clusterDirectory);
+    QFile::remove(log);
     const auto started = start(
         {QCoreApplication::applicationFilePath(), "local", "switch", "--dir", clusterDirectory},
-        log.fileName(), true);
+        log, true);
     if (!started)
         return fail(started.error());
     const SystemClock clock;
     const qint64 end = clock.monotonicMs() + kSwitchTimeoutMs;
     while (!isSwitchRunning(clusterDirectory) && isAlive(*started) && clock.monotonicMs() < end)
         poll(nullptr, 0, 10);
-    const QString output =
-        log.open(QIODevice::ReadOnly) ? QString::fromUtf8(log.read(4096)).trimmed() : QString();
+    const QString output = QString::fromUtf8(readOrEmpty(log, 4096)).trimmed();
     if (!isSwitchRunning(clusterDirectory)) {
         kill(*started, SIGKILL);
         return fail(
@@ -192,8 +194,7 @@ Result<void> runSwitch(const QString &clusterDirectory)
     for (const int number : {SIGTERM, SIGINT, SIGCHLD})
         sigaddset(&signalSet, number);
     sigprocmask(SIG_BLOCK, &signalSet, nullptr);
-    const FileDescriptor lock(
-        ::open(QFile::encodeName(clusterDirectory).constData(), O_RDONLY | O_CLOEXEC));
+    const FileDescriptor lock = openFile(clusterDirectory);
     if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
         return fail(code::conflict, QStringLiteral("the cluster's switch is already running"));
     // slirp4netns unmounts the old root of its sandbox. Where mounts are shared, as they are under
@@ -236,7 +237,7 @@ Result<NetworkNamespace> connectToSwitch(const NodeNetwork &network)
         return node;
     const NodeAddresses &self = network.self;
     // The kernel destroys the namespace of the previous boot, and with it this link, lazily.
-    (void)hub->configure({QStringLiteral("link delete %1").arg(self.name)});
+    ignore(hub->configure({QStringLiteral("link delete %1").arg(self.name)}));
     auto done = hub->configure(
         {QStringLiteral("link add %1 type veth peer name eth0 address %2 netns %3")
              .arg(self.name, self.mac, node->path()),

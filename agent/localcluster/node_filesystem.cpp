@@ -2,11 +2,11 @@
 #include "agent/localcluster/node_filesystem.h"
 
 #include "agent/localcluster/core_user.h"
-#include "agent/localcluster/network_namespace.h"
 #include "agent/localcluster/user_data.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
+#include "shared/os/files.h"
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
@@ -51,7 +51,7 @@ const QString kProgramsMount = QStringLiteral("/run/quarterdeck-programs");
 class PinnedPath {
 public:
     explicit PinnedPath(const QString &path)
-        : m_handle(::open(QFile::encodeName(path).constData(), O_PATH | O_CLOEXEC))
+        : m_handle(openFile(path, O_PATH))
     {
     }
     QByteArray path() const { return "/proc/self/fd/" + QByteArray::number(m_handle.get()); }
@@ -69,17 +69,12 @@ Result<void> createDirectory(const QString &path)
 
 Result<void> bindPath(const QByteArray &source, const QString &target)
 {
-    const QByteArray point = QFile::encodeName(target);
-    if (mount(source.constData(), point.constData(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
-        return errnoFailure(QStringLiteral("cannot mount %1").arg(target));
-    return {};
+    return mountOn(target, source.constData(), nullptr, MS_BIND | MS_REC);
 }
 
 Result<void> mountTmpfs(const QString &target, const char *options)
 {
-    if (mount("tmpfs", QFile::encodeName(target).constData(), "tmpfs", 0, options) != 0)
-        return errnoFailure(QStringLiteral("cannot mount %1").arg(target));
-    return {};
+    return mountOn(target, "tmpfs", "tmpfs", 0, options);
 }
 
 bool mountOverlay(const QString &target, const QByteArray &options, const char *source = "overlay")
@@ -111,11 +106,8 @@ QStringList pathsToKeep(const QString &directory, const NodeSpec &spec)
     QStringList paths{
         QFileInfo(QFileInfo(spec.dir).path()).canonicalFilePath(),
         QCoreApplication::applicationDirPath()};
-    QFile table(QStringLiteral("/proc/self/mounts"));
-    if (table.open(QIODevice::ReadOnly)) {
-        for (const QByteArray &line : table.readAll().split('\n'))
-            paths.append(QFile::decodeName(line.split(' ').value(1).replace("\\040", " ")));
-    }
+    for (const QByteArray &line : readOrEmpty("/proc/self/mounts").split('\n'))
+        paths.append(QFile::decodeName(line.split(' ').value(1).replace("\\040", " ")));
     paths.sort();
     QStringList kept;
     for (const QString &path : std::as_const(paths)) {
@@ -196,7 +188,7 @@ Result<void> mountTools(const NodeSpec &spec, const QString &tools)
             return addPrograms("/usr/sbin", {tools + "/usr/sbin"}, spec);
         });
     if (!addPrograms("/usr/bin", {links}, spec))
-        (void)bindPath(QFile::encodeName(links), "/usr/local/sbin"); // also on the units' PATH
+        ignore(bindPath(QFile::encodeName(links), "/usr/local/sbin")); // also on the units' PATH
     return {};
 }
 
@@ -464,12 +456,9 @@ bool mountUsr(const NodeSpec &spec, const QString &source)
 
 Result<void> exposeSlot(const NodeSpec &spec, const QString &programs, const QByteArray &osRelease)
 {
-    QFile file(spec.bootDir() + "/os-release"); // in place, because it is mounted
-    if (!file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || file.write(osRelease) < 0)
-        return errnoFailure(QStringLiteral("cannot write %1").arg(file.fileName()));
-    return createDirectory(kProgramsMount).and_then([&] {
-        return bindPath(QFile::encodeName(programs), kProgramsMount);
-    });
+    QD_TRY(overwriteFile(spec.bootDir() + "/os-release", osRelease)); // in place: it is mounted
+    QD_TRY(createDirectory(kProgramsMount));
+    return bindPath(QFile::encodeName(programs), kProgramsMount);
 }
 
 bool hasOverlayFilesystem()
@@ -512,6 +501,15 @@ Result<void> mountNodeFilesystem(const NodeSpec &spec, const NodeNetwork &networ
     if (done && hasOwnRoot(spec))
         done = enterOwnRoot(spec);
     return done ? mountSysfs() : done;
+}
+
+Result<void> mountOn(
+    const QString &target, const char *source, const char *type, unsigned long flags,
+    const char *data)
+{
+    if (mount(source, QFile::encodeName(target).constData(), type, flags, data) != 0)
+        return errnoFailure("cannot mount " + target);
+    return {};
 }
 
 } // namespace qd::host

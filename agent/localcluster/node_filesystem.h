@@ -27,4 +27,9 @@ Result<void> exposeSlot(const NodeSpec &spec, const QString &programs, const QBy
 /// Replaces a file atomically, and creates its directory if necessary.
 Result<void> saveFile(const QString &path, const QByteArray &content, mode_t mode);
 
+/// mount(2). The error names `target`.
+Result<void> mountOn(
+    const QString &target, const char *source, const char *type, unsigned long flags,
+    const char *data = nullptr);
+
 } // namespace qd::host

@@ -10,6 +10,10 @@
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
+#include "shared/base/invalid.h"
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
 #include <QJsonDocument>
@@ -17,7 +21,6 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
-#include <cstring>
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/prctl.h>
@@ -45,8 +48,7 @@ Result<NodeSpec> NodeSpec::load(const QString &dir)
     spec.host = json.value(QStringLiteral("host")).toString();
     spec.joinsAsWorker = json.value(QStringLiteral("worker")).toBool();
     if (spec.name.isEmpty() || spec.address.isEmpty() || spec.machineId.size() != 32)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("%1 lacks a name, an address or a machine ID").arg(file.fileName()));
     return spec;
 }
@@ -79,17 +81,19 @@ pid_t firstProcess(const QString &nodeDir)
     return recordedProcess(nodeDir + QStringLiteral("/host.pid"));
 }
 
+static qint64 startTime(pid_t pid)
+{
+    return procStat(pid).value_or(ProcStat()).startTicks;
+}
+
 pid_t recordedProcess(const QString &pidFile)
 {
-    QFile file(pidFile);
-    if (!file.open(QIODevice::ReadOnly))
-        return 0;
     // The process id alone could by now belong to a stranger: the start time must fit as well.
-    const QList<QByteArray> words = file.readAll().simplified().split(' ');
+    const QList<QByteArray> words = readOrEmpty(pidFile).simplified().split(' ');
     if (words.size() != 2)
         return 0;
     const pid_t pid = words.at(0).toInt();
-    return isAlive(pid) && startTime(pid) == words.at(1).toULongLong() ? pid : 0;
+    return isAlive(pid) && startTime(pid) == words.at(1).toLongLong() ? pid : 0;
 }
 
 Result<void> recordProcess(const QString &pidFile, pid_t pid)
@@ -117,8 +121,7 @@ int complain(const QString &sentence)
 
 QString noNamespaces()
 {
-    return QStringLiteral("cannot create the node's namespaces: %1")
-        .arg(QString::fromLocal8Bit(strerror(errno)));
+    return errnoError(QStringLiteral("cannot create the node's namespaces"), errno).text();
 }
 
 int awaitFirstProcess(pid_t pid)
@@ -137,9 +140,7 @@ int awaitFirstProcess(pid_t pid)
 void recordNoLimits(const NodeSpec &spec, const QString &reason)
 {
     complain(QStringLiteral("resource limits are not enforced: ") + reason);
-    QFile file(spec.noLimitsFile());
-    if (file.open(QIODevice::WriteOnly))
-        file.write(reason.toUtf8());
+    ignore(overwriteFile(spec.noLimitsFile(), reason.toUtf8()));
 }
 
 bool hasMemoryController(const QString &group)
@@ -339,8 +340,7 @@ int runNodeHost(const NodeSpec &spec)
         return complain(noNamespaces());
     const pid_t pid = fork();
     if (pid < 0)
-        return complain(
-            QStringLiteral("cannot fork: %1").arg(QString::fromLocal8Bit(strerror(errno))));
+        return complain(errnoError(QStringLiteral("cannot fork"), errno).text());
     if (pid == 0)
         becomeFirstProcess(spec, groups, -1);
     if (const auto written = recordProcess(spec.pidFile(), pid); !written) {

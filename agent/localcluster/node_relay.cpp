@@ -4,6 +4,7 @@
 #include "agent/localcluster/ports.h"
 #include "shared/base/clock.h"
 
+#include "shared/os/files.h"
 #include <QHostAddress>
 #include <algorithm>
 #include <cstring>

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/ports.h"
 
+#include "shared/net/http/blocking_exchange.h"
+#include "shared/net/http/fetch.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
 #include <QHostAddress>
@@ -38,11 +42,8 @@ bool isFree(const QString &address, quint16 port)
 /// The inode of the socket that listens on the port, from /proc/net/tcp; empty when none does.
 QByteArray listeningInode(const QString &address, quint16 port)
 {
-    QFile table(QStringLiteral("/proc/net/tcp"));
-    if (!table.open(QIODevice::ReadOnly))
-        return {};
     const quint32 network = htonl(QHostAddress(address).toIPv4Address());
-    const QList<QByteArray> lines = table.readAll().split('\n');
+    const QList<QByteArray> lines = readOrEmpty("/proc/net/tcp").split('\n');
     for (const QByteArray &line : lines) {
         const QList<QByteArray> fields = line.simplified().split(' ');
         if (fields.size() < 10 || fields.at(3) != "0A")
@@ -59,9 +60,7 @@ QByteArray listeningInode(const QString &address, quint16 port)
 QString holderOf(const QByteArray &inode)
 {
     const QString wanted = QStringLiteral("socket:[%1]").arg(QString::fromLatin1(inode));
-    const QStringList processes =
-        QDir(QStringLiteral("/proc")).entryList({QStringLiteral("[0-9]*")}, QDir::Dirs);
-    for (const QString &pid : processes) {
+    for (const pid_t pid : allProcesses()) {
         const QDir files(QStringLiteral("/proc/%1/fd").arg(pid));
         const QStringList names = files.entryList(QDir::Files | QDir::System);
         for (const QString &name : names) {
@@ -70,10 +69,8 @@ QString holderOf(const QByteArray &inode)
             if (readlink(path.constData(), target, sizeof target - 1) < 0 ||
                 wanted != QString::fromLatin1(target))
                 continue;
-            QFile comm(QStringLiteral("/proc/%1/comm").arg(pid));
-            const bool readable = comm.open(QIODevice::ReadOnly);
             return QStringLiteral("%1 (pid %2)")
-                .arg(readable ? QString::fromUtf8(comm.readAll()).trimmed() : QString(), pid);
+                .arg(QString::fromUtf8(procFile(pid, "comm")).trimmed(), QString::number(pid));
         }
     }
     return QStringLiteral("another process");
@@ -97,37 +94,23 @@ Result<void> requireFree(const QString &address)
 
 bool answersHealthy(const QString &address)
 {
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    timeval limit{1, 0};
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+    constexpr int kTimeoutMs = 1000;
     const sockaddr_in where = socketAddress(address, kEtcdPort);
-    QByteArray answer;
-    if (connect(fd, reinterpret_cast<const sockaddr *>(&where), sizeof where) == 0) {
-        const QByteArray request =
-            "GET /health HTTP/1.1\r\nHost: " + address.toLatin1() + "\r\nConnection: close\r\n\r\n";
-        char buffer[4096];
-        if (send(fd, request.constData(), size_t(request.size()), MSG_NOSIGNAL) > 0) {
-            for (ssize_t got = recv(fd, buffer, sizeof buffer, 0); got > 0;
-                 got = recv(fd, buffer, sizeof buffer, 0))
-                answer.append(buffer, got);
-        }
-    }
-    close(fd);
-    return answer.startsWith("HTTP/1.1 200") && answer.contains("true");
+    auto exchange = http::BlockingExchange::start(
+        reinterpret_cast<const sockaddr *>(&where), sizeof where,
+        http::formatRequest("GET", "/health", address.toLatin1(), "Connection: close\r\n"),
+        kTimeoutMs);
+    if (!exchange)
+        return false;
+    const auto body = exchange->readAll(kTimeoutMs, 64 << 10);
+    return body && exchange->status() == 200 && body->contains("true");
 }
 
 pid_t childRunning(pid_t parent, const QByteArrayList &words)
 {
-    QFile children(QStringLiteral("/proc/%1/task/%1/children").arg(parent));
-    if (!children.open(QIODevice::ReadOnly))
-        return 0;
-    const QByteArrayList pids = children.readAll().simplified().split(' ');
-    for (const QByteArray &pid : pids) {
-        QFile file(QStringLiteral("/proc/%1/cmdline").arg(QString::fromLatin1(pid)));
-        if (!file.open(QIODevice::ReadOnly))
-            continue;
-        QByteArrayList command = file.readAll().split('\0');
+    const QString children = QStringLiteral("/proc/%1/task/%1/children").arg(parent);
+    for (const QByteArray &pid : readOrEmpty(children).simplified().split(' ')) {
+        QByteArrayList command = procFile(pid.toInt(), "cmdline").split('\0');
         command.first().remove(0, command.first().lastIndexOf('/') + 1);
         if (command.mid(0, words.size()) == words)
             return pid.toInt();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/localcluster/node_host.h"
+#include "shared/os/file_descriptor.h"
 
 namespace qd::host {
 
@@ -26,7 +27,7 @@ public:
 
 private:
     NodeSpec m_spec;
-    int m_file = -1;
+    FileDescriptor m_file;
     QByteArray m_heard; ///< the beginning of a line
 };
 

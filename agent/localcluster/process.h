@@ -10,19 +10,12 @@
 /// block: neither has an event loop.
 namespace qd::host {
 
-struct Finished {
-    int exitCode = 0; ///< 128 + signal when a signal ended it
-    QString output;   ///< standard output
-    QString errors;   ///< standard error
-};
-
-/// Runs `command` to its end, at most `timeoutMs`; then it is killed and the answer is
-/// code::deadline.
-Result<Finished> runToEnd(const QStringList &command, int timeoutMs);
-
 /// Starts `command` with standard output and error appended to `logFile`; it leads a session of its
 /// own when `detached`. The caller reaps it.
 Result<pid_t> start(const QStringList &command, const QString &logFile, bool detached);
+
+/// Executes `command` in place of this process. Returns only on failure, with errno set.
+void replaceProcess(const QStringList &command);
 
 /// Whether a process with this id lives (a zombie does not).
 bool isAlive(pid_t pid);

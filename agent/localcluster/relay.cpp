@@ -3,6 +3,7 @@
 
 #include "shared/net/http/tcp_owner.h"
 
+#include "shared/os/files.h"
 #include <QHostAddress>
 #include <cerrno>
 #include <cstdio>

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/slot_image.h"
 
-#include "agent/localcluster/network_namespace.h"
-
+#include "shared/os/files.h"
 #include <QDir>
 #include <QRegularExpression>
 #include <archive.h>

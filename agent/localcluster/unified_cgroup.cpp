@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/unified_cgroup.h"
 
-#include "agent/localcluster/machine.h"
-#include "agent/localcluster/process.h"
-
+#include "shared/os/cgroup.h"
+#include "shared/os/files.h"
+#include "shared/os/proc.h"
+#include "shared/os/process.h"
 #include <QDir>
 #include <QFile>
 #include <cerrno>
-#include <cstring>
 #include <sched.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,20 +19,11 @@ namespace {
 constexpr QLatin1StringView kMountPoint("/sys/fs/cgroup");
 constexpr QLatin1StringView kProcesses("/cgroup.procs");
 constexpr QLatin1StringView kLeaf("/init.scope");
-constexpr int kMaxMoveRounds = 10;
 constexpr int kProbeTimeoutMs = 10'000;
 
 QByteArray readAttribute(const QString &path)
 {
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed() : QByteArray();
-}
-
-bool writeAttribute(const QString &path, const QByteArray &value)
-{
-    QFile file(path);
-    return file.open(QIODevice::WriteOnly | QIODevice::Unbuffered | QIODevice::ExistingOnly) &&
-           file.write(value) == value.size();
+    return readOrEmpty(path).trimmed();
 }
 
 bool makeCgroup(const QString &directory)
@@ -42,21 +33,18 @@ bool makeCgroup(const QString &directory)
 
 tl::unexpected<Error> cgroupError(const char *action, const QString &directory)
 {
-    const QString reason = QString::fromLocal8Bit(strerror(errno));
-    return fail(
-        code::io, QStringLiteral("cannot %1 the cgroup %2: %3")
-                      .arg(QLatin1StringView(action), directory, reason));
+    return errnoFailure(
+        QStringLiteral("cannot %1 the cgroup %2").arg(QLatin1StringView(action), directory));
 }
 
 /// From the top of the mounted hierarchy down to the cgroup of a process.
 QStringList lineageOf(pid_t pid)
 {
     QStringList lineage{kMountPoint};
-    const QByteArray cgroups = readAttribute(QStringLiteral("/proc/%1/cgroup").arg(pid));
-    for (const QByteArray &line : cgroups.split('\n')) {
-        if (!line.startsWith("0::") || line.startsWith("0::/.."))
+    for (const auto &[controllers, path] : parseProcCgroups(procFile(pid, "cgroup"))) {
+        if (!controllers.isEmpty() || path.startsWith(u"/.."))
             continue;
-        for (const QString &name : QFile::decodeName(line.mid(3)).split(u'/', Qt::SkipEmptyParts))
+        for (const QString &name : path.split(u'/', Qt::SkipEmptyParts))
             lineage.append(lineage.last() + u'/' + name);
     }
     return lineage;
@@ -88,14 +76,8 @@ bool isWritable(const QString &directory)
 
 void moveProcessesToLeaf(const QString &directory)
 {
-    if (!makeCgroup(directory + kLeaf))
-        return;
-    for (int round = 0; round < kMaxMoveRounds && !canPassControllers(directory); ++round) {
-        for (const QByteArray &pid : readAttribute(directory + kProcesses).split('\n')) {
-            if (pid != "0") // a process outside this PID namespace
-                writeAttribute(directory + kLeaf + kProcesses, pid);
-        }
-    }
+    if (makeCgroup(directory + kLeaf))
+        moveCgroupProcesses(directory, directory + kLeaf);
 }
 
 /// Other processes are moved only out of a container's top cgroup, which has no ancestor to use.
@@ -132,23 +114,23 @@ Result<QString> createCgroup(const QString &name)
     // One at a time: a controller that is missing or not delegated must not block the others.
     for (const QString &ancestor : ancestors) {
         for (const char *controller : {"+memory", "+pids", "+cpu", "+cpuset", "+io"})
-            writeAttribute(ancestor + QStringLiteral("/cgroup.subtree_control"), controller);
+            writeKernelFile(ancestor + QStringLiteral("/cgroup.subtree_control"), controller);
     }
     return directory;
 }
 
 Result<void> enterAsNamespaceRoot(const QString &directory)
 {
-    if (!writeAttribute(directory + kProcesses, "0") || unshare(CLONE_NEWCGROUP) != 0)
+    if (!enterCgroup(directory) || unshare(CLONE_NEWCGROUP) != 0)
         return cgroupError("enter", directory);
-    if (!makeCgroup(directory + kLeaf) || !writeAttribute(directory + kLeaf + kProcesses, "0"))
+    if (!makeCgroup(directory + kLeaf) || !enterCgroup(directory + kLeaf))
         return cgroupError("enter", directory + kLeaf);
     return {};
 }
 
 void joinCgroupOf(pid_t pid)
 {
-    writeAttribute(lineageOf(pid).last() + kProcesses, "0");
+    enterCgroup(lineageOf(pid).last());
 }
 
 QStringList delegationCommand()
@@ -161,7 +143,7 @@ QStringList delegationCommand()
     const QStringList command =
         QStringLiteral("systemd-run --user --scope --quiet --collect --property=Delegate=yes --")
             .split(u' ');
-    const auto probe = runToEnd(command + QStringList{QStringLiteral("true")}, kProbeTimeoutMs);
+    const auto probe = os::runBlocking({command + QStringList{"true"}, kProbeTimeoutMs});
     return probe && probe->exitCode == 0 ? command : QStringList();
 }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/user_data.h"
 
-#include "agent/localcluster/network_namespace.h"
 #include "agent/localcluster/node_filesystem.h"
-#include "agent/localcluster/process.h"
 #include "agent/localcluster/stand_in_units.h"
 #include "shared/os/text_file.h"
 
+#include "shared/os/files.h"
+#include "shared/os/process.h"
 #include <QCoreApplication>
 #include <QDir>
 #include <QTemporaryDir>
@@ -58,18 +58,18 @@ Result<QByteArray> readUserData(const QString &path)
         return fail(prepared.error());
     // Unlike --validate, --preview fails only for errors. It changes nothing.
     const QString ip = nodeAddresses({}, {}, 0).ip;
-    const auto checked = runToEnd(
-        {"env", "COREOS_PRIVATE_IPV4=" + ip, "COREOS_PUBLIC_IPV4=" + ip,
-         QCoreApplication::applicationDirPath() + "/quarterdeck-cloudinit", "--preview",
-         "--root=" + root.path(), "--from-file=" + copy.fileName()},
-        60'000);
+    const auto checked = os::runBlocking(
+        {{"env", "COREOS_PRIVATE_IPV4=" + ip, "COREOS_PUBLIC_IPV4=" + ip,
+          QCoreApplication::applicationDirPath() + "/quarterdeck-cloudinit", "--preview",
+          "--root=" + root.path(), "--from-file=" + copy.fileName()},
+         60'000});
     if (!checked)
         return fail(checked.error());
-    for (const QString &line : checked->output.split(u'\n')) {
+    for (const QString &line : QString::fromUtf8(checked->output).split(u'\n')) {
         if (line.startsWith(u"line "))
             fprintf(stderr, "%s: %s\n", qPrintable(path), qPrintable(line));
     }
-    fputs(qPrintable(checked->errors), stderr);
+    fputs(checked->errors.constData(), stderr);
     if (checked->exitCode != 0)
         return fail(code::badInput, QStringLiteral("%1 is not valid user data").arg(path));
     return bytes;
