@@ -8,3 +8,6 @@ set(catalogue ${CMAKE_SOURCE_DIR}/resources/translations/zh_CN.po)
 set(compiled ${CMAKE_CURRENT_BINARY_DIR}/zh_CN.qm)
 add_custom_command(OUTPUT ${compiled} COMMAND ${QD_LRELEASE} -silent ${catalogue} -qm ${compiled} DEPENDS ${catalogue})
 qt_add_resources(qd_window translations PREFIX /quarterdeck/translations BASE ${CMAKE_CURRENT_BINARY_DIR} FILES ${compiled})
+
+file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/qml/*/scenes.json)
+qt_add_resources(qd_window scenes PREFIX /quarterdeck/scenes BASE ${CMAKE_SOURCE_DIR}/qml FILES ${scenes})

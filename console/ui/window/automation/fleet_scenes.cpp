@@ -120,9 +120,6 @@ QList<Scene> fleetScenes()
             "fleet-no-match", "normal", -1,
             {QStringLiteral("key /"), QStringLiteral("type nothing like it")}),
         board("fleet-hostile", "hostile", 3),
-        at("fleet-empty", "empty", "fleet"),
-        at("fleet-loading", "loading", "fleet"),
-        at("fleet-error", "failing", "fleet"),
         lost("lost-fleet", "fleet")};
 }
 
@@ -171,9 +168,6 @@ QList<Scene> serviceScenes()
         registered(
             "services-hostile", "hostile",
             QStringLiteral("/<b>markup</b>") + QString(300, QLatin1Char('s')), 0),
-        at("services-empty", "empty", "services"),
-        at("services-loading", "loading", "services"),
-        at("services-error", "failing", "services"),
         lost("lost-services", "services")};
 }
 
@@ -230,10 +224,7 @@ QList<Scene> terminalScenes()
             "terminal-hostile", "hostile",
             "\x1b]0;" + QByteArray(500, 't') + "\x07" + QByteArray(3000, 'x') +
                 "\x1b[999;999H<b>end</b>",
-            {}),
-        at("terminal-none", "normal", "terminal"),
-        at("terminal-new", "normal", "terminal",
-           {QStringLiteral("click button New shell"), QStringLiteral("await Cluster connection")})};
+            {})};
 }
 
 } // namespace qd::window

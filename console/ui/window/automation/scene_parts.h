@@ -7,15 +7,15 @@
 namespace qd::window {
 
 /// A scene that only opens a workspace, and what is done there.
-Scene at(const char *name, const char *kind, const char *workspace, const QStringList &acts = {});
+Scene at(
+    const QString &name, const QString &kind, const QString &workspace,
+    const QStringList &acts = {});
 /// The connection breaks while somebody is there.
 Scene lost(const char *name, const char *workspace);
 
 QList<Scene> fleetScenes();
 QList<Scene> serviceScenes();
 QList<Scene> terminalScenes();
-QList<Scene> containerScenes();
-QList<Scene> updateScenes();
 QList<Scene> clusterScenes();
 
 } // namespace qd::window

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/automation/scene_parts.h"
+#include "shared/base/json_text.h"
 
+#include <QDir>
 #include <algorithm>
 
 namespace qd::window {
 
-Scene at(const char *name, const char *kind, const char *workspace, const QStringList &acts)
+Scene at(
+    const QString &name, const QString &kind, const QString &workspace, const QStringList &acts)
 {
     return {
-        QString::fromLatin1(name), QString::fromLatin1(kind),
-        [workspace](Stage &stage, demo::DemoConnector &) {
-            stage.go(QString::fromLatin1(workspace));
-        },
+        name, kind, [workspace](Stage &stage, demo::DemoConnector &) { stage.go(workspace); },
         acts};
 }
 
@@ -405,9 +405,7 @@ QList<Scene> nodeUnitScenes()
         ofNode(
             "units-of-node-new", "normal", 0, -1,
             {QStringLiteral("key N"), QStringLiteral("await field: Unit name"),
-             QStringLiteral("type web.service")}),
-        at("units-of-node-pick", "normal", "units", {QStringLiteral("key C")}),
-    };
+             QStringLiteral("type web.service")})};
 }
 
 QList<Scene> firstScenes()
@@ -425,40 +423,17 @@ QList<Scene> firstScenes()
                      QStringLiteral("await Address of a node")}),
         connecting("pair-fingerprint", pairingWith(QStringLiteral("qd1.0123.abcd"))),
         connecting("pair-error", pairingWith(QStringLiteral("not-a-token"))),
-        at("overview", "normal", "overview", {QStringLiteral("await of 88 GiB")}),
-        at("overview-hostile", "hostile", "overview", {QStringLiteral("await Degraded")}),
-        at("overview-large", "fleet:1000", "overview", {QStringLiteral("await Degraded")}),
         lost("lost-overview", "overview"),
-        at("nodes", "normal", "nodes"),
         nodes("nodes-details", "normal", 1),
         nodes("nodes-hostile", "hostile", 0),
-        at("nodes-empty", "empty", "nodes"),
-        at("nodes-loading", "loading", "nodes"),
-        at("nodes-error", "failing", "nodes"),
-        at("units", "normal", "units"),
         units("units-details", "normal", 4),
         units("units-hostile", "hostile", 3),
         units("units-many", "100000", 4242),
-        at("units-empty", "empty", "units"),
-        at("units-loading", "loading", "units"),
-        at("units-error", "failing", "units"),
-        at("units-filter", "normal", "units",
-           {QStringLiteral("key /"), QStringLiteral("type active node-2")}),
-        at("units-no-match", "normal", "units",
-           {QStringLiteral("key /"), QStringLiteral("type nothing like it")}),
-        at("unit-editor", "normal", "units",
-           {QStringLiteral("key Down"), QStringLiteral("key E"), QStringLiteral("await Replace")}),
         at("unit-editor-errors", "normal", "units", kWrongUnit),
-        at("unit-destroy", "normal", "units",
-           {QStringLiteral("key Down"), QStringLiteral("key Delete"),
-            QStringLiteral("type api@1.serv")}),
         units("unit-long-name", "hostile", 18),
         refused("unit-refused"),
         lost("lost", "units"),
-        lost("lost-nodes", "nodes"),
-        at("commands", "normal", "units",
-           {QStringLiteral("key Down"), QStringLiteral("key Ctrl+K")}),
-        at("keys", "normal", "units", {QStringLiteral("key ?")})};
+        lost("lost-nodes", "nodes")};
 }
 
 Scene alarmed(const char *name)
@@ -502,42 +477,20 @@ QList<Scene> raftScenes()
         member(
             "raft-restart", "normal", 0,
             {QStringLiteral("key R"), QStringLiteral("await Restart this")}),
-        at("raft-add", "normal", "raft",
-           {QStringLiteral("key A"), QStringLiteral("await Add a member"),
-            QStringLiteral("click button Issue a token"), QStringLiteral("await Valid until")}),
         learner("raft-promote"),
-        at("nodes-add-workers", "normal", "nodes",
-           {QStringLiteral("click button Add workers"), QStringLiteral("await Add workers?"),
-            QStringLiteral("click button Issue a token"), QStringLiteral("await Valid until")}),
         member(
             "raft-remove", "normal", 2,
             {QStringLiteral("key Delete"), QStringLiteral("await The quorum becomes")}),
-        at("raft-members", "normal", "raft", {QStringLiteral("key M")}),
-        at("raft-members-hostile", "hostile", "raft", {QStringLiteral("key M")}),
-        at("raft-hostile", "hostile", "raft"),
-        at("raft-empty", "empty", "raft"),
-        at("raft-loading", "loading", "raft"),
-        at("raft-error", "failing", "raft"),
         lost("lost-raft", "raft")};
 }
 
 QList<Scene> storeScenes()
 {
     return {
-        at("store", "normal", "store"),
-        at("store-v3", "normal", "store",
-           {QStringLiteral("key 3"), QStringLiteral("await compact_rev_key"),
-            QStringLiteral("key Down"), QStringLiteral("await Modified at revision")}),
         store("store-json", "normal", "/config/api/limits"),
         store("store-bytes", "normal", "/secrets/blob"),
         store("store-hostile", "hostile", "/<b>markup</b>"),
         store("store-many", "keys:100000", "/load/key-050000"),
-        at("store-edit", "normal", "store",
-           {QStringLiteral("key /"), QStringLiteral("type /motd"), QStringLiteral("key Return"),
-            QStringLiteral("key E"), QStringLiteral("await Edit key")}),
-        at("store-new", "normal", "store",
-           {QStringLiteral("key Down"), QStringLiteral("key N"), QStringLiteral("await New key"),
-            QStringLiteral("type colour")}),
         conflict(
             "store-conflict", "normal", QStringLiteral("/config/api/limits"),
             R"({"requestsPerSecond":300,"burst":40,"tenants":["alpha"],"strict":false})"),
@@ -552,8 +505,6 @@ QList<Scene> storeScenes()
             {QStringLiteral("key Home"), QStringLiteral("key H"),
              QStringLiteral("await No recent changes")}),
         watching("store-watch", "normal", "/services"),
-        at("store-watch-idle", "normal", "store",
-           {QStringLiteral("key Down"), QStringLiteral("click button Watch")}),
         written(
             "store-delete", "normal", QStringLiteral("/motd"),
             {QStringLiteral("key Delete"), QStringLiteral("await Delete this key")}),
@@ -561,17 +512,13 @@ QList<Scene> storeScenes()
            {QStringLiteral("key I"), QStringLiteral("await Import keys"),
             QStringLiteral("type /no/such/") + QString(200, QLatin1Char('f')),
             QStringLiteral("key Return"), QStringLiteral("await Cannot read")}),
-        at("store-empty", "empty", "store"),
-        at("store-loading", "loading", "store"),
-        at("store-error", "failing", "store"),
         lost("lost-store", "store")};
 }
 
 QList<Scene> scriptScenes()
 {
     return {
-        at("script", "normal", "script"), script("script-done", "print('hello');\n"),
-        script("script-running", "while (true) {\n}\n"),
+        script("script-done", "print('hello');\n"), script("script-running", "while (true) {\n}\n"),
         script(
             "script-error", "const nodes = cluster.nodes();\ntable(nodes);\n// and now:\n"
                             "throw new Error('the API is gone');\n"),
@@ -594,32 +541,31 @@ Scene journalWithoutNode(const char *name)
 
 QList<Scene> journalScenes()
 {
-    return {
-        at("journal", "normal", "journal", {QStringLiteral("await [4711]")}),
-        at("journal-entry", "normal", "journal",
-           {QStringLiteral("await [4711]"), QStringLiteral("key Up"), QStringLiteral("key Up"),
-            QStringLiteral("await _SYSTEMD_UNIT")}),
-        at("journal-wrong", "normal", "journal",
-           {QStringLiteral("await [4711]"), QStringLiteral("key /"),
-            QStringLiteral("type time(out"), QStringLiteral("click field Since"),
-            QStringLiteral("type last week"), QStringLiteral("key Return"),
-            QStringLiteral("await Invalid time")}),
-        at("journal-none", "normal", "journal",
-           {QStringLiteral("await [4711]"), QStringLiteral("key /"), QStringLiteral("type zebra"),
-            QStringLiteral("key Return"), QStringLiteral("await No matching entries")}),
-        at("journal-export", "normal", "journal",
-           {QStringLiteral("await [4711]"), QStringLiteral("key E"),
-            QStringLiteral("await Export the journal")}),
-        at("journal-time", "normal", "journal",
-           {QStringLiteral("await [4711]"), QStringLiteral("key Shift+G"),
-            QStringLiteral("type noonish"), QStringLiteral("key Return"),
-            QStringLiteral("await Invalid time")}),
-        journalWithoutNode("journal-away"),
-        at("journal-hostile", "hostile", "journal", {QStringLiteral("gone Reading the journals")}),
-        at("journal-empty", "empty", "journal", {QStringLiteral("await No journal entries")}),
-        at("journal-loading", "loading", "journal"),
-        at("journal-error", "failing", "journal"),
-        lost("lost-journal", "journal")};
+    return {journalWithoutNode("journal-away"), lost("lost-journal", "journal")};
+}
+
+/// The scenes in qml/*/scenes.json. console/README.md describes the format.
+QList<Scene> declaredScenes()
+{
+    QList<Scene> scenes;
+    const QDir root(QStringLiteral(":/quarterdeck/scenes"));
+    for (const QString &directory : root.entryList(QDir::Dirs, QDir::Name)) {
+        QFile file(root.filePath(directory + "/scenes.json"));
+        const auto document =
+            parseJsonDocument(file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray());
+        if (!document) {
+            qWarning(
+                "Skipping %s: %s", qPrintable(file.fileName()),
+                qPrintable(document.error().text()));
+            continue;
+        }
+        const QJsonArray entries = document->array();
+        for (const QJsonValue &scene : entries)
+            scenes.append(at(
+                scene["name"].toString(), scene["data"].toString("normal"),
+                scene["workspace"].toString(directory), scene["acts"].toVariant().toStringList()));
+    }
+    return scenes;
 }
 
 } // namespace
@@ -628,15 +574,11 @@ QList<Scene> allScenes(const QStringList &workspaces)
 {
     QList<Scene> scenes = firstScenes() + nodeUnitScenes() + raftScenes() + storeScenes() +
                           scriptScenes() + journalScenes() + fleetScenes() + serviceScenes() +
-                          terminalScenes() + containerScenes() + clusterScenes() + updateScenes();
+                          terminalScenes() + clusterScenes() + declaredScenes();
     for (const QString &name : workspaces) {
         const auto hasName = [&name](const Scene &scene) { return scene.name == name; };
         if (std::none_of(scenes.cbegin(), scenes.cend(), hasName))
-            scenes.append(
-                {name,
-                 QStringLiteral("normal"),
-                 [name](Stage &stage, demo::DemoConnector &) { stage.go(name); },
-                 {}});
+            scenes.append(at(name, QStringLiteral("normal"), name));
     }
     return scenes;
 }

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import Quarterdeck
+
+WorkspaceEntry {
+    name: "containers"
+    title: qsTranslate("Workspaces", "Containers")
+    file: "ContainersWorkspace.qml"
+    group: "workloads"
+    glyph: "container"
+    shortcut: "Ctrl+0"
+    letter: "c"
+    kinds: ["container"]
+}

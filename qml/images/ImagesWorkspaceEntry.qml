@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import Quarterdeck
+
+WorkspaceEntry {
+    name: "images"
+    title: qsTranslate("Workspaces", "Images")
+    file: "ImagesWorkspace.qml"
+    group: "workloads"
+    glyph: "image"
+    letter: "i"
+    kinds: ["image"]
+}

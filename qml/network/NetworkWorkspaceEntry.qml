@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import Quarterdeck
+
+WorkspaceEntry {
+    name: "network"
+    title: qsTranslate("Workspaces", "Network")
+    file: "NetworkWorkspace.qml"
+    group: "cluster"
+    glyph: "network"
+    letter: "w"
+    kinds: ["overlayNode"]
+}
