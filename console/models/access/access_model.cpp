@@ -116,10 +116,7 @@ void AccessModel::loadWarnings(const Node &node)
 {
     session::call(*m_client, api::kAgentAbout, {}, {.node = node.id})
         .then(whileAlive(
-            this, [this, requests = QPointer(m_requests.get()),
-                   name = node.name](const Result<api::AgentInfo> &about) {
-                if (!requests)
-                    return;
+            m_requests.get(), [this, name = node.name](const Result<api::AgentInfo> &about) {
                 const QStringList warnings =
                     about ? about->warnings
                           : QStringList{

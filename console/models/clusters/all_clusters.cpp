@@ -2,32 +2,17 @@
 #include "console/models/clusters/all_clusters.h"
 
 #include "console/client/kube/informer.h"
-#include "console/models/common/node_rows.h"
 #include "console/models/pods/object_summary.h"
 #include "shared/protocol/model/cluster_event.h"
 
 namespace qd::models {
 namespace {
 
-template <QString ClusterRow::*Field>
-QString clusterCell(const ClusterRow &row)
-{
-    return row.*Field;
-}
-
 std::vector<Column<ClusterRow>> clusterColumns()
 {
-    return {
-        {clusterCell<&ClusterRow::state>},
-        {clusterCell<&ClusterRow::name>},
-        {clusterCell<&ClusterRow::cluster>},
-        {clusterCell<&ClusterRow::node>},
-        {clusterCell<&ClusterRow::detail>},
-        {[](const ClusterRow &row) { return ageText(row.since, QDateTime::currentDateTimeUtc()); },
-         [](const ClusterRow &a, const ClusterRow &b) {
-             return compareBy<&ClusterRow::since>(b, a);
-         },
-         false}};
+    return {{fieldText<&ClusterRow::state>},   {fieldText<&ClusterRow::name>},
+            {fieldText<&ClusterRow::cluster>}, {fieldText<&ClusterRow::node>},
+            {fieldText<&ClusterRow::detail>},  ageColumn<&ClusterRow::since, ClusterRow>()};
 }
 
 /// The key is empty for a row that is not listed.

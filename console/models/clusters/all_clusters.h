@@ -4,13 +4,6 @@
 #include "console/models/clusters/clusters.h"
 #include "console/models/common/live_table_model.h"
 
-// moc cannot see through the template, which has no meta-object of its own.
-#ifdef Q_MOC_RUN
-#define QD_ALL_CLUSTERS_BASE qd::models::LiveTable
-#else
-#define QD_ALL_CLUSTERS_BASE LiveTableModel<ClusterRow>
-#endif
-
 namespace qd::models {
 
 /// A node, unit, pod or event of any cluster.
@@ -38,7 +31,7 @@ public:
 };
 
 /// One list over all connected clusters. Captures are left out.
-class AllClustersTable : public QD_ALL_CLUSTERS_BASE {
+class AllClustersTable : public QD_LIVE_TABLE(ClusterRow) {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(qd::models::Clusters *clusters MEMBER m_clusters WRITE setClusters NOTIFY changed)

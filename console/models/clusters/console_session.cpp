@@ -34,10 +34,6 @@ std::pair<QString, QString> outcomeTexts(const QString &verb)
     return texts.value(verb, {Session::tr("Changed %1"), Session::tr("Cannot change %1")});
 }
 
-} // namespace
-
-namespace {
-
 /// Scripts have their own connections, which GuardedClient does not cover. Returns true if a script
 /// or an action was running.
 bool stopScripts(ScriptConsole &scripts)
@@ -56,10 +52,9 @@ bool stopScripts(ScriptConsole &scripts)
 } // namespace
 
 ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject *parent)
-    : QObject(parent)
+    : ClusterSession(clock, parent)
     , m_connector(connector)
     , m_clock(clock)
-    , m_staleness(clock)
     , m_fleet(m_nodes, m_units, clock)
     , m_raftHistory(m_raft, clock)
     , m_services(clock)
@@ -75,6 +70,7 @@ ConsoleSession::ConsoleSession(Connector &connector, const Clock &clock, QObject
     connect(&m_engine, &NodeEngine::failed, this, &ConsoleSession::failed);
     connect(m_fleet.tasks(), &FleetTasks::failed, this, &ConsoleSession::failed);
     m_store.setClock(clock);
+    connect(&m_storeDraft, &StoreDraft::written, this, &ConsoleSession::keyWritten);
     connect(&m_storeDraft, &StoreDraft::failed, this, &ConsoleSession::failed);
     connect(&m_store, &StoreTree::eventReceived, &m_keyHistory, &StoreEvents::remember);
     connect(&m_storeTransfer, &StoreTransfer::done, this, &ConsoleSession::done);

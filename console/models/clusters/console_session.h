@@ -2,10 +2,7 @@
 #pragma once
 
 #include "connector.h"
-#include "console/models/common/cluster_models.h"
 #include "console/models/common/log_window.h"
-#include "console/models/common/staleness_model.h"
-#include "console/models/common/undo_stack.h"
 #include "console/models/fleet/fleet.h"
 #include "console/models/journal/journal_model.h"
 #include "console/models/raft/join_invitation.h"
@@ -20,31 +17,20 @@
 #include "console/models/units/unit_draft.h"
 
 #include "console/client/api/rolling_restart.h"
+#include "console/models/common/cluster_session.h"
 
 namespace qd::capture {
 class Recorder;
-class ReplayClient;
 } // namespace qd::capture
 
 namespace qd::models {
 
 /// One cluster in the window: its connection and the models that its views show. Views act through
 /// it and hold nothing themselves.
-class ConsoleSession : public QObject {
+class ConsoleSession : public ClusterSession {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by the program")
-    Q_PROPERTY(Link link READ link NOTIFY linkChanged)
-    Q_PROPERTY(QString trouble READ trouble NOTIFY linkChanged)
-    Q_PROPERTY(QString clusterName READ clusterName NOTIFY linkChanged)
-    Q_PROPERTY(QString nodeName READ nodeName NOTIFY linkChanged)
-    Q_PROPERTY(QString role READ role NOTIFY linkChanged)
-    Q_PROPERTY(bool mayOperate READ mayOperate NOTIFY linkChanged)
-    Q_PROPERTY(bool mayAdminister READ mayAdminister NOTIFY linkChanged)
-    Q_PROPERTY(QString profile READ profile NOTIFY linkChanged)
-    Q_PROPERTY(bool readOnly READ isReadOnly WRITE setReadOnly NOTIFY readOnlyChanged)
-    Q_PROPERTY(bool readOnlyLocked READ isReadOnlyLocked NOTIFY linkChanged)
-    Q_PROPERTY(bool recorded READ isRecorded NOTIFY linkChanged)
     Q_PROPERTY(int colorIndex READ colorIndex WRITE setColorIndex NOTIFY colorChanged)
     Q_PROPERTY(bool restarting READ restarting NOTIFY restartingChanged)
     Q_PROPERTY(QString notice READ notice NOTIFY noticeChanged)
@@ -52,11 +38,7 @@ class ConsoleSession : public QObject {
     Q_PROPERTY(Pairing pairing READ pairing NOTIFY pairingChanged)
     Q_PROPERTY(QString fingerprint READ fingerprint NOTIFY pairingChanged)
     Q_PROPERTY(QString pairingTrouble READ pairingTrouble NOTIFY pairingChanged)
-    Q_PROPERTY(qd::models::StalenessModel *staleness READ staleness CONSTANT)
-    Q_PROPERTY(qd::models::NodesModel *nodes READ nodes CONSTANT)
-    Q_PROPERTY(qd::models::UnitsModel *units READ units CONSTANT)
     Q_PROPERTY(qd::models::Fleet *fleet READ fleet CONSTANT)
-    Q_PROPERTY(qd::models::RaftModel *raft READ raft CONSTANT)
     Q_PROPERTY(qd::models::RaftHistory *raftHistory READ raftHistory CONSTANT)
     Q_PROPERTY(qd::models::StoreTree *store READ store CONSTANT)
     Q_PROPERTY(qd::models::StoreDraft *storeDraft READ storeDraft CONSTANT)
@@ -70,11 +52,7 @@ class ConsoleSession : public QObject {
     Q_PROPERTY(qd::models::NodeEngine *engine READ engine CONSTANT)
     Q_PROPERTY(qd::models::UnitDraft *draft READ draft CONSTANT)
     Q_PROPERTY(qd::models::ScriptConsole *script READ script CONSTANT)
-    Q_PROPERTY(qd::models::UndoStack *undoStack READ undoStack CONSTANT)
 public:
-    /// Offline: no cluster chosen. Connecting: never been up. Lost: was up, what is shown is old.
-    enum Link { Offline, Connecting, Live, Lost };
-    Q_ENUM(Link)
     enum Pairing { Unpaired, Asking, Confirm, Confirming };
     Q_ENUM(Pairing)
     static constexpr int kColorCount = 8;
@@ -82,29 +60,12 @@ public:
     ConsoleSession(Connector &connector, const Clock &clock, QObject *parent = nullptr);
     ~ConsoleSession() override;
 
-    Link link() const { return m_link; }
-    QString trouble() const { return m_trouble; }
-    QString clusterName() const { return m_clusterName; }
-    QString nodeName() const { return m_nodeName; }
-    QString role() const { return m_role; }
-    bool mayAdminister() const { return !m_readOnly && m_role == QLatin1String("admin"); }
-    bool mayOperate() const { return !m_readOnly && m_role != QLatin1String("viewer"); }
-    /// For a capture, its name.
-    QString profile() const { return m_profile; }
-    /// client() refuses every change. It is remembered per profile.
-    bool isReadOnly() const { return m_readOnly; }
-    void setReadOnly(bool readOnly);
-    /// Read-only mode cannot be turned off: in a capture, and after lockReadOnly().
-    bool isReadOnlyLocked() const { return m_readOnlyLocked || isRecorded(); }
+    void setReadOnly(bool readOnly) override;
     /// Takes effect at the next connection.
     void lockReadOnly() { m_readOnlyLocked = true; }
     /// An index into Theme.clusterColors, remembered per profile; -1 if none has been chosen.
     int colorIndex() const { return m_colorIndex; }
     void setColorIndex(int index);
-    /// The session shows a capture.
-    bool isRecorded() const { return m_replay != nullptr; }
-    /// Null unless the session shows a capture.
-    capture::ReplayClient *replay() const { return m_replay; }
     /// Null unless the session shows a live cluster.
     capture::Recorder *recorder() const { return m_recorder.get(); }
     void openRecording(const QString &name, std::unique_ptr<capture::ReplayClient> client);
@@ -119,13 +80,7 @@ public:
     QString fingerprint() const { return m_fingerprint; }
     QString pairingTrouble() const { return m_pairingTrouble; }
 
-    /// Null while no cluster is selected.
-    session::Client *client() const { return m_client.get(); }
-    StalenessModel *staleness() { return &m_staleness; }
-    NodesModel *nodes() { return &m_nodes; }
-    UnitsModel *units() { return &m_units; }
     Fleet *fleet() { return &m_fleet; }
-    RaftModel *raft() { return &m_raft; }
     RaftHistory *raftHistory() { return &m_raftHistory; }
     StoreTree *store() { return &m_store; }
     StoreDraft *storeDraft() { return &m_storeDraft; }
@@ -139,7 +94,6 @@ public:
     NodeEngine *engine() { return &m_engine; }
     UnitDraft *draft() { return &m_draft; }
     ScriptConsole *script() { return &m_script; }
-    UndoStack *undoStack() { return &m_undoStack; }
 
     Q_INVOKABLE void connectTo(const QString &profile);
     Q_INVOKABLE void disconnectFrom();
@@ -164,26 +118,12 @@ public:
     Q_INVOKABLE void removeNode(const QString &nodeId, const QString &name);
 
 Q_SIGNALS:
-    /// Emitted with the new client, and with null before that client is destroyed.
-    void clientChanged(qd::session::Client *client);
     void aboutToConnect(const QString &profile);
-    void linkChanged();
-    void readOnlyChanged();
     void colorChanged();
     void noticeChanged();
     void restartingChanged();
     void profilesChanged();
     void pairingChanged();
-    /// An act was done, or was not: for the user, once.
-    void done(const QString &what);
-    void failed(const QString &what, const QString &why);
-    /// Emit this to open an object in its workspace. qml/README.md lists the kinds.
-    void showObject(const QString &kind, const QString &key, const QString &node);
-    /// Emit this for a problem that the user did not cause. The shell shows it and keeps it in the
-    /// notification history. `kind`, `key` and `node` are as in showObject(), and may be empty.
-    void notify(
-        int tone, const QString &title, const QString &text, const QString &kind,
-        const QString &key, const QString &node);
 
 private:
     void openProfile(const QString &profile, const Result<void> &prepared);
@@ -204,29 +144,15 @@ private:
 
     Connector &m_connector;
     const Clock &m_clock;
-    std::unique_ptr<session::Client> m_client;
     std::unique_ptr<capture::Recorder> m_recorder;
-    capture::ReplayClient *m_replay = nullptr; ///< inside m_client
-    bool m_readOnly = false;
-    bool m_readOnlyLocked = false;
     int m_colorIndex = -1;
-    Link m_link = Offline;
     bool m_wasLive = false;
     bool m_restarting = false;
-    QString m_profile;
-    QString m_trouble;
     QString m_notice;
-    QString m_clusterName;
-    QString m_nodeName;
-    QString m_role;
     Pairing m_pairing = Unpaired;
     QString m_fingerprint;
     QString m_pairingTrouble;
-    StalenessModel m_staleness;
-    NodesModel m_nodes;
-    UnitsModel m_units;
     Fleet m_fleet;
-    RaftModel m_raft;
     RaftHistory m_raftHistory;
     StoreTree m_store;
     StoreDraft m_storeDraft;
@@ -240,7 +166,6 @@ private:
     NodeEngine m_engine;
     UnitDraft m_draft;
     ScriptConsole m_script;
-    UndoStack m_undoStack;
 };
 
 } // namespace qd::models

@@ -7,12 +7,6 @@
 namespace qd::models {
 namespace {
 
-template <class T>
-int three(const T &a, const T &b)
-{
-    return a < b ? -1 : b < a ? 1 : 0;
-}
-
 QString nameOfRow(const Node &node)
 {
     return shownName(node.name, node.id);
@@ -26,7 +20,7 @@ Column<NodeRow> usageColumn()
             return n.usage[kResource] < 0 ? QString() : QString::number(n.usage[kResource]) + u'%';
         },
         [](const NodeRow &a, const NodeRow &b) {
-            return three(a.usage[kResource], b.usage[kResource]);
+            return compareValues(a.usage[kResource], b.usage[kResource]);
         },
         false};
 }
@@ -39,12 +33,12 @@ std::vector<Column<NodeRow>> nodeColumns()
         {[](const NodeRow &n) { return n.address; }},
         {[](const NodeRow &n) { return n.worker ? NodesModel::tr("worker") : nameOf(n.role); }},
         {[](const NodeRow &n) { return QString::number(n.unitCount); },
-         [](const NodeRow &a, const NodeRow &b) { return three(a.unitCount, b.unitCount); }, false},
+         compareBy<&NodeRow::unitCount>, false},
         {[](const NodeRow &n) { return metadataText(n.metadata); }},
         {[](const NodeRow &n) {
              return n.lastSeen.toLocalTime().toString(QStringLiteral("HH:mm:ss"));
          },
-         [](const NodeRow &a, const NodeRow &b) { return three(a.lastSeen, b.lastSeen); }, false},
+         compareBy<&NodeRow::lastSeen>, false},
         {[](const NodeRow &n) { return n.version; }},
         usageColumn<0>(),
         usageColumn<1>(),
@@ -58,13 +52,12 @@ std::vector<Column<Unit>> unitColumns()
         {[](const Unit &u) { return u.name; },
          [](const Unit &a, const Unit &b) { return a.name.compare(b.name); }},
         {[](const Unit &u) { return u.subState; }},
-        {[](const Unit &u) { return nameOf(u.desired); },
-         [](const Unit &a, const Unit &b) { return three(a.desired, b.desired); }},
+        {[](const Unit &u) { return nameOf(u.desired); }, compareBy<&Unit::desired>},
         {[](const Unit &u) { return u.global ? UnitsModel::tr("every node") : u.machineName; }},
         {[](const Unit &u) { return u.description; },
          [](const Unit &a, const Unit &b) { return a.description.compare(b.description); }},
         {[](const Unit &u) { return u.restarts > 0 ? QString::number(u.restarts) : QString(); },
-         [](const Unit &a, const Unit &b) { return three(a.restarts, b.restarts); }, false},
+         compareBy<&Unit::restarts>, false},
         {[](const Unit &u) { return u.outdated ? UnitsModel::tr("outdated") : QString(); }}};
 }
 
@@ -92,12 +85,9 @@ std::vector<Column<RaftStatus>> raftColumns()
     return {
         {[](const RaftStatus &r) { return nameOf(r.role); }},
         {[](const RaftStatus &r) { return r.nodeName; }},
-        {[](const RaftStatus &r) { return QString::number(r.term); },
-         [](const RaftStatus &a, const RaftStatus &b) { return three(a.term, b.term); }},
+        {[](const RaftStatus &r) { return QString::number(r.term); }, compareBy<&RaftStatus::term>},
         {[](const RaftStatus &r) { return QString::number(r.commitIndex); },
-         [](const RaftStatus &a, const RaftStatus &b) {
-             return three(a.commitIndex, b.commitIndex);
-         }}};
+         compareBy<&RaftStatus::commitIndex>}};
 }
 
 } // namespace

@@ -13,14 +13,6 @@
 
 namespace qd::models {
 
-// moc, and so the QML tools, do not see through a template: for them the base is LiveTable, whose
-// meta-object LiveTableModel has.
-#ifdef Q_MOC_RUN
-#define QD_LIVE_TABLE(Noun) qd::models::LiveTable
-#else
-#define QD_LIVE_TABLE(Noun) LiveTableModel<Noun>
-#endif
-
 /// A node, and the percentages of its CPU, memory and disk that are in use (-1: unknown).
 struct NodeRow : Node {
     using Percentages = std::array<int, 3>;
@@ -174,7 +166,5 @@ private:
     /// See session::alignedWithLeader().
     QList<RaftStatus> aligned() const;
 };
-
-#undef QD_LIVE_TABLE
 
 } // namespace qd::models

@@ -29,7 +29,7 @@ ClusterViewModel::ClusterViewModel(QObject *parent)
 
 bool ClusterViewModel::mayChange() const
 {
-    return m_client != nullptr && session()->link() == ConsoleSession::Live &&
+    return m_client != nullptr && session()->link() == ClusterSession::Live &&
            session()->mayOperate();
 }
 
@@ -84,7 +84,7 @@ void ClusterViewModel::setClient(session::Client *client)
         };
         connect(staleness, &StalenessModel::changed, calls(), markStale);
         markStale();
-        connect(session(), &ConsoleSession::linkChanged, calls(), [this] {
+        connect(session(), &ClusterSession::linkChanged, calls(), [this] {
             poll();
             Q_EMIT mayChangeChanged();
         });
@@ -108,19 +108,16 @@ void ClusterViewModel::subscribe()
 
 void ClusterViewModel::poll()
 {
-    if (!m_pollTimer.isActive() || m_polling || session()->link() != ConsoleSession::Live)
+    if (!m_pollTimer.isActive() || m_polling || session()->link() != ClusterSession::Live)
         return;
     m_polling = true;
-    fetchWarnings().then(
-        whileAlive(this, [this, calls = QPointer(calls())](const Result<QStringList> &lines) {
-            if (!calls)
-                return;
-            m_polling = false;
-            if (lines)
-                setWarnings(*lines);
-            else if (lines.error().code != code::unreachable) // the shell reports a lost connection
-                setWarnings({tr("Cannot check the nodes: %1").arg(lines.error().text())});
-        }));
+    fetchWarnings().then(whileAlive(calls(), [this](const Result<QStringList> &lines) {
+        m_polling = false;
+        if (lines)
+            setWarnings(*lines);
+        else if (lines.error().code != code::unreachable) // the shell reports a lost connection
+            setWarnings({tr("Cannot check the nodes: %1").arg(lines.error().text())});
+    }));
 }
 
 void ClusterViewModel::setWarnings(const QStringList &warnings)

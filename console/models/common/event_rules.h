@@ -10,7 +10,7 @@
 /// Tones, links and export formats of events and audit records. Pure.
 namespace qd::models {
 
-/// The arguments of ConsoleSession::showObject(). An empty `kind` means that there is no link.
+/// The arguments of ClusterSession::showObject(). An empty `kind` means that there is no link.
 struct ObjectLink {
     QString kind;
     QString key;

@@ -3,7 +3,7 @@
 
 namespace qd::models {
 
-void FeatureModel::setSession(ConsoleSession *session)
+void FeatureModel::setSession(ClusterSession *session)
 {
     if (session == m_session)
         return;
@@ -14,9 +14,9 @@ void FeatureModel::setSession(ConsoleSession *session)
     }
     m_session = session;
     if (session) {
-        connect(session, &ConsoleSession::clientChanged, this, &FeatureModel::setClient);
-        connect(this, &FeatureModel::done, session, &ConsoleSession::done);
-        connect(this, &FeatureModel::failed, session, &ConsoleSession::failed);
+        connect(session, &ClusterSession::clientChanged, this, &FeatureModel::setClient);
+        connect(this, &FeatureModel::done, session, &ClusterSession::done);
+        connect(this, &FeatureModel::failed, session, &ClusterSession::failed);
         if (session->client())
             setClient(session->client());
     }

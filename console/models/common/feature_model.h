@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/models/clusters/console_session.h"
+#include "console/models/common/cluster_session.h"
 
 #include <QPointer>
 #include <qqmlregistration.h>
@@ -13,13 +13,13 @@ class FeatureModel : public QObject {
     Q_OBJECT
     QML_ANONYMOUS
     Q_PROPERTY(
-        qd::models::ConsoleSession *session READ session WRITE setSession NOTIFY sessionChanged)
+        qd::models::ClusterSession *session READ session WRITE setSession NOTIFY sessionChanged)
 
 public:
     using QObject::QObject;
 
-    ConsoleSession *session() const { return m_session; }
-    void setSession(ConsoleSession *session);
+    ClusterSession *session() const { return m_session; }
+    void setSession(ClusterSession *session);
 
 Q_SIGNALS:
     void sessionChanged();
@@ -33,7 +33,7 @@ protected:
     virtual void setClient(qd::session::Client *client) = 0;
 
 private:
-    QPointer<ConsoleSession> m_session;
+    QPointer<ClusterSession> m_session;
 };
 
 } // namespace qd::models

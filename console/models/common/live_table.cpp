@@ -31,10 +31,8 @@ struct LiveTable::Batch {
 
 LiveTable::LiveTable(QObject *parent)
     : QAbstractListModel(parent)
+    , m_frame([this] { flush(); }, kFrameMs)
 {
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &LiveTable::flush);
     const auto retranslate = [this](const QString &key) {
         if (key != u"language" || count() == 0)
             return;
@@ -192,8 +190,7 @@ void LiveTable::queue(const QList<QCborMap> &rows, const QStringList &removedKey
             m_pendingOrder.append(key);
         m_pendingRows.insert(key, row);
     }
-    if (!m_frame.isActive())
-        m_frame.start();
+    m_frame.schedule();
 }
 
 LiveTable::Batch LiveTable::takePending()

@@ -4,11 +4,11 @@
 #include "console/client/api/staleness.h"
 #include "console/client/session/client.h"
 #include "row_filter.h"
+#include "shared/base/single_shot_timer.h"
 #include "words.h"
 
 #include <QAbstractListModel>
 #include <QSet>
-#include <QTimer>
 #include <memory>
 #include <qqmlregistration.h>
 #include <vector>
@@ -199,7 +199,7 @@ private:
     Batch takePending();
 
     std::unique_ptr<session::Subscription> m_source;
-    QTimer m_frame;
+    SingleShotTimer m_frame;
     QHash<QString, QCborMap> m_pendingRows;
     QStringList m_pendingOrder;
     QSet<QString> m_pendingRemoved;

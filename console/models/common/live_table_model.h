@@ -18,6 +18,34 @@ struct Column {
     bool searched = true; ///< the filter looks at it
 };
 
+template <class T>
+int compareValues(const T &a, const T &b)
+{
+    return a < b ? -1 : b < a ? 1 : 0;
+}
+
+/// Orders rows by a number or a time.
+template <auto Field, class Row>
+int compareBy(const Row &a, const Row &b)
+{
+    return compareValues(a.*Field, b.*Field);
+}
+
+template <auto Field, class Row>
+QString fieldText(const Row &row)
+{
+    return row.*Field;
+}
+
+/// How long ago the time in `Field` was. Ascending order has the newest row first.
+template <auto Field, class Row>
+Column<Row> ageColumn()
+{
+    return {
+        [](const Row &row) { return ageText(row.*Field, QDateTime::currentDateTimeUtc()); },
+        [](const Row &a, const Row &b) { return compareBy<Field>(b, a); }, false};
+}
+
 /// Rows as plain structs, found by key. `key` is the gadget's key field and its name on the wire.
 template <class G>
 class LiveTableModel : public LiveTable {
@@ -234,3 +262,11 @@ private:
 };
 
 } // namespace qd::models
+
+// The base class of a table with Q_OBJECT. moc cannot see through the template, which has no
+// meta-object of its own.
+#ifdef Q_MOC_RUN
+#define QD_LIVE_TABLE(Row) qd::models::LiveTable
+#else
+#define QD_LIVE_TABLE(Row) LiveTableModel<Row>
+#endif

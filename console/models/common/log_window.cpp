@@ -12,10 +12,8 @@ constexpr int kFrameMs = 16;
 
 LogWindow::LogWindow(QObject *parent)
     : QAbstractListModel(parent)
+    , m_frame([this] { flush(); }, kFrameMs)
 {
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &LogWindow::flush);
 }
 
 void LogWindow::setClient(session::Client *client)
@@ -119,8 +117,8 @@ QStringList LogWindow::unreachableNodes() const
 void LogWindow::append(const QList<JournalLine> &lines)
 {
     m_pending += lines;
-    if (!m_pending.isEmpty() && !m_frame.isActive())
-        m_frame.start();
+    if (!m_pending.isEmpty())
+        m_frame.schedule();
 }
 
 void LogWindow::clear()

@@ -2,11 +2,11 @@
 #pragma once
 
 #include "console/client/logs/cluster_log.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/model/journal_line.h"
 
 #include <QAbstractListModel>
 #include <QPointer>
-#include <QTimer>
 #include <deque>
 #include <memory>
 #include <qqmlregistration.h>
@@ -80,7 +80,7 @@ private:
 
     QPointer<session::Client> m_client;
     std::unique_ptr<logs::ClusterLog> m_log;
-    QTimer m_frame;
+    SingleShotTimer m_frame;
     QList<JournalLine> m_pending;
     std::deque<JournalLine> m_lines;
     std::deque<qint64> m_shown; ///< sequence numbers of the lines that the filter lets through

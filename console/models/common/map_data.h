@@ -8,7 +8,7 @@ namespace qd::charts {
 
 /// A node of the cluster map, a workload on it, or several workloads in the same state.
 struct MapTile {
-    QString kind; ///< with `key` and `node`, the arguments of ConsoleSession::showObject()
+    QString kind; ///< with `key` and `node`, the arguments of ClusterSession::showObject()
     QString key;
     QString node;
     QString label;

@@ -3,36 +3,13 @@
 
 #include "console/models/common/live_table_model.h"
 
-#include <QLocale>
-
 /// Helpers for tables whose rows have the fields `node`, `nodeName` and `stale`.
 namespace qd::models {
-
-/// Orders rows by a number or a time.
-template <auto Field, class Row>
-int compareBy(const Row &a, const Row &b)
-{
-    return a.*Field < b.*Field ? -1 : b.*Field < a.*Field ? 1 : 0;
-}
 
 template <class Row>
 QString nodeLabel(const Row &row)
 {
     return row.nodeName.isEmpty() ? row.node.left(8) : row.nodeName;
-}
-
-/// How long ago the row's `created` was. Ascending order has the newest row first.
-template <class Row>
-Column<Row> createdColumn()
-{
-    return {
-        [](const Row &row) { return ageText(row.created, QDateTime::currentDateTimeUtc()); },
-        [](const Row &a, const Row &b) { return compareBy<&Row::created>(b, a); }, false};
-}
-
-inline QString byteCountText(qint64 bytes)
-{
-    return QLocale::c().formattedDataSize(bytes, 1);
 }
 
 template <class Row>

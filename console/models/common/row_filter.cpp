@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "row_filter.h"
 
+#include "shared/base/invalid.h"
+
 #include <QCoreApplication>
 #include <cstring>
 
@@ -52,10 +54,8 @@ Result<QRegularExpression> compileFilterPattern(const QString &pattern)
         QRegularExpression::CaseInsensitiveOption | QRegularExpression::MultilineOption);
     if (regex.isValid())
         return regex;
-    return fail(
-        code::badInput,
-        QCoreApplication::translate("RowFilter", "Invalid regular expression /%1/: %2")
-            .arg(pattern, regex.errorString()));
+    return invalid(QCoreApplication::translate("RowFilter", "Invalid regular expression /%1/: %2")
+                       .arg(pattern, regex.errorString()));
 }
 
 /// Takes `a|"b c"` from the front. An open quote extends to the end.
@@ -118,8 +118,7 @@ Result<RowFilter::Term> RowFilter::takeTerm(QStringView &rest)
     const QString operand = term.values.join(u'|');
     const auto number = leadingQuantity(operand, true);
     if (!number) {
-        return fail(
-            code::badInput,
+        return invalid(
             QCoreApplication::translate(
                 "RowFilter", "Invalid number \"%1\" after %2; expected 3, 100MiB or 5min")
                 .arg(operand, prefix));
@@ -131,8 +130,7 @@ Result<RowFilter::Term> RowFilter::takeTerm(QStringView &rest)
 Result<RowFilter> RowFilter::parse(const QString &text)
 {
     if (text.size() > kMaxLength) {
-        return fail(
-            code::badInput,
+        return invalid(
             QCoreApplication::translate("RowFilter", "The filter is longer than %1 characters")
                 .arg(kMaxLength));
     }

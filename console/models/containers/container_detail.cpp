@@ -2,15 +2,17 @@
 #include "console/models/containers/container_detail.h"
 
 namespace qd::models {
+namespace {
+
+constexpr int kSelectionDelayMs = 120;
+
+} // namespace
 
 ContainerDetail::ContainerDetail(QStringList reloadFields, QObject *parent)
     : FeatureModel(parent)
     , m_reloadFields(std::move(reloadFields))
+    , m_delay([this] { load(*m_client); }, kSelectionDelayMs)
 {
-    constexpr int kSelectionDelayMs = 120;
-    m_delay.setSingleShot(true);
-    m_delay.setInterval(kSelectionDelayMs);
-    connect(&m_delay, &QTimer::timeout, this, [this] { load(*m_client); });
 }
 
 void ContainerDetail::setClient(session::Client *client)

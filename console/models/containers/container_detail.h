@@ -2,8 +2,7 @@
 #pragma once
 
 #include "console/models/common/feature_model.h"
-
-#include <QTimer>
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::models {
 
@@ -43,7 +42,7 @@ private:
     const QStringList m_reloadFields;
     session::Client *m_client = nullptr;
     QVariantMap m_container;
-    QTimer m_delay;
+    SingleShotTimer m_delay;
     QString m_errorText;
     bool m_loading = false;
 };

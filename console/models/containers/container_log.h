@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/api/workload_streams.h"
+#include "console/models/common/log_window.h"
 #include "console/models/containers/container_detail.h"
 
 #include <array>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/container_process.h"
 
-#include "console/models/containers/run_form.h"
+#include "console/models/common/form_field.h"
 
 namespace qd::models {
 

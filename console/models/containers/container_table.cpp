@@ -44,7 +44,7 @@ std::vector<Column<Container>> containerColumns()
         {[](const Container &row) { return row.address; }},
         {portsText},
         {[](const Container &row) { return row.unit; }},
-        createdColumn<Container>(),
+        ageColumn<&Container::created, Container>(),
         {[](const Container &row) { return row.id.left(12); }}};
 }
 

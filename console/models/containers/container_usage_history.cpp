@@ -2,8 +2,8 @@
 #include "console/models/containers/container_usage_history.h"
 
 #include "console/client/session/calls.h"
-#include "console/models/common/node_rows.h"
-#include "console/models/units/unit_activity.h"
+#include "console/models/common/chart_series.h"
+#include "shared/base/string_utils.h"
 #include "shared/protocol/api/methods/containers.h"
 
 namespace qd::models {
@@ -81,12 +81,12 @@ QVariantMap ContainerUsageHistory::series(const QString &name, double Point::*fi
     values.reserve(m_points.size());
     for (const Point &point : m_points)
         values.append(point.*field);
-    return {{"name", name}, {"values", QVariant::fromValue(values)}};
+    return chartLine(name, values);
 }
 
 QVariantMap ContainerUsageHistory::cpu() const
 {
-    return {{"series", QVariantList{series({}, &Point::cpuPercent)}}, {"unit", "%"}};
+    return chartData({series({}, &Point::cpuPercent)}, "%");
 }
 
 QVariantMap ContainerUsageHistory::memory() const
@@ -101,9 +101,9 @@ QString ContainerUsageHistory::memoryText() const
 {
     if (!m_last)
         return {};
-    const QString used = byteCountText(m_last->memoryBytes);
+    const QString used = formatSize(m_last->memoryBytes);
     return m_last->memoryLimitBytes > 0
-               ? tr("%1 of %2").arg(used, byteCountText(m_last->memoryLimitBytes))
+               ? tr("%1 of %2").arg(used, formatSize(m_last->memoryLimitBytes))
                : tr("%1, no limit").arg(used);
 }
 

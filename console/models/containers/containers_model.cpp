@@ -64,10 +64,8 @@ void ContainersModel::act(const QString &verb, const QVariantMap &container)
     Q_EMIT changed();
     session::call(*client(), api::kContainerAct, request, {session::kWorkloadDeadlineMs, {}})
         .then(whileAlive(
-            this, [this, calls = QPointer(calls()), id, messages = messagesOf(verb),
-                   name = container.value("name").toString()](const Result<void> &result) {
-                if (!calls)
-                    return;
+            calls(), [this, id, messages = messagesOf(verb),
+                      name = container.value("name").toString()](const Result<void> &result) {
                 m_pending.removeOne(id);
                 Q_EMIT changed();
                 if (result)
@@ -88,11 +86,9 @@ void ContainersModel::run(const QVariantMap &form)
     if (!request)
         return;
     session::call(*client(), api::kContainerRun, *request, {session::kWorkloadDeadlineMs, {}})
-        .then(whileAlive(
-            this, [this, calls = QPointer(calls()),
-                   image = request->image](const Result<Container> &container) {
-                if (calls)
-                    finishRun(image, container);
+        .then(
+            whileAlive(calls(), [this, image = request->image](const Result<Container> &container) {
+                finishRun(image, container);
             }));
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/containers/run_form.h"
 
-#include "shared/formats/unitfile/words.h"
+#include "console/models/common/form_field.h"
 
 namespace qd::models {
 namespace {
@@ -19,14 +19,6 @@ Result<qint64> parseLimit(const QString &text, double scale, const QString &erro
 }
 
 } // namespace
-
-Result<QStringList> splitFormField(const QString &field, const QString &text)
-{
-    auto words = unitfile::splitWords(text.trimmed(), unitfile::WordReader::Lenient);
-    if (!words)
-        return fail(words.error().during(QObject::tr("Invalid %1").arg(field)));
-    return words;
-}
 
 Result<api::ContainerRun> parseRunForm(const QVariantMap &form)
 {

@@ -7,9 +7,6 @@
 
 namespace qd::models {
 
-/// Splits text at spaces, with systemd's quoting. An error names `field`.
-Result<QStringList> splitFormField(const QString &field, const QString &text);
-
 /// Converts the texts of the Run dialog into a request. `command`, `ports`, `volumes` and
 /// `environment` are lists, `memory` is in MiB and `cpus` in cores. The agent checks the rest.
 Result<api::ContainerRun> parseRunForm(const QVariantMap &form);

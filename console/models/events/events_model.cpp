@@ -4,10 +4,9 @@
 #include "console/client/api/log_rows.h"
 #include "console/client/logs/log_times.h"
 #include "console/models/common/event_rules.h"
+#include "shared/base/json_text.h"
 #include "shared/os/replace_file.h"
 #include "shared/protocol/api/methods/events.h"
-
-#include <QJsonDocument>
 
 namespace qd::models {
 namespace {
@@ -57,7 +56,7 @@ QByteArray exportedRows(const LiveTableModel<Row> &table, const QStringList &csv
         const Row &row = *table.find(table.keyAt(index));
         QJsonObject json = codec::toJson(row);
         if (csvFields.isEmpty()) {
-            text += QJsonDocument(json).toJson(QJsonDocument::Compact) + '\n';
+            text += compactJson(json) + '\n';
             continue;
         }
         json.insert(u"time", row.time.toUTC().toString(Qt::ISODateWithMs));
@@ -84,16 +83,11 @@ EventsModel::EventsModel(QObject *parent)
            {[](const AuditRecord &record) { return record.protocol; }},
            {[](const AuditRecord &record) { return record.node; }}},
           this))
+    , m_laneTimer([this] { rebuildLanes(); }, kLaneDelayMs)
 {
-    m_laneTimer.setSingleShot(true);
-    m_laneTimer.setInterval(kLaneDelayMs);
-    connect(&m_laneTimer, &QTimer::timeout, this, &EventsModel::rebuildLanes);
     connect(m_timeline, &LiveTable::phaseChanged, this, &EventsModel::rebuildLanes);
     for (const auto signal : {&LiveTable::applied, &LiveTable::filterChanged}) {
-        connect(m_timeline, signal, this, [this] {
-            if (!m_laneTimer.isActive())
-                m_laneTimer.start();
-        });
+        connect(m_timeline, signal, this, [this] { m_laneTimer.schedule(); });
     }
     connect(m_events, &LiveTable::filterChanged, this, [this] {
         m_timeline->setFilter(m_events->filter());

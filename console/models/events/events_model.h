@@ -5,6 +5,7 @@
 #include "console/models/common/live_table_model.h"
 #include "console/models/events/event_lanes.h"
 #include "console/models/events/scoped_feed.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/model/audit_record.h"
 
 #include <QUrl>
@@ -80,7 +81,7 @@ private:
     QPointer<ScopedFeed> m_eventFeed; ///< owned by its table
     QPointer<ScopedFeed> m_auditFeed;
     std::vector<EventLane> m_lanes;
-    QTimer m_laneTimer;
+    SingleShotTimer m_laneTimer;
     session::Client *m_client = nullptr;
     QString m_shown;
     QVariantMap m_scope;

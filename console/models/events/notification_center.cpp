@@ -3,6 +3,7 @@
 
 #include "console/client/session/keychain.h"
 #include "console/models/common/preferences.h"
+#include "shared/base/json_text.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/events.h"
@@ -10,8 +11,6 @@
 #include <QDBusConnection>
 #include <QDBusMessage>
 #include <QDir>
-#include <QJsonArray>
-#include <QJsonDocument>
 #include <QUrl>
 
 namespace qd::models {
@@ -74,20 +73,20 @@ NotificationCenter::~NotificationCenter()
 void NotificationCenter::observeSession()
 {
     m_observer = std::make_unique<QObject>();
-    ConsoleSession *const source = session();
+    ClusterSession *const source = session();
     if (source == nullptr)
         return;
     const QObject *const context = m_observer.get();
     const auto succeeded = [this](const QString &what) { record(Tone::Good, what, {}, {}); };
-    connect(source, &ConsoleSession::done, context, succeeded);
+    connect(source, &ClusterSession::done, context, succeeded);
     connect(
         source->undoStack(), &UndoStack::offered, context,
         [succeeded](int, const QString &what) { succeeded(what); });
-    connect(source, &ConsoleSession::failed, context, [this](const auto &what, const auto &why) {
+    connect(source, &ClusterSession::failed, context, [this](const auto &what, const auto &why) {
         record(Tone::Bad, what, why, {});
     });
     connect(
-        source, &ConsoleSession::notify, context,
+        source, &ClusterSession::notify, context,
         [this](
             int tone, const QString &title, const QString &text, const QString &kind,
             const QString &key, const QString &node) {
@@ -95,7 +94,7 @@ void NotificationCenter::observeSession()
             if (m_useDesktop && !m_file.isEmpty())
                 sendToDesktop(session()->clusterName() + ": " + title, text);
         });
-    connect(source, &ConsoleSession::linkChanged, context, [this] { checkHealth(); });
+    connect(source, &ClusterSession::linkChanged, context, [this] { checkHealth(); });
     connect(source->staleness(), &StalenessModel::changed, context, [this] { checkHealth(); });
     checkHealth();
 }
@@ -137,8 +136,8 @@ void NotificationCenter::checkHealth()
         m_profile = session()->profile();
         load();
     }
-    const bool isLive = session()->link() == ConsoleSession::Live;
-    const bool isLost = session()->link() == ConsoleSession::Lost;
+    const bool isLive = session()->link() == ClusterSession::Live;
+    const bool isLost = session()->link() == ClusterSession::Lost;
     if (std::exchange(m_isLive, isLive) != isLive)
         subscribe();
     if (isLost && !std::exchange(m_isLost, true))
@@ -298,7 +297,7 @@ void NotificationCenter::save()
     const QJsonObject stored{
         {"version", kHistoryVersion}, {"entries", QJsonArray::fromVariantList(m_history)}};
     QDir().mkpath(QFileInfo(m_file).path());
-    const QByteArray text = QJsonDocument(stored).toJson(QJsonDocument::Compact);
+    const QByteArray text = compactJson(stored);
     if (const auto saved = replaceFile(m_file, text, 0600); !saved)
         qCWarning(lcSession).noquote() << saved.error().text();
 }

@@ -7,7 +7,7 @@
 namespace qd::models {
 
 /// Turns new warnings and errors, and the loss of the quorum or connection, into
-/// ConsoleSession::notify(). Keeps the history of all notifications of the profile.
+/// ClusterSession::notify(). Keeps the history of all notifications of the profile.
 class NotificationCenter : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT

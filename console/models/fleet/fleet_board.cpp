@@ -75,18 +75,16 @@ FleetBoard::FleetBoard(const NodesModel &nodes, const UnitsModel &units, QObject
     : QObject(parent)
     , m_nodes(nodes)
     , m_units(units)
+    , m_timer([this] { regroup(); }, kGatherMs)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setInterval(kGatherMs);
-    connect(&m_timer, &QTimer::timeout, this, &FleetBoard::regroup);
     connect(&nodes, &LiveTable::applied, this, &FleetBoard::soon);
     connect(&units, &LiveTable::applied, this, &FleetBoard::soon);
 }
 
 void FleetBoard::soon()
 {
-    if (m_watched && !m_timer.isActive())
-        m_timer.start();
+    if (m_watched)
+        m_timer.schedule();
 }
 
 void FleetBoard::setWatched(bool watched)

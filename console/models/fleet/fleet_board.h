@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/models/common/cluster_models.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <array>
 
@@ -83,7 +84,7 @@ private:
     QString m_filter;
     QString m_currentKey;
     bool m_watched = false;
-    QTimer m_timer;
+    SingleShotTimer m_timer;
     Cards m_cards;
     size_t m_sum = 0; ///< of all that the cards show: most news of a machine is that it lives
     int m_batch = 0;

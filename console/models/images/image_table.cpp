@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/images/image_table.h"
 
+#include "shared/base/string_utils.h"
+
 namespace qd::models {
 namespace {
 
@@ -32,15 +34,13 @@ std::vector<Column<Image>> imageColumns()
         {[](const Image &row) { return row.name; }, compareImageNames},
         {nodeLabel<Image>},
         {[](const Image &row) { return row.runtime; }},
-        {[](const Image &row) {
-             return row.sizeBytes > 0 ? byteCountText(row.sizeBytes) : QString();
-         },
+        {[](const Image &row) { return row.sizeBytes > 0 ? formatSize(row.sizeBytes) : QString(); },
          compareBy<&Image::sizeBytes, Image>, false},
         {[](const Image &row) { return QString::number(row.containers); },
          compareBy<&Image::containers, Image>, false},
         {[](const Image &row) { return row.imported ? ImageTable::tr("yes") : QString(); }},
         {[](const Image &row) { return row.digest.section(u':', -1).left(12); }},
-        createdColumn<Image>(),
+        ageColumn<&Image::created, Image>(),
         {[](const Image &row) {
             return row.signer.isEmpty() && row.runtime == u"rkt" ? ImageTable::tr("not verified")
                                                                  : row.signer;

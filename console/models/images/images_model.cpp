@@ -177,11 +177,8 @@ void ImagesModel::prune()
 void ImagesModel::reportRemoval(
     QFuture<Result<api::ClusterListing<Image>>> reply, const QString &failure)
 {
-    reply.then(whileAlive(
-        this, [this, calls = QPointer(calls()),
-               failure](const Result<api::ClusterListing<Image>> &removed) {
-            if (!calls)
-                return;
+    reply.then(
+        whileAlive(calls(), [this, failure](const Result<api::ClusterListing<Image>> &removed) {
             if (!removed) {
                 Q_EMIT failed(failure, removed.error().text());
                 return;

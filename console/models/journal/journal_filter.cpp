@@ -15,10 +15,8 @@ constexpr int kTypingMs = 300;
 
 JournalFilter::JournalFilter(QObject *parent)
     : QObject(parent)
+    , m_typing([this] { apply(); }, kTypingMs)
 {
-    m_typing.setSingleShot(true);
-    m_typing.setInterval(kTypingMs);
-    connect(&m_typing, &QTimer::timeout, this, &JournalFilter::apply);
     connect(this, &JournalFilter::changed, &m_typing, qOverload<>(&QTimer::start));
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/model/journal_query.h"
 
-#include <QTimer>
 #include <QVariantMap>
 #include <qqmlregistration.h>
 
@@ -54,7 +54,7 @@ Q_SIGNALS:
 private:
     JournalQuery read(QVariantMap *troubles) const;
 
-    QTimer m_typing;
+    SingleShotTimer m_typing;
     QString m_units;
     QString m_pattern;
     QString m_since;

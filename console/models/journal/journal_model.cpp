@@ -32,10 +32,8 @@ QString wordOf(const logs::LogSource &source)
 
 JournalModel::JournalModel(QObject *parent)
     : QAbstractListModel(parent)
+    , m_frame([this] { showNew(); }, kFrameMs)
 {
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &JournalModel::showNew);
     connect(&m_filter, &JournalFilter::applied, this, &JournalModel::restart);
     connect(&m_filter, &JournalFilter::changed, this, &JournalModel::sourcesChanged);
 }
@@ -237,8 +235,7 @@ void JournalModel::takeNew(const QList<logs::LogLine> &lines)
     // More than a window holds in one frame: only its end is ever seen.
     if (m_new.size() > 2 * logs::LogPages::kCapacity)
         m_new.remove(0, m_new.size() - logs::LogPages::kCapacity);
-    if (!m_frame.isActive())
-        m_frame.start();
+    m_frame.schedule();
 }
 
 void JournalModel::showNew()

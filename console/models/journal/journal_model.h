@@ -3,6 +3,7 @@
 
 #include "console/client/logs/log_pages.h"
 #include "console/client/session/client.h"
+#include "shared/base/single_shot_timer.h"
 
 #include "journal_export.h"
 #include "journal_filter.h"
@@ -133,7 +134,7 @@ private:
     std::unique_ptr<logs::LogReading> m_live;
     std::unique_ptr<logs::LogReading> m_look; ///< for the details
     Rows m_new;                               ///< since the last frame
-    QTimer m_frame;
+    SingleShotTimer m_frame;
     Phase m_phase = Loading;
     QString m_trouble;
     bool m_wanted = false;

@@ -55,18 +55,14 @@ void NetworkModel::check(const QString &from, const QString &to, const QString &
     m_checking = true;
     Q_EMIT checkChanged();
     session::call(*client(), api::kNetworkCheck, {from, to, port}, {kNetworkTestDeadlineMs, {}})
-        .then(whileAlive(
-            this,
-            [this, calls = QPointer(calls()), port](const Result<api::NetworkVerdict> &reply) {
-                if (!calls)
-                    return;
-                if (!reply)
-                    return showVerdict({{"error", reply.error().text()}});
-                QVariantMap verdict = api::toMap(*reply).toVariantMap();
-                verdict.insert("port", port.isEmpty() ? QStringLiteral("icmp") : port);
-                verdict.insert("time", QTime::currentTime().toString());
-                showVerdict(verdict);
-            }));
+        .then(whileAlive(calls(), [this, port](const Result<api::NetworkVerdict> &reply) {
+            if (!reply)
+                return showVerdict({{"error", reply.error().text()}});
+            QVariantMap verdict = api::toMap(*reply).toVariantMap();
+            verdict.insert("port", port.isEmpty() ? QStringLiteral("icmp") : port);
+            verdict.insert("time", QTime::currentTime().toString());
+            showVerdict(verdict);
+        }));
 }
 
 void NetworkModel::showVerdict(const QVariantMap &verdict)
@@ -88,11 +84,8 @@ void NetworkModel::test()
             names.append(node.nodeName);
     });
     session::call(*client(), api::kNetworkTest, {}, {kNetworkTestDeadlineMs, {}})
-        .then(whileAlive(
-            this, [this, calls = QPointer(calls()),
-                   names](const Result<api::Items<api::NetworkProbe>> &probes) {
-                if (!calls)
-                    return;
+        .then(
+            whileAlive(calls(), [this, names](const Result<api::Items<api::NetworkProbe>> &probes) {
                 if (!probes)
                     return showTest({}, tr("Cannot run the test: %1").arg(probes.error().text()));
                 Reachability result = arrangeProbes(probes->items, names);

@@ -13,7 +13,7 @@ struct Finding {
     Tone::Value tone = Tone::Warn;
     QString title;
     QString detail;
-    QString kind; ///< with `key` and `node`, the arguments of ConsoleSession::showObject()
+    QString kind; ///< with `key` and `node`, the arguments of ClusterSession::showObject()
     QString key;
     QString node;
     int done = 0; ///< of an operation's `total` steps

@@ -2,10 +2,9 @@
 #include "console/models/pods/object_summary.h"
 
 #include "console/models/common/value_text.h"
+#include "shared/base/json_text.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
-
-#include <QJsonDocument>
 
 namespace qd::models {
 namespace {
@@ -257,7 +256,7 @@ QByteArray ObjectSummary::undoPatch(const QJsonObject &replicaSet)
     QJsonObject podTemplate = kube::objectAt(replicaSet, "spec.template");
     kube::removeAt(podTemplate, "metadata.labels.pod-template-hash");
     const QJsonObject step{{"op", "replace"}, {"path", "/spec/template"}, {"value", podTemplate}};
-    return QJsonDocument(QJsonArray{step}).toJson(QJsonDocument::Compact);
+    return compactJson(QJsonArray{step});
 }
 
 } // namespace qd::models

@@ -6,27 +6,21 @@
 namespace qd::models {
 namespace {
 
-template <QString ObjectRow::*Field>
-QString objectCell(const ObjectRow &row)
-{
-    return row.*Field;
-}
-
 std::vector<Column<ObjectRow>> objectColumns()
 {
     return {
-        {objectCell<&ObjectRow::state>},
-        {objectCell<&ObjectRow::name>,
+        {fieldText<&ObjectRow::state>},
+        {fieldText<&ObjectRow::name>,
          [](const ObjectRow &a, const ObjectRow &b) { return a.name.compare(b.name); }},
-        {objectCell<&ObjectRow::kind>},
-        {objectCell<&ObjectRow::ns>},
-        {objectCell<&ObjectRow::ready>, nullptr, false},
+        {fieldText<&ObjectRow::kind>},
+        {fieldText<&ObjectRow::ns>},
+        {fieldText<&ObjectRow::ready>, nullptr, false},
         {[](const ObjectRow &row) { return QString::number(row.restarts); },
          compareBy<&ObjectRow::restarts, ObjectRow>, false},
-        {objectCell<&ObjectRow::node>},
-        {objectCell<&ObjectRow::address>},
-        {objectCell<&ObjectRow::contents>},
-        createdColumn<ObjectRow>()};
+        {fieldText<&ObjectRow::node>},
+        {fieldText<&ObjectRow::address>},
+        {fieldText<&ObjectRow::contents>},
+        ageColumn<&ObjectRow::created, ObjectRow>()};
 }
 
 } // namespace

@@ -4,17 +4,10 @@
 #include "console/models/common/live_table_model.h"
 #include "console/models/pods/object_summary.h"
 
-// moc cannot see through the template, which has no meta-object of its own.
-#ifdef Q_MOC_RUN
-#define QD_OBJECT_TABLE_BASE qd::models::LiveTable
-#else
-#define QD_OBJECT_TABLE_BASE LiveTableModel<ObjectRow>
-#endif
-
 namespace qd::models {
 
 /// The Kubernetes objects of one section of the Pods workspace.
-class ObjectTable : public QD_OBJECT_TABLE_BASE {
+class ObjectTable : public QD_LIVE_TABLE(ObjectRow) {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("created by PodsModel")

@@ -18,10 +18,8 @@ QString podSuffix(const QJsonObject &pod)
 
 PodLogs::PodLogs(QObject *parent)
     : QObject(parent)
+    , m_mergeTimer([this] { flush(); }, kMergeWindowMs)
 {
-    m_mergeTimer.setSingleShot(true);
-    m_mergeTimer.setInterval(kMergeWindowMs);
-    connect(&m_mergeTimer, &QTimer::timeout, this, &PodLogs::flush);
 }
 
 PodLogs::~PodLogs() = default;
@@ -153,8 +151,7 @@ void PodLogs::append(Source &source, const QByteArray &bytes)
             m_unsorted.append(line);
         }
     }
-    if (!m_mergeTimer.isActive())
-        m_mergeTimer.start();
+    m_mergeTimer.schedule();
 }
 
 void PodLogs::flush()

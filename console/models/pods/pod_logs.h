@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/models/common/log_window.h"
 #include "console/models/pods/object_details.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::models {
 
@@ -60,7 +62,7 @@ private:
     LogWindow m_lines{this};
     std::map<QString, Source> m_sources;
     QList<JournalLine> m_unsorted;
-    QTimer m_mergeTimer;
+    SingleShotTimer m_mergeTimer;
     QString m_uid;
     int m_waitedMs = 0;
     bool m_previous = false;

@@ -44,17 +44,13 @@ kube::Resource PodsModel::resourceNamed(const QString &kind)
 
 PodsModel::PodsModel(QObject *parent)
     : FeatureModel(parent)
+    , m_changeTimer([this] { Q_EMIT objectsChanged(); }, kChangeThrottleMs)
 {
-    m_publishTimer.setSingleShot(true);
-    connect(&m_publishTimer, &QTimer::timeout, this, &PodsModel::publishRows);
-    m_changeTimer.setSingleShot(true);
-    m_changeTimer.setInterval(kChangeThrottleMs);
-    connect(&m_changeTimer, &QTimer::timeout, this, &PodsModel::objectsChanged);
     connect(this, &FeatureModel::sessionChanged, this, [this] {
         if (!session())
             return;
         connect(session()->staleness(), &StalenessModel::changed, this, &PodsModel::updateStatus);
-        connect(session(), &ConsoleSession::linkChanged, this, &PodsModel::updateStatus);
+        connect(session(), &ClusterSession::linkChanged, this, &PodsModel::updateStatus);
     });
 }
 
@@ -248,8 +244,7 @@ void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objec
     }
     if (isListed)
         sendRows(removed ? QList<QJsonObject>() : objects, removedKeys);
-    if (!m_changeTimer.isActive())
-        m_changeTimer.start();
+    m_changeTimer.schedule();
 }
 
 void PodsModel::refillTable()
@@ -349,8 +344,7 @@ void PodsModel::updateStatus()
     }
     m_table.setNodeIds(nodeIds);
     m_table.setStaleness(staleness);
-    if (!m_changeTimer.isActive())
-        m_changeTimer.start();
+    m_changeTimer.schedule();
     m_publishTimer.start(0);
     Q_EMIT statusChanged();
 }

@@ -5,6 +5,7 @@
 #include "console/client/kube/kubeconfig.h"
 #include "console/models/common/feature_model.h"
 #include "console/models/pods/object_table.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/formats/kube/labels.h"
 
 #include <map>
@@ -122,8 +123,8 @@ private:
     std::map<QString, std::unique_ptr<kubeclient::Informer>> m_informers; ///< by kind
     QMap<QString, kube::StringMap> m_podLabels;                           ///< by key
     std::set<QString> m_dirtyKeys; ///< rows that the table has not received yet
-    QTimer m_publishTimer;
-    QTimer m_changeTimer;
+    SingleShotTimer m_publishTimer{[this] { publishRows(); }};
+    SingleShotTimer m_changeTimer;
     kube::Selector m_selector;
     QString m_section = QStringLiteral("workloads");
     QString m_namespace;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "extension_view.h"
 
-#include "script_library.h"
+#include "shared/base/json_text.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
+#include "script_library.h"
 
 namespace qd::models {
 namespace {
@@ -90,8 +88,7 @@ void ExtensionView::start(ScriptConsole *script, const QString &key, const QStri
     });
     ScriptRunner::Options options;
     options.readOnly = true;
-    options.extension = QString::fromUtf8(
-        QJsonDocument(QJsonObject{{"view", title}}).toJson(QJsonDocument::Compact));
+    options.extension = QString::fromUtf8(compactJson(QJsonObject{{"view", title}}));
     if (key.endsWith(u".mjs"))
         options.modulePath = ScriptLibrary::pathOf(key);
     m_runner->setOptions(options);

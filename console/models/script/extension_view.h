@@ -4,13 +4,6 @@
 #include "console/models/common/live_table_model.h"
 #include "script_console.h"
 
-// moc cannot see through the template, which has no meta-object of its own.
-#ifdef Q_MOC_RUN
-#define QD_EXTENSION_VIEW_BASE qd::models::LiveTable
-#else
-#define QD_EXTENSION_VIEW_BASE LiveTableModel<ExtensionRow>
-#endif
-
 namespace qd::models {
 
 struct ExtensionRow {
@@ -23,11 +16,11 @@ public:
     QString key;
     QStringList cells;
     qint32 tone = Tone::Neutral;
-    QStringList link; ///< the arguments of ConsoleSession::showObject(), or empty
+    QStringList link; ///< the arguments of ClusterSession::showObject(), or empty
 };
 
 /// The table of one registerView(), supplied by a read-only process of its own.
-class ExtensionView : public QD_EXTENSION_VIEW_BASE {
+class ExtensionView : public QD_LIVE_TABLE(ExtensionRow) {
     Q_OBJECT
     QML_ELEMENT
     /// Why the rows are not current; empty if they are.

@@ -3,6 +3,7 @@
 
 #include "console/client/session/secret_store.h"
 #include "console/models/common/preferences.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
@@ -46,8 +47,6 @@ Result<void> replaceScriptFile(const QString &path, const QByteArray &bytes)
 ScriptDocuments::ScriptDocuments(QObject *parent)
     : QObject(parent)
 {
-    m_draftTimer.setSingleShot(true);
-    connect(&m_draftTimer, &QTimer::timeout, this, &ScriptDocuments::writeDrafts);
     create();
     document().file.text =
         QStringLiteral("// Lists the cluster's nodes. Press Ctrl+Return to run it.\n"
@@ -240,7 +239,7 @@ ScriptDocuments::SaveResult ScriptDocuments::write(const QString &path)
         Q_EMIT failed(tr("Cannot save %1").arg(path), written.error().text());
         return Failed;
     }
-    file.checksum = ScriptFile::checksumOf(bytes);
+    file.checksum = sha256Hex(bytes);
     document().path = path;
     document().name = QFileInfo(path).fileName();
     document().savedText = file.text;

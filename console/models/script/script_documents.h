@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/single_shot_timer.h"
+
 #include "script_library.h"
 
 #include <QLockFile>
@@ -91,7 +93,7 @@ private:
     std::vector<Document> m_documents;
     QString m_profile;
     int m_current = 0;
-    QTimer m_draftTimer;
+    SingleShotTimer m_draftTimer{[this] { writeDrafts(); }};
     bool m_draftFailed = false;
 };
 

@@ -4,9 +4,7 @@
 #include "console/models/common/preferences.h"
 #include "script_console.h"
 #include "script_library.h"
-
-#include <QJsonDocument>
-#include <QJsonObject>
+#include "shared/base/json_text.h"
 
 namespace qd::models {
 namespace {
@@ -218,7 +216,7 @@ void ScriptExtensions::runAction(
     const bool changes = declared.value("changes").toBool();
     const QJsonObject fields{
         {"action", title}, {"selection", QJsonObject::fromVariantMap(selection)}};
-    const QByteArray request = QJsonDocument(fields).toJson(QJsonDocument::Compact);
+    const QByteArray request = compactJson(fields);
     auto runner = m_console.newRunner();
     QString refusal;
     if (!extension || declared.isEmpty() || !runner)

@@ -2,15 +2,18 @@
 #include "script_library.h"
 
 #include "console/models/common/preferences.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
 
-#include <QCryptographicHash>
 #include <QDir>
 #include <QFile>
 #include <QRegularExpression>
 
 namespace qd::models {
 namespace {
+
+constexpr int kSettleMs = 200; // editors save in several steps
 
 const QString kExamplePrefix = QStringLiteral("examples/");
 const QString kScriptResources = QStringLiteral(":/quarterdeck/");
@@ -49,39 +52,30 @@ QVariantMap libraryEntry(const QString &key)
 
 } // namespace
 
-QString ScriptFile::checksumOf(const QByteArray &bytes)
-{
-    return QString::fromLatin1(QCryptographicHash::hash(bytes, QCryptographicHash::Sha256).toHex());
-}
-
 Result<ScriptFile> ScriptFile::read(const QString &path)
 {
     Result<QByteArray> bytes;
     if (QFile resource(path); path.startsWith(u':') && resource.open(QIODevice::ReadOnly))
         bytes = resource.readAll();
     else if (QFileInfo::exists(path) && !QFileInfo(path).isFile()) // a pipe would block the window
-        return fail(code::badInput, ScriptLibrary::tr("%1 is not a regular file").arg(path));
+        return invalid(ScriptLibrary::tr("%1 is not a regular file").arg(path));
     else
         bytes = readFileBytes(path, kMaxBytes);
     const auto text = bytes ? decodeText(*bytes) : bytes;
     if (!text)
         return fail(text.error());
     if (const int line = firstNonUtf8Line(*text); line > 0)
-        return fail(
-            code::badInput,
+        return invalid(
             ScriptLibrary::tr("Line %1 is not valid UTF-8; convert the file to UTF-8").arg(line));
     return ScriptFile{
-        QString::fromUtf8(*text), checksumOf(*bytes), bytes->startsWith("\xEF\xBB\xBF"),
+        QString::fromUtf8(*text), sha256Hex(*bytes), bytes->startsWith("\xEF\xBB\xBF"),
         bytes->contains("\r\n")};
 }
 
 ScriptLibrary::ScriptLibrary(QObject *parent)
     : QObject(parent)
+    , m_settle([this] { refresh(); }, kSettleMs)
 {
-    constexpr int kSettleMs = 200; // editors save in several steps
-    m_settle.setSingleShot(true);
-    m_settle.setInterval(kSettleMs);
-    connect(&m_settle, &QTimer::timeout, this, &ScriptLibrary::refresh);
 }
 
 QString ScriptLibrary::pathOf(const QString &key)

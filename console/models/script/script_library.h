@@ -2,9 +2,9 @@
 #pragma once
 
 #include "shared/base/result.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QFileSystemWatcher>
-#include <QTimer>
 #include <QUrl>
 #include <QVariantList>
 #include <qqmlregistration.h>
@@ -15,7 +15,6 @@ namespace qd::models {
 struct ScriptFile {
     static constexpr qsizetype kMaxBytes = 1 << 20;
     static Result<ScriptFile> read(const QString &path);
-    static QString checksumOf(const QByteArray &bytes);
 
     QString text;
     QString checksum; ///< of the bytes on disk
@@ -56,7 +55,7 @@ private:
     QVariantList m_entries;
     int m_omitted = 0;
     std::unique_ptr<QFileSystemWatcher> m_watcher;
-    QTimer m_settle;
+    SingleShotTimer m_settle;
 };
 
 } // namespace qd::models

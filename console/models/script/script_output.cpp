@@ -2,14 +2,16 @@
 #include "script_output.h"
 
 namespace qd::models {
+namespace {
+
+constexpr int kOutputFrameMs = 16;
+
+} // namespace
 
 ScriptOutput::ScriptOutput(QObject *parent)
     : QAbstractListModel(parent)
+    , m_frame([this] { flush(); }, kOutputFrameMs)
 {
-    constexpr int kFrameMs = 16;
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &ScriptOutput::flush);
 }
 
 void ScriptOutput::clear()
@@ -29,8 +31,7 @@ void ScriptOutput::append(const QString &line, ScriptRunner::Kind kind)
         m_pending.pop_front();
         ++m_dropped;
     }
-    if (!m_frame.isActive())
-        m_frame.start();
+    m_frame.schedule();
 }
 
 void ScriptOutput::flush()

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/single_shot_timer.h"
+
 #include "script_runner.h"
 
 #include <QAbstractListModel>
-#include <QTimer>
 #include <deque>
 #include <qqmlregistration.h>
 
@@ -46,7 +47,7 @@ private:
         ScriptRunner::Kind kind;
     };
 
-    QTimer m_frame;
+    SingleShotTimer m_frame;
     std::deque<Line> m_pending;
     std::deque<Line> m_lines;
     int m_dropped = 0;

@@ -4,6 +4,7 @@
 #include "console/client/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <algorithm>
 
@@ -11,7 +12,6 @@ namespace qd::models {
 namespace {
 
 constexpr qint64 kSecondMs = 1'000;
-const QString kNoSuchKey = QStringLiteral("etcd.100");
 
 QString nameIn(const QString &key)
 {
@@ -121,7 +121,7 @@ void ServiceBoard::read()
 
 void ServiceBoard::takeReading(const Result<session::StoreAnswer> &answer)
 {
-    const bool isMissing = !answer && answer.error().code == kNoSuchKey; // nobody came yet
+    const bool isMissing = isKeyNotFound(answer); // nobody came yet
     if (!answer && !isMissing) {
         m_errorText = answer.error().text();
         m_phase = m_phase == Ready ? Ready : Failed;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/shell/object_index.h"
 
+#include "console/client/api/cluster_api.h"
 #include "console/client/kube/client.h"
 #include "console/models/shell/fuzzy_match.h"
 #include "shared/protocol/api/methods/containers.h"

@@ -5,6 +5,7 @@
 #include "console/models/common/node_rows.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
+#include "shared/base/string_utils.h"
 #include "shared/protocol/api/methods/kv.h"
 
 namespace qd::models {
@@ -33,7 +34,7 @@ public:
               {{[](const KvEntry &row) { return row.name; },
                 [](const KvEntry &a, const KvEntry &b) { return a.key.compare(b.key); }},
                {kvPreview},
-               {[](const KvEntry &row) { return byteCountText(row.size); },
+               {[](const KvEntry &row) { return formatSize(row.size); },
                 compareBy<&KvEntry::size, KvEntry>, false},
                {[](const KvEntry &row) { return QString::number(row.modRevision); },
                 compareBy<&KvEntry::modRevision, KvEntry>, false},
@@ -157,7 +158,7 @@ void KvBrowser::showDetail(const KvEntry &entry)
         {"createRevision", entry.createRevision},
         {"modRevision", entry.modRevision},
         {"version", entry.version},
-        {"size", byteCountText(entry.size)},
+        {"size", formatSize(entry.size)},
         {"lease", entry.lease},
         {"isText", isReadable},
         {"isCut", entry.size > (isReadable ? entry.value.size() : kDumpedBytes)},

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/store/store_actions.h"
 
+#include "console/client/api/store_import.h"
+#include "shared/protocol/model/etcd_error.h"
+
 namespace qd::models {
 namespace {
-
-constexpr QLatin1String kEtcdKeyNotFound("etcd.100");
-constexpr QLatin1String kEtcdCompareFailed("etcd.101");
 
 bool fitsInUndo(const QList<StoreEntry> &entries)
 {
@@ -24,7 +24,7 @@ void StoreActions::setClient(session::Client *client)
     if (client == nullptr)
         return;
     connect(
-        session()->storeDraft(), &StoreDraft::written, m_calls.get(),
+        session(), &ClusterSession::keyWritten, m_calls.get(),
         [this](const StoreEntry &before, const StoreEntry &after) {
             const QString label = tr("Saved %1").arg(after.key);
             if (before.modifiedIndex > 0)
@@ -88,7 +88,7 @@ void StoreActions::deleteKey(const session::StoreWrite &request, const Backup &b
             m_calls.get(), [this, backup, key = request.key, calls = QPointer(m_calls.get())](
                                const Result<session::StoreAnswer> &result) {
                 if (!result) {
-                    const bool hasChanged = result.error().code == kEtcdCompareFailed;
+                    const bool hasChanged = result.error().code == code::compareFailed;
                     Q_EMIT failed(
                         tr("Cannot delete %1").arg(key),
                         hasChanged ? tr("It has changed since it was shown.")
@@ -137,7 +137,7 @@ StoreActions::writeBack(StoreEntry entry, std::optional<QByteArray> expected)
     const session::ClusterApi api(*m_client);
     const session::StoreGet request{.key = entry.key, .quorum = true};
     const auto current = co_await fromFuture(api.storeRead(request));
-    if (!current && current.error().code != kEtcdKeyNotFound)
+    if (!isOkOrKeyNotFound(current))
         co_return fail(current.error());
     if (expected && (!current || current->entry.dir || current->entry.value != *expected))
         co_return fail(code::conflict, tr("It has changed since. The newer state was kept."));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/models/common/feature_model.h"
+#include "console/models/store/store_events.h"
 #include "shared/async/task.h"
 
 namespace qd::models {

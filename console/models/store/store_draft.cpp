@@ -3,15 +3,13 @@
 
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <QJsonDocument>
 
 namespace qd::models {
 namespace {
 
-const QString kNoSuchKey = QStringLiteral("etcd.100");
-const QString kCompareFailed = QStringLiteral("etcd.101");
-const QString kKeyThere = QStringLiteral("etcd.105");
 /// What fits into a call with room to spare, in bytes.
 constexpr qsizetype kLongestText = 900'000;
 
@@ -243,17 +241,17 @@ void StoreDraft::takeAnswer(const Result<session::StoreAnswer> &answer)
         Q_EMIT saved(key);
         return;
     }
-    const QString code = answer.error().code;
-    if (code == kCompareFailed) {
+    const QString errorCode = answer.error().code;
+    if (errorCode == code::compareFailed) {
         readTheirs(QStringLiteral("changed"));
         return;
     }
-    if (code == kKeyThere) {
+    if (errorCode == code::keyExists) {
         readTheirs(QStringLiteral("appeared"));
         return;
     }
     setBusy(false);
-    if (code == kNoSuchKey && !m_creating) {
+    if (errorCode == code::keyNotFound && !m_creating) {
         setConflict({{QStringLiteral("kind"), QStringLiteral("gone")}});
         return;
     }
@@ -273,7 +271,7 @@ void StoreDraft::readTheirs(const QString &kind)
             m_theirs = answer ? answer->entry : StoreEntry();
             if (answer)
                 setConflict(conflictOf(kind, answer->entry));
-            else if (answer.error().code == kNoSuchKey)
+            else if (answer.error().code == code::keyNotFound)
                 setConflict({{QStringLiteral("kind"), QStringLiteral("gone")}});
             else
                 Q_EMIT failed(tr("Cannot read %1").arg(m_key), answer.error().text());

@@ -44,10 +44,8 @@ qsizetype memoryOf(const session::StoreEvent &event)
 
 StoreEvents::StoreEvents(QObject *parent)
     : QAbstractListModel(parent)
+    , m_frame([this] { showPending(); }, kFrameMs)
 {
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &StoreEvents::showPending);
 }
 
 StoreEvents::~StoreEvents() = default;

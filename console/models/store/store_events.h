@@ -2,10 +2,10 @@
 #pragma once
 
 #include "console/client/api/cluster_api.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QAbstractListModel>
 #include <QPointer>
-#include <QTimer>
 #include <deque>
 #include <map>
 #include <memory>
@@ -90,7 +90,7 @@ private:
     std::deque<session::StoreEvent> m_pending;                  ///< oldest first
     std::map<QString, QList<session::StoreEvent>> m_remembered; ///< by key, oldest first
     qsizetype m_rememberedBytes = 0;
-    QTimer m_frame;
+    SingleShotTimer m_frame;
     Phase m_phase = Idle;
     QString m_key;
     QString m_errorText;

@@ -4,13 +4,13 @@
 #include "console/client/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
 #include "console/models/common/while_alive.h"
+#include "shared/protocol/model/etcd_error.h"
 
 namespace qd::models {
 namespace {
 
 constexpr int kFrameMs = 16;
 constexpr int kSecondMs = 1'000;
-const QString kNoSuchKey = QStringLiteral("etcd.100");
 
 QString nameIn(const QString &key)
 {
@@ -62,14 +62,12 @@ struct StoreTree::Entry {
 
 StoreTree::StoreTree(QObject *parent)
     : QAbstractListModel(parent)
+    , m_frame([this] { rebuildRows(); }, kFrameMs)
 {
     static const SystemClock ofTheMachine;
     m_clock = &ofTheMachine;
     m_second.setInterval(kSecondMs);
     connect(&m_second, &QTimer::timeout, this, &StoreTree::tick);
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &StoreTree::rebuildRows);
 }
 
 StoreTree::~StoreTree() = default;
@@ -221,7 +219,7 @@ void StoreTree::refuse(Entry &entry, const Error &error)
         Q_EMIT countChanged();
         return;
     }
-    if (entry.parent && error.code == kNoSuchKey) {
+    if (entry.parent && error.code == code::keyNotFound) {
         removeEntry(entry.data.key);
         loadNextStale();
         Q_EMIT countChanged();

@@ -4,6 +4,7 @@
 #include "console/client/api/cluster_api.h"
 #include "console/models/common/row_filter.h"
 #include "shared/base/clock.h"
+#include "shared/base/single_shot_timer.h"
 
 #include <QAbstractListModel>
 #include <QPointer>
@@ -143,7 +144,7 @@ private:
     QByteArray m_rest;
     std::unique_ptr<Entry> m_root;
     Rows m_rows;
-    QTimer m_frame; ///< while a filter is set, changes of the tree show once a frame
+    SingleShotTimer m_frame; ///< while a filter is set, changes of the tree show once a frame
     QString m_filter;
     RowFilter m_rowFilter;
     QString m_filterError;

@@ -28,10 +28,8 @@ NodeEngine::NodeEngine(NodesModel &nodes, QObject *parent)
     : QObject(parent)
     , m_nodes(nodes)
     , m_pictures(m_units)
+    , m_detailsWanted([this] { readDetails(); }, kRestMs)
 {
-    m_detailsWanted.setSingleShot(true);
-    m_detailsWanted.setInterval(kRestMs);
-    connect(&m_detailsWanted, &QTimer::timeout, this, &NodeEngine::readDetails);
     connect(&m_nodes, &NodesModel::applied, this, &NodeEngine::nodesChanged);
     connect(&m_units, &NodeUnitsModel::currentChanged, this, &NodeEngine::currentChanged);
 }

@@ -5,6 +5,7 @@
 #include "console/models/common/cluster_models.h"
 #include "console/models/common/log_window.h"
 #include "node_unit_models.h"
+#include "shared/base/single_shot_timer.h"
 #include "unit_activity.h"
 #include "unit_pictures.h"
 
@@ -83,7 +84,7 @@ private:
     LogWindow m_log;
     UnitPictures m_pictures;
     UnitActivity m_activity;
-    QTimer m_detailsWanted;
+    SingleShotTimer m_detailsWanted;
     QString m_shown; ///< the unit that the details are of, and in which state
     QVariantMap m_properties;
     QVariantList m_processes;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "node_unit_models.h"
 
+#include "shared/base/string_utils.h"
 #include "shared/formats/unitfile/unit_name.h"
 
 #include <QCoreApplication>
@@ -8,12 +9,6 @@
 
 namespace qd::models {
 namespace {
-
-template <class T>
-int three(const T &a, const T &b)
-{
-    return a < b ? -1 : b < a ? 1 : 0;
-}
 
 QString momentText(const QDateTime &when)
 {
@@ -44,7 +39,7 @@ QString usedText(const NodeUnit &unit)
 
 QString sizeText(const NodeUnit &unit)
 {
-    return unit.size > 0 ? QLocale::c().formattedDataSize(unit.size, 1) : QString();
+    return unit.size > 0 ? formatSize(unit.size) : QString();
 }
 
 std::vector<Column<NodeUnit>> unitColumns()
@@ -57,23 +52,21 @@ std::vector<Column<NodeUnit>> unitColumns()
         {[](const NodeUnit &u) { return u.fileState; }},
         {[](const NodeUnit &u) { return u.job; }},
         {[](const NodeUnit &u) { return momentText(u.nextElapse); },
-         [](const NodeUnit &a, const NodeUnit &b) { return three(a.nextElapse, b.nextElapse); },
-         false},
-        {[](const NodeUnit &u) { return momentText(u.since); },
-         [](const NodeUnit &a, const NodeUnit &b) { return three(a.since, b.since); }, false},
+         compareBy<&NodeUnit::nextElapse>, false},
+        {[](const NodeUnit &u) { return momentText(u.since); }, compareBy<&NodeUnit::since>, false},
         {[](const NodeUnit &u) { return u.description; },
          [](const NodeUnit &a, const NodeUnit &b) { return a.description.compare(b.description); }},
         {[](const NodeUnit &u) { return u.listens.join(QStringLiteral(", ")); }},
         {[](const NodeUnit &u) { return u.triggers.join(QStringLiteral(", ")); }, nullptr, false},
-        {acceptedText,
-         [](const NodeUnit &a, const NodeUnit &b) { return three(a.accepted, b.accepted); }, false},
+        {acceptedText, compareBy<&NodeUnit::accepted>, false},
         {[](const NodeUnit &u) { return u.where; }},
         {[](const NodeUnit &u) { return u.what; }},
         {[](const NodeUnit &u) { return u.fileSystem; }},
-        {sizeText, [](const NodeUnit &a, const NodeUnit &b) { return three(a.size, b.size); },
-         false},
+        {sizeText, compareBy<&NodeUnit::size>, false},
         {usedText,
-         [](const NodeUnit &a, const NodeUnit &b) { return three(shareUsed(a), shareUsed(b)); },
+         [](const NodeUnit &a, const NodeUnit &b) {
+             return compareValues(shareUsed(a), shareUsed(b));
+         },
          false}};
 }
 
@@ -85,7 +78,9 @@ std::vector<Column<NodeJob>> jobColumns()
         {[](const NodeJob &j) { return j.type; }},
         {[](const NodeJob &j) { return j.waitsFor.join(QStringLiteral(", ")); }},
         {[](const NodeJob &j) { return j.id; },
-         [](const NodeJob &a, const NodeJob &b) { return three(a.id.toInt(), b.id.toInt()); }}};
+         [](const NodeJob &a, const NodeJob &b) {
+             return compareValues(a.id.toInt(), b.id.toInt());
+         }}};
 }
 
 } // namespace

@@ -6,13 +6,6 @@
 
 namespace qd::models {
 
-// As in cluster_models.h: what moc and the QML tools see.
-#ifdef Q_MOC_RUN
-#define QD_LIVE_TABLE(Noun) qd::models::LiveTable
-#else
-#define QD_LIVE_TABLE(Noun) LiveTableModel<Noun>
-#endif
-
 Tone::Value toneOf(const NodeUnit &unit);
 Tone::Value toneOf(const NodeJob &job);
 
@@ -67,7 +60,5 @@ public:
 protected:
     Tone::Value toneOfRow(const NodeJob &row) const override { return toneOf(row); }
 };
-
-#undef QD_LIVE_TABLE
 
 } // namespace qd::models

@@ -1,25 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_activity.h"
 
+#include "console/models/common/chart_series.h"
 #include "shared/formats/codec/codec.h"
 
 namespace qd::models {
 namespace {
-
-const QString kName = QStringLiteral("name");
-const QString kValues = QStringLiteral("values");
-const QString kSeries = QStringLiteral("series");
-const QString kUnit = QStringLiteral("unit");
-
-QVariantMap line(const QString &name, const QList<double> &values)
-{
-    return {{kName, name}, {kValues, QVariant::fromValue(values)}};
-}
-
-QVariantMap chart(const QVariantList &series, const QString &unit)
-{
-    return {{kSeries, series}, {kUnit, unit}};
-}
 
 template <class Number>
 QList<double> valuesOf(const QList<UnitUse> &all, Number UnitUse::*member)
@@ -32,32 +18,6 @@ QList<double> valuesOf(const QList<UnitUse> &all, Number UnitUse::*member)
 }
 
 } // namespace
-
-QVariantMap inBytes(const QVariantList &series, bool perSecond)
-{
-    static const QStringList units{
-        QStringLiteral("B"), QStringLiteral("KiB"), QStringLiteral("MiB"), QStringLiteral("GiB"),
-        QStringLiteral("TiB")};
-    double most = 0;
-    for (const QVariant &one : series) {
-        for (const double value : one.toMap().value(kValues).value<QList<double>>())
-            most = qMax(most, value);
-    }
-    int unit = 0;
-    double divisor = 1;
-    for (; most / divisor >= 1024 && unit < units.size() - 1; ++unit)
-        divisor *= 1024;
-    QVariantList scaled;
-    for (const QVariant &one : series) {
-        QVariantMap map = one.toMap();
-        auto values = map.value(kValues).value<QList<double>>();
-        for (double &value : values)
-            value = value < 0 ? value : value / divisor;
-        map.insert(kValues, QVariant::fromValue(values));
-        scaled.append(map);
-    }
-    return chart(scaled, units.at(unit) + (perSecond ? QStringLiteral("/s") : QString()));
-}
 
 UnitActivity::UnitActivity(QObject *parent)
     : QObject(parent)
@@ -146,25 +106,25 @@ void UnitActivity::takeProcesses(const QList<QCborMap> &rows, const QStringList 
 
 QVariantMap UnitActivity::cpu() const
 {
-    return chart({line({}, valuesOf(m_use, &UnitUse::cpuPercent))}, QStringLiteral("%"));
+    return chartData({chartLine({}, valuesOf(m_use, &UnitUse::cpuPercent))}, QStringLiteral("%"));
 }
 
 QVariantMap UnitActivity::memory() const
 {
-    return inBytes({line({}, valuesOf(m_use, &UnitUse::memory))}, false);
+    return inBytes({chartLine({}, valuesOf(m_use, &UnitUse::memory))}, false);
 }
 
 QVariantMap UnitActivity::disk() const
 {
     return inBytes(
-        {line(tr("read"), valuesOf(m_use, &UnitUse::readRate)),
-         line(tr("write"), valuesOf(m_use, &UnitUse::writeRate))},
+        {chartLine(tr("read"), valuesOf(m_use, &UnitUse::readRate)),
+         chartLine(tr("write"), valuesOf(m_use, &UnitUse::writeRate))},
         true);
 }
 
 QVariantMap UnitActivity::tasks() const
 {
-    return chart({line({}, valuesOf(m_use, &UnitUse::tasks))}, {});
+    return chartData({chartLine({}, valuesOf(m_use, &UnitUse::tasks))}, {});
 }
 
 } // namespace qd::models

@@ -67,8 +67,4 @@ private:
     ProcessList m_list;
 };
 
-/// Series of bytes, or of bytes a second, in the largest unit that keeps the top of the axis above
-/// one: {series, unit}. `perSecond` adds "/s".
-QVariantMap inBytes(const QVariantList &series, bool perSecond);
-
 } // namespace qd::models

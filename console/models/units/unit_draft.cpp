@@ -54,10 +54,8 @@ QString inCluster(const QString &text)
 
 UnitDraft::UnitDraft(QObject *parent)
     : QObject(parent)
+    , m_pause([this] { check(); }, kPauseMs)
 {
-    m_pause.setSingleShot(true);
-    m_pause.setInterval(kPauseMs);
-    connect(&m_pause, &QTimer::timeout, this, &UnitDraft::check);
 }
 
 void UnitDraft::setClient(session::Client *client)

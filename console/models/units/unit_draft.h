@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/single_shot_timer.h"
+
 #include "unit_home.h"
 
-#include <QTimer>
 #include <QUrl>
 #include <qqmlregistration.h>
 
@@ -124,7 +125,7 @@ private:
     std::function<QStringList()> m_knownUnits;
     QString m_nodeId; ///< empty: the cluster
     bool m_full = true;
-    QTimer m_pause;
+    SingleShotTimer m_pause;
     QString m_name;
     QString m_text;
     QString m_original;

@@ -52,10 +52,8 @@ QStringList yamlPathAt(const QString &text, int position)
 
 CloudConfigDraft::CloudConfigDraft(QObject *parent)
     : FeatureModel(parent)
+    , m_debounce([this] { check(); }, kCloudConfigDebounceMs)
 {
-    m_debounce.setSingleShot(true);
-    m_debounce.setInterval(kCloudConfigDebounceMs);
-    connect(&m_debounce, &QTimer::timeout, this, &CloudConfigDraft::check);
     connect(this, &CloudConfigDraft::nodeChanged, this, &CloudConfigDraft::scheduleCheck);
 }
 

@@ -2,9 +2,8 @@
 #pragma once
 
 #include "console/models/common/feature_model.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/cloud_config.h"
-
-#include <QTimer>
 
 namespace qd::models {
 
@@ -65,7 +64,7 @@ private:
     QVariantList m_findings;
     QVariantList m_steps;
     QList<api::CloudConfigKey> m_keys;
-    QTimer m_debounce;
+    SingleShotTimer m_debounce;
     int m_revision = 0; ///< of the text, the node and the connection
     bool m_checking = false;
 };

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/updates/update_tables.h"
 
+#include "shared/base/string_utils.h"
+
 #include <QVersionNumber>
 
 namespace qd::models {
 namespace {
-
-template <auto Field, class Row>
-Column<Row> updateTextColumn()
-{
-    return {[](const Row &row) { return row.*Field; }};
-}
 
 template <auto Field, class Row>
 Column<Row> updateVersionColumn()
@@ -18,14 +14,6 @@ Column<Row> updateVersionColumn()
     return {
         [](const Row &row) { return row.*Field; },
         [](const Row &a, const Row &b) { return compareVersionTexts(a.*Field, b.*Field); }};
-}
-
-template <auto Field, class Row>
-Column<Row> updateAgeColumn()
-{
-    return {
-        [](const Row &row) { return ageText(row.*Field, QDateTime::currentDateTimeUtc()); },
-        [](const Row &a, const Row &b) { return compareBy<Field>(b, a); }, false};
 }
 
 std::vector<Column<NodeUpdate>> nodeUpdateColumns()
@@ -44,9 +32,9 @@ std::vector<Column<NodeUpdate>> nodeUpdateColumns()
              return NodeUpdateTable::percent(a) - NodeUpdateTable::percent(b);
          },
          false},
-        updateTextColumn<&Row::group, Row>(),
-        updateTextColumn<&Row::reason, Row>(),
-        updateAgeColumn<&Row::lastCheck, Row>()};
+        {fieldText<&Row::group>},
+        {fieldText<&Row::reason>},
+        ageColumn<&Row::lastCheck, Row>()};
 }
 
 std::pair<QString, Tone::Value> describeUpdateState(const NodeUpdate &row)
@@ -139,12 +127,12 @@ std::vector<Column<Release>> releaseColumns()
 {
     return {
         updateVersionColumn<&Release::version, Release>(),
-        updateTextColumn<&Release::board, Release>(),
+        {fieldText<&Release::board>},
         {[](const Release &row) { return row.channels.join(", "); }},
-        {[](const Release &row) { return byteCountText(row.sizeBytes); },
+        {[](const Release &row) { return formatSize(row.sizeBytes); },
          compareBy<&Release::sizeBytes, Release>, false},
         {[](const Release &row) { return QString::number(row.copies.size()); }},
-        updateAgeColumn<&Release::published, Release>(),
+        ageColumn<&Release::published, Release>(),
         {[](const Release &row) { return row.warning.isEmpty() ? row.notes : row.warning; }}};
 }
 
@@ -156,12 +144,12 @@ std::vector<Column<UpdateInstance>> updateInstanceColumns()
             return row.status == u"rolled-back" ? NodeUpdateTable::tr("Rolled back")
                                                 : row.status.left(1).toUpper() + row.status.mid(1);
         }},
-        updateTextColumn<&Row::name, Row>(),
+        {fieldText<&Row::name>},
         updateVersionColumn<&Row::version, Row>(),
-        updateTextColumn<&Row::group, Row>(),
-        updateTextColumn<&Row::board, Row>(),
-        updateAgeColumn<&Row::lastSeen, Row>(),
-        updateTextColumn<&Row::message, Row>(),
+        {fieldText<&Row::group>},
+        {fieldText<&Row::board>},
+        ageColumn<&Row::lastSeen, Row>(),
+        {fieldText<&Row::message>},
         {[](const Row &row) { return row.member ? QString() : QString(kOtherMachinesFilter); }}};
 }
 

@@ -37,17 +37,13 @@ bool isOfWord(QChar letter)
 
 TerminalView::TerminalView(QQuickItem *parent)
     : QQuickPaintedItem(parent)
+    , m_frame([this] { showNow(); }, kFrameMs)
+    , m_telling([this] { Q_EMIT textChanged(); }, kTellMs)
 {
     setOpaquePainting(true);
     setAcceptedMouseButtons(Qt::AllButtons);
     setFlag(ItemAcceptsInputMethod);
     setCursor(Qt::IBeamCursor);
-    m_frame.setSingleShot(true);
-    m_frame.setInterval(kFrameMs);
-    connect(&m_frame, &QTimer::timeout, this, &TerminalView::showNow);
-    m_telling.setSingleShot(true);
-    m_telling.setInterval(kTellMs);
-    connect(&m_telling, &QTimer::timeout, this, &TerminalView::textChanged);
     connect(this, &TerminalView::lookChanged, this, &TerminalView::measure);
     measure();
 }
@@ -98,10 +94,8 @@ void TerminalView::geometryChange(const QRectF &now, const QRectF &before)
 /// There is something else to see.
 void TerminalView::look()
 {
-    if (!m_frame.isActive())
-        m_frame.start();
-    if (!m_telling.isActive())
-        m_telling.start();
+    m_frame.schedule();
+    m_telling.schedule();
 }
 
 void TerminalView::showNow()

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/single_shot_timer.h"
+
 #include "colours.h"
 #include "terminal_session.h"
 
 #include <QFont>
 #include <QPointer>
 #include <QQuickPaintedItem>
-#include <QTimer>
 
 namespace qd::terminal {
 
@@ -102,8 +103,8 @@ private:
     Place m_from;
     Place m_to; ///< as it was drawn: it may be before m_from
     bool m_isDrawing = false;
-    QTimer m_frame;
-    QTimer m_telling;
+    SingleShotTimer m_frame;
+    SingleShotTimer m_telling;
 };
 
 } // namespace qd::terminal

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "demo_connector.h"
 
+#include "shared/base/invalid.h"
+
 namespace qd::demo {
 
 Result<std::unique_ptr<session::Client>> DemoConnector::open(const QString &profile)
@@ -24,8 +26,7 @@ void DemoConnector::beginPairing(
     m_pairingAddress = address;
     m_pairingVia = via;
     if (!token.startsWith(QLatin1String("qd1."))) {
-        done(fail(
-            code::badInput,
+        done(invalid(
             QStringLiteral("This is not a join token; expected one that starts with qd1.")));
         return;
     }

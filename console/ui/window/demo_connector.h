@@ -59,7 +59,6 @@ public:
     DemoClient *client() const { return m_client; }
     DemoClient *client(const QString &profile) const { return m_clients.value(profile); }
     DemoClock &clock() { return m_clock; }
-    void setKind(const QString &kind) { m_kind = kind; }
     void clearProfiles() { m_profiles.clear(); }
 
 private:

@@ -3,6 +3,7 @@
 
 #include "console/client/offline/demo_data.h"
 #include "console/client/session/profile.h"
+#include "shared/base/invalid.h"
 
 #include <QCommandLineParser>
 #include <cstdio>
@@ -55,8 +56,7 @@ Result<QSize> sizeOf(const QString &text)
     const QSize size(parts.value(0).toInt(), parts.value(1).toInt());
     if (parts.size() != 2 || size.width() < 320 || size.height() < 240 || size.width() > 8192 ||
         size.height() > 8192)
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Invalid size \"%1\"; expected WxH from 320x240 to 8192x8192.")
                 .arg(text));
     return size;
@@ -77,18 +77,17 @@ Result<Options> readOptions(const QStringList &arguments)
     QCommandLineParser parser;
     const QStringList withValue = describe(parser);
     if (!parser.parse(arguments))
-        return fail(code::badInput, parser.errorText());
+        return invalid(parser.errorText());
     if (parser.isSet(QStringLiteral("help")))
         parser.showHelp(0);
     if (parser.isSet(QStringLiteral("version")))
         parser.showVersion();
     if (!parser.positionalArguments().isEmpty())
-        return fail(
-            code::badInput, QStringLiteral("Unexpected argument \"%1\". See --help.")
-                                .arg(parser.positionalArguments().constFirst()));
+        return invalid(QStringLiteral("Unexpected argument \"%1\". See --help.")
+                           .arg(parser.positionalArguments().constFirst()));
     for (const QString &name : withValue) {
         if (parser.values(name).contains(QString()))
-            return fail(code::badInput, QStringLiteral("--%1 cannot be empty.").arg(name));
+            return invalid(QStringLiteral("--%1 cannot be empty.").arg(name));
     }
     const auto text = [&parser](const char *name, const QString &otherwise = {}) {
         const QString key = QString::fromLatin1(name);
@@ -109,8 +108,7 @@ Result<Options> readOptions(const QStringList &arguments)
     const bool invented = parser.isSet(QStringLiteral("demo")) || !out.screenshotDir.isEmpty();
     out.demoKind = text("demo-kind", invented ? QStringLiteral("normal") : QString());
     if (!out.demoKind.isEmpty() && !demo::DemoData::isKind(out.demoKind))
-        return fail(
-            code::badInput,
+        return invalid(
             QStringLiteral("Unknown demo \"%1\". Available: normal, hostile, empty, loading, "
                            "failing, N, keys:N, fleet:N.")
                 .arg(out.demoKind));
@@ -118,11 +116,9 @@ Result<Options> readOptions(const QStringList &arguments)
     if (!theme.isEmpty())
         out.dark = theme == QLatin1String("dark");
     if (!theme.isEmpty() && !*out.dark && theme != QLatin1String("light"))
-        return fail(
-            code::badInput,
-            QStringLiteral("Unknown theme \"%1\". Available: dark, light.").arg(theme));
+        return invalid(QStringLiteral("Unknown theme \"%1\". Available: dark, light.").arg(theme));
     if (parser.isSet(QStringLiteral("nodes")) && (out.localNodes < 1 || out.localNodes > 9))
-        return fail(code::badInput, QStringLiteral("--nodes must be from 1 to 9."));
+        return invalid(QStringLiteral("--nodes must be from 1 to 9."));
     const auto size = sizeOf(text("size", QStringLiteral("1280x800")));
     if (!size)
         return fail(size.error());

@@ -3,6 +3,7 @@
 
 #include "console/ui/window/automation/accessible_text.h"
 #include "console/ui/window/automation/hands.h"
+#include "shared/base/invalid.h"
 #include "shared/os/text_file.h"
 
 #include <QFile>
@@ -94,7 +95,7 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
     }
     if (verb == QLatin1String("key")) {
         if (!hands::press(m_window, rest))
-            return fail(code::badInput, QStringLiteral("Unknown key \"%1\"").arg(rest));
+            return invalid(QStringLiteral("Unknown key \"%1\"").arg(rest));
         return true;
     }
     if (verb == QLatin1String("picture")) {
@@ -103,8 +104,7 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
                 code::io, QStringLiteral("Cannot write %1.png and .txt to %2").arg(rest, m_folder));
         return true;
     }
-    return fail(
-        code::badInput,
+    return invalid(
         QStringLiteral("Unknown command \"%1\". Available: await, gone, click, key, type, picture")
             .arg(verb));
 }

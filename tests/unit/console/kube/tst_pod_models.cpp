@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/clusters/console_session.h"
 #include "console/models/pods/manifest_text.h"
 #include "console/models/pods/object_details.h"
 #include "console/ui/window/demo_connector.h"
