@@ -18,26 +18,12 @@ struct Error {
     std::shared_ptr<const Error> cause;
 
     /// The message with those of its causes, outermost first, joined by ": ".
-    QString text() const
-    {
-        return cause ? message + QStringLiteral(": ") + cause->text() : message;
-    }
+    QString text() const;
     /// This error, wrapped in a sentence that says what was being done.
-    Error during(const QString &what) const
-    {
-        return Error{code, what, {}, std::make_shared<const Error>(*this)};
-    }
+    Error during(const QString &what) const;
     /// The same under another code.
-    Error as(const QString &otherCode) &&
-    {
-        code = otherCode;
-        return std::move(*this);
-    }
-    Error with(const QString &key, const QString &value) &&
-    {
-        detail.insert(key, value);
-        return std::move(*this);
-    }
+    Error as(const QString &otherCode) &&;
+    Error with(const QString &key, const QString &value) &&;
 };
 
 /// The codes that more than one part uses. A part's own codes stand in its own header.
@@ -67,13 +53,31 @@ template <class T>
 using Result = tl::expected<T, Error>;
 
 /// `return fail(code::notFound, "...")` in a function that returns a Result.
-inline tl::unexpected<Error> fail(const QString &errorCode, const QString &message)
-{
-    return tl::unexpected<Error>(Error{errorCode, message, {}, nullptr});
-}
-inline tl::unexpected<Error> fail(Error error)
-{
-    return tl::unexpected<Error>(std::move(error));
-}
+tl::unexpected<Error> fail(const QString &errorCode, const QString &message);
+tl::unexpected<Error> fail(Error error);
+
+/// Drops a Result on purpose: `ignore(removeFile(path))`, or `task.spawn(this, ignore)`.
+inline constexpr auto ignore = []<class T>(const Result<T> &) {};
 
 } // namespace qd
+
+/// If the argument, a Result, holds an error, returns that error from the calling function.
+#define QD_TRY(...) QD_FORWARD_ERROR(return, __VA_ARGS__)
+/// The same in a coroutine: `QD_CO_TRY(co_await step());`
+#define QD_CO_TRY(...) QD_FORWARD_ERROR(co_return, __VA_ARGS__)
+
+/// Declares `const auto name` and forwards its error. `name` is still a Result: use `*name` or
+/// `name->`. These are two statements, so an `if` or a loop around them needs braces.
+#define QD_TRY_ASSIGN(name, ...)                                                                   \
+    const auto name = __VA_ARGS__;                                                                 \
+    QD_TRY(name)
+#define QD_CO_TRY_ASSIGN(name, ...)                                                                \
+    const auto name = __VA_ARGS__;                                                                 \
+    QD_CO_TRY(name)
+
+#define QD_FORWARD_ERROR(keyword, ...)                                                             \
+    do {                                                                                           \
+        const auto &qdTried = __VA_ARGS__;                                                         \
+        if (!qdTried)                                                                              \
+            keyword ::qd::fail(qdTried.error());                                                   \
+    } while (false)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/session/user_profiles.h"
 
@@ -13,11 +12,7 @@ void finishRemoval(Invocation &run, const QString &name, const Result<void> &ent
                            .arg(entryRemoved.error().text()));
     const QString text = entryRemoved ? QStringLiteral("Removed the profile \"%1\" and its key.")
                                       : QStringLiteral("Removed the profile \"%1\".");
-    if (run.json())
-        run.out().json({{QStringLiteral("removed"), name}});
-    else
-        run.out().line(text.arg(name));
-    run.finish();
+    run.succeed({{QStringLiteral("removed"), name}}, text.arg(name));
 }
 
 void remove(Invocation &run)
@@ -48,6 +43,7 @@ void remove(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(40)
 Applet profileRemoveApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/editor.h"
 #include "console/cli/core/unit_file.h"
 #include "console/cli/core/unit_progress.h"
@@ -18,11 +17,7 @@ void submitEditedUnit(Invocation &run, Editor *editor, const UnitFile &file, con
                     return run.fail(unit.error());
                 }
                 printWarnings(run, warnings);
-                if (run.json())
-                    run.out().json(codec::toJson(*unit));
-                else
-                    run.out().line(unit->name + " edited");
-                run.finish();
+                run.succeed(codec::toJson(*unit), unit->name + " edited");
             });
     });
 }
@@ -44,6 +39,7 @@ void editClusterUnit(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(300)
 Applet unitEditApplet()
 {
     return {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/cloud_config.h"
 
-#include "console/cli/core/applets.h"
 #include "console/cli/core/update_output.h"
 #include "shared/os/text_file.h"
 
@@ -54,19 +53,16 @@ void previewUserData(Invocation &run, bool withSteps)
     if (!text)
         return run.fail(text.error());
     const api::CloudConfigText request{run.values().text("node"), *text};
-    run.then(
-        session::call(run.client(), api::kCloudConfigPreview, request),
-        [&run, withSteps](const auto &preview) {
-            if (run.json())
-                run.out().json(api::jsonOf(api::toMap(preview)));
-            else
-                printPreview(run, preview, withSteps);
-            const bool fails =
-                std::ranges::any_of(preview.findings, [withSteps](const auto &finding) {
-                    return !withSteps || finding.severity == "error";
-                });
-            run.finish(fails ? exit_status::failed : exit_status::done);
+    run.then(run.call(api::kCloudConfigPreview, request), [&run, withSteps](const auto &preview) {
+        if (run.json())
+            run.out().json(api::jsonOf(api::toMap(preview)));
+        else
+            printPreview(run, preview, withSteps);
+        const bool fails = std::ranges::any_of(preview.findings, [withSteps](const auto &finding) {
+            return !withSteps || finding.severity == "error";
         });
+        run.finish(fails ? exit_status::failed : exit_status::done);
+    });
 }
 
 void setUserData(Invocation &run)
@@ -106,6 +102,7 @@ void printCloudConfigKeys(Invocation &run, const api::Items<api::CloudConfigKey>
 
 } // namespace
 
+QD_COMMAND(700)
 QList<Applet> cloudConfigApplets()
 {
     const Argument node{"NODE", "node name or ID"};

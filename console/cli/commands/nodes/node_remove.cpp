@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/client/api/membership_waits.h"
 
@@ -12,11 +11,9 @@ void remove(Invocation &run)
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.then(run.api().nodeRemove(node.id), [&run, node] {
             run.then(session::awaitDisconnection(run.client(), node), [&run, node] {
-                if (run.json())
-                    run.out().json(QJsonObject{{QStringLiteral("removed"), node.id}});
-                else
-                    run.out().line(QStringLiteral("removed %1").arg(visible(node.name)));
-                run.finish();
+                run.succeed(
+                    {{QStringLiteral("removed"), node.id}},
+                    QStringLiteral("removed %1").arg(visible(node.name)));
             });
         });
     });
@@ -24,6 +21,7 @@ void remove(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(90)
 Applet nodeRemoveApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/use_text.h"
 #include "console/cli/core/workload_output.h"
 #include "shared/protocol/api/methods/metrics.h"
@@ -35,6 +34,7 @@ void printNodeUsage(Invocation &run, const QList<NodeUsage> &nodes)
 
 } // namespace
 
+QD_COMMAND(80)
 Applet nodeTopApplet()
 {
     Applet applet;
@@ -44,7 +44,7 @@ Applet nodeTopApplet()
                      "be reached is reported as a warning on standard error.";
     applet.examples = QStringList{"qdctl node top", "qdctl node top --json"};
     applet.run = [](Invocation &run) {
-        run.then(session::call(run.client(), api::kMetricsNodes), [&run](const auto &listing) {
+        run.then(run.call(api::kMetricsNodes), [&run](const auto &listing) {
             if (run.json())
                 run.out().json(listingJson(listing));
             else

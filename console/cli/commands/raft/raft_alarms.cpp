@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/raft_alarms.h"
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 
@@ -29,7 +28,7 @@ void print(Invocation &run, const QList<Alarm> &alarms)
 
 void show(Invocation &run)
 {
-    run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+    run.then(run.call(api::kRaftStatus), [&run](const session::Listing<RaftStatus> &raft) {
         const QList<Alarm> alarms = session::alarmsOf(raft.items);
         if (run.json())
             run.out().json(listJson(raft.revision, alarms));
@@ -44,6 +43,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(140)
 Applet raftAlarmsApplet()
 {
     Applet applet;

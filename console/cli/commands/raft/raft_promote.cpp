@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
+#include "console/cli/commands/raft/raft_promote.h"
+
 #include "console/cli/core/named_node.h"
 #include "console/client/api/membership_waits.h"
 
@@ -12,11 +13,9 @@ void promote(Invocation &run)
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.then(run.api().raftPromote(node.id), [&run, node] {
             run.then(session::awaitVoter(run.client(), node), [&run, node] {
-                if (run.json())
-                    run.out().json(QJsonObject{{QStringLiteral("promoted"), node.id}});
-                else
-                    run.out().line(QStringLiteral("%1 is now a voter").arg(visible(node.name)));
-                run.finish();
+                run.succeed(
+                    {{QStringLiteral("promoted"), node.id}},
+                    QStringLiteral("%1 is now a voter").arg(visible(node.name)));
             });
         });
     });
@@ -24,6 +23,7 @@ void promote(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(150)
 Applet raftPromoteApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 #include "console/client/api/raft_alarms.h"
@@ -116,7 +115,7 @@ QJsonObject jsonOf(qint64 revision, const QList<RaftStatus> &all)
 
 void show(Invocation &run)
 {
-    run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+    run.then(run.call(api::kRaftStatus), [&run](const session::Listing<RaftStatus> &raft) {
         const QList<RaftStatus> all = session::alignedWithLeader(raft.items);
         if (run.json())
             run.out().json(jsonOf(raft.revision, all));
@@ -128,6 +127,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(130)
 Applet raftStatusApplet()
 {
     Applet applet;

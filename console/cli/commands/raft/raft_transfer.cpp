@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 
 namespace qd::cli {
@@ -7,11 +6,9 @@ namespace {
 
 void tell(Invocation &run, const Node &leader)
 {
-    if (run.json())
-        run.out().json(QJsonObject{{QStringLiteral("leader"), leader.id}});
-    else
-        run.out().line(QStringLiteral("%1 is now the leader").arg(visible(leader.name)));
-    run.finish();
+    run.succeed(
+        {{QStringLiteral("leader"), leader.id}},
+        QStringLiteral("%1 is now the leader").arg(visible(leader.name)));
 }
 
 void transfer(Invocation &run)
@@ -28,6 +25,7 @@ void transfer(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(160)
 Applet raftTransferApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 
@@ -14,16 +13,14 @@ void remove(Invocation &run)
     request.recursive = run.values().has(QStringLiteral("recursive"));
     request.dir = run.values().has(QStringLiteral("dir")) || request.recursive;
     run.then(run.api().storeDelete(request), [&run](const session::StoreAnswer &answer) {
-        if (run.json())
-            run.out().json(answerJson(answer));
-        else
-            run.out().line(QStringLiteral("removed %1").arg(visible(answer.entry.key)));
-        run.finish();
+        run.succeed(
+            answerJson(answer), QStringLiteral("removed %1").arg(visible(answer.entry.key)));
     });
 }
 
 } // namespace
 
+QD_COMMAND(210)
 Applet storeRmApplet()
 {
     Applet applet;

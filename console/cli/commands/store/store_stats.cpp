@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/table.h"
 
@@ -39,7 +38,7 @@ QJsonObject statsJson(const RaftStatus &member)
 
 void show(Invocation &run)
 {
-    run.then(run.api().raftStatus(), [&run](const session::Listing<RaftStatus> &raft) {
+    run.then(run.call(api::kRaftStatus), [&run](const session::Listing<RaftStatus> &raft) {
         QList<RaftStatus> all = raft.items;
         std::sort(all.begin(), all.end(), [](const RaftStatus &a, const RaftStatus &b) {
             return a.nodeName < b.nodeName;
@@ -59,6 +58,7 @@ void show(Invocation &run)
 
 } // namespace
 
+QD_COMMAND(260)
 Applet storeStatsApplet()
 {
     Applet applet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/node_unit_text.h"
 #include "console/cli/core/table.h"
@@ -20,10 +19,7 @@ const QString kPattern = QStringLiteral("PATTERN");
 template <class T>
 void printJson(Invocation &run, const QList<T> &items)
 {
-    QJsonArray array;
-    for (const T &item : items)
-        array.append(codec::toJson(item));
-    run.out().json({{QStringLiteral("items"), array}});
+    run.out().json({{QStringLiteral("items"), jsonArrayOf(items)}});
 }
 
 bool fitsOne(const QString &unit, const QStringList &patterns)
@@ -191,18 +187,12 @@ QJsonObject detailsJson(const session::NodeUnitDetails &details)
     QJsonObject properties;
     for (auto it = details.properties.cbegin(); it != details.properties.cend(); ++it)
         properties.insert(it.key(), it.value());
-    QJsonArray processes;
-    for (const NodeProcess &process : details.processes)
-        processes.append(codec::toJson(process));
-    QJsonArray lines;
-    for (const JournalLine &line : details.lines)
-        lines.append(codec::toJson(line));
     return {
         {QStringLiteral("unit"), codec::toJson(details.unit)},
         {QStringLiteral("properties"), properties},
-        {QStringLiteral("processes"), processes},
+        {QStringLiteral("processes"), jsonArrayOf(details.processes)},
         {QStringLiteral("use"), codec::toJson(details.use)},
-        {QStringLiteral("lines"), lines}};
+        {QStringLiteral("lines"), jsonArrayOf(details.lines)}};
 }
 
 void status(Invocation &run)
@@ -387,14 +377,12 @@ QList<Applet> fileVerbs()
         verbApplet("preset", "Enable or disable units according to the node's presets.", false),
         verbApplet("mask", "Mask units, so that they cannot be started.", false),
         verbApplet("unmask", "Unmask units, so that they can be started again.", false),
-        targetApplet("set-default", "Set the target that a node boots into.", false),
-        systemctlCatApplet(),
-        systemctlEditApplet(),
-        verbApplet("revert", "Revert units to their vendor version, discarding all edits.", false)};
+        targetApplet("set-default", "Set the target that a node boots into.", false)};
 }
 
 } // namespace
 
+QD_COMMAND(460)
 QList<Applet> systemctlApplets()
 {
     Applet units = applet("list-units", "List the units in a node's unit engine.", listUnits);
@@ -432,6 +420,13 @@ QList<Applet> systemctlApplets()
     shown.examples = QStringList{"qdctl systemctl status ssh.service --node node-2"};
     return QList<Applet>{units, timers, sockets, mounts, jobs, shown, killApplet()} + jobVerbs() +
            fileVerbs();
+}
+
+QD_COMMAND(490)
+Applet systemctlRevertApplet()
+{
+    return verbApplet(
+        "revert", "Revert units to their vendor version, discarding all edits.", false);
 }
 
 } // namespace qd::cli

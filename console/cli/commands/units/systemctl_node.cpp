@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // systemctl's verbs about a node as a whole, or its engine.
-#include "console/cli/core/applets.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/unit_progress.h"
 
@@ -36,11 +35,7 @@ void tellDefault(Invocation &run)
 {
     withEngine(run, [&run](const NodeUnitsApi &engine) {
         run.then(engine.status(kDefault), [&run](const session::NodeUnitDetails &details) {
-            if (run.json())
-                run.out().json({{QStringLiteral("unit"), details.unit.name}});
-            else
-                run.out().line(visible(details.unit.name));
-            run.finish();
+            run.succeed({{QStringLiteral("unit"), details.unit.name}}, visible(details.unit.name));
         });
     });
 }
@@ -86,6 +81,7 @@ Applet snapshotApplet()
 
 } // namespace
 
+QD_COMMAND(520)
 QList<Applet> systemctlNodeApplets()
 {
     Applet reboot = applet("reboot", "Reboot a node without taking the reboot lock.");
