@@ -38,6 +38,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-fpch-preprocess -Wno-subobject-linkage -Wno-maybe-uninitialized)
 else()
     add_compile_options("SHELL:-Xclang -fno-pch-timestamp") # for ccache
+    add_compile_options(-Wno-overloaded-virtual) # models have a span() and a submit() unrelated to Qt's
 endif()
 add_compile_definitions(QT_NO_KEYWORDS QT_NO_CAST_TO_ASCII QT_NO_FOREACH QT_NO_URL_CAST_FROM_STRING
                         QD_VERSION="${PROJECT_VERSION}" BOOST_ALLOW_DEPRECATED_HEADERS)

@@ -17,7 +17,8 @@ function(qd_precompiled_headers)
     set(core <algorithm> <array> <chrono> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <string>
         <unordered_map> <variant> <vector> <QByteArray> <QCborArray> <QCborMap> <QCoreApplication> <QDateTime> <QDebug>
         <QDir> <QFile> <QFuture> <QHash> <QJsonArray> <QJsonDocument> <QJsonObject> <QList> <QLoggingCategory> <QMap>
-        <QObject> <QPointer> <QRegularExpression> <QSet> <QString> <QStringList> <QTimer> <tl/expected.hpp>)
+        <QObject> <QPointer> <QRegularExpression> <QSet> <QString> <QStringList> <QTimer>
+        ${CMAKE_SOURCE_DIR}/shared/base/result.h)
     set(net ${core} <QHostAddress> <QSslConfiguration> <QSslSocket> <QTcpSocket>)
     set(qml ${net} <QAbstractItemModel> <QJSEngine> <QQmlEngine> <QtQml/qqml.h>)
     set(quick ${qml} <QGuiApplication> <QPainter> <QQuickItem> <QQuickPaintedItem> <QQuickWindow>)

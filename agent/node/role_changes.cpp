@@ -108,7 +108,7 @@ Task<> RoleChanges::demote(QString nodeId)
     result = co_await removal;
     // After any other failure the removal may still commit, and the node needs its record then.
     if (!result && result.error().code == raft::kQuorumLost)
-        co_await directory.erase(nodeId);
+        ignore(co_await directory.erase(nodeId));
     co_return result;
 }
 

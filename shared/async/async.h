@@ -41,7 +41,7 @@ Task<> waitUntil(
             if (!deadline.isForever())
                 QTimer::singleShot(int(deadline.remainingTime()) + 1, receiver.get(), wake);
         });
-        co_await woken;
+        ignore(co_await woken);
     }
     co_return {};
 }

@@ -24,7 +24,7 @@ Task<QList<Result<T>>> runAll(std::vector<Task<T>> tasks)
         }
     });
     if (!results.isEmpty())
-        co_await finished;
+        ignore(co_await finished);
     co_return results;
 }
 

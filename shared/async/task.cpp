@@ -65,14 +65,14 @@ bool TaskHandle::isRunning() const
     return runner && runner->isActive();
 }
 
-Task<> sleepFor(std::chrono::milliseconds duration)
+Pause sleepFor(std::chrono::milliseconds duration)
 {
-    return fromCallback<void>([duration](const auto &done) {
+    return {fromCallback<void>([duration](const auto &done) {
         QTimer::singleShot(duration, Qt::PreciseTimer, [done] { done(Result<void>()); });
-    });
+    })};
 }
 
-Task<> yield()
+Pause yield()
 {
     return sleepFor(std::chrono::milliseconds(0));
 }

@@ -209,17 +209,27 @@ Task<T> fromFuture(QFuture<Result<T>> future)
                 watcher.get(), &QFutureWatcherBase::finished, [done] { done(Result<void>()); });
             watcher->setFuture(future);
         });
-        co_await finished;
+        ignore(co_await finished);
     }
     if (future.isCanceled() || future.resultCount() == 0)
         co_return fail(code::cancelled, QStringLiteral("The operation was cancelled"));
     co_return future.result();
 }
 
+/// A wait that cannot fail, so awaiting it gives no Result.
+struct [[nodiscard]] Pause {
+    struct Awaiter : Task<>::Awaiter {
+        void await_resume() const {}
+    };
+    Awaiter operator co_await() const noexcept { return {task.operator co_await()}; }
+
+    Task<> task;
+};
+
 /// Waits without blocking the thread.
-Task<> sleepFor(std::chrono::milliseconds duration);
+Pause sleepFor(std::chrono::milliseconds duration);
 
 /// Resumes from the event loop, for example to leave the signal in which the task was spawned.
-Task<> yield();
+Pause yield();
 
 } // namespace qd

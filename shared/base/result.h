@@ -4,6 +4,13 @@
 #include <QMap>
 #include <QString>
 #include <memory>
+
+namespace tl {
+/// Discarding a Result is a compiler warning; see qd::ignore. This must precede the definition.
+template <class T, class E>
+class [[nodiscard]] expected;
+} // namespace tl
+
 #include <tl/expected.hpp>
 
 namespace qd {

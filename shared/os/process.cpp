@@ -257,7 +257,7 @@ Task<Output> run(Command command) // NOLINT(performance-unnecessary-value-param)
         tick.callOnTimeout(advance);
         tick.start(kProcessTickMs);
     });
-    co_await exited;
+    ignore(co_await exited);
     co_return child.result();
 }
 

@@ -111,7 +111,7 @@ Task<> Gatekeeper::decide(security::Peer peer)
     const bool starting = isConsole(peer) && !m_synced && startupMs > 0;
     // A refusal may come from lag: this node may not know of a member that has just joined.
     if (starting || !check(peer))
-        co_await syncWithin(starting ? startupMs : kCatchUpMs);
+        ignore(co_await syncWithin(starting ? startupMs : kCatchUpMs));
     if (!m_registry.isReady() && isConsole(peer))
         co_return fail(code::unreachable, QStringLiteral("The agent is still starting."));
     co_return check(peer);

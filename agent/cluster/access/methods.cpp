@@ -75,7 +75,7 @@ Task<api::Listing<AccessEntry>> Service::list(rpc::Caller caller)
         else
             sync({});
     });
-    co_await refresh;
+    ignore(co_await refresh);
     noteConnections();
     publish();
     m_rows.flush();

@@ -49,7 +49,7 @@ Task<> ProgressStream::receive(
     for (qint64 received = 0; received < sizeBytes;) {
         stalled.start();
         while (m_input.isEmpty() && stalled.isActive())
-            co_await m_inputArrived.wait();
+            ignore(co_await m_inputArrived.wait());
         if (m_input.isEmpty())
             co_return fail(code::deadline, "the client has sent no data for 2 minutes");
         const QByteArray bytes = std::exchange(m_input, {});

@@ -274,7 +274,7 @@ Task<> WorkerDirectory::save(QString nodeId, WorkerRecord record, bool mustExist
     earlier.removeIf([&](const Member &other) { return m_indexes.value(other.nodeId) > index; });
     auto unique = requireUnique(earlier, self);
     if (!unique)
-        co_await erase(nodeId);
+        ignore(co_await erase(nodeId));
     co_return unique;
 }
 

@@ -43,7 +43,7 @@ Task<> EtcdMonitor::probe(qsizetype endpoint)
     if (status)
         probe = {*status, true, {}, probe.task};
     else if (status.error().message.endsWith(u"permission denied"))
-        co_await probeByReading(endpoint);
+        ignore(co_await probeByReading(endpoint));
     else
         probe.isReachable = false;
     if (!probe.isReachable)

@@ -212,7 +212,7 @@ Task<api::MigrationReport> Migration::migrate(api::MigrationRequest request)
             why.during(QStringLiteral("The migration may still complete, or is undone within two "
                                       "minutes. Check `qdctl raft status` before you try again"))
                 .as(code::unknownOutcome));
-    co_await layout.erase();
+    ignore(co_await layout.erase());
     co_return fail(why.during(QStringLiteral("The migration was undone")).as(code::conflict));
 }
 

@@ -68,7 +68,7 @@ private:
             }
             auto resumed = fromCallback<void>(
                 [this](const auto &done) { m_resume = [done] { done(Result<void>()); }; });
-            co_await resumed;
+            ignore(co_await resumed);
         }
         if (hasRest)
             co_return rest;
@@ -226,16 +226,16 @@ private:
         const QPointer<QObject> self(this);
         while (self) {
             if (!m_wantedSize.isEmpty()) {
-                co_await sendSize();
+                ignore(co_await sendSize());
             } else if (!m_input.isEmpty()) {
                 const QByteArray bytes = std::exchange(m_input, {});
-                co_await connection().write(bytes);
+                ignore(co_await connection().write(bytes));
                 Q_EMIT inputWritten(bytes.size());
             } else if (!std::exchange(m_isInputClosed, false)) {
                 break;
             } else if (hasTerminal()) { // closing the connection would also end the output
                 const QByteArray endOfFile("\x04");
-                co_await connection().write(endOfFile);
+                ignore(co_await connection().write(endOfFile));
             } else {
                 connection().closeWrite();
             }

@@ -48,7 +48,7 @@ Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
     auto started = co_await startCreated(*created, request.attach);
     if (!started) {
         const Request removal("DELETE", containerPath(id) + QStringLiteral("?force=1&v=1"));
-        co_await m_daemon.call(removal);
+        ignore(co_await m_daemon.call(removal));
     }
     const auto reloaded = co_await m_inventory.reloadContainer(id);
     if (!started || !reloaded)

@@ -56,7 +56,7 @@ void Catalog::apply(const QByteArray &value, quint64 index)
 Task<> Catalog::loaded()
 {
     if (!m_isLoaded)
-        co_await m_firstListing.wait();
+        ignore(co_await m_firstListing.wait());
     co_return m_state;
 }
 
@@ -87,7 +87,7 @@ Task<> Catalog::edit(std::function<Result<void>(CatalogRecord &)> change)
     auto write = editKey(&m_store, kCatalogKey, compute);
     if (const auto written = co_await write; !written)
         co_return written;
-    co_await refresh(); // if this fails, the mirror delivers the change
+    ignore(co_await refresh()); // if this fails, the mirror delivers the change
     co_return {};
 }
 

@@ -116,7 +116,7 @@ Task<> DockerMirror::sendManifest(http::Answer answer, QString repository, QStri
         return std::nullopt;
     };
     if (!find())
-        co_await m_catalog.refresh();
+        ignore(co_await m_catalog.refresh());
     const auto image = find();
     if (!image)
         co_return fail(code::notFound, "The image has not been imported");
@@ -153,7 +153,7 @@ Task<> DockerMirror::sendBlob(http::Answer answer, QString repository, QString d
         auto writable = fromCallback<void>(
             [&answer](const auto &done) { answer.whenRoom([done] { done(Result<void>()); }); });
         if (!answer.part(*bytes))
-            co_await writable;
+            ignore(co_await writable);
     }
 }
 

@@ -49,9 +49,9 @@ Task<> DockerSync::reconcile()
             const bool isSettled = m_loaded.value(image.name) == image.digest ||
                                    m_failed.value(image.name) == image.digest;
             if (!isSettled && m_catalog.find(image.name) == image)
-                co_await load(image);
+                ignore(co_await load(image));
         }
-        co_await removeFormerImports();
+        ignore(co_await removeFormerImports());
     }
     co_return {};
 }
@@ -95,7 +95,7 @@ Task<> DockerSync::loadOnce(ImportedImage image)
     record.inDocker.insert(image.name, image.digest);
     record.idsInDocker.insert(image.name, ids);
     Q_EMIT m_store.changed();
-    co_await m_store.saveRecord();
+    ignore(co_await m_store.saveRecord());
     co_return {};
 }
 
@@ -147,7 +147,7 @@ Task<> DockerSync::removeFormerImports()
         if (removed) {
             m_store.record().inDocker.remove(name);
             m_store.record().idsInDocker.remove(name);
-            co_await m_store.saveRecord();
+            ignore(co_await m_store.saveRecord());
         } else {
             m_failed.insert(name, it.value());
             m_retry.start();

@@ -248,7 +248,7 @@ Task<> ImageService::Private::pullWithDocker(QString name)
 {
     if (!m_dockerSync)
         co_return fail(code::unsupported, "This node has no Docker");
-    co_await m_catalog.refresh();
+    ignore(co_await m_catalog.refresh());
     if (const auto imported = m_catalog.find(name))
         co_return co_await m_dockerSync->load(*imported);
     const auto transfer =

@@ -79,7 +79,7 @@ Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy, RegistryAut
         co_return fail(loaded.error().during("Cannot look up " + name));
     // Before asking a registry, make sure that the name has not just been imported.
     if (!m_catalog.find(name) && (policy == PullPolicy::Always || !findPulled(name)))
-        co_await m_catalog.refresh();
+        ignore(co_await m_catalog.refresh());
     if (const auto imported = m_catalog.find(name))
         co_return co_await unpackImported(*imported);
     if (const auto pulled = findPulled(name); pulled && policy != PullPolicy::Always)
@@ -258,7 +258,7 @@ Task<QString> NativeLibrary::remove(QString name, QString importedDigest)
     m_transfers.forgetFailure(kNativeRuntime, name);
     m_puller.discardPartial(name);
     const QStringList names{name};
-    co_await forget(names);
+    ignore(co_await forget(names));
     const bool filesStay = containers > 0 && !namedDigests().contains(digest);
     co_return filesStay ? QStringLiteral("the files of %1 stay while %2").arg(name, inUse)
                         : QString();
@@ -274,7 +274,7 @@ Task<api::ImageNames> NativeLibrary::prune()
         if (row.runtime == kNativeRuntime && !m_catalog.find(row.name))
             m_transfers.forgetFailure(row.runtime, row.name);
     }
-    co_await forget(removed.names);
+    ignore(co_await forget(removed.names));
     co_return removed;
 }
 

@@ -124,7 +124,7 @@ Task<> Instance::handleMonitorExit()
 Task<> Instance::exclusively(Task<> operation)
 {
     const auto isIdle = [this] { return !m_isBusy; };
-    co_await waitUntil(this, &Instance::stateUpdated, isIdle);
+    ignore(co_await waitUntil(this, &Instance::stateUpdated, isIdle));
     if (m_isRemoved)
         co_return fail(
             code::notFound, QStringLiteral("Container %1 has been removed.").arg(m_record.name));
@@ -234,7 +234,7 @@ Task<> Instance::launch()
     });
     const auto started = co_await m_services.units.start(service);
     const auto isConnected = [connected] { return connected->has_value(); };
-    co_await waitUntil(this, &Instance::stateUpdated, isConnected);
+    ignore(co_await waitUntil(this, &Instance::stateUpdated, isConnected));
     const auto network = connected->value_or(Result<void>());
     if (!started || !network)
         co_return started ? network : started;

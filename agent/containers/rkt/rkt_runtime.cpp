@@ -278,7 +278,7 @@ Task<> RktRuntime::Private::command(QStringList arguments)
     arguments = QStringList{"/proc/self/exe", "rkt"} + arguments;
     const nativeruntime::Program program{arguments};
     const auto ran = co_await inWorker(workers, runProgram, program);
-    co_await reload();
+    ignore(co_await reload());
     if (!ran)
         co_return fail(code::conflict, ran.error().message.section(u'\n', 0, 0));
     co_return {};

@@ -80,7 +80,7 @@ Task<> Systemd1Backend::checkNotHidden(QString unit)
         auto linking = fromCallback<QVariantList>([this, unit](const Answer &done) {
             manager(QStringLiteral("LinkUnitFiles"), {QStringList{fileOf(unit)}, true, true}, done);
         });
-        co_await linking; // a failure shows when the unit is started
+        ignore(co_await linking); // a failure shows when the unit is started
         auto reloading = fromCallback<void>([this](const Done &done) { reloadNow(done); });
         result = co_await reloading;
         if (!result)

@@ -234,7 +234,7 @@ Task<> Systemd1Backend::link(QString unit, QByteArray text)
     if (enabled)
         co_return {};
     auto rollback = fromCallback<void>([&](const Done &done) { unlink(unit, done); });
-    co_await rollback;
+    ignore(co_await rollback);
     co_return fail(enabled.error());
 }
 

@@ -59,7 +59,7 @@ private:
     {
         // The constructor runs in a signal of the cache, in which nothing may be started.
         co_await yield();
-        co_await retry(kTakeOverRetryDelay, &Cache::sync, &m_context.cache);
+        ignore(co_await retry(kTakeOverRetryDelay, &Cache::sync, &m_context.cache));
         m_manager.emplace(m_context.state(), m_context.clock);
         connect(&m_context.cache, &Cache::changed, this, [this](const Change &change) {
             m_manager->observe(change);

@@ -56,7 +56,7 @@ Task<> Cache::wakeAt(quint64 revision)
 Task<> Cache::reach(quint64 revision)
 {
     if (revision > m_revision)
-        co_await wakeAt(revision);
+        ignore(co_await wakeAt(revision));
     co_return {};
 }
 
@@ -69,7 +69,7 @@ Task<> Cache::sync()
     // wait for a listing that was taken after this read.
     const quint64 index = store::storeIndex(result);
     while (!m_isFollowing) {
-        co_await wakeAt(0); // at the next listing
+        ignore(co_await wakeAt(0)); // at the next listing
         if (m_revision < index)
             co_return co_await sync();
     }

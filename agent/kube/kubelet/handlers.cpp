@@ -37,7 +37,7 @@ public:
             m_timer.start(timerDuration(timeoutSeconds));
         auto woken = fromCallback<void>(
             [this](const auto &done) { m_timer.callOnTimeout([done] { done(Result<void>()); }); });
-        co_await woken;
+        ignore(co_await woken);
         if (m_result)
             co_return *m_result;
         co_return fail(code::deadline, QStringLiteral("timed out after %1s").arg(timeoutSeconds));
@@ -162,8 +162,10 @@ Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp)
     const QJsonObject &handler = action.handler;
     if (handler.contains(u"exec"))
         co_return co_await runCommand(runtime, action);
-    if (handler.contains(u"sleep"))
-        co_return co_await sleepFor(timerDuration(integerAt(handler, "sleep.seconds")));
+    if (handler.contains(u"sleep")) {
+        co_await sleepFor(timerDuration(integerAt(handler, "sleep.seconds")));
+        co_return {};
+    }
     const bool isHttp = handler.contains(u"httpGet");
     const QJsonObject details = objectAt(
         handler, isHttp                      ? "httpGet"

@@ -250,7 +250,7 @@ Task<> PodWorker::createSandbox()
     const QString id = randomHex(16);
     done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
     if (!done) {
-        co_await releaseSandbox(true);
+        ignore(co_await releaseSandbox(true));
         co_return failWithReason(
             "FailedCreatePodSandBox", done.error().during("Failed to create pod sandbox"));
     }
@@ -271,7 +271,8 @@ Task<> PodWorker::releaseSandbox(bool keepsData)
     const auto released = co_await m_sandbox->release();
     m_node.context.firewall->detach(m_uid);
     if (hasRunDirectory && !keepsData)
-        co_await m_services.units.stop(podSlice(m_uid)); // an empty slice that remains is harmless
+        ignore(co_await m_services.units.stop(
+            podSlice(m_uid))); // an empty slice that remains is harmless
     co_return removed ? released : removed;
 }
 
@@ -446,7 +447,7 @@ Task<> PodWorker::removeAll()
     for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid))
         ids += instance->record().id;
     for (const QString &id : std::as_const(ids))
-        co_await removeRun(id);
+        ignore(co_await removeRun(id));
     const auto done =
         co_await inWorker(m_services.workers, nativeruntime::removeTree, m_paths.state);
     if (done && m_node.runtime.podContainers(m_uid).isEmpty()) {

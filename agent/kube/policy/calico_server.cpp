@@ -175,7 +175,7 @@ Task<> CalicoServer::carryOut(CalicoPlan plan)
     if (done)
         co_return co_await m_enforcer.settle(index); // adds the route to a new interface
     const QStringList added = plan.addedInterface.split(u' ', Qt::SkipEmptyParts);
-    co_await inWorker(m_enforcer.worker(), removeInterfaces, added);
+    ignore(co_await inWorker(m_enforcer.worker(), removeInterfaces, added));
     for (const store::WriteRequest &request : std::as_const(undo)) {
         const auto undone = co_await write(request, nullptr);
         if (!undone)

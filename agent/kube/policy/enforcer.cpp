@@ -229,7 +229,7 @@ Task<> Enforcer::route(bool isCalicoHost)
         };
         const auto changed = co_await m_firewall.keep(name, section);
         if (!isCalicoHost)
-            co_await m_firewall.forget(name);
+            ignore(co_await m_firewall.forget(name));
         if (!changed)
             co_return changed;
         m_forwards = isCalicoHost;

@@ -31,7 +31,7 @@ Task<> Sources::load()
             co_await sleepFor(kRetryDelay);
         }
     }
-    co_await retry(kRetryDelay, &kube::Cache::sync, &m_cache);
+    ignore(co_await retry(kRetryDelay, &kube::Cache::sync, &m_cache));
     m_isCurrent = true;
     Q_EMIT changed();
     co_return {};

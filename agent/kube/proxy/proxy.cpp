@@ -95,7 +95,7 @@ private:
 
     Task<> catchUp()
     {
-        co_await retry(kSyncRetryDelay, &Cache::sync, &m_context.cache);
+        ignore(co_await retry(kSyncRetryDelay, &Cache::sync, &m_context.cache));
         m_isCurrent = true;
         m_needsAll = m_needsAll || !m_ownsTable;
         m_timer.start(0);

@@ -149,7 +149,7 @@ private:
         const auto event = co_await store::write(m_store, request);
         if (!event)
             co_return fail(event.error());
-        co_await m_cache.reach(event->node.modifiedIndex);
+        ignore(co_await m_cache.reach(event->node.modifiedIndex));
         co_return event->node.modifiedIndex;
     }
 

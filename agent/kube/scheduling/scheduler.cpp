@@ -111,7 +111,7 @@ private:
             co_await sleepFor(kRetryDelay);
         }
         // The bind may have been stored, so its capacity stays reserved until the cache is current.
-        co_await catchUp();
+        ignore(co_await catchUp());
         if (!decision.nodeName.isEmpty())
             m_ledger.forget(pod.uid);
         if (const ObjectPtr current = m_context.state().find(pod.key); current && m_queue)

@@ -204,7 +204,7 @@ Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
     for (int worker = 0; worker < kConcurrentDeletes; ++worker)
         workers.push_back(deletePending(context.api, deletions));
     auto finished = runAll(std::move(workers));
-    co_await finished;
+    ignore(co_await finished);
     QD_CO_TRY(deletions.result);
     const View view(*call->route.resource);
     co_return jsonResponse(200, view.list(deletions.removed, from.revision, context.nowMs()));

@@ -312,7 +312,7 @@ Task<> Overlay::removeNetwork()
         setPending(false);
     if (m_assignment) {
         m_firewallRules.clear();
-        co_await m_setup.firewall.forget(kOverlaySection);
+        ignore(co_await m_setup.firewall.forget(kOverlaySection));
         const auto report = co_await m_host.remove(m_options.subnetFile);
         if (!report)
             co_return fail(report.error());

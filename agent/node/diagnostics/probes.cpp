@@ -82,7 +82,7 @@ exchangeDatagrams(int udp, QByteArrayList requests, std::function<bool(const QBy
         }
         const QDeadlineTimer resend(kResendMs);
         while (!resend.hasExpired()) {
-            co_await waitForSocket(udp, QSocketNotifier::Read, resend);
+            ignore(co_await waitForSocket(udp, QSocketNotifier::Read, resend));
             const ssize_t size = recv(udp, buffer.data(), size_t(buffer.size()), 0);
             if (size < 0)
                 noteError();

@@ -1,2 +1,2 @@
 qd_library(qd_events
-    LINKS qd_base qd_model qd_codec qd_rpc qd_store qd_fleet_engine Qt6::Core)
+    LINKS qd_control qd_http qd_base qd_model qd_codec qd_rpc qd_fleet_engine Qt6::Core)

@@ -1,1 +1,1 @@
-qd_library(qd_store_client)
+qd_library(qd_store_client LINKS qd_model)

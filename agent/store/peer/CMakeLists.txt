@@ -1,2 +1,2 @@
 qd_library(qd_peer
-    LINKS qd_base qd_raft qd_security Qt6::Core Qt6::Network)
+    LINKS qd_replica qd_base qd_raft qd_security Qt6::Core Qt6::Network)

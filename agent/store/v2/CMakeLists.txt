@@ -1,2 +1,2 @@
 qd_library(qd_store
-    LINKS qd_base qd_raft qd_store_client Qt6::Core)
+    LINKS qd_base qd_store_client Qt6::Core)

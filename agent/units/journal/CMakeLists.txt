@@ -1,2 +1,2 @@
 qd_library(qd_journal
-    LINKS qd_base qd_model qd_unitfile qd_journal_format Qt6::Core Qt6::Network PkgConfig::SYSTEMD)
+    LINKS qd_base qd_unitfile Qt6::Core Qt6::Network PkgConfig::SYSTEMD)

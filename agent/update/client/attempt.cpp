@@ -114,7 +114,7 @@ Task<> UpdateEngine::attempt()
         }
         co_return {};
     }
-    co_await refresh();
+    ignore(co_await refresh());
     if (!mayCheck(m_status, settings()))
         co_return {};
     m_hasNewSettings = false;
@@ -143,7 +143,7 @@ Task<> UpdateEngine::attempt()
     Record::Target &target = m_status.record.target;
     target.isWithheld = target.isStaged && m_ending.isOwnServer && !response->update;
     setVersionToBoot(m_status.versionToBoot());
-    co_await save();
+    ignore(co_await save());
     if (response->update)
         co_return co_await handleOffer(*source, *response->update);
     const Outcome refusal = response->heldVersion.isEmpty() ? Outcome::UpToDate : Outcome::Waiting;
@@ -173,7 +173,7 @@ Task<> UpdateEngine::sendReport(Source &source)
     const auto sent = co_await sendEvent(source, *report);
     if (sent && m_status.record.report == report) {
         m_status.record.report.reset();
-        co_await save();
+        ignore(co_await save());
     }
     co_return sent;
 }
@@ -199,14 +199,14 @@ Task<omaha::Response> UpdateEngine::query(Source &source)
     }
     if (m_status.record.report == event) {
         m_status.record.report.reset();
-        co_await save();
+        ignore(co_await save());
     }
     co_return response;
 }
 
 Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
 {
-    co_await refresh(); // cgpt may have selected the other slot meanwhile
+    ignore(co_await refresh()); // cgpt may have selected the other slot meanwhile
     const auto wanted = mayCheck(m_status, settings()).and_then([&] {
         return mayInstall(m_status, settings(), offer);
     });
@@ -215,7 +215,7 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
         // This may be a new grant, which would time out.
         const omaha::Event installed = progressEvent(omaha::kEventUpdateComplete);
         if (m_ending.isOwnServer && offer.version == m_status.stagedVersion())
-            co_await sendEvent(source, installed);
+            ignore(co_await sendEvent(source, installed));
         co_return {};
     }
     const bool isRebooting = m_setup.coordinator.status().phase == RebootStatus::Phase::Rebooting;
@@ -247,7 +247,7 @@ Task<> UpdateEngine::handleOffer(Source &source, omaha::Update offer)
     } else {
         noteFailure(installed.error());
     }
-    co_await save();
+    ignore(co_await save());
     co_return co_await sendReport(source);
 }
 
@@ -276,7 +276,7 @@ Task<> UpdateEngine::install(Source &source, omaha::Update offer)
     setPhase(Phase::Available);
     const Slot slot = m_status.disk->other;
     const omaha::Event started = progressEvent(omaha::kEventDownloadStarted);
-    co_await sendEvent(source, started);
+    ignore(co_await sendEvent(source, started));
 
     Download download(source, offer, m_setup.settings);
     const auto header = co_await download.readHeader();
@@ -301,7 +301,7 @@ Task<> UpdateEngine::install(Source &source, omaha::Update offer)
         if (!done)
             co_return done;
         const omaha::Event finished = progressEvent(omaha::kEventDownloadFinished);
-        co_await sendEvent(source, finished);
+        ignore(co_await sendEvent(source, finished));
         done = co_await finalize(offer, slot, *header);
         // The part from an earlier attempt may be what is damaged.
         if (done || done.error().code != code::corrupt || target.syncedBytes == 0)
@@ -321,7 +321,7 @@ Task<> UpdateEngine::clearSlot(Record::Target target)
     }
     setVersionToBoot({});
     done = co_await inWorker(m_worker, &SystemDisk::invalidate, m_disk, number);
-    co_await reload();
+    ignore(co_await reload());
     co_return done;
 }
 
@@ -357,7 +357,7 @@ Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
         if (m_setup.clock.monotonicMs() - eventMs >= kProgressEventMs) {
             eventMs = m_setup.clock.monotonicMs();
             const omaha::Event started = progressEvent(omaha::kEventDownloadStarted);
-            co_await sendEvent(source, started);
+            ignore(co_await sendEvent(source, started));
         }
     }
     co_return {};

@@ -69,7 +69,7 @@ public:
         QNetworkRequest request = requestFor(m_url);
         request.setHeader(QNetworkRequest::ContentTypeHeader, QStringLiteral("text/xml"));
         const Reply reply = prepare(m_network.post(request, omaha::encode(message)));
-        co_await receive(reply.get(), omaha::kMaxMessageBytes + 1, kStallTimeoutMs);
+        ignore(co_await receive(reply.get(), omaha::kMaxMessageBytes + 1, kStallTimeoutMs));
         if (reply->bytesAvailable() > omaha::kMaxMessageBytes)
             co_return fail(code::limit, QStringLiteral("The response is too large"));
         if (!reply->isFinished() || reply->error() != QNetworkReply::NoError)
@@ -84,8 +84,8 @@ public:
             opened = co_await open(offer, offset);
         if (!opened)
             co_return fail(giveUpUrl(opened.error(), offer));
-        co_await receive(m_file.get(), 1, kStallTimeoutMs);
-        co_await receive(m_file.get(), size, kPieceWaitMs);
+        ignore(co_await receive(m_file.get(), 1, kStallTimeoutMs));
+        ignore(co_await receive(m_file.get(), size, kPieceWaitMs));
         const QByteArray bytes = m_file->read(size);
         if (bytes.isEmpty())
             co_return fail(giveUpUrl(errorOf(*m_file), offer));
@@ -157,7 +157,7 @@ private:
         if (offset > 0)
             request.setRawHeader("Range", "bytes=" + QByteArray::number(offset) + '-');
         m_file = prepare(m_network.get(request));
-        co_await receive(m_file.get(), 1, kStallTimeoutMs);
+        ignore(co_await receive(m_file.get(), 1, kStallTimeoutMs));
         const int status = statusOf(*m_file);
         if (status != 200 && status != 206)
             co_return fail(errorOf(*m_file));

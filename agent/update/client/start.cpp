@@ -127,7 +127,7 @@ private:
     {
         // Any user may request the status, which must not queue up disk work.
         if (name != "status" || !std::exchange(m_isRefreshing, true)) {
-            co_await m_engine.refresh();
+            ignore(co_await m_engine.refresh());
             m_isRefreshing = false;
         }
         if (name == "check")

@@ -185,7 +185,7 @@ Task<> UpdateEngine::verifyTrialBoot()
         if (health && now - *healthySinceMs >= delaySeconds * 1000) {
             const int number = m_setup.boot.partition;
             health = co_await inWorker(m_worker, &SystemDisk::markSuccessful, m_disk, number);
-            co_await reload();
+            ignore(co_await reload());
         }
         m_status.trialReason =
             health ? QStringLiteral("Healthy; the version must stay so for %1 s").arg(delaySeconds)
@@ -207,7 +207,7 @@ Task<> UpdateEngine::abandonTrialBoot(QString cause)
         co_return fail(code::conflict, m_status.trialReason);
     }
     m_status.record.target.healthError = cause.left(kMaxReasonLength);
-    co_await save(); // on a full disk, only the cause is lost
+    ignore(co_await save()); // on a full disk, only the cause is lost
     m_status.trialReason =
         QStringLiteral("Version %1 is not healthy; rebooting: %2").arg(m_status.version, cause);
     qCWarning(lcUpdateEngine).noquote() << m_status.trialReason;
@@ -290,7 +290,7 @@ Result<qint64> UpdateEngine::startCheck()
 
 Task<> UpdateEngine::check()
 {
-    co_await refresh();
+    ignore(co_await refresh());
     const auto number = startCheck();
     if (!number)
         co_return fail(number.error());
@@ -303,7 +303,7 @@ Task<> UpdateEngine::check()
 
 Task<> UpdateEngine::rollBack(bool reboot)
 {
-    co_await refresh();
+    ignore(co_await refresh());
     if (!m_status.disk)
         co_return mayCheck(m_status, settings());
     const Partition other = m_status.disk->other.partition;
@@ -320,7 +320,7 @@ Task<> UpdateEngine::rollBack(bool reboot)
     const Exclusive exclusive(*this);
     const auto selected =
         co_await inWorker(m_worker, &SystemDisk::prioritize, m_disk, other.number);
-    co_await reload();
+    ignore(co_await reload());
     if (!selected)
         co_return fail(selected.error().during(QStringLiteral("Cannot roll back")));
     const QString cause = QStringLiteral("Rollback to ") + other.label;
@@ -334,7 +334,7 @@ Task<> UpdateEngine::rollBack(bool reboot)
 
 Task<> UpdateEngine::reset(bool retry)
 {
-    co_await refresh();
+    ignore(co_await refresh());
     if (!m_status.disk)
         co_return mayCheck(m_status, settings());
     const DiskView disk = *m_status.disk;

@@ -114,7 +114,7 @@ Task<RebootFacts> LockBoard::probeVoters(RebootFacts facts)
             m_links.call(voter, QLatin1String(api::kRaftLocal.name), {}, kVoterProbeMs, take);
         }
     });
-    co_await probes;
+    ignore(co_await probes);
     facts.unhealthy = *unhealthy;
     co_return facts;
 }

@@ -81,11 +81,11 @@ Task<> RebootProcedure::step()
     m_retryMs = std::clamp(m_retryMs * 2, kRebootPollMs, kMaxRebootRetryMs);
     record("reboot.postponed", failure.error().text(), m_retryMs > kRebootPollMs);
     if (!m_isVerifying)
-        co_await standDown(true); // if it fails, the next step repeats it
+        ignore(co_await standDown(true)); // if it fails, the next step repeats it
     setStatus(Phase::Pending, QStringLiteral("Waiting to try again: ") + failure.error().text());
     const qint64 since = m_clock.monotonicMs();
     while (isWanted() && m_clock.monotonicMs() < since + m_retryMs)
-        co_await pause(since + m_retryMs - m_clock.monotonicMs());
+        ignore(co_await pause(since + m_retryMs - m_clock.monotonicMs()));
     co_return {};
 }
 
@@ -106,14 +106,14 @@ Task<> RebootProcedure::recover()
         m_request = m_ticket->cause;
         const bool wasRequested = m_ticket->isRequested;
         const QString resumed = m_request;
-        co_await attempt();
+        ignore(co_await attempt());
         forgetAttempt();
         if (!wasRequested && m_request == resumed) // the window and the rollout apply again
             m_request.clear();
     } else if (isSameBoot && m_ticket->isRequested && m_request.isEmpty()) {
         m_request = m_ticket->cause;
     } else if (!isSameBoot && !m_isVerifying) {
-        co_await standDown(false); // another reboot has made it obsolete
+        ignore(co_await standDown(false)); // another reboot has made it obsolete
     }
     co_return {};
 }
@@ -122,7 +122,7 @@ Task<> RebootProcedure::recover()
 Task<> RebootProcedure::verify()
 {
     if (m_ticket->phase != Ticket::Phase::Verifying)
-        co_await setPhase(Ticket::Phase::Verifying); // only for display
+        ignore(co_await setPhase(Ticket::Phase::Verifying)); // only for display
     const auto healthy = co_await health();
     if (!m_isVerifying || !m_request.isEmpty())
         co_return {};
@@ -171,7 +171,7 @@ Task<bool> RebootProcedure::awaitTurn()
     const bool awaitsRelease = m_rebooter.isReleasePending() && !m_isVerifying && !m_isTrial;
     if (awaitsRelease || m_rebooter.isWaiting() || (m_isTrial && m_request.isEmpty())) {
         setStatus(Phase::Pending, QStringLiteral("Waiting for another reboot of this node to end"));
-        co_await pause(kRebootPollMs);
+        ignore(co_await pause(kRebootPollMs));
         co_return false;
     }
     auto facts = co_await m_board.read();
@@ -188,7 +188,7 @@ Task<bool> RebootProcedure::awaitTurn()
     // Only a requested reboot gets here with such pods. Its ticket preserves the request.
     if (const QString pods = podObstacle(); !pods.isEmpty()) {
         setStatus(Phase::Pending, pods);
-        co_await pause(2 * kRebootPollMs);
+        ignore(co_await pause(2 * kRebootPollMs));
         co_return false;
     }
     Admission admission = admit(*facts, m_self, *m_ticket);
@@ -204,7 +204,7 @@ Task<bool> RebootProcedure::awaitTurn()
         (isQueued && time - *m_queuedSinceMs > kQueuePatienceMs))
         co_return isWanted();
     setStatus(Phase::Pending, admission.reason);
-    co_await pause(isLocked ? kRebootIdleMs : 2 * kRebootPollMs);
+    ignore(co_await pause(isLocked ? kRebootIdleMs : 2 * kRebootPollMs));
     co_return false;
 }
 
@@ -224,11 +224,11 @@ Task<> RebootProcedure::survive(Error outage)
     m_outageSinceMs = isAllowed() ? std::optional(m_outageSinceMs.value_or(time)) : std::nullopt;
     if (!m_outageSinceMs || time - *m_outageSinceMs < kStoreOutageMs)
         co_return fail(outage);
-    co_await giveNotice();
+    ignore(co_await giveNotice());
     const auto facts = co_await m_board.read();
     if (!facts && isAllowed()) {
         record("reboot.uncoordinated", QStringLiteral("The store has no quorum"), true);
-        co_await reboot();
+        ignore(co_await reboot());
         forgetAttempt();
     }
     m_outageSinceMs.reset();
@@ -327,7 +327,7 @@ Task<RebootFacts> RebootProcedure::confirm(qint64 patienceMs)
         if (m_clock.monotonicMs() >= until)
             co_return fail(code::conflict, obstacle);
         setStatus(Phase::Rebooting, obstacle);
-        co_await pause(kRebootPollMs);
+        ignore(co_await pause(kRebootPollMs));
     }
 }
 
@@ -359,7 +359,7 @@ Task<> RebootProcedure::drain()
         if (awaited)
             setStatus(
                 Phase::Rebooting, QStringLiteral("Draining: waiting for ") + awaited->first());
-        co_await pause(until - m_clock.monotonicMs());
+        ignore(co_await pause(until - m_clock.monotonicMs()));
     }
 }
 
@@ -372,7 +372,7 @@ Task<> RebootProcedure::giveNotice()
             Phase::Rebooting, QStringLiteral("Users are logged in; waiting until ") +
                                   now().addSecs(seconds).toString(QStringLiteral("HH:mm:ss t")));
         while (m_request.isEmpty() && mayContinue() && m_clock.monotonicMs() < until)
-            co_await pause(until - m_clock.monotonicMs());
+            ignore(co_await pause(until - m_clock.monotonicMs()));
     }
     co_return mayContinue();
 }

@@ -1,3 +1,3 @@
 qd_library(qd_update_server
-    LINKS qd_base qd_model qd_api qd_rpc qd_control qd_store qd_http qd_images qd_update_disk qd_update_omaha
+    LINKS qd_base qd_model qd_api qd_rpc qd_control qd_http qd_update_disk qd_update_omaha
           Qt6::Core Qt6::Network OpenSSL::Crypto)

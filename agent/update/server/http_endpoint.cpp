@@ -171,7 +171,7 @@ Task<> HttpEndpoint::serve(Download download)
             continue;
         auto drained = fromCallback<void>(
             [&answer](const auto &done) { answer.whenRoom([done] { done(Result<void>()); }); });
-        co_await drained;
+        ignore(co_await drained);
     }
     answer.end();
     co_return {};

@@ -116,7 +116,7 @@ Task<> Rollouts::leaveOtherGroups(const Inquiry *inquiry)
     const QMap<QString, Ledger> ledgers = m_stored.state().of(inquiry->origin).ledgers;
     for (auto it = ledgers.begin(); it != ledgers.end(); ++it) {
         if (it.key() != request.track && holdsGrant(*it, request.machineId))
-            co_await editLedger(inquiry->origin, it.key(), leave);
+            ignore(co_await editLedger(inquiry->origin, it.key(), leave));
     }
     co_return {};
 }
@@ -235,9 +235,9 @@ Task<> Rollouts::maintain()
             if (group && group->rollout == it->rollout)
                 settle(*group, settled, origin);
             if (!group)
-                co_await deleteIf(ledgerKey(origin, it.key()), isRemoved);
+                ignore(co_await deleteIf(ledgerKey(origin, it.key()), isRemoved));
             else if (settled != *it)
-                co_await editLedger(origin, it.key(), update);
+                ignore(co_await editLedger(origin, it.key(), update));
         }
     }
     for (const Instance &instance : state.members.instances) {
@@ -245,7 +245,7 @@ Task<> Rollouts::maintain()
             return !isMember(m_nodes, id);
         };
         if (hasLeft())
-            co_await deleteIf(instanceKey(Origin::Member, instance.machineId), hasLeft);
+            ignore(co_await deleteIf(instanceKey(Origin::Member, instance.machineId), hasLeft));
     }
     // Without a refresh: a node whose mirror lags behind the last sample loses the swap.
     const History history = sampled(m_stored.state(), nowMs());

@@ -318,7 +318,7 @@ Task<Capture> Recorder::snapshot()
         listed.append(sourceOf(type));
     }
     if (isConnected())
-        co_await recordReplies();
+        ignore(co_await recordReplies());
     record(kSessionSource, Kind::Delta); // extends the capture to the present
     m_worker.waitForDone();
     const Capture capture = m_capture;

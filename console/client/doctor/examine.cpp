@@ -100,7 +100,7 @@ Task<QList<Finding>> examineGroup(session::Client &client, Group group)
     for (Examination &each : group)
         inspections.push_back(inspectNode(client, each));
     auto inspected = runAll(std::move(inspections));
-    co_await inspected;
+    ignore(co_await inspected);
 
     QList<qsizetype> senders;
     std::vector<Task<QList<Probe>>> calls;

@@ -1,1 +1,1 @@
-qd_library(qd_kube_nodes_engine LINKS qd_kube_scheduling_engine qd_fleet_engine)
+qd_library(qd_kube_nodes_engine LINKS qd_kube_scheduling_engine)

@@ -45,7 +45,7 @@ Task<int> countedWait(Notifier *gate, int *started, int *ended)
 {
     const int number = ++*started;
     const auto count = qScopeGuard([ended] { ++*ended; });
-    co_await gate->wait();
+    ignore(co_await gate->wait());
     co_return number;
 }
 

@@ -48,7 +48,7 @@ public:
     {
         if (holdsRuns) {
             auto held = fromCallback<void>([this](const auto &done) { releaseRun = done; });
-            co_await held;
+            ignore(co_await held);
         }
         containers::Started started{add(request.name), request.attach ? attach() : nullptr};
         co_return std::move(started);

@@ -30,7 +30,7 @@ Task<int> positiveOnWorker(int number)
 
 Task<int> awaitedSum(int a, int b)
 {
-    QD_CO_TRY(co_await yield());
+    co_await yield();
     QD_CO_TRY(co_await positiveOnWorker(a));
     QD_CO_TRY_ASSIGN(second, co_await positiveOnWorker(b));
     co_return a + *second;
