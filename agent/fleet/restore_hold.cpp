@@ -71,9 +71,7 @@ Task<quint64> RestoreHold::holdLaunchedUnits()
     quint64 index = 0;
     for (const QString &name : names) {
         const auto request = store::putRequest(m_keys.held(name), "restored");
-        const auto event = co_await store::write(m_store, request);
-        if (!event)
-            co_return fail(event.error());
+        QD_CO_TRY_ASSIGN(event, co_await store::write(m_store, request));
         index = event->node.modifiedIndex;
     }
     if (!QFile::remove(m_markerFile) && isPending())

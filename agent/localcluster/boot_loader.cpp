@@ -56,8 +56,7 @@ Result<void> verifyAndUnpack(const NodeSpec &spec, const update::Slot &slot)
     const auto manifest = disk.verify(
         slot.partition.number,
         update::loadPublicKeys({publicKeyDirectory(QFileInfo(spec.dir).path())}));
-    if (!manifest)
-        return fail(manifest.error());
+    QD_TRY(manifest);
     if (manifest->board != update::kLocalBoard || !slot.manifest)
         return fail(code::corrupt, QStringLiteral("it holds no release for a local node"));
     return unpackSlot(disk, slot, unpackedDirectory(spec, slot));
@@ -74,9 +73,7 @@ Result<void> ensureReleaseKey(const QString &clusterDirectory)
 {
     if (QFileInfo::exists(releaseKeyFile(clusterDirectory)))
         return {};
-    const auto keys = update::generateKeyPair();
-    if (!keys)
-        return fail(keys.error());
+    QD_TRY_ASSIGN(keys, update::generateKeyPair());
     // A lost private key is replaced, but the slots that it signed must still verify.
     const QByteArray hash = QCryptographicHash::hash(keys->publicKey, QCryptographicHash::Sha256);
     const QString name = QString::fromLatin1(hash.toHex().left(16)) + ".pem";
@@ -129,9 +126,7 @@ Result<QByteArray> BootLoader::selectSlot()
 
 Result<void> BootLoader::boot()
 {
-    const auto osRelease = selectSlot();
-    if (!osRelease)
-        return fail(osRelease.error());
+    QD_TRY_ASSIGN(osRelease, selectSlot());
     m_bootedMs = SystemClock().monotonicMs();
     if (m_isUsrMounted)
         umount2("/usr", MNT_DETACH);

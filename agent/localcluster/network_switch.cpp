@@ -159,8 +159,7 @@ Result<void> startSwitch(const QString &clusterDirectory)
     const auto started = start(
         {QCoreApplication::applicationFilePath(), "local", "switch", "--dir", clusterDirectory},
         log, true);
-    if (!started)
-        return fail(started.error());
+    QD_TRY(started);
     const SystemClock clock;
     const qint64 end = clock.monotonicMs() + kSwitchTimeoutMs;
     while (!isSwitchRunning(clusterDirectory) && isAlive(*started) && clock.monotonicMs() < end)
@@ -201,20 +200,16 @@ Result<void> runSwitch(const QString &clusterDirectory)
     // systemd, that would propagate to the host and unmount its /dev/pts and /sys/fs/cgroup.
     if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
         return errnoFailure(QStringLiteral("cannot isolate the switch's mounts"));
-    const auto space = NetworkNamespace::create();
-    if (!space)
-        return fail(space.error());
+    QD_TRY_ASSIGN(space, NetworkNamespace::create());
     if (dup3(space->descriptor(), kSwitchDescriptor, O_CLOEXEC) < 0)
         return errnoFailure(QStringLiteral("cannot keep the switch's network namespace"));
-    if (const auto configured = configureBridge(*space); !configured)
-        return configured;
+    QD_TRY(configureBridge(*space));
     const auto uplink = configureUplink(*space);
     if (uplink)
         failDnsFastWhenOffline(*space);
     else
         reportNoUplink(uplink.error());
-    if (const auto recorded = recordProcess(switchPidFile(clusterDirectory), getpid()); !recorded)
-        return recorded;
+    QD_TRY(recordProcess(switchPidFile(clusterDirectory), getpid()));
     if (uplink)
         superviseSlirp(clusterDirectory, *space, signalSet);
     for (int received = 0; !uplink && received != SIGTERM && received != SIGINT;)
@@ -230,11 +225,9 @@ Result<NetworkNamespace> connectToSwitch(const NodeNetwork &network)
         return fail(code::notFound, QStringLiteral("the cluster's switch is not running"));
     const auto hub =
         NetworkNamespace::open(QStringLiteral("/proc/%1/fd/%2").arg(pid).arg(kSwitchDescriptor));
-    if (!hub)
-        return fail(hub.error());
+    QD_TRY(hub);
     auto node = NetworkNamespace::create();
-    if (!node)
-        return node;
+    QD_TRY(node);
     const NodeAddresses &self = network.self;
     // The kernel destroys the namespace of the previous boot, and with it this link, lazily.
     ignore(hub->configure({QStringLiteral("link delete %1").arg(self.name)}));
@@ -254,8 +247,7 @@ Result<NetworkNamespace> connectToSwitch(const NodeNetwork &network)
                 "link set eth0 up",
                 QStringLiteral("route add default via %1").arg(kSwitchAddress)} +
             peerRoutes(network));
-    if (!done)
-        return fail(done.error());
+    QD_TRY(done);
     return node;
 }
 

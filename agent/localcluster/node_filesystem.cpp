@@ -327,8 +327,7 @@ Result<void> mountBootDirectory(const NodeSpec &spec)
             "GROUP=stable\nHEALTH_DELAY=3\nREBOOT_NOTICE=0\n");
     if (done)
         done = createFile(boot + "/os-release", {});
-    if (!done)
-        return done;
+    QD_TRY(done);
     for (const char *name : {"calicoctl", "cgpt", "update_engine_client", "locksmithctl"})
         QFile::link(kProgramsMount + "/quarterdeck-update", boot + "/bin/" + name);
     for (const char *name : {"rkt", "actool", "docker2aci"})
@@ -366,8 +365,7 @@ Result<void> mountOwnDevices()
 {
     const auto restore = qScopeGuard([previous = umask(0)] { umask(previous); });
     const PinnedPath original(QStringLiteral("/dev"));
-    if (const auto mounted = mountTmpfs("/dev", "mode=755"); !mounted)
-        return mounted;
+    QD_TRY(mountTmpfs("/dev", "mode=755"));
     mkdir("/dev/net", 0755);
     mkdir("/dev/pts", 0755);
     mkdir("/dev/shm", 01777);

@@ -86,8 +86,7 @@ Result<void> unpackEntries(SlotReader reader, const QString &directory)
         bytesLeft -= std::max<qint64>(archive_entry_size(entry), 0);
         if (count == kMaxSlotImageEntries || bytesLeft < 0)
             return fail(code::limit, QStringLiteral("the image has too many or too large files"));
-        if (const auto unpacked = unpackEntry(tar.get(), entry, directory); !unpacked)
-            return unpacked;
+        QD_TRY(unpackEntry(tar.get(), entry, directory));
     }
 }
 

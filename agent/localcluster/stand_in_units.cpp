@@ -15,8 +15,7 @@ Result<void> installStandInUnits(const QString &root)
         const QByteArray text = "[Unit]\nDescription=" + QByteArray(description) +
                                 " (provided by the host)\n[Service]\nType=oneshot\n"
                                 "RemainAfterExit=yes\nExecStart=/bin/true\n";
-        if (const auto saved = saveFile(root + "/run/systemd/system/" + name, text, 0644); !saved)
-            return saved;
+        QD_TRY(saveFile(root + "/run/systemd/system/" + name, text, 0644));
     }
     return {};
 }

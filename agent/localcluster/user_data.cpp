@@ -54,8 +54,7 @@ Result<QByteArray> readUserData(const QString &path)
     const auto prepared = installStandInUnits(root.path()).and_then([&root] {
         return saveFile(root.filePath("run/systemd/container"), "quarterdeck\n", 0644);
     });
-    if (!prepared)
-        return fail(prepared.error());
+    QD_TRY(prepared);
     // Unlike --validate, --preview fails only for errors. It changes nothing.
     const QString ip = nodeAddresses({}, {}, 0).ip;
     const auto checked = os::runBlocking(
@@ -63,8 +62,7 @@ Result<QByteArray> readUserData(const QString &path)
           QCoreApplication::applicationDirPath() + "/quarterdeck-cloudinit", "--preview",
           "--root=" + root.path(), "--from-file=" + copy.fileName()},
          60'000});
-    if (!checked)
-        return fail(checked.error());
+    QD_TRY(checked);
     for (const QString &line : QString::fromUtf8(checked->output).split(u'\n')) {
         if (line.startsWith(u"line "))
             fprintf(stderr, "%s: %s\n", qPrintable(path), qPrintable(line));
@@ -87,8 +85,7 @@ Result<void> storeUserData(const LocalCluster &cluster, const QByteArray &userDa
                     "the cluster in %1 is running with another cloud-config; stop it first")
                     .arg(cluster.dir));
         mkdir(QFile::encodeName(spec.diskDir()), 0700);
-        if (const auto saved = saveFile(userDataFile(spec), userData, 0600); !saved)
-            return saved;
+        QD_TRY(saveFile(userDataFile(spec), userData, 0600));
     }
     return {};
 }

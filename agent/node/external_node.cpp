@@ -38,9 +38,7 @@ bool usesExternalEtcd(const Config &config)
 
 Task<NodeIdentity> initExternalCluster(Config config)
 {
-    const auto client = externalstore::EtcdClient::create(config.externalEtcd);
-    if (!client)
-        co_return fail(client.error());
+    QD_CO_TRY_ASSIGN(client, externalstore::EtcdClient::create(config.externalEtcd));
     externalstore::Layout layout(**client, 0);
     const auto isEmpty = co_await layout.requireEmpty();
     if (!isEmpty) {
@@ -106,8 +104,7 @@ Result<void> ExternalNode::start()
         const auto state = saveExternalEtcd(m_config.paths.externalEtcd(), *options).and_then([&] {
             return externalstore::initialState({}, {nodes.creation()}, m_clock.wallUs());
         });
-        if (!state)
-            return fail(state.error());
+        QD_TRY(state);
         setup.initialState = *state;
     }
     m_store = std::make_unique<externalstore::ExternalStore>(setup, *m_client, m_clock);

@@ -41,9 +41,7 @@ Task<> stopRunningUnits(fleet::UnitBackend &engine, QStringList units)
     }
     auto query = fromCallback<QMap<QString, fleet::BackendState>>(
         [&](const auto &done) { engine.query(units, done); });
-    const auto states = co_await query;
-    if (!states)
-        co_return fail(states.error());
+    QD_CO_TRY_ASSIGN(states, co_await query);
     Result<void> outcome;
     for (const QString &unit : std::as_const(units)) {
         // What runs under the name of a hidden unit belongs to the node.

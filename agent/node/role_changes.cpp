@@ -60,9 +60,7 @@ Task<> RoleChanges::promote(QString nodeId)
     auto minting = fromCallback<QString>([this](const auto &done) {
         m_control.admission().makeToken(QStringLiteral("node"), {}, done);
     });
-    const auto token = co_await minting;
-    if (!token)
-        co_return fail(token.error());
+    QD_CO_TRY_ASSIGN(token, co_await minting);
     const QCborMap invitation = api::toMap(
         api::VoterInvitation{*token, formatHostPort(m_config.address, m_control.port())});
     auto joined = co_await callNode(nodeId, api::kWorkerBecomeVoter.name, invitation);
@@ -101,8 +99,7 @@ Task<> RoleChanges::demote(QString nodeId)
         const auto record = co_await directory.read(nodeId);
         result = record.map([](const auto &) {});
     }
-    if (!result)
-        co_return result;
+    QD_CO_TRY(result);
     auto removal =
         fromCallback<void>([&](const auto &done) { directory.voters().remove(nodeId, done); });
     result = co_await removal;
@@ -115,17 +112,12 @@ Task<> RoleChanges::demote(QString nodeId)
 /// The node remains a voter until its removal from Raft is committed.
 Task<> RoleChanges::becomeWorker()
 {
-    if (auto prepared = co_await m_fleet.prepareRoleChange(); !prepared)
-        co_return prepared;
+    QD_CO_TRY(co_await m_fleet.prepareRoleChange());
     // An earlier role change may have left a record with another key.
-    if (auto erased = co_await m_control.membership().erase(m_config.machineId); !erased)
-        co_return erased;
-    const auto request = makeWorkerRequest(m_config);
-    if (!request)
-        co_return fail(request.error());
+    QD_CO_TRY(co_await m_control.membership().erase(m_config.machineId));
+    QD_CO_TRY_ASSIGN(request, makeWorkerRequest(m_config));
     auto reply = co_await m_workers.enroll(*request);
-    if (!reply)
-        co_return fail(reply.error());
+    QD_CO_TRY(reply);
     reply->voters.removeIf(
         [this](const api::Voter &voter) { return voter.machineId == m_config.machineId; });
     co_return saveJoinedWorker(m_config.paths, *request, *reply).map([](const auto &) {});

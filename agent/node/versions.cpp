@@ -43,8 +43,7 @@ Result<api::Items<api::NodeVersions>> readVersions(const store::StoreClient &sto
     api::Items<api::NodeVersions> all;
     if (isKeyNotFound(machines))
         return all;
-    if (!machines)
-        return fail(machines.error());
+    QD_TRY(machines);
     for (const store::Node &machine : machines->node.children) {
         const QString id = machine.key.section(u'/', -1);
         const auto presence =

@@ -69,8 +69,7 @@ Result<void> WorkerNode::loadState()
 {
     QD_TRY(lockStateDirectory());
     auto identity = loadWorkerIdentity(m_config.paths);
-    if (!identity)
-        return fail(identity.error());
+    QD_TRY(identity);
     m_worker = std::move(*identity);
     if (m_worker.removed)
         return fail(
@@ -96,8 +95,7 @@ void WorkerNode::saveWorker() const
 Result<void> WorkerNode::loadCredentials()
 {
     auto credentials = security::PkiFolder(m_config.paths.worker()).node();
-    if (!credentials)
-        return fail(credentials.error());
+    QD_TRY(credentials);
     m_credentials = std::move(*credentials);
     m_caId = security::keyId(m_credentials.authority);
     m_store->setCredentials(m_credentials);
@@ -125,9 +123,7 @@ Result<void> WorkerNode::startServices()
 Result<void> WorkerNode::listenForEtcd()
 {
     for (const Endpoint &url : std::as_const(m_config.etcd.listenClient)) {
-        if (auto listening = m_etcd->listen({QHostAddress(url.host), url.port, url.isHttps()});
-            !listening)
-            return listening;
+        QD_TRY(m_etcd->listen({QHostAddress(url.host), url.port, url.isHttps()}));
     }
     if (!m_config.etcd.listenClient.isEmpty())
         return {};
@@ -202,8 +198,7 @@ Task<> WorkerNode::followOnce()
         co_return {};
     const auto set = answer ? api::fromCbor<api::VoterSet>(*answer) : fail(answer.error());
     m_followFailed = !set;
-    if (!set)
-        co_return fail(set.error());
+    QD_CO_TRY(set);
     if (set->voters.isEmpty())
         co_return fail(code::conflict, QStringLiteral("The voter knows no members yet"));
     m_clusterCa = set->ca;
@@ -232,8 +227,7 @@ Task<> WorkerNode::renewCertificate()
                      .and_then([&](const auto &) { return pki.saveNode(certificate, *key); })
                      .and_then([&] { return pki.saveAuthorityCertificate(ca); })
                      .and_then([this] { return loadCredentials(); });
-    if (!saved)
-        co_return saved;
+    QD_CO_TRY(saved);
     m_clusterCa.clear();
     if (security::isRenewalDue(m_credentials.certificate, QDateTime::currentDateTimeUtc()))
         co_return fail(code::conflict, QStringLiteral("This node's clock is ahead of the voter's"));

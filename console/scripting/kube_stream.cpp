@@ -131,8 +131,7 @@ private:
     Task<> apply()
     {
         const auto documents = kube::parseYamlDocuments(kube::stringAt(m_request, "text").toUtf8());
-        if (!documents)
-            co_return fail(documents.error());
+        QD_CO_TRY(documents);
         QList<QJsonObject> objects;
         for (const QJsonObject &document : *documents) {
             if (document.value(u"kind") == "List")
@@ -145,9 +144,7 @@ private:
         const kubeclient::WriteOptions options{
             m_namespace, kube::boolAt(m_options, "dryRun"), kube::boolAt(m_options, "force")};
         for (const QJsonObject &object : std::as_const(objects)) {
-            const auto written = co_await m_client.apply(object, options);
-            if (!written)
-                co_return fail(written.error());
+            QD_CO_TRY_ASSIGN(written, co_await m_client.apply(object, options));
             sendWritten(*written);
         }
         co_return {};

@@ -128,8 +128,7 @@ Result<void> makeDirectory(const QString &path, mode_t mode)
     const QByteArray name = QFile::encodeName(path);
     int result = ::mkdir(name.constData(), mode);
     if (result != 0 && errno == ENOENT) {
-        if (const auto parent = makeDirectory(QFileInfo(path).path()); !parent)
-            return parent;
+        QD_TRY(makeDirectory(QFileInfo(path).path()));
         result = ::mkdir(name.constData(), mode);
     }
     if (result == 0 ? ::chmod(name.constData(), mode) != 0 : errno != EEXIST)

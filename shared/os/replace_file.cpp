@@ -117,8 +117,7 @@ Result<void> FileReplacement::commit()
 Result<void> replaceFile(const QString &path, const QByteArray &bytes, std::optional<mode_t> mode)
 {
     auto file = FileReplacement::begin(path, mode);
-    if (!file)
-        return fail(file.error());
+    QD_TRY(file);
     return file->write(bytes).and_then([&] { return file->commit(); });
 }
 
@@ -133,14 +132,12 @@ Result<void> copyFile(const QString &from, const QString &to, std::optional<mode
     if (!source.open(QIODevice::ReadOnly))
         return unreadable();
     auto target = FileReplacement::begin(to, mode);
-    if (!target)
-        return fail(target.error());
+    QD_TRY(target);
     QByteArray chunk(kCopyChunkBytes, Qt::Uninitialized);
     while (const qint64 count = source.read(chunk.data(), chunk.size())) {
         if (count < 0)
             return unreadable();
-        if (const auto written = target->write({chunk.constData(), count}); !written)
-            return written;
+        QD_TRY(target->write({chunk.constData(), count}));
     }
     return target->commit();
 }

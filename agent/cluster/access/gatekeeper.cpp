@@ -128,8 +128,7 @@ Result<void> Gatekeeper::check(const security::Peer &peer) const
 
 Result<void> Gatekeeper::permit(const security::Peer &peer, const rpc::Call &call) const
 {
-    if (auto accepted = check(peer); !accepted)
-        return accepted;
+    QD_TRY(check(peer));
     const State &state = m_registry.state();
     if (!isCandidate(state, peer) || isAnnouncement(state, peer, call))
         return {};
@@ -151,11 +150,8 @@ bool Gatekeeper::wasRemoved(raft::NodeId member) const
 
 Result<void> Gatekeeper::checkServer(const QList<QSslCertificate> &chain) const
 {
-    const auto node = identify(chain);
-    if (!node)
-        return fail(node.error());
-    if (auto isNode = security::requireNode(*node); !isNode)
-        return isNode;
+    QD_TRY_ASSIGN(node, identify(chain));
+    QD_TRY(security::requireNode(*node));
     return acceptsFrames(*node, raft::kNobody).map([](bool) {});
 }
 
@@ -182,11 +178,9 @@ void Gatekeeper::noteSeen(const security::Peer &peer)
 
 Task<> Gatekeeper::recordConsole(security::Peer console)
 {
-    if (auto synced = co_await m_registry.sync(); !synced)
-        co_return synced;
+    QD_CO_TRY(co_await m_registry.sync());
     const Registry::Edit edit = [this, console](KeyRecord &record) -> Result<void> {
-        if (auto accepted = check(console); !accepted)
-            return accepted;
+        QD_TRY(check(console));
         if (record.kind.isEmpty()) {
             record.kind = kConsoleKind;
             record.name = console.identity.name;

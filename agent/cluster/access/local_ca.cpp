@@ -104,11 +104,8 @@ Task<> LocalCa::beginRotation()
             code::conflict,
             QStringLiteral("This node has not completed the previous rotation yet. Try again."));
     const auto next = security::Authority::create(m_setup.clusterName);
-    const auto crossSigned = next ? current->crossSign(*next) : fail(next.error());
-    if (!crossSigned)
-        co_return fail(crossSigned.error());
-    if (auto staged = m_pki.stageAuthority(*next); !staged)
-        co_return staged;
+    QD_CO_TRY_ASSIGN(crossSigned, next ? current->crossSign(*next) : fail(next.error()));
+    QD_CO_TRY(m_pki.stageAuthority(*next));
     CaRecord record = m_registry.ca();
     record.next = QSslCertificate(next->certificatePem());
     record.nextCrossSigned = QSslCertificate(*crossSigned);
@@ -167,10 +164,8 @@ Task<security::Authority> LocalCa::obtain(QSslCertificate certificate)
     auto fetch = fromCallback<security::Authority>(
         [&](auto done) { fetchKey(*m_links, machines, certificate, done); });
     auto fetched = co_await fetch;
-    if (!fetched)
-        co_return fetched;
-    if (const auto staged = m_pki.stageAuthority(*fetched); !staged)
-        co_return fail(staged.error());
+    QD_CO_TRY(fetched);
+    QD_CO_TRY(m_pki.stageAuthority(*fetched));
     co_return fetched;
 }
 
@@ -180,11 +175,8 @@ Task<> LocalCa::installCurrent()
     // A node that joined after a rotation has the key, but still needs the history.
     if (ca.history.size() == 1 || ca.history == m_credentials.history)
         co_return {};
-    const auto authority = co_await obtain(ca.current);
-    if (!authority)
-        co_return fail(authority.error());
-    if (auto saved = m_pki.installAuthority(*authority, ca.history, m_setup.subject); !saved)
-        co_return saved;
+    QD_CO_TRY_ASSIGN(authority, co_await obtain(ca.current));
+    QD_CO_TRY(m_pki.installAuthority(*authority, ca.history, m_setup.subject));
     qCInfo(lcSecurity).noquote() << "Installed the CA" << security::keyId(ca.current);
     co_return load();
 }
@@ -211,8 +203,7 @@ Task<> LocalCa::recordSelf()
             record.lastSeen = qAbs(now - lastSeen) < kLastSeenSeconds ? lastSeen : now;
             return {};
         };
-        if (auto written = co_await m_registry.update(state.ownKey, edit); !written)
-            co_return written;
+        QD_CO_TRY(co_await m_registry.update(state.ownKey, edit));
     }
     // The record of a key that this member had before.
     for (auto it = state.keys.begin(); it != state.keys.end(); ++it) {

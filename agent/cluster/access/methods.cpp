@@ -86,8 +86,7 @@ Task<api::Listing<AccessEntry>> Service::list(rpc::Caller caller)
 
 Task<api::Revocation> Service::revoke(api::RevokeRequest request)
 {
-    if (const auto synced = co_await m_registry.sync(); !synced)
-        co_return fail(synced.error());
+    QD_CO_TRY(co_await m_registry.sync());
     const State &state = m_registry.state();
     for (const AccessEntry &worker : m_workers->entries({}, now())) {
         if (worker.id == request.id)
@@ -96,9 +95,7 @@ Task<api::Revocation> Service::revoke(api::RevokeRequest request)
                                                "it, remove the node: qdctl node remove %2")
                                     .arg(worker.id, worker.name));
     }
-    const auto key = keyToRevoke(state, request, now());
-    if (!key)
-        co_return fail(key.error());
+    QD_CO_TRY_ASSIGN(key, keyToRevoke(state, request, now()));
     KeyRecord record = state.keys.value(*key);
     if (!request.dryRun && record.kind == kConsoleKind && !record.revoked) {
         const Registry::Edit edit = [&record](KeyRecord &stored) -> Result<void> {
@@ -119,11 +116,8 @@ Task<api::Revocation> Service::revoke(api::RevokeRequest request)
 
 Task<api::RenewedCertificate> Service::renew(rpc::Caller caller)
 {
-    const auto console = consoleOf(caller);
-    if (!console)
-        co_return fail(console.error());
-    if (const auto recorded = co_await m_gate.recordConsole(*console); !recorded)
-        co_return fail(recorded.error());
+    QD_CO_TRY_ASSIGN(console, consoleOf(caller));
+    QD_CO_TRY(co_await m_gate.recordConsole(*console));
     api::RenewedCertificate reply;
     const Registry::Edit edit = [&](KeyRecord &record) -> Result<void> {
         if (auto allowed =
@@ -134,8 +128,7 @@ Task<api::RenewedCertificate> Service::renew(rpc::Caller caller)
         const auto issued = issuer.and_then([&](const security::Authority &authority) {
             return authority.reissue(caller.certificatePem, {console->identity, {}});
         });
-        if (!issued)
-            return fail(issued.error());
+        QD_TRY(issued);
         // The console may fail to save the new certificate, so its present one stays pinned.
         addCertificate(record, console->digest);
         noteIssued(record, QSslCertificate(*issued), m_registry.state().currentCa);
@@ -143,16 +136,14 @@ Task<api::RenewedCertificate> Service::renew(rpc::Caller caller)
         reply.ca = QString::fromLatin1(issuer->certificatePem());
         return {};
     };
-    if (const auto written = co_await m_registry.update(console->key, edit); !written)
-        co_return fail(written.error());
+    QD_CO_TRY(co_await m_registry.update(console->key, edit));
     qCInfo(lcSecurity).noquote() << "Renewed the certificate of" << console->identity.text();
     co_return reply;
 }
 
 Task<api::CaRotation> Service::rotate(rpc::Caller caller)
 {
-    if (const auto synced = co_await m_registry.sync(); !synced)
-        co_return fail(synced.error());
+    QD_CO_TRY(co_await m_registry.sync());
     if (const QStringList names = unrecordedMembers(m_registry.state()); !names.isEmpty())
         co_return fail(
             code::conflict,
@@ -168,11 +159,9 @@ Task<api::CaRotation> Service::rotate(rpc::Caller caller)
         auto kept = co_await m_gate.recordConsole(*console);
         if (kept)
             kept = co_await m_registry.update(console->key, verify);
-        if (!kept)
-            co_return fail(kept.error());
+        QD_CO_TRY(kept);
     }
-    if (const auto begun = co_await m_ca.beginRotation(); !begun)
-        co_return fail(begun.error());
+    QD_CO_TRY(co_await m_ca.beginRotation());
     qCInfo(lcSecurity).noquote() << caller.text() << "started a CA rotation";
     if (const auto synced = co_await m_registry.sync(); !synced)
         co_return fail(synced.error().during(QStringLiteral("The rotation has begun")));
@@ -196,8 +185,7 @@ Task<> Service::recordPairing(QByteArray certificatePem)
     const QSslCertificate certificate(certificatePem);
     const Registry::Edit edit = [this, certificate](KeyRecord &record) -> Result<void> {
         const security::Identity identity = security::claimedIdentity(certificate);
-        if (auto allowed = requireUnrevoked(record); !allowed)
-            return allowed;
+        QD_TRY(requireUnrevoked(record));
         record.kind = kConsoleKind;
         record.name = identity.name;
         record.role = security::roleName(identity.role);

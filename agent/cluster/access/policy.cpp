@@ -134,8 +134,7 @@ Result<void> checkControl(const State &state, const Peer &peer)
         return refusal(reason::notMember, peer, "does not belong to a worker of this cluster.");
     if (peer.key == state.ownKey)
         return {};
-    if (auto accepted = checkNodeKey(state, peer); !accepted)
-        return accepted;
+    QD_TRY(checkNodeKey(state, peer));
     const Member *member = findMember(state, &Member::machineId, peer.identity.nodeId);
     if (!member) {
         if (state.nextCa.isEmpty() && findMember(state, &Member::machineId, QString()))
@@ -151,8 +150,7 @@ Result<void> checkControl(const State &state, const Peer &peer)
 
 Result<bool> checkFrames(const State &state, const Peer &node, quint64 sender, quint64 leader)
 {
-    if (const auto accepted = checkNodeKey(state, node); !accepted)
-        return fail(accepted.error());
+    QD_TRY(checkNodeKey(state, node));
     if (sender == 0)
         return true;
     if (state.roster.removed.contains(sender))

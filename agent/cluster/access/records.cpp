@@ -83,9 +83,7 @@ Result<KeyRecord> decodeKeyRecord(const QByteArray &json)
 
 Result<CaRecord> decodeCaRecord(const QByteArray &json)
 {
-    const auto stored = recordFromJson<StoredCa>(json);
-    if (!stored)
-        return fail(stored.error());
+    QD_TRY_ASSIGN(stored, recordFromJson<StoredCa>(json));
     if (stored->history.size() > security::kMaxHistory)
         return fail(code::limit, QStringLiteral("The CA history is too long"));
     CaRecord record;

@@ -44,8 +44,7 @@ Service::Service(LocalCa::Setup setup, const Cluster &cluster)
 Result<void> Service::start(control::ControlService &control)
 {
     m_control = &control;
-    if (auto loaded = m_ca.load(); !loaded)
-        return loaded;
+    QD_TRY(m_ca.load());
     m_network.setGate(m_gate);
     control.server().setGate(m_gate);
     m_workers = std::make_unique<WorkerAccess>(m_registry, m_ca, m_store, control);

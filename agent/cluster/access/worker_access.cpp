@@ -103,16 +103,12 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
     if (ttl < 0 || ttl > kMaxWorkerTokenSeconds || name.size() > kMaxTokenNameChars)
         co_return invalid(QStringLiteral("A token's TTL must be from 0 to 10 years, and its name "
                                          "at most 64 characters."));
-    const auto existing = co_await listTokens();
-    if (!existing)
-        co_return fail(existing.error());
+    QD_CO_TRY_ASSIGN(existing, co_await listTokens());
     if (existing->items.size() >= kMaxWorkerTokens)
         co_return fail(
             code::limit, QStringLiteral("There are %1 reusable tokens. Revoke one first.")
                              .arg(kMaxWorkerTokens));
-    const auto issuer = m_ca.issuer();
-    if (!issuer)
-        co_return fail(issuer.error());
+    QD_CO_TRY_ASSIGN(issuer, m_ca.issuer());
     const QSslCertificate root(issuer->certificatePem());
     const auto token = security::JoinToken::make(security::keyFingerprint(root));
     const QDateTime now = QDateTime::currentDateTimeUtc();
@@ -138,8 +134,7 @@ Task<QList<store::Node>> WorkerAccess::readReusableTokens()
         const auto stored = co_await store::quorumGet(m_store, directory);
         if (isKeyNotFound(stored))
             continue;
-        if (!stored)
-            co_return fail(stored.error());
+        QD_CO_TRY(stored);
         for (const store::Node &node : stored->node.children) {
             if (directory == control::kWorkerTokens ||
                 QJsonDocument::fromJson(node.value)[u"reusable"].toBool())
@@ -151,9 +146,7 @@ Task<QList<store::Node>> WorkerAccess::readReusableTokens()
 
 Task<api::Items<api::WorkerToken>> WorkerAccess::listTokens()
 {
-    const auto stored = co_await readReusableTokens();
-    if (!stored)
-        co_return fail(stored.error());
+    QD_CO_TRY_ASSIGN(stored, co_await readReusableTokens());
     api::Items<api::WorkerToken> tokens;
     for (const store::Node &node : *stored)
         tokens.items.append(tokenOf(node, m_registry.state().currentCa));
@@ -163,9 +156,7 @@ Task<api::Items<api::WorkerToken>> WorkerAccess::listTokens()
 
 Task<> WorkerAccess::revokeToken(QString id)
 {
-    const auto stored = co_await readReusableTokens();
-    if (!stored)
-        co_return fail(stored.error());
+    QD_CO_TRY_ASSIGN(stored, co_await readReusableTokens());
     store::WriteRequest removal = store::deleteRequest({});
     for (const store::Node &node : *stored) {
         if (tokenIdOf(node) == id)
@@ -175,8 +166,7 @@ Task<> WorkerAccess::revokeToken(QString id)
         co_return fail(
             code::notFound,
             QStringLiteral("No reusable token has this ID. `qdctl token list` shows the IDs."));
-    if (const auto removed = co_await store::write(m_store, removal); !removed)
-        co_return fail(removed.error());
+    QD_CO_TRY(co_await store::write(m_store, removal));
     co_return {};
 }
 
@@ -204,12 +194,9 @@ Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
 Task<api::WorkerJoinReply> WorkerAccess::enroll(api::WorkerJoinRequest request)
 {
     const qint64 port = request.controlPort == 0 ? rpc::kControlPort : request.controlPort;
-    if (const auto valid = validateWorker(request.machineId, request.name, request.address, port);
-        !valid)
-        co_return fail(valid.error());
+    QD_CO_TRY(validateWorker(request.machineId, request.name, request.address, port));
     m_registry.refreshRoster();
-    if (const auto supported = requireWorkerSupport(m_registry.state()); !supported)
-        co_return fail(supported.error());
+    QD_CO_TRY(requireWorkerSupport(m_registry.state()));
     if (m_directory.records().size() >= kMaxWorkers)
         co_return fail(
             code::limit, QStringLiteral("The cluster has %1 workers, which is the maximum. Remove "
@@ -220,8 +207,7 @@ Task<api::WorkerJoinReply> WorkerAccess::enroll(api::WorkerJoinRequest request)
         return authority.issueForRequest(
             request.csr.toLatin1(), workerSubject(request.machineId, request.name));
     });
-    if (!issued)
-        co_return fail(issued.error());
+    QD_CO_TRY(issued);
     const QSslCertificate certificate(*issued);
     const control::WorkerRecord record{
         .name = request.name,
@@ -230,8 +216,7 @@ Task<api::WorkerJoinReply> WorkerAccess::enroll(api::WorkerJoinRequest request)
         .key = security::keyId(certificate),
         .ca = m_registry.state().currentCa,
         .expiry = certificate.expiryDate().toSecsSinceEpoch()};
-    if (const auto saved = co_await m_directory.save(request.machineId, record, false); !saved)
-        co_return fail(saved.error());
+    QD_CO_TRY(co_await m_directory.save(request.machineId, record, false));
     qCInfo(lcControl).noquote() << "worker" << request.machineId << request.name << "joined from"
                                 << request.address;
     const rpc::Server::About &about = m_control.setup().about;
@@ -292,9 +277,7 @@ void WorkerAccess::answerFollowers()
 Result<api::WorkerCertificate> WorkerAccess::renew(const rpc::Caller &caller) const
 {
     const QString &machineId = caller.identity.nodeId;
-    const auto issuer = m_ca.issuer();
-    if (!issuer)
-        return fail(issuer.error());
+    QD_TRY_ASSIGN(issuer, m_ca.issuer());
     const auto subject = workerSubject(machineId, m_directory.records().value(machineId).name);
     return issuer->reissue(caller.certificatePem, subject).map([&](const QByteArray &issued) {
         return api::WorkerCertificate{

@@ -88,8 +88,7 @@ public:
     Task<Gathered<Row>> gather()
     {
         auto encoded = co_await m_rows.gather();
-        if (!encoded)
-            co_return fail(encoded.error());
+        QD_CO_TRY(encoded);
         co_return Gathered<Row>{decoded(encoded->rows), encoded->failures};
     }
 
@@ -97,8 +96,7 @@ public:
     Task<api::ClusterListing<Row>> list()
     {
         auto encoded = co_await m_rows.gather();
-        if (!encoded)
-            co_return fail(encoded.error());
+        QD_CO_TRY(encoded);
         const QStringList warnings = ClusterRows::fitIntoFrame(*encoded);
         co_return api::ClusterListing<Row>{decoded(encoded->rows), warnings};
     }

@@ -19,9 +19,7 @@ Task<QCborMap> callPeer(
 template <class Reply>
 Task<Reply> decodeReply(Task<QCborMap> call)
 {
-    const auto reply = co_await call;
-    if (!reply)
-        co_return fail(reply.error());
+    QD_CO_TRY_ASSIGN(reply, co_await call);
     co_return api::fromCbor<Reply>(*reply);
 }
 

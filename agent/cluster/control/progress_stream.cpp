@@ -59,8 +59,7 @@ Task<> ProgressStream::receive(
         auto write = onWorker<void>([path, bytes](const CancelFlag &) {
             return appendToFile(*path, bytes).and_then([&] { return checkFreeSpace(*path, 0); });
         });
-        if (const auto written = co_await write; !written)
-            co_return written;
+        QD_CO_TRY(co_await write);
         m_stream->consumed(bytes.size());
         progress(received);
         if (received == sizeBytes && m_input.isEmpty())

@@ -240,10 +240,8 @@ Task<WorkerRecord> WorkerDirectory::read(QString nodeId)
     const auto stored = co_await store::quorumGet(m_store, key);
     if (isKeyNotFound(stored))
         co_return fail(code::notFound, QStringLiteral("Unknown worker %1.").arg(nodeId));
-    if (!stored)
-        co_return fail(stored.error());
-    if (const auto current = co_await catchUp(stored->node.modifiedIndex); !current)
-        co_return fail(current.error());
+    QD_CO_TRY(stored);
+    QD_CO_TRY(co_await catchUp(stored->node.modifiedIndex));
     co_return decodeWorkerRecord(stored->node.value);
 }
 
@@ -258,14 +256,11 @@ Task<> WorkerDirectory::save(QString nodeId, WorkerRecord record, bool mustExist
                                          "remove it first: qdctl node remove %1")
                               .arg(nodeId));
     const Member self = workerMember(nodeId, record);
-    if (auto unique = requireUnique(members(), self); !unique)
-        co_return unique;
+    QD_CO_TRY(requireUnique(members(), self));
     const auto request = store::ifUnchanged(
         store::putRequest(key, compactJson(api::toMap(record).toJsonObject())),
         stored ? stored->node.modifiedIndex : 0);
-    const auto written = co_await store::write(m_store, request);
-    if (!written)
-        co_return fail(written.error());
+    QD_CO_TRY_ASSIGN(written, co_await store::write(m_store, request));
     const quint64 index = written->node.modifiedIndex;
     if (auto current = co_await catchUp(index); !current || stored)
         co_return current;
@@ -284,8 +279,7 @@ Task<> WorkerDirectory::erase(QString nodeId)
     const auto erased = co_await store::write(m_store, request);
     if (isKeyNotFound(erased))
         co_return {};
-    if (!erased)
-        co_return fail(erased.error());
+    QD_CO_TRY(erased);
     co_return co_await catchUp(erased->node.modifiedIndex);
 }
 

@@ -80,15 +80,12 @@ Result<std::unique_ptr<EtcdClient>> EtcdClient::create(const node::ExternalEtcdO
     const auto endpoints = endpointsFromUrls(options["endpoints"].split(u','));
     if (!endpoints)
         return fail(endpoints.error().during(QStringLiteral("--etcd-endpoints")));
-    if (const auto valid = checkOptions(options, *endpoints); !valid)
-        return fail(valid.error());
+    QD_TRY(checkOptions(options, *endpoints));
     const auto tls = http::clientTls({options["certfile"], options["keyfile"], options["cafile"]});
-    if (!tls)
-        return fail(tls.error());
+    QD_TRY(tls);
     auto client = std::make_unique<EtcdClient>();
     client->m_options = options;
-    if (const auto readable = client->password(); !readable)
-        return fail(readable.error());
+    QD_TRY(client->password());
     client->m_endpoints = *endpoints;
     client->m_prefix = options.value("prefix", QStringLiteral("/quarterdeck")).toUtf8();
     if (!client->m_prefix.endsWith('/'))
@@ -140,9 +137,7 @@ Task<QByteArray> EtcdClient::send(
 
 Task<> EtcdClient::logIn(qsizetype endpoint)
 {
-    const auto secret = password();
-    if (!secret)
-        co_return fail(secret.error());
+    QD_CO_TRY_ASSIGN(secret, password());
     const kv::AuthenticateRequest request{m_options["username"].toUtf8(), *secret};
     grpc::CallOptions options;
     options.timeoutMs = kLoginDeadlineMs;
@@ -164,9 +159,7 @@ EtcdClient::authorized(qsizetype endpoint, const char *path, QByteArray request,
     const bool hasUser = m_options.contains("username");
     for (bool isRetry = false;; isRetry = true) {
         if (hasUser && !m_token) {
-            const auto loggedIn = co_await logIn(endpoint);
-            if (!loggedIn)
-                co_return fail(loggedIn.error());
+            QD_CO_TRY(co_await logIn(endpoint));
         }
         grpc::CallOptions options = callOptions(needsLeader);
         options.timeoutMs = kFirstDeadlineMs * (1 + m_timeouts) + int(request.size() / 256);

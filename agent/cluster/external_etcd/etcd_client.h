@@ -53,9 +53,7 @@ private:
     template <class Response>
     static Task<Response> decoded(Task<QByteArray> call)
     {
-        const auto bytes = co_await call;
-        if (!bytes)
-            co_return fail(bytes.error());
+        QD_CO_TRY_ASSIGN(bytes, co_await call);
         co_return kv::decode<Response>(*bytes);
     }
     Task<QByteArray> invoke(const char *path, QByteArray request);

@@ -203,25 +203,19 @@ Task<> ExternalStore::catchUp()
         auto created = co_await m_layout.claim();
         if (created)
             created = co_await m_layout.writeCheckpoint(0, m_setup.initialState);
-        if (!created)
-            co_return created;
+        QD_CO_TRY(created);
         m_setup.initialState.clear();
     }
-    const auto overview = co_await m_layout.overview(m_lastEntry.key);
-    if (!overview)
-        co_return fail(overview.error());
+    QD_CO_TRY_ASSIGN(overview, co_await m_layout.overview(m_lastEntry.key));
     const qint64 checkpointed = overview->checkpoint.value_or(Checkpoint()).revision;
     // The last entry is missing or different after etcd was restored from a backup.
     const bool isContinuous = m_lastEntry.modRevision != 0 && checkpointed <= m_revision &&
                               overview->anchorRevision == m_lastEntry.modRevision;
     const auto entries =
         co_await m_layout.readLog(isContinuous ? m_revision : checkpointed, overview->revision);
-    if (!entries)
-        co_return fail(entries.error());
+    QD_CO_TRY(entries);
     if (!isContinuous) {
-        const auto state = co_await m_layout.readCheckpoint(*overview);
-        if (!state)
-            co_return fail(state.error());
+        QD_CO_TRY_ASSIGN(state, co_await m_layout.readCheckpoint(*overview));
         m_isLoaded = false;
         m_lastEntry = {};
         if (const auto restored = m_state.restore(*state); !restored)
@@ -230,8 +224,7 @@ Task<> ExternalStore::catchUp()
         qCInfo(lcStore) << "Loaded the checkpoint of etcd revision" << checkpointed;
     }
     for (const kv::KeyValue &entry : *entries) {
-        if (const auto applied = apply(entry); !applied)
-            co_return applied;
+        QD_CO_TRY(apply(entry));
     }
     m_revision = overview->revision;
     m_isLoaded = true;

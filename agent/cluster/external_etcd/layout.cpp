@@ -87,9 +87,7 @@ Error Layout::notEmpty() const
 Task<> Layout::requireEmpty()
 {
     const kv::RangeRequest request{.key = key({}), .rangeEnd = endOf(key({})), .countOnly = true};
-    const auto found = co_await m_client.call<kv::RangeResponse>(kv::path::kRange, request);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, co_await m_client.call<kv::RangeResponse>(kv::path::kRange, request));
     co_return found->count == 0 ? Result<void>() : fail(notEmpty());
 }
 
@@ -99,9 +97,7 @@ Task<> Layout::claim()
         {modifiedAt(key({}), 0, endOf(key({})))},
         {putOp(key("cluster"), m_identity)},
         {getOp(key("cluster"))}};
-    const auto response = co_await transact(request);
-    if (!response)
-        co_return fail(response.error());
+    QD_CO_TRY_ASSIGN(response, co_await transact(request));
     if (!response->succeeded && readBy(*response, 0).value != m_identity)
         co_return fail(notEmpty());
     co_return {};
@@ -119,9 +115,7 @@ Task<Overview> Layout::overview(QByteArray anchorKey)
     kv::TxnRequest request{{}, {getOp(key("cluster")), getOp(key("checkpoint"))}, {}};
     if (!anchorKey.isEmpty())
         request.success.push_back(getOp(anchorKey));
-    const auto response = co_await transact(request);
-    if (!response)
-        co_return fail(response.error());
+    QD_CO_TRY_ASSIGN(response, co_await transact(request));
     const QString prefix = QString::fromUtf8(m_client.prefix());
     const QByteArray owner = readBy(*response, 0).value;
     if (owner.isEmpty())
@@ -155,8 +149,7 @@ Task<QByteArray> Layout::readCheckpoint(Overview overview)
             .key = key("state/" + checkpoint.name + '/' + paddedHex(quint64(chunk))),
             .revision = overview.revision};
         const auto found = co_await m_client.call<kv::RangeResponse>(kv::path::kRange, request);
-        if (!found)
-            co_return fail(found.error());
+        QD_CO_TRY(found);
         if (!found->kvs.empty())
             state += found->kvs.front().value;
     }
@@ -169,9 +162,7 @@ Task<QByteArray> Layout::readCheckpoint(Overview overview)
 
 Task<> Layout::writeCheckpoint(qint64 revision, QByteArray state)
 {
-    const auto before = co_await overview();
-    if (!before)
-        co_return fail(before.error());
+    QD_CO_TRY_ASSIGN(before, co_await overview());
     if (before->checkpoint && before->checkpoint->revision >= revision)
         co_return {};
     const qint64 chunks = (state.size() + kChunkBytes - 1) / kChunkBytes;
@@ -203,9 +194,7 @@ Task<> Layout::writeCheckpoint(qint64 revision, QByteArray state)
 /// sequence number that arrived later is never applied, so it may go too.
 Task<> Layout::trimLog(qint64 revision)
 {
-    const auto entries = co_await readLog(0, 0, true);
-    if (!entries)
-        co_return fail(entries.error());
+    QD_CO_TRY_ASSIGN(entries, co_await readLog(0, 0, true));
     QMap<QByteArray, QByteArray> lastKeys;
     for (const kv::KeyValue &entry : *entries) {
         const QByteArray writer = entry.key.left(entry.key.lastIndexOf('/') + 1);
@@ -219,8 +208,7 @@ Task<> Layout::trimLog(qint64 revision)
             request.success.push_back(deleteOp(writer, lastKeys.take(writer) + '\0'));
         }
         const auto response = co_await transact(request);
-        if (!response)
-            co_return fail(response.error());
+        QD_CO_TRY(response);
     }
     co_return {};
 }
@@ -237,9 +225,7 @@ Task<> Layout::append(quint64 writer, quint64 sequence, QByteArray entry)
 Task<qint64> Layout::lastRevision()
 {
     const kv::TxnRequest request{{isOurs()}, {getOp(key("head"))}, {}};
-    const auto response = co_await transact(request);
-    if (!response)
-        co_return fail(response.error());
+    QD_CO_TRY_ASSIGN(response, co_await transact(request));
     if (!response->succeeded)
         co_return fail(code::notFound, QStringLiteral("etcd no longer has this cluster's keys"));
     co_return readBy(*response, 0).modRevision;
@@ -257,8 +243,7 @@ Task<std::vector<kv::KeyValue>> Layout::readLog(qint64 after, qint64 revision, b
     std::vector<kv::KeyValue> entries;
     for (bool more = true; more;) {
         const auto page = co_await m_client.call<kv::RangeResponse>(kv::path::kRange, request);
-        if (!page)
-            co_return fail(page.error());
+        QD_CO_TRY(page);
         entries.insert(entries.end(), page->kvs.begin(), page->kvs.end());
         more = page->more && !page->kvs.empty();
         if (more)

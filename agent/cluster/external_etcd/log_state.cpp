@@ -156,8 +156,7 @@ Result<QByteArray> initialState(
 {
     LogState state([](const std::function<void()> &) {}); // it has no watchers
     if (!keyspace.isEmpty()) {
-        if (const auto restored = state.keyspace().restore(keyspace); !restored)
-            return fail(restored.error());
+        QD_TRY(state.keyspace().restore(keyspace));
     }
     Entry entry;
     entry.sequence = 1;
@@ -165,8 +164,7 @@ Result<QByteArray> initialState(
     entry.writes = writes;
     const auto outcomes = state.apply(0, entry).value_or(std::vector<Result<store::Event>>());
     for (const Result<store::Event> &outcome : outcomes) {
-        if (!outcome)
-            return fail(outcome.error());
+        QD_TRY(outcome);
     }
     return state.save();
 }

@@ -96,11 +96,8 @@ Task<> Migration::abort(QString id)
 
 Task<> Migration::prepare(api::MigrationPlan plan)
 {
-    if (const auto may = m_voter.mayRestart(); !may)
-        co_return may;
-    const auto client = EtcdClient::create(plan.etcd);
-    if (!client)
-        co_return fail(client.error());
+    QD_CO_TRY(m_voter.mayRestart());
+    QD_CO_TRY_ASSIGN(client, EtcdClient::create(plan.etcd));
     Layout layout(**client, m_voter.clusterId);
     const auto isEmpty = co_await layout.requireEmpty();
     if (!isEmpty) // nothing was written, whatever the outcome of the read
@@ -151,22 +148,13 @@ Result<void> Migration::requireMigratable(const NodeList &nodes) const
 /// The copy keeps every index, so indexes inside values and resource versions stay valid.
 Task<api::MigrationReport> Migration::copy(Layout *layout, NodeList nodes)
 {
-    if (const auto migratable = requireMigratable(nodes); !migratable)
-        co_return fail(migratable.error());
+    QD_CO_TRY(requireMigratable(nodes));
     const store::Keyspace &source = m_voter.keyspace;
-    const auto state = initialState(saved(source), {markerDeletion(), nodes.creation()}, 0);
-    if (!state)
-        co_return fail(state.error());
+    QD_CO_TRY_ASSIGN(state, initialState(saved(source), {markerDeletion(), nodes.creation()}, 0));
     const api::MigrationReport report{source.keyCount(), state->size(), qint64(source.index())};
-    const auto written = co_await layout->writeCheckpoint(0, *state);
-    if (!written)
-        co_return fail(written.error());
-    const auto overview = co_await layout->overview();
-    if (!overview)
-        co_return fail(overview.error());
-    const auto stored = co_await layout->readCheckpoint(*overview);
-    if (!stored)
-        co_return fail(stored.error());
+    QD_CO_TRY(co_await layout->writeCheckpoint(0, *state));
+    QD_CO_TRY_ASSIGN(overview, co_await layout->overview());
+    QD_CO_TRY_ASSIGN(stored, co_await layout->readCheckpoint(*overview));
     if (*stored != *state || qint64(source.index()) != report.index)
         co_return fail(code::corrupt, QStringLiteral("the copy in etcd differs from the store"));
     co_return requireMigratable(nodes).map([&report] { return report; });
@@ -175,9 +163,7 @@ Task<api::MigrationReport> Migration::copy(Layout *layout, NodeList nodes)
 Task<api::MigrationReport> Migration::migrate(api::MigrationRequest request)
 {
     const NodeList nodes = m_voter.nodes();
-    const auto client = EtcdClient::create(request.etcd);
-    if (!client)
-        co_return fail(client.error());
+    QD_CO_TRY_ASSIGN(client, EtcdClient::create(request.etcd));
     const api::MigrationPlan plan{
         node::idText(QRandomGenerator::system()->generate64()), request.etcd};
     Layout layout(**client, m_voter.clusterId);
@@ -186,8 +172,7 @@ Task<api::MigrationReport> Migration::migrate(api::MigrationRequest request)
         ready = co_await prepareAll(plan, nodes);
     if (ready)
         ready = co_await layout.claim();
-    if (!ready)
-        co_return fail(ready.error());
+    QD_CO_TRY(ready);
 
     store::WriteRequest marker{.key = store::kFreezeKey, .value = kFrozen + plan.id.toLatin1()};
     marker.prevExist = false;

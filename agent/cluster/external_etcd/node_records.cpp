@@ -161,9 +161,7 @@ void NodeRecords::admit(
         who.etcdAddress, who.peerPort, who.etcdPort, who.controlPort});
     member->learner = true;
     const Edit add = [member](NodeList &list) -> Result<void> {
-        const auto entry = node::admitted(list.members, *member);
-        if (!entry)
-            return fail(entry.error());
+        QD_TRY_ASSIGN(entry, node::admitted(list.members, *member));
         *member = *entry;
         putMember(list, *member);
         if (list.members.size() > kMaxNodes)
@@ -218,9 +216,7 @@ void NodeRecords::transferLeadership(
 
 Task<QString> NodeRecords::transfer(QString nodeId)
 {
-    const auto member = nodeId.isEmpty() ? successor() : find(nodeId);
-    if (!member)
-        co_return fail(member.error());
+    QD_CO_TRY_ASSIGN(member, nodeId.isEmpty() ? successor() : find(nodeId));
     m_store.transferLeadership(member->id);
     const std::function<bool()> leads = [this, id = member->id] { return m_store.leader() == id; };
     auto wait = waitUntil(&m_store, &ExternalStore::changed, leads, QDeadlineTimer(kTransferMs));

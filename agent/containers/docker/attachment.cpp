@@ -81,16 +81,13 @@ private:
         FrameDecoder decoder;
         co_await yield();
         for (;;) {
-            const auto bytes = co_await readPart();
-            if (!bytes)
-                co_return fail(bytes.error());
+            QD_CO_TRY_ASSIGN(bytes, co_await readPart());
             if (bytes->isEmpty())
                 break;
             Result<QList<FrameDecoder::Chunk>> chunks = QList<FrameDecoder::Chunk>{{*bytes, false}};
             if (!m_hasTerminal)
                 chunks = decoder.feed(*bytes);
-            if (!chunks)
-                co_return fail(chunks.error());
+            QD_CO_TRY(chunks);
             for (const FrameDecoder::Chunk &chunk : std::as_const(*chunks)) {
                 Q_EMIT output(chunk.bytes, chunk.isStandardError);
                 if (!self)
@@ -286,11 +283,9 @@ private:
 Task<Connection> openStream(Daemon &daemon, Request request)
 {
     auto connection = co_await daemon.open();
-    if (!connection)
-        co_return fail(connection.error());
+    QD_CO_TRY(connection);
     auto beginning = connection->begin(std::move(request));
-    if (const auto begun = co_await beginning; !begun)
-        co_return fail(begun.error());
+    QD_CO_TRY(co_await beginning);
     co_return std::move(*connection);
 }
 
@@ -301,12 +296,10 @@ Task<RunStreams> openRunStreams(Daemon &daemon, QString id)
     const QString path = QStringLiteral("/containers/") + id;
     const Request attach("POST", path + QStringLiteral("/attach?stream=1&stdout=1&stderr=1"));
     auto output = co_await openStream(daemon, attach);
-    if (!output)
-        co_return fail(output.error());
+    QD_CO_TRY(output);
     const Request wait("POST", path + QStringLiteral("/wait?condition=next-exit"));
     auto waiting = co_await openStream(daemon, wait);
-    if (!waiting)
-        co_return fail(waiting.error());
+    QD_CO_TRY(waiting);
     RunStreams streams{std::move(*output), std::move(*waiting)};
     co_return std::move(streams);
 }
@@ -321,17 +314,14 @@ attachToLogs(Daemon &daemon, QString id, api::ContainerLogs options)
 {
     const QString path = QStringLiteral("/containers/") + id;
     const Request inspecting("GET", path + QStringLiteral("/json"));
-    const auto inspect = co_await daemon.call(inspecting);
-    if (!inspect)
-        co_return fail(inspect.error());
+    QD_CO_TRY_ASSIGN(inspect, co_await daemon.call(inspecting));
     // The wait begins first, because a container run with --rm is gone when its log ends.
     const bool follows = options.follow && (*inspect)[u"State"][u"Running"].toBool();
     std::unique_ptr<Connection> waiting;
     if (follows) {
         const Request wait("POST", path + QStringLiteral("/wait"));
         auto connection = co_await openStream(daemon, wait);
-        if (!connection)
-            co_return fail(connection.error());
+        QD_CO_TRY(connection);
         waiting = std::make_unique<Connection>(std::move(*connection));
     }
     const QString tail = options.tail < 0 ? QStringLiteral("all") : QString::number(options.tail);
@@ -340,8 +330,7 @@ attachToLogs(Daemon &daemon, QString id, api::ContainerLogs options)
                           .arg(int(follows))
                           .arg(tail));
     auto log = co_await openStream(daemon, reading);
-    if (!log)
-        co_return fail(log.error());
+    QD_CO_TRY(log);
     co_return std::make_unique<LogAttachment>(std::move(*log), *inspect, std::move(waiting));
 }
 
@@ -358,15 +347,12 @@ attachToCommand(Daemon &daemon, QString id, api::ContainerExec options)
         {"AttachStderr", true}};
     const Request create(
         "POST", QStringLiteral("/containers/") + id + QStringLiteral("/exec"), settings);
-    const auto created = co_await daemon.call(create);
-    if (!created)
-        co_return fail(created.error());
+    QD_CO_TRY_ASSIGN(created, co_await daemon.call(create));
     const QString path = QStringLiteral("/exec/") + encoded((*created)[u"Id"].toString());
     const QJsonObject mode{{"Tty", options.terminal}};
     const Request start("POST", path + QStringLiteral("/start"), mode);
     auto stream = co_await openStream(daemon, start);
-    if (!stream)
-        co_return fail(stream.error());
+    QD_CO_TRY(stream);
     co_return std::make_unique<CommandAttachment>(std::move(*stream), options, daemon, path);
 }
 

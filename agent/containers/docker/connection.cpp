@@ -85,11 +85,8 @@ Result<Connection> Connection::open(const QString &socketPath)
 Task<QJsonValue> Connection::call(Request request)
 {
     auto begun = begin(std::move(request));
-    if (const auto head = co_await begun; !head)
-        co_return fail(head.error());
-    const auto body = co_await readAll();
-    if (!body)
-        co_return fail(body.error());
+    QD_CO_TRY(co_await begun);
+    QD_CO_TRY_ASSIGN(body, co_await readAll());
     if (body->isEmpty())
         co_return QJsonValue();
     co_return parseJson(*body);
@@ -98,8 +95,7 @@ Task<QJsonValue> Connection::call(Request request)
 Task<> Connection::begin(Request request)
 {
     auto sending = send(std::move(request));
-    if (const auto sent = co_await sending; !sent)
-        co_return sent;
+    QD_CO_TRY(co_await sending);
     co_return co_await receiveHead();
 }
 
@@ -118,8 +114,7 @@ Task<> Connection::send(Request request)
 Task<> Connection::receiveHead()
 {
     while (!m_reader.hasHead()) {
-        if (const auto received = co_await receive(); !received)
-            co_return received;
+        QD_CO_TRY(co_await receive());
     }
     const int status = m_reader.head().status;
     if (status / 100 == 2 || status == 304) // 304: already started or stopped
@@ -130,9 +125,7 @@ Task<> Connection::receiveHead()
 
 Task<> Connection::receive()
 {
-    const auto ready = co_await waitUntilReady(m_socket.get(), QSocketNotifier::Read, m_timeout);
-    if (!ready)
-        co_return ready;
+    QD_CO_TRY(co_await waitUntilReady(m_socket.get(), QSocketNotifier::Read, m_timeout));
     QByteArray bytes(kReadBytes, Qt::Uninitialized);
     const ssize_t size = ::read(m_socket.get(), bytes.data(), size_t(bytes.size()));
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
@@ -158,8 +151,7 @@ Task<> Connection::receive()
 Task<QByteArray> Connection::read()
 {
     while (m_body.isEmpty() && !m_reader.isComplete() && !m_isClosed) {
-        if (const auto received = co_await receive(); !received)
-            co_return fail(received.error());
+        QD_CO_TRY(co_await receive());
     }
     co_return std::exchange(m_body, {});
 }
@@ -168,9 +160,7 @@ Task<QByteArray> Connection::readAll()
 {
     QByteArray body;
     for (;;) {
-        const auto part = co_await read();
-        if (!part)
-            co_return part;
+        QD_CO_TRY_ASSIGN(part, co_await read());
         if (part->isEmpty())
             co_return body;
         if (body.size() + part->size() > kMaxResponseBytes)
@@ -183,10 +173,7 @@ Task<QByteArray> Connection::readAll()
 Task<> Connection::write(QByteArray bytes)
 {
     while (!bytes.isEmpty()) {
-        const auto ready =
-            co_await waitUntilReady(m_socket.get(), QSocketNotifier::Write, m_timeout);
-        if (!ready)
-            co_return ready;
+        QD_CO_TRY(co_await waitUntilReady(m_socket.get(), QSocketNotifier::Write, m_timeout));
         const ssize_t size =
             ::send(m_socket.get(), bytes.constData(), size_t(bytes.size()), MSG_NOSIGNAL);
         if (size > 0)

@@ -39,11 +39,8 @@ ContainerRuntime::ContainerRuntime(Daemon &daemon, Inventory &inventory, ImageSt
 
 Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
 {
-    if (const auto running = co_await m_inventory.startDaemon(); !running)
-        co_return fail(running.error());
-    const auto created = co_await create(request);
-    if (!created)
-        co_return fail(created.error());
+    QD_CO_TRY(co_await m_inventory.startDaemon());
+    QD_CO_TRY_ASSIGN(created, co_await create(request));
     const QString id = (*created)[u"Id"].toString();
     auto started = co_await startCreated(*created, request.attach);
     if (!started) {
@@ -68,9 +65,7 @@ Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
 
 Task<QJsonValue> ContainerRuntime::create(const api::ContainerRun &request)
 {
-    const auto settings = createRequest(request);
-    if (!settings)
-        co_return fail(settings.error());
+    QD_CO_TRY_ASSIGN(settings, createRequest(request));
     const Request creation(
         "POST", QStringLiteral("/containers/create?name=") + encoded(request.name), *settings);
     if (request.pull != u"always") {
@@ -97,33 +92,26 @@ ContainerRuntime::startCreated(const QJsonValue &created, bool attaches)
     std::optional<RunStreams> streams;
     if (attaches) {
         auto opened = co_await openRunStreams(m_daemon, id);
-        if (!opened)
-            co_return fail(opened.error());
+        QD_CO_TRY(opened);
         streams.emplace(std::move(*opened));
     }
     const Request start("POST", containerPath(id) + QStringLiteral("/start"));
-    if (const auto started = co_await m_daemon.call(start); !started)
-        co_return fail(started.error());
+    QD_CO_TRY(co_await m_daemon.call(start));
     co_return std::move(streams);
 }
 
 Task<> ContainerRuntime::act(QString id, api::ContainerAction action)
 {
-    const auto request = actionRequest(id, action);
-    if (!request)
-        co_return fail(request.error());
+    QD_CO_TRY_ASSIGN(request, actionRequest(id, action));
     const auto timeout = Connection::kDefaultTimeout + std::chrono::seconds(action.timeoutSeconds);
-    if (const auto done = co_await m_daemon.call(*request, timeout); !done)
-        co_return fail(done.error());
+    QD_CO_TRY(co_await m_daemon.call(*request, timeout));
     co_return co_await m_inventory.reloadContainer(id);
 }
 
 Task<QString> ContainerRuntime::inspect(QString id)
 {
     const Request request("GET", containerPath(id) + QStringLiteral("/json"));
-    const auto json = co_await m_daemon.call(request);
-    if (!json)
-        co_return fail(json.error());
+    QD_CO_TRY_ASSIGN(json, co_await m_daemon.call(request));
     co_return QString::fromUtf8(QJsonDocument(json->toObject()).toJson());
 }
 
@@ -142,9 +130,7 @@ ContainerRuntime::exec(QString id, api::ContainerExec request)
 Task<containers::Counters> ContainerRuntime::counters(QString id)
 {
     const Request request("GET", containerPath(id) + QStringLiteral("/stats?stream=0&one-shot=1"));
-    const auto stats = co_await m_daemon.call(request);
-    if (!stats)
-        co_return fail(stats.error());
+    QD_CO_TRY_ASSIGN(stats, co_await m_daemon.call(request));
     if (!(*stats)[u"memory_stats"][u"usage"].isDouble() &&
         !(*stats)[u"pids_stats"][u"current"].isDouble())
         co_return fail(code::conflict, QStringLiteral("The container is not running"));

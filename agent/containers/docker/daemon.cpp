@@ -93,9 +93,7 @@ Task<QString> Daemon::unitState()
 
 Task<Connection> Daemon::open()
 {
-    const auto state = co_await unitState();
-    if (!state)
-        co_return fail(state.error());
+    QD_CO_TRY_ASSIGN(state, co_await unitState());
     const bool isServing = *state == u"running" || *state == u"start-post" ||
                            state->startsWith(u"reload") || isUnitStopped(*state);
     if (!isServing || !hasProcess())
@@ -106,8 +104,7 @@ Task<Connection> Daemon::open()
 Task<QJsonValue> Daemon::call(Request request, std::chrono::milliseconds timeout)
 {
     auto connection = co_await open();
-    if (!connection)
-        co_return fail(connection.error());
+    QD_CO_TRY(connection);
     connection->setTimeout(timeout);
     auto calling = connection->call(std::move(request));
     co_return co_await calling;
@@ -120,9 +117,7 @@ Task<> Daemon::start()
             code::unsupported, QStringLiteral("Docker is not installed on this node. Install "
                                               "docker.io, or use the native runtime."));
     watch();
-    const auto state = co_await unitState();
-    if (!state)
-        co_return fail(state.error());
+    QD_CO_TRY_ASSIGN(state, co_await unitState());
     if (hasProcess() && (*state == u"running" || isUnitStopped(*state)))
         co_return {};
     auto job = fromCallback<QString>([this](const auto &done) {

@@ -31,17 +31,14 @@ ImageStore::ImageStore(Daemon &daemon, Inventory &inventory)
 
 Task<> ImageStore::pull(QString name, images::ProgressHandler progress)
 {
-    if (const auto started = co_await m_inventory.startDaemon(); !started)
-        co_return started;
+    QD_CO_TRY(co_await m_inventory.startDaemon());
     auto connection = co_await m_daemon.open();
-    if (!connection)
-        co_return fail(connection.error());
+    QD_CO_TRY(connection);
     Request request(
         "POST", QStringLiteral("/images/create?fromImage=") + encoded(withDefaultTag(name)));
     if (const QByteArray auth = registryAuth(readRootClientConfig(), name); !auth.isEmpty())
         request.headers = "X-Registry-Auth: " + auth + "\r\n";
-    if (const auto sent = co_await connection->send(request); !sent)
-        co_return sent;
+    QD_CO_TRY(co_await connection->send(request));
     auto transfer = finishTransfer(*connection, std::move(progress));
     co_return co_await transfer;
 }
@@ -56,8 +53,7 @@ Task<> ImageStore::load(QString archivePath)
     if (!archive.open(QIODevice::ReadOnly))
         co_return readError();
     auto connection = co_await m_daemon.open();
-    if (!connection)
-        co_return fail(connection.error());
+    QD_CO_TRY(connection);
     Request request("POST", QStringLiteral("/images/load?quiet=1"));
     request.headers = "Content-Type: application/x-tar\r\n";
     request.contentLength = archive.size();
@@ -78,22 +74,16 @@ Task<> ImageStore::load(QString archivePath)
 Task<> ImageStore::finishTransfer(Connection &connection, images::ProgressHandler progress)
 {
     connection.setTimeout(kTransferTimeout);
-    if (const auto head = co_await connection.receiveHead(); !head)
-        co_return head;
+    QD_CO_TRY(co_await connection.receiveHead());
     LineDecoder decoder;
     PullProgress total;
     for (;;) {
-        const auto bytes = co_await connection.read();
-        if (!bytes)
-            co_return fail(bytes.error());
+        QD_CO_TRY_ASSIGN(bytes, co_await connection.read());
         if (bytes->isEmpty())
             co_return co_await m_inventory.reloadImages();
-        const auto lines = decoder.feed(*bytes);
-        if (!lines)
-            co_return fail(lines.error());
+        QD_CO_TRY_ASSIGN(lines, decoder.feed(*bytes));
         for (const QJsonObject &line : *lines) {
-            if (const auto checked = checkProgressLine(line); !checked)
-                co_return checked;
+            QD_CO_TRY(checkProgressLine(line));
             if (progress)
                 progress(total.add(line));
         }
@@ -103,8 +93,7 @@ Task<> ImageStore::finishTransfer(Connection &connection, images::ProgressHandle
 Task<> ImageStore::remove(QString name)
 {
     const Request request("DELETE", QStringLiteral("/images/") + encoded(name));
-    if (const auto removed = co_await m_daemon.call(request); !removed)
-        co_return fail(removed.error());
+    QD_CO_TRY(co_await m_daemon.call(request));
     co_return co_await m_inventory.reloadImages();
 }
 

@@ -24,8 +24,7 @@ Inventory::~Inventory()
 
 Task<> Inventory::startDaemon()
 {
-    if (const auto started = co_await m_daemon.start(); !started)
-        co_return started;
+    QD_CO_TRY(co_await m_daemon.start());
     startFollowing();
     const QDeadlineTimer deadline(Connection::kDefaultTimeout);
     while (!m_isLoaded && m_following.isRunning() && !deadline.hasExpired())
@@ -77,32 +76,24 @@ Task<> Inventory::followDaemon()
 Task<> Inventory::followEvents()
 {
     auto forEvents = co_await m_daemon.open();
-    if (!forEvents)
-        co_return fail(forEvents.error());
+    QD_CO_TRY(forEvents);
     auto forQueries = co_await m_daemon.open();
-    if (!forQueries)
-        co_return fail(forQueries.error());
+    QD_CO_TRY(forQueries);
     m_events = std::make_unique<Connection>(std::move(*forEvents));
     m_queries = std::make_unique<Connection>(std::move(*forQueries));
     // The daemon responds before it subscribes. `since` closes that gap.
     const Request request(
         "GET", QStringLiteral("/events?since=%1").arg(QDateTime::currentSecsSinceEpoch() - 1));
-    if (const auto begun = co_await m_events->begin(request); !begun)
-        co_return begun;
+    QD_CO_TRY(co_await m_events->begin(request));
     m_events->setTimeout(Connection::kNoTimeout);
-    if (const auto listed = co_await markAllChanged(); !listed)
-        co_return listed;
+    QD_CO_TRY(co_await markAllChanged());
     LineDecoder decoder;
     for (;;) {
         startRefresh();
-        const auto bytes = co_await m_events->read();
-        if (!bytes)
-            co_return fail(bytes.error());
+        QD_CO_TRY_ASSIGN(bytes, co_await m_events->read());
         if (bytes->isEmpty())
             co_return {};
-        const auto events = decoder.feed(*bytes);
-        if (!events)
-            co_return fail(events.error());
+        QD_CO_TRY_ASSIGN(events, decoder.feed(*bytes));
         for (const QJsonObject &event : *events)
             markChanged(event);
     }
@@ -111,9 +102,7 @@ Task<> Inventory::followEvents()
 Task<> Inventory::markAllChanged()
 {
     const Request request("GET", QStringLiteral("/containers/json?all=1"));
-    const auto list = co_await m_queries->call(request);
-    if (!list)
-        co_return fail(list.error());
+    QD_CO_TRY_ASSIGN(list, co_await m_queries->call(request));
     m_changes = Changes{{}, true, true};
     const QJsonArray newestFirst = list->toArray();
     for (const QJsonValue container : newestFirst)
@@ -174,8 +163,7 @@ Task<> Inventory::refresh()
            (m_changes.images || !m_changes.containers.isEmpty() || !m_waiters.isEmpty())) {
         const qsizetype served = m_waiters.size();
         auto reading = readChanges(std::exchange(m_changes, {}));
-        if (const auto read = co_await reading; !read)
-            co_return read;
+        QD_CO_TRY(co_await reading);
         m_isLoaded = true;
         publish();
         for (qsizetype i = 0; i < served; ++i)
@@ -210,9 +198,7 @@ Task<> Inventory::readChanges(Changes changes)
     if (!wanted.images)
         co_return {};
     const Request request("GET", QStringLiteral("/images/json"));
-    const auto list = co_await m_queries->call(request);
-    if (!list)
-        co_return fail(list.error());
+    QD_CO_TRY_ASSIGN(list, co_await m_queries->call(request));
     m_images = imagesFromList(list->toArray());
     co_return {};
 }

@@ -86,9 +86,7 @@ Result<QJsonArray> bindsFromVolumes(const QStringList &volumes)
 {
     QJsonArray binds;
     for (const QString &text : volumes) {
-        const auto volume = containers::parseVolume(text);
-        if (!volume)
-            return fail(volume.error());
+        QD_TRY_ASSIGN(volume, containers::parseVolume(text));
         binds.append(QString(
             volume->source + u':' + volume->target +
             QLatin1String(volume->readOnly ? ":ro" : ":rw")));
@@ -100,9 +98,7 @@ Result<QJsonObject> bindingsFromPorts(const QStringList &ports)
 {
     QJsonObject bindings;
     for (const QString &text : ports) {
-        const auto port = containers::parsePort(text);
-        if (!port)
-            return fail(port.error());
+        QD_TRY_ASSIGN(port, containers::parsePort(text));
         const QString key = QString::number(port->containerPort) + u'/' + port->protocol;
         QJsonArray hosts = bindings.value(key).toArray();
         hosts.append(QJsonObject{
@@ -131,8 +127,7 @@ QString registryOfImage(const QString &image)
 
 Result<QJsonValue> parseJson(const QByteArray &text)
 {
-    if (const auto bounded = checkJsonNesting(text); !bounded)
-        return fail(bounded.error());
+    QD_TRY(checkJsonNesting(text));
     QJsonParseError error;
     const QJsonDocument document = QJsonDocument::fromJson(text, &error);
     if (document.isNull())
@@ -177,9 +172,7 @@ Result<QList<QJsonObject>> LineDecoder::feed(const QByteArray &bytes)
         const QByteArray line = newline < 0 ? QByteArray() : std::exchange(m_partial, {}).trimmed();
         if (line.isEmpty())
             continue;
-        const auto json = parseJson(line);
-        if (!json)
-            return fail(json.error());
+        QD_TRY_ASSIGN(json, parseJson(line));
         objects.append(json->toObject());
     }
     return objects;
@@ -306,12 +299,8 @@ containers::Counters countersFromStats(const QJsonObject &stats, qint64 nodeMemo
 
 Result<QJsonObject> createRequest(const api::ContainerRun &run)
 {
-    const auto binds = bindsFromVolumes(run.volumes);
-    if (!binds)
-        return fail(binds.error());
-    const auto bindings = bindingsFromPorts(run.ports);
-    if (!bindings)
-        return fail(bindings.error());
+    QD_TRY_ASSIGN(binds, bindsFromVolumes(run.volumes));
+    QD_TRY_ASSIGN(bindings, bindingsFromPorts(run.ports));
     QJsonObject exposed;
     for (auto binding = bindings->begin(); binding != bindings->end(); ++binding)
         exposed.insert(binding.key(), QJsonObject());

@@ -79,8 +79,7 @@ public:
             const auto accepted =
                 m_budget.addEntry(path, archive_entry_hardlink(entry), archive_entry_size(entry))
                     .and_then([&] { return visit(entry, path); });
-            if (!accepted)
-                return accepted;
+            QD_TRY(accepted);
         }
         while (refill() > 0) {
         }
@@ -235,8 +234,7 @@ Result<Blob> verifyLayer(
     const auto walked = walk.open(path).and_then([&] {
         return walk.run(add, [](archive_entry *, const QByteArray &) { return Result<void>(); });
     });
-    if (!walked)
-        return fail(walked.error());
+    QD_TRY(walked);
     if ("sha256:" + hash.finish() != diffId)
         return fail(code::corrupt, "it does not match its digest in the image configuration");
     if (!walk.isZstd())
@@ -336,13 +334,11 @@ Result<ArchiveContents> inspectArchive(const QString &path, const CancelFlag &ca
         walk.open(path).and_then([&] { return walk.run(store, visit); }).and_then([&] {
             return walk.isCompressed() ? renamePath(plain, path) : Result<void>();
         });
-    if (!walked)
-        return fail(walked.error());
+    QD_TRY(walked);
     const bool isDocker = entries.indexes.contains("manifest.json");
     const auto images =
         isDocker ? parseDockerArchiveIndex(entries.indexes["manifest.json"]) : entries.ociImages();
-    if (!images)
-        return fail(images.error());
+    QD_TRY(images);
     return ArchiveContents{
         isDocker ? "docker-archive" : "oci-archive", *images,
         std::max(QFileInfo(path).size(), budget.diskBytes())};
@@ -354,8 +350,7 @@ Result<VerifiedImage> verifyCopiedImage(
 {
     auto manifest =
         readRange(directory + "/manifest.json", 0, kMaxDocumentBytes + 1).and_then(parseManifest);
-    if (!manifest)
-        return fail(manifest.error());
+    QD_TRY(manifest);
     const auto configuration =
         moveVerifiedBlobs(directory, *manifest, skipped, cancelled)
             .and_then([&] {
@@ -363,22 +358,19 @@ Result<VerifiedImage> verifyCopiedImage(
                     blobPath(directory, manifest->config.digest), 0, kMaxDocumentBytes);
             })
             .and_then(parseConfiguration);
-    if (!configuration)
-        return fail(configuration.error());
+    QD_TRY(configuration);
     if (configuration->diffIds.size() != manifest->layers.size())
         return fail(code::corrupt, "the manifest and the configuration list different layers");
     UnpackBudget budget(std::min(manifest->totalBytes(), sourceBytes));
     const auto layers =
         verifyLayers(directory, *manifest, configuration->diffIds, skipped, budget, cancelled);
-    if (!layers)
-        return fail(layers.error());
+    QD_TRY(layers);
     const QByteArray text = ociManifest(*manifest);
     const Blob stored{digestOf(text), text.size()};
     const auto written = appendToFile(blobPath(directory, stored.digest), text).and_then([&] {
         return writeLayoutIndex(directory, stored);
     });
-    if (!written)
-        return fail(written.error());
+    QD_TRY(written);
     return VerifiedImage{
         directory,
         stored.digest,
@@ -393,9 +385,7 @@ Result<void> writeDockerArchive(
     const QString &layout, const ImportedImage &image, const QString &path,
     const CancelFlag &cancelled)
 {
-    const auto manifest = readManifest(layout, image.manifest);
-    if (!manifest)
-        return fail(manifest.error());
+    QD_TRY_ASSIGN(manifest, readManifest(layout, image.manifest));
     QJsonArray layers;
     for (const Blob &layer : manifest->layers)
         layers.append(digestHex(layer.digest));
@@ -406,9 +396,7 @@ Result<void> writeDockerArchive(
     const QByteArray index = QJsonDocument(QJsonArray{entry}).toJson();
 
     // Docker needs space for its own copy, usually on the same file system.
-    if (const auto space = checkFreeSpace(layout, 2 * manifest->totalBytes() + image.sizeBytes);
-        !space)
-        return space;
+    QD_TRY(checkFreeSpace(layout, 2 * manifest->totalBytes() + image.sizeBytes));
     const ArchivePtr tar(archive_write_new(), &archive_write_free);
     archive_write_set_format_pax_restricted(tar.get());
     if (archive_write_open_filename(tar.get(), QFile::encodeName(path)) < 0)

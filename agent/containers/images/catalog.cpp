@@ -85,8 +85,7 @@ Task<> Catalog::edit(std::function<Result<void>(CatalogRecord &)> change)
         });
     };
     auto write = editKey(&m_store, kCatalogKey, compute);
-    if (const auto written = co_await write; !written)
-        co_return written;
+    QD_CO_TRY(co_await write);
     ignore(co_await refresh()); // if this fails, the mirror delivers the change
     co_return {};
 }

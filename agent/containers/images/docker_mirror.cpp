@@ -120,12 +120,9 @@ Task<> DockerMirror::sendManifest(http::Answer answer, QString repository, QStri
     const auto image = find();
     if (!image)
         co_return fail(code::notFound, "The image has not been imported");
-    if (const auto fetched = co_await m_replicator.ensure(*image); !fetched)
-        co_return fetched;
+    QD_CO_TRY(co_await m_replicator.ensure(*image));
     const QString path = blobPath(m_store.contentDirectory(image->manifest), image->manifest);
-    const auto bytes = co_await readOnWorker(path, 0, kMaxDocumentBytes);
-    if (!bytes)
-        co_return fail(bytes.error());
+    QD_CO_TRY_ASSIGN(bytes, co_await readOnWorker(path, 0, kMaxDocumentBytes));
     answer.send({200, contentHeaders(kOciManifestType, image->manifest), *bytes});
     co_return {};
 }

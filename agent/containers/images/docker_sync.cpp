@@ -103,18 +103,14 @@ Task<> DockerSync::writeAndLoad(ImportedImage image, Transfer *transfer)
 {
     const ImageStore::Pin pin = m_store.pin(image.manifest);
     transfer->report("Loading into Docker");
-    if (const auto fetched = co_await m_replicator.ensure(image); !fetched)
-        co_return fetched;
-    const auto staging = m_store.stage();
-    if (!staging)
-        co_return fail(staging.error());
+    QD_CO_TRY(co_await m_replicator.ensure(image));
+    QD_CO_TRY_ASSIGN(staging, m_store.stage());
     const QString path = **staging + "/image.tar";
     auto write = onWorker<void>([layout = m_store.contentDirectory(image.manifest), image,
                                  path](const CancelFlag &cancelled) {
         return writeDockerArchive(layout, image, path, cancelled);
     });
-    if (const auto written = co_await write; !written)
-        co_return written;
+    QD_CO_TRY(co_await write);
     co_return co_await m_docker.load(path);
 }
 

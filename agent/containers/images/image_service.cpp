@@ -234,8 +234,7 @@ ImageService::Private::pull(api::ImagePull request, control::ProgressStream *str
         });
     if (runtime == kDockerRuntime) {
         auto shared = m_dockerPulls.run(name, pullWithDocker(name));
-        if (const auto pulled = co_await shared; !pulled)
-            co_return fail(pulled.error());
+        QD_CO_TRY(co_await shared);
     } else if (const auto digest = co_await m_native.obtain(name, PullPolicy::Always); !digest) {
         co_return fail(digest.error());
     }
@@ -279,8 +278,7 @@ void ImageService::Private::startImport(const rpc::CallOf<api::kImageImport> &ca
 Task<> ImageService::Private::syncHere(api::ImageNames request)
 {
     const QStringList names = std::move(request.names);
-    if (const auto refreshed = co_await m_catalog.refresh(); !refreshed)
-        co_return refreshed;
+    QD_CO_TRY(co_await m_catalog.refresh());
     m_replicator.release(names);
     for (const QString &name : names) {
         const auto image = m_catalog.find(name);
@@ -289,8 +287,7 @@ Task<> ImageService::Private::syncHere(api::ImageNames request)
         auto ready = co_await m_replicator.ensure(*image);
         if (ready && m_dockerSync)
             ready = co_await m_dockerSync->load(*image);
-        if (!ready)
-            co_return ready;
+        QD_CO_TRY(ready);
         m_transfers.forgetFailure(kNativeRuntime, name);
     }
     co_return {};
@@ -322,8 +319,7 @@ Task<QString> ImageService::Private::removeFromCatalog(api::ImageRemove request)
         catalog.remove(wanted.name);
         return Result<void>();
     });
-    if (const auto written = co_await edit; !written)
-        co_return fail(written.error());
+    QD_CO_TRY(co_await edit);
     co_return imported->digest;
 }
 
@@ -331,9 +327,7 @@ Task<QString> ImageService::Private::removeFromCatalog(api::ImageRemove request)
 Task<ImageListing> ImageService::Private::removeFromRkt(api::ImageRemove request)
 {
     const api::ImageDelete deletion{request.name, kRktRuntime, {}};
-    const auto nodes = selectNodes(request.node);
-    if (!nodes)
-        co_return fail(nodes.error());
+    QD_CO_TRY_ASSIGN(nodes, selectNodes(request.node));
     const auto before = co_await m_rows.gather();
     ImageListing listing;
     for (const control::NodeFailure &failure : before->failures) {
@@ -428,8 +422,7 @@ Task<api::ImageDeleted> ImageService::Private::deleteHere(api::ImageDelete reque
         outcome.warnings.append(QStringLiteral("the %1 image stays: %2").arg(runtime, why));
     };
     if (!wanted.digest.isEmpty()) {
-        if (const auto refreshed = co_await m_catalog.refresh(); !refreshed)
-            co_return fail(refreshed.error());
+        QD_CO_TRY(co_await m_catalog.refresh());
     }
     if (wanted.runtime != kDockerRuntime) {
         const auto warning = co_await m_native.remove(wanted.name, wanted.digest);
@@ -450,9 +443,7 @@ Task<api::ImageDeleted> ImageService::Private::deleteHere(api::ImageDelete reque
 
 Task<ImageListing> ImageService::Private::prune(api::ImagePrune request)
 {
-    const auto nodes = selectNodes(std::exchange(request.node, {}));
-    if (!nodes)
-        co_return fail(nodes.error());
+    QD_CO_TRY_ASSIGN(nodes, selectNodes(std::exchange(request.node, {})));
     const auto before = co_await m_rows.gather();
     std::vector<Task<api::ImageNames>> calls;
     for (const QString &node : *nodes) {

@@ -94,8 +94,7 @@ Result<ImageStore::Staging> ImageStore::stage()
     const QString name = "/staging/" + randomHex(8);
     for (const QString &each :
          QStringList{"", "/roots", "/stacks", "/layers", "/content", "/staging", name}) {
-        if (const auto made = makeSubdirectory(m_directory + each); !made)
-            return fail(made.error());
+        QD_TRY(makeSubdirectory(m_directory + each));
     }
     // Unpacked images contain setuid programs and device nodes.
     if (!QFile::setPermissions(m_directory, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner))
@@ -152,9 +151,7 @@ Result<QJsonObject> ImageStore::configOf(const QString &digest)
     if (m_configs.contains(digest))
         return m_configs.value(digest);
     const QString path = unpackedDirectory(digest) + "/config.json";
-    const auto parsed = readRange(path, 0, kMaxDocumentBytes).and_then(parseConfiguration);
-    if (!parsed)
-        return fail(parsed.error());
+    QD_TRY_ASSIGN(parsed, readRange(path, 0, kMaxDocumentBytes).and_then(parseConfiguration));
     return *m_configs.insert(digest, parsed->config);
 }
 
@@ -170,15 +167,11 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
     const Pin held = std::move(source);
     if (m_roots.contains(image.digest))
         co_return {};
-    const auto staging = stage();
-    if (!staging)
-        co_return fail(staging.error());
+    QD_CO_TRY_ASSIGN(staging, stage());
     const QString scratch = **staging;
     auto read = onWorker<ImageParts>(
         [image](const CancelFlag &) { return readImageParts(image.layout, image.manifest); });
-    const auto parts = co_await read;
-    if (!parts)
-        co_return fail(parts.error());
+    QD_CO_TRY_ASSIGN(parts, co_await read);
     const QStringList ids = layerIds(parts->diffIds);
     QList<Pin> pins;
     UnpackBudget stored(kMaxUnpackedBytes);
@@ -211,8 +204,7 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
     const QString parent = m_directory + (ids.size() > 1 ? "/stacks" : "/roots");
     if (done)
         done = renamePath(root, parent + u'/' + digestHex(image.digest));
-    if (!done)
-        co_return done;
+    QD_CO_TRY(done);
     m_roots.insert(image.digest);
     m_layersOfRoots.insert(image.digest, ids);
     Q_EMIT changed();
@@ -224,16 +216,13 @@ ImageStore::commitLayers(const QString *scratch, const QStringList *ids, const V
 {
     constexpr qsizetype maxBlobsOfLayer = 16;
     const ToolCall sync{"sync", {"--file-system", *scratch}};
-    if (const auto synced = co_await runTool(sync); !synced)
-        co_return fail(synced.error());
+    QD_CO_TRY(co_await runTool(sync));
     QMap<QString, QByteArray> files;
     for (qsizetype i = 0; i < ids->size(); ++i) {
         // Another image may have added the same layer meanwhile.
         const QString &id = ids->at(i);
         if (!m_layers.contains(id)) {
-            const auto moved = renamePath(*scratch + u'/' + digestHex(id), layerDirectory(id));
-            if (!moved)
-                co_return moved;
+            QD_CO_TRY(renamePath(*scratch + u'/' + digestHex(id), layerDirectory(id)));
         }
         LayerRecord &known = m_layers[id];
         LayerRecord record = image->layers.value(i);
@@ -271,11 +260,9 @@ Task<> ImageStore::addContent(QString layout, QString manifest)
                 synced = synced.and_then([&path] { return syncPath(path); });
             return synced;
         });
-    if (const auto synced = co_await sync; !synced)
-        co_return synced;
+    QD_CO_TRY(co_await sync);
     if (!m_contents.contains(manifest)) {
-        if (const auto moved = renamePath(layout, contentDirectory(manifest)); !moved)
-            co_return moved;
+        QD_CO_TRY(renamePath(layout, contentDirectory(manifest)));
         m_contents.insert(manifest);
         Q_EMIT changed();
     }

@@ -37,9 +37,7 @@ Importer::Importer(
 Result<api::ImageImport> Importer::check(api::ImageImport request) const
 {
     if (!request.name.isEmpty()) {
-        const auto name = importName(request.name);
-        if (!name)
-            return fail(name.error());
+        QD_TRY_ASSIGN(name, importName(request.name));
         request.name = *name;
     }
     if (request.sizeBytes <= 0)
@@ -84,9 +82,7 @@ Task<api::ImageProgress> Importer::run(api::ImageImport request, control::Progre
 
 Task<> Importer::store(Job *job)
 {
-    const auto staging = m_store.stage();
-    if (!staging)
-        co_return fail(staging.error());
+    QD_CO_TRY_ASSIGN(staging, m_store.stage());
     const QString path = **staging + "/archive";
     const auto progress = [job](qint64 bytes) {
         job->transfer->report("Receiving", bytes, job->request.sizeBytes);
@@ -94,26 +90,19 @@ Task<> Importer::store(Job *job)
     auto upload =
         job->stream->receive(std::make_shared<QString>(path), job->request.sizeBytes, progress);
     const auto received = co_await upload;
-    if (!received)
-        co_return received;
+    QD_CO_TRY(received);
     job->transfer->report("Checking the archive");
     auto inspect = onWorker<ArchiveContents>(
         [path](const CancelFlag &cancelled) { return inspectArchive(path, cancelled); });
-    const auto contents = co_await inspect;
-    if (!contents)
-        co_return fail(contents.error());
-    const auto archived = assignNames(contents->images, job->request.name);
-    if (!archived)
-        co_return fail(archived.error());
-    if (const auto space = checkFreeSpace(path, contents->sizeBytes); !space)
-        co_return space;
+    QD_CO_TRY_ASSIGN(contents, co_await inspect);
+    QD_CO_TRY_ASSIGN(archived, assignNames(contents->images, job->request.name));
+    QD_CO_TRY(checkFreeSpace(path, contents->sizeBytes));
     Skopeo skopeo(*staging);
     for (const ArchivedImage &each : *archived) {
         job->transfer->rename(each.names.first());
         const QString source = contents->transport + ":archive" + each.selector;
         const auto image = co_await skopeo.extract(source, job->request.sizeBytes, job->transfer);
-        if (!image)
-            co_return fail(image.error());
+        QD_CO_TRY(image);
         job->pins << m_store.pin(image->digest) << m_store.pin(image->manifest);
         job->transfer->report("Unpacking " + each.names.first());
         // Docker can use the image even where the native runtime cannot mount it.
@@ -124,8 +113,7 @@ Task<> Importer::store(Job *job)
             job->warnings.append(
                 "The native runtime cannot use " + each.names.first() + ": " +
                 unpacked.error().text());
-        if (const auto added = co_await m_store.addContent(image->layout, image->manifest); !added)
-            co_return added;
+        QD_CO_TRY(co_await m_store.addContent(image->layout, image->manifest));
         for (const QString &name : each.names) {
             job->images.append(
                 {name, image->digest, image->manifest, image->sizeBytes, image->createdSeconds});
@@ -179,8 +167,7 @@ Task<> Importer::publish(Job *job)
             return fail(code::limit, "a cluster holds at most 500 imported names; remove some");
         return {};
     });
-    if (const auto written = co_await edit; !written)
-        co_return written;
+    QD_CO_TRY(co_await edit);
     std::vector<Task<>> calls;
     for (const QString &node : std::as_const(job->copied)) {
         job->unsynced.removeOne(node);

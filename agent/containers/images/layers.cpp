@@ -37,13 +37,9 @@ QStringList layerIds(const QStringList &diffIds)
 
 Result<ImageParts> readImageParts(const QString &layout, const QString &manifest)
 {
-    const auto listed = readManifest(layout, manifest);
-    if (!listed)
-        return fail(listed.error());
+    QD_TRY_ASSIGN(listed, readManifest(layout, manifest));
     const auto text = readRange(blobPath(layout, listed->config.digest), 0, kMaxDocumentBytes);
-    const auto configuration = text.and_then(parseConfiguration);
-    if (!configuration)
-        return fail(configuration.error());
+    QD_TRY_ASSIGN(configuration, text.and_then(parseConfiguration));
     if (configuration->diffIds.size() != listed->layers.size())
         return fail(code::corrupt, "the manifest and the configuration list different layers");
     return ImageParts{listed->layers, configuration->diffIds, *text};
@@ -67,8 +63,7 @@ Task<> unpackLayer(const LayerJob *job)
             copyOwnerAndMode(base + "layers/" + QString::number(job->position - 1), base + upper);
     if (ready && isLowest && chmod(QFile::encodeName(base + upper).constData(), 0755) != 0)
         ready = errnoFailure("cannot change the mode of " + base + upper);
-    if (!ready)
-        co_return ready;
+    QD_CO_TRY(ready);
     ToolCall call{
         "umoci",
         {"raw", "unpack", "--image", layout + u':' + kLayoutTag,

@@ -51,12 +51,8 @@ NativeLibrary::NativeLibrary(
 
 Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths)
 {
-    const auto digest = co_await obtain(std::move(name), policy, std::move(auths));
-    if (!digest)
-        co_return fail(digest.error());
-    const auto config = m_store.configOf(*digest);
-    if (!config)
-        co_return fail(config.error());
+    QD_CO_TRY_ASSIGN(digest, co_await obtain(std::move(name), policy, std::move(auths)));
+    QD_CO_TRY_ASSIGN(config, m_store.configOf(*digest));
     m_reservations.append({*digest, m_clock.monotonicMs() + kReservationMs});
     QTimer::singleShot(kReservationMs + 1'000, Qt::PreciseTimer, &m_tasks, [this] {
         m_reservations.removeIf(
@@ -71,9 +67,7 @@ Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy, RegistryAut
 {
     if (!m_unavailable.isEmpty())
         co_return fail(code::unsupported, m_unavailable);
-    const auto reference = parseReference(std::exchange(name, {}));
-    if (!reference)
-        co_return fail(reference.error());
+    QD_CO_TRY_ASSIGN(reference, parseReference(std::exchange(name, {})));
     name = reference->shortName();
     if (const auto loaded = co_await m_catalog.loaded(); !loaded)
         co_return fail(loaded.error().during("Cannot look up " + name));
@@ -102,8 +96,7 @@ Task<QString> NativeLibrary::unpackImported(ImportedImage image)
         co_return image.digest;
     const ImageStore::Pin root = m_store.pin(image.digest);
     const ImageStore::Pin content = m_store.pin(image.manifest);
-    if (const auto fetched = co_await m_replicator.ensure(image); !fetched)
-        co_return fail(fetched.error());
+    QD_CO_TRY(co_await m_replicator.ensure(image));
     Transfer transfer(m_transfers, kNativeRuntime, image.name, Image::State::Importing);
     transfer.report("Unpacking");
     const VerifiedImage source{

@@ -131,9 +131,7 @@ Task<PulledImage> Puller::pullAs(Request *request, const QMap<QString, QString> 
     if (!staging || !layout)
         co_return fail(staging ? layout.error() : staging.error());
     Job job{request, Skopeo(*staging), *layout};
-    const auto authFile = co_await job.skopeo.useCredentials(&m_clusterStore, *auths);
-    if (!authFile)
-        co_return fail(authFile.error());
+    QD_CO_TRY_ASSIGN(authFile, co_await job.skopeo.useCredentials(&m_clusterStore, *auths));
     // Only under the same name: the signature policy may differ for another one.
     std::optional<PulledImage> image = request->present;
     if (image)
@@ -153,15 +151,12 @@ Task<PulledImage> Puller::pullAs(Request *request, const QMap<QString, QString> 
         job.manifest = *inspected;
     }
     if (!image || !job.manifest || job.manifest->config.digest != image->digest) {
-        const auto copied = co_await download(&job);
-        if (!copied)
-            co_return fail(copied.error());
+        QD_CO_TRY_ASSIGN(copied, co_await download(&job));
         request->pins.append(m_store.pin(copied->digest));
         request->transfer->report("Unpacking");
         const auto sources = std::make_shared<QList<ImageStore::Pin>>(request->pins);
         *sources << *staging << *layout;
-        if (const auto unpacked = co_await m_store.unpack(*copied, sources); !unpacked)
-            co_return fail(unpacked.error());
+        QD_CO_TRY(co_await m_store.unpack(*copied, sources));
         image = PulledImage{name, copied->digest, copied->sizeBytes, copied->createdSeconds};
     }
     // skopeo does not report the digest of a list, and the tag may have moved while it ran.
@@ -200,9 +195,7 @@ Task<VerifiedImage> Puller::download(Job *job)
                      : document && (*document)[u"schemaVersion"] == 1)
             co_return co_await job->skopeo.downloadConverted(
                 job->request->reference, job->request->transfer);
-        const auto parts = readImageParts(layout, *digest);
-        if (!parts)
-            co_return fail(parts.error());
+        QD_CO_TRY_ASSIGN(parts, readImageParts(layout, *digest));
         const qsizetype before = job->placeholders.size();
         const SkippedLayers skipped = checkPlaceholders(job, *parts);
         if (job->placeholders.size() < before)
@@ -224,8 +217,7 @@ Task<QString> Puller::downloadBlobs(Job *job)
         onWorker<void>([layout = *job->layout, digests = job->placeholders](const CancelFlag &) {
             return writePlaceholders(layout, digests);
         });
-    if (const auto written = co_await write; !written)
-        co_return fail(written.error());
+    QD_CO_TRY(co_await write);
     QObject scope;
     if (!job->manifest && !job->isMetered)
         findSize(job).spawn(&scope, ignore);

@@ -153,8 +153,7 @@ Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile)
     const QJsonObject credentials = std::move(authFile);
     const auto sources = readRegistrySettings().and_then(
         [&wanted](const QByteArrayList &texts) { return pullSources(texts, wanted); });
-    if (!sources)
-        co_return fail(sources.error());
+    QD_CO_TRY(sources);
     const std::unique_ptr<QNetworkAccessManager, QScopedPointerDeleteLater> network(
         new QNetworkAccessManager);
     if (qEnvironmentVariableIsEmpty("HTTPS_PROXY") && qEnvironmentVariableIsEmpty("https_proxy"))

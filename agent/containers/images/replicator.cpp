@@ -15,9 +15,7 @@ constexpr qint64 kBlobChunkBytes = 256 * 1024;
 
 Result<Manifest> readVerifiedManifest(const QString &layout, const ImportedImage &image)
 {
-    const auto bytes = readRange(blobPath(layout, image.manifest), 0, kMaxDocumentBytes);
-    if (!bytes)
-        return fail(bytes.error());
+    QD_TRY_ASSIGN(bytes, readRange(blobPath(layout, image.manifest), 0, kMaxDocumentBytes));
     auto manifest = parseManifest(*bytes);
     if (digestOf(*bytes) != image.manifest || !manifest || manifest->config.digest != image.digest)
         return fail(code::corrupt, "the manifest does not match its digest");
@@ -70,8 +68,7 @@ Task<> Replicator::prefetch(api::ImageFetch request)
 {
     const api::ImageFetch wanted = std::move(request);
     for (const ImportedImage &image : wanted.images) {
-        if (const auto valid = checkImportedImage(image); !valid)
-            co_return valid;
+        QD_CO_TRY(checkImportedImage(image));
         const ImageStore::Pin pin = m_store.pin(image.manifest);
         m_prefetched.insert(image.name, pin);
         // In case the importing node is lost.
@@ -82,8 +79,7 @@ Task<> Replicator::prefetch(api::ImageFetch request)
             });
     }
     for (const ImportedImage &image : wanted.images) {
-        if (const auto fetched = co_await ensure(image, wanted.source); !fetched)
-            co_return fetched;
+        QD_CO_TRY(co_await ensure(image, wanted.source));
     }
     co_return {};
 }
@@ -106,9 +102,7 @@ Task<api::ImageBlobChunk> Replicator::read(api::ImageBlobRange range)
          offset = wanted.offset](const CancelFlag &) {
             return readRange(path, offset, kBlobChunkBytes);
         });
-    const auto bytes = co_await chunk;
-    if (!bytes)
-        co_return fail(bytes.error());
+    QD_CO_TRY_ASSIGN(bytes, co_await chunk);
     co_return api::ImageBlobChunk{*bytes};
 }
 
@@ -139,29 +133,21 @@ Task<> Replicator::fetchFrom(QString node, const ImportedImage *image, Transfer 
     const QString peer = std::move(node);
     const QString step = "Copying from " + m_nodes.nameOf(peer);
     transfer->report(step);
-    const auto staging = m_store.stage();
-    if (!staging)
-        co_return fail(staging.error());
+    QD_CO_TRY_ASSIGN(staging, m_store.stage());
     const QString layout = **staging + "/layout";
     for (const char *each : {"", "/blobs", "/blobs/sha256"}) {
-        if (const auto made = makeSubdirectory(layout + each); !made)
-            co_return made;
+        QD_CO_TRY(makeSubdirectory(layout + each));
     }
     api::ImageBlobRange range{image->manifest, image->manifest, 0};
     const std::function<void(qint64)> unreported = [](qint64) {};
-    const auto got = co_await fetchBlob(
-        peer, range, blobPath(layout, range.blob), kMaxDocumentBytes, unreported);
-    if (!got)
-        co_return got;
+    QD_CO_TRY(co_await fetchBlob(
+        peer, range, blobPath(layout, range.blob), kMaxDocumentBytes, unreported));
     auto readIt = onWorker<Manifest>([layout, wanted = *image](const CancelFlag &) {
         return readVerifiedManifest(layout, wanted);
     });
-    const auto manifest = co_await readIt;
-    if (!manifest)
-        co_return fail(manifest.error());
+    QD_CO_TRY_ASSIGN(manifest, co_await readIt);
     const qint64 total = manifest->totalBytes();
-    if (const auto space = checkFreeSpace(layout, total); !space)
-        co_return space;
+    QD_CO_TRY(checkFreeSpace(layout, total));
     qint64 done = 0;
     const std::function<void(qint64)> progress = [&](qint64 bytes) {
         transfer->report(step, done += bytes, total);
@@ -178,13 +164,11 @@ Task<> Replicator::fetchFrom(QString node, const ImportedImage *image, Transfer 
             progress(blob.size);
             continue;
         }
-        if (const auto copied = co_await fetchBlob(peer, range, path, blob.size, progress); !copied)
-            co_return copied;
+        QD_CO_TRY(co_await fetchBlob(peer, range, path, blob.size, progress));
         auto verify = onWorker<void>([path, blob](const CancelFlag &cancelled) {
             return verifyBlob(path, blob, cancelled);
         });
-        if (const auto verified = co_await verify; !verified)
-            co_return verified;
+        QD_CO_TRY(co_await verify);
     }
     co_return co_await m_store.addContent(layout, image->manifest);
 }
@@ -196,8 +180,7 @@ Task<> Replicator::fetchBlob(
     for (;;) {
         const auto chunk = co_await control::callPeer(
             m_nodes, node, api::kImageReadBlob, range, control::kPeerDeadlineMs);
-        if (!chunk)
-            co_return fail(chunk.error());
+        QD_CO_TRY(chunk);
         range.offset += chunk->bytes.size();
         if (range.offset > maxBytes)
             co_return fail(code::corrupt, "the blob " + range.blob + " is too large");

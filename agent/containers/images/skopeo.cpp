@@ -65,14 +65,12 @@ Task<QJsonObject> Skopeo::useCredentials(store::StoreClient *store, QMap<QString
     if (!isOkOrKeyNotFound(stored))
         co_return fail(stored.error());
     auto credentials = decodeCredentials(stored ? stored->node.value : QByteArray());
-    if (!credentials)
-        co_return fail(credentials.error());
+    QD_CO_TRY(credentials);
     credentials->auths.insert(own);
     auto file = readAuthFile(m_environment);
     if (credentials->auths.isEmpty())
         co_return file.value_or(QJsonObject());
-    if (!file)
-        co_return fail(file.error());
+    QD_CO_TRY(file);
     QJsonObject helpers = file->value(u"credHelpers").toObject();
     QJsonObject auths = file->value(u"auths").toObject();
     for (auto it = credentials->auths.cbegin(); it != credentials->auths.cend(); ++it) {
@@ -98,12 +96,8 @@ Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
     for (int depth = 0; depth < maxNesting; ++depth) {
         const ToolCall inspect =
             call({"--command-timeout", "2m", "inspect", "--raw", "docker://" + current.fullName()});
-        const auto bytes = co_await runTool(inspect);
-        if (!bytes)
-            co_return fail(bytes.error());
-        const auto document = parseDocument(*bytes, "the manifest");
-        if (!document)
-            co_return fail(document.error());
+        QD_CO_TRY_ASSIGN(bytes, co_await runTool(inspect));
+        QD_CO_TRY_ASSIGN(document, parseDocument(*bytes, "the manifest"));
         const QJsonObject object = document->object();
         if (object[u"schemaVersion"] == 1)
             co_return std::nullopt;
@@ -188,8 +182,7 @@ Task<VerifiedImage> Skopeo::copyAndVerify(Source source, Transfer *transfer)
     const QString directory = *m_staging + u'/' + name;
     source.arguments.append("dir:" + name);
     source.directories.append(directory);
-    if (const auto copied = co_await copy(&source, transfer); !copied)
-        co_return fail(copied.error());
+    QD_CO_TRY(co_await copy(&source, transfer));
     transfer->report("Verifying");
     const qint64 sourceBytes = source.uploadedBytes > 0 ? source.uploadedBytes : kMaxArchiveBytes;
     auto verify = onWorker<VerifiedImage>([directory, sourceBytes](const CancelFlag &cancelled) {
@@ -201,9 +194,7 @@ Task<VerifiedImage> Skopeo::copyAndVerify(Source source, Transfer *transfer)
 Task<> setCredentials(store::StoreClient *store, api::RegistryLogin login)
 {
     const api::RegistryLogin request = std::move(login);
-    const auto registry = parseRegistry(request.name);
-    if (!registry)
-        co_return fail(registry.error());
+    QD_CO_TRY_ASSIGN(registry, parseRegistry(request.name));
     const bool isLogout = request.password.isEmpty();
     const QByteArray pair = (request.username + u':' + request.password).toUtf8();
     if (!isLogout && (request.username.isEmpty() || request.username.contains(u':')))
@@ -212,8 +203,7 @@ Task<> setCredentials(store::StoreClient *store, api::RegistryLogin login)
         co_return fail(code::limit, "The user name and password are longer than 8 KiB");
     const auto compute = [&](const QByteArray &value) -> Result<QByteArray> {
         auto record = decodeCredentials(value);
-        if (!record)
-            return fail(record.error());
+        QD_TRY(record);
         if (isLogout && record->auths.remove(*registry) == 0)
             return fail(code::notFound, "none are stored");
         if (!isLogout)

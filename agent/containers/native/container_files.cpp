@@ -58,8 +58,7 @@ Result<void> createVolume(
     const auto source = image.openDirectory(mount.target);
     if (!source && source.error().code == code::notFound)
         return makeDirectory(path, 0755);
-    if (!source)
-        return fail(source.error());
+    QD_TRY(source);
     const Program copy{
         {QStringLiteral("cp"), QStringLiteral("-aT"), QStringLiteral("."), scratch},
         {},
@@ -190,14 +189,9 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
 {
     const auto image = hasLayers(record) ? RootDirectory::openLayers(record.imageRoot)
                                          : RootDirectory::open(record.imageRoot);
-    if (!image)
-        return fail(image.error());
-    const auto user = image->lookUpUser(record.launch.process.user);
-    if (!user)
-        return fail(user.error());
-    const auto mounts = prepareMounts(layout, record, *image);
-    if (!mounts)
-        return fail(mounts.error());
+    QD_TRY(image);
+    QD_TRY_ASSIGN(user, image->lookUpUser(record.launch.process.user));
+    QD_TRY_ASSIGN(mounts, prepareMounts(layout, record, *image));
     Launch launch = record.launch;
     launch.mounts = *mounts;
     const QJsonDocument config(ociConfig(
@@ -223,8 +217,7 @@ Result<void> removeBundle(const Layout &layout, const QString &id)
                 {{runc, QStringLiteral("--root"), layout.runcState(), QStringLiteral("delete"),
                   QStringLiteral("--force"), id}});
         });
-        if (!deleted)
-            return fail(deleted.error());
+        QD_TRY(deleted);
     }
     return removeTree(layout.bundle(id));
 }

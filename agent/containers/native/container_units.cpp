@@ -61,8 +61,7 @@ Task<> ContainerUnits::start(TransientService service)
             deadline.hasExpired())
             co_return started;
         // The unit of the previous run has not been collected yet.
-        if (const auto stopped = co_await stop(service.unit); !stopped)
-            co_return stopped;
+        QD_CO_TRY(co_await stop(service.unit));
         if (attempt > 0)
             co_await sleepFor(kEngineRetryInterval);
     }
@@ -112,9 +111,7 @@ Task<> ContainerUnits::tryJob(QString method, QVariantList arguments)
             },
             [done](quint32, const Result<QString> &result) { done(result); });
     });
-    const auto result = co_await job;
-    if (!result)
-        co_return fail(result.error());
+    QD_CO_TRY_ASSIGN(result, co_await job);
     if (*result != u"done")
         co_return fail(
             code::io, QStringLiteral("The job for %1 ended with \"%2\"; see its journal.")

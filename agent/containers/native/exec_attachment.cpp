@@ -36,8 +36,7 @@ Result<QByteArray> execProcessJson(const Record &record, int pid, const api::Con
     const auto user =
         RootDirectory::open(QStringLiteral("/proc/%1/root").arg(pid))
             .and_then([&](const auto &root) { return root.lookUpUser(process.user); });
-    if (!user)
-        return fail(user.error());
+    QD_TRY(user);
     QJsonObject json = ociProcess(process, *user);
     if (request.terminal) {
         json.insert(u"terminal", true);
@@ -58,8 +57,7 @@ Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
     const QString directory = layout.bundle(record.id) + "/exec-" + randomHex(8);
     if (mkdir(directory.toStdString().c_str(), 0700) != 0)
         return systemError(u"Cannot create", directory);
-    if (const auto written = writeFile(directory + "/process.json", *json); !written)
-        return fail(written.error());
+    QD_TRY(writeFile(directory + "/process.json", *json));
     int ends[2] = {-1, -1};
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return systemError(u"Cannot connect to", layout.monitorProgram);
@@ -133,8 +131,7 @@ Task<std::unique_ptr<containers::Attachment>> ExecAttachment::start(
     const bool hasTerminal = request.terminal;
     const auto spawned = co_await inWorker(
         workers, spawnExecMonitor, std::move(layout), std::move(record), pid, std::move(request));
-    if (!spawned)
-        co_return fail(spawned.error());
+    QD_CO_TRY(spawned);
     ExecDescriptors &descriptors = **spawned;
     std::unique_ptr<ExecAttachment> self(new ExecAttachment);
     self->m_channel.open(std::move(descriptors.channel));
@@ -144,10 +141,7 @@ Task<std::unique_ptr<containers::Attachment>> ExecAttachment::start(
     self->m_channel.watch(true);
     const auto hasAnswered = [exec = self.get()] { return exec->m_hasAnswered; };
     const QDeadlineTimer deadline(kExecStartTimeout);
-    const auto waited =
-        co_await waitUntil(self.get(), &ExecAttachment::answered, hasAnswered, deadline);
-    if (!waited)
-        co_return fail(waited.error());
+    QD_CO_TRY(co_await waitUntil(self.get(), &ExecAttachment::answered, hasAnswered, deadline));
     if (!self->m_hasStarted || (hasTerminal && !self->m_terminal.isValid()))
         co_return fail(execError(self->m_outputs[1].file));
     if (hasTerminal) {

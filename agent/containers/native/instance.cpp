@@ -199,9 +199,7 @@ Task<> Instance::start()
 Task<> Instance::launch()
 {
     const Layout &layout = m_services.layout;
-    const auto runc = findRunc();
-    if (!runc)
-        co_return fail(runc.error());
+    QD_CO_TRY_ASSIGN(runc, findRunc());
     const SandboxAccess access = m_record.pod ? m_record.pod->access : m_sandbox.access();
     auto bundling = inWorker(m_services.workers, createBundle, layout, m_record, access);
     Result<void> created;
@@ -212,8 +210,7 @@ Task<> Instance::launch()
         co_return created ? bundled : created;
     if (std::exchange(m_attaches, false)) {
         auto output = m_link.createOutput();
-        if (!output)
-            co_return fail(output.error());
+        QD_CO_TRY(output);
         m_output = std::move(*output);
     }
     m_link.open();
@@ -239,8 +236,7 @@ Task<> Instance::launch()
     if (!started || !network)
         co_return started ? network : started;
     const auto hasReported = [this] { return m_report || !m_link.isOpen(); };
-    if (const auto waited = co_await waitForMonitor(hasReported, kMonitorTimeout); !waited)
-        co_return waited;
+    QD_CO_TRY(co_await waitForMonitor(hasReported, kMonitorTimeout));
     if (!m_report)
         co_return fail(
             code::io,
@@ -259,8 +255,7 @@ Task<> Instance::stop(int timeoutSeconds)
     requestStop(timeoutSeconds);
     const auto hasExited = [this] { return !m_link.isOpen(); };
     const auto timeout = std::chrono::seconds(timeoutSeconds) + kMonitorTimeout;
-    if (const auto waited = co_await waitForMonitor(hasExited, timeout); !waited)
-        co_return waited;
+    QD_CO_TRY(co_await waitForMonitor(hasExited, timeout));
     co_return co_await cleanUp();
 }
 
@@ -276,8 +271,7 @@ Task<> Instance::setPaused(bool paused)
     const auto hasAnswered = [this, serial = m_status.serial] {
         return m_status.serial != serial || !m_link.isOpen();
     };
-    if (const auto waited = co_await waitForMonitor(hasAnswered, kMonitorTimeout); !waited)
-        co_return waited;
+    QD_CO_TRY(co_await waitForMonitor(hasAnswered, kMonitorTimeout));
     if (m_status.state == to)
         co_return {};
     if (m_status.error.empty())
@@ -290,16 +284,14 @@ Task<> Instance::openStreams(bool withInput)
     if (!m_link.isOpen())
         co_return wrongState("is not running");
     auto output = m_link.createOutput();
-    if (!output)
-        co_return fail(output.error());
+    QD_CO_TRY(output);
     FileDescriptor input = withInput ? m_link.openInput() : FileDescriptor();
     m_link.send(input.isValid() && m_record.launch.inputOnce ? "attach release-input" : "attach");
     const int serial = m_status.serial;
     const auto hasAnswered = [this, serial] {
         return m_status.serial != serial || !m_link.isOpen();
     };
-    if (const auto waited = co_await waitForMonitor(hasAnswered, kMonitorTimeout); !waited)
-        co_return waited;
+    QD_CO_TRY(co_await waitForMonitor(hasAnswered, kMonitorTimeout));
     if (m_status.serial == serial)
         co_return wrongState("has exited");
     m_output = std::move(*output);
@@ -311,8 +303,7 @@ Task<> Instance::remove()
 {
     const Layout &layout = m_services.layout;
     auto done = co_await inWorker(m_services.workers, uncommitData, layout, m_record.id);
-    if (!done)
-        co_return done;
+    QD_CO_TRY(done);
     // From here on, the next agent completes the removal if this one fails to.
     done = co_await stop(0);
     if (done)

@@ -50,8 +50,7 @@ planProcess(const api::ContainerRun &request, const QJsonObject &image, const QS
     const auto directory = containers::parsePath(
         u'/' + orImageValue(request.workingDirectory, image, "WorkingDir"),
         QStringLiteral("working directory"));
-    if (!directory)
-        return fail(directory.error());
+    QD_TRY(directory);
     // Old versions of runc leak descriptors of host directories (CVE-2024-21626).
     if (directory->startsWith(u"/proc/"))
         return containers::invalidValue(
@@ -69,9 +68,7 @@ Result<QList<Mount>> planMounts(const QStringList &volumes, const QJsonObject &i
         return std::ranges::any_of(mounts, [&](const Mount &one) { return one.target == target; });
     };
     for (const QString &text : volumes) {
-        const auto volume = containers::parseVolume(text);
-        if (!volume)
-            return fail(volume.error());
+        QD_TRY_ASSIGN(volume, containers::parseVolume(text));
         if (isMounted(volume->target))
             return containers::invalidValue(
                 QStringLiteral("volume"), text, QStringLiteral("another one has the same path"));
@@ -83,9 +80,7 @@ Result<QList<Mount>> planMounts(const QStringList &volumes, const QJsonObject &i
             code::limit,
             QStringLiteral("The image declares more than %1 volumes.").arg(kMaxImageVolumes));
     for (const QString &path : declared) {
-        const auto target = containers::parsePath(u'/' + path, QStringLiteral("image volume"));
-        if (!target)
-            return fail(target.error());
+        QD_TRY_ASSIGN(target, containers::parsePath(u'/' + path, QStringLiteral("image volume")));
         if (*target != u"/" && !isMounted(*target))
             mounts.append({{}, *target, false});
     }
@@ -116,19 +111,12 @@ QStringList defaultCapabilities()
 Result<Launch>
 planLaunch(const api::ContainerRun &request, const QJsonObject &image, const QString &hostname)
 {
-    const auto process = planProcess(request, image, hostname);
-    if (!process)
-        return fail(process.error());
-    const auto mounts = planMounts(request.volumes, image);
-    if (!mounts)
-        return fail(mounts.error());
-    const auto limits = planLimits(request);
-    if (!limits)
-        return fail(limits.error());
+    QD_TRY_ASSIGN(process, planProcess(request, image, hostname));
+    QD_TRY_ASSIGN(mounts, planMounts(request.volumes, image));
+    QD_TRY_ASSIGN(limits, planLimits(request));
     const QString signalName = image.value(QLatin1String("StopSignal")).toString();
     const auto stopSignal = signalName.isEmpty() ? Result<int>(SIGTERM) : parseSignal(signalName);
-    if (!stopSignal)
-        return fail(stopSignal.error());
+    QD_TRY(stopSignal);
     return Launch{
         .process = *process,
         .mounts = *mounts,

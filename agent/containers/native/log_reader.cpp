@@ -70,8 +70,7 @@ void LogReader::readMore()
 Result<void> LogReader::open(Cursor &cursor, const JournalQuery &query)
 {
     auto reader = JournalReader::open(m_journalDirectory, query);
-    if (!reader)
-        return fail(reader.error());
+    QD_TRY(reader);
     cursor.reader = std::move(*reader);
     cursor.changes =
         std::make_unique<QSocketNotifier>(cursor.reader->descriptor(), QSocketNotifier::Read);
@@ -93,9 +92,7 @@ Result<JournalQuery> LogReader::outputQuery() const
         return query;
     // The output starts after the newest entry that is not part of the tail.
     backwards.newestFirst = true;
-    const auto reader = JournalReader::open(m_journalDirectory, backwards);
-    if (!reader)
-        return fail(reader.error());
+    QD_TRY_ASSIGN(reader, JournalReader::open(m_journalDirectory, backwards));
     for (qint64 seen = 0; seen <= m_selection.tail;) {
         const JournalReader::Step step = (*reader)->next();
         if (step == JournalReader::Step::End)

@@ -43,12 +43,8 @@ planRecord(const api::ContainerRun &request, const images::UnpackedImage &image,
     record.imageDigest = image.digest;
     record.imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
     record.created = QDateTime::fromMSecsSinceEpoch(clock.wallUs() / 1000, QTimeZone::utc());
-    const auto sandbox = planSandbox(request, record.id, QSysInfo::machineHostName());
-    if (!sandbox)
-        return fail(sandbox.error());
-    const auto launch = planLaunch(request, image.config, sandbox->hostname);
-    if (!launch)
-        return fail(launch.error());
+    QD_TRY_ASSIGN(sandbox, planSandbox(request, record.id, QSysInfo::machineHostName()));
+    QD_TRY_ASSIGN(launch, planLaunch(request, image.config, sandbox->hostname));
     record.sandbox = *sandbox;
     record.launch = *launch;
     return record;
@@ -169,12 +165,8 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
 {
     if (!m_services)
         co_return fail(code::unsupported, m_unavailable);
-    const auto image = co_await m_images.prepare(request.image, pullPolicy(request.pull));
-    if (!image)
-        co_return fail(image.error());
-    const auto record = planRecord(request, *image, m_services->clock);
-    if (!record)
-        co_return fail(record.error());
+    QD_CO_TRY_ASSIGN(image, co_await m_images.prepare(request.image, pullPolicy(request.pull)));
+    QD_CO_TRY_ASSIGN(record, planRecord(request, *image, m_services->clock));
     for (const auto &[id, other] : m_instances) {
         if (!other->record().pod && other->record().name == record->name)
             co_return fail(
@@ -183,9 +175,7 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
     }
     const InstancePointer instance = add(*record);
     const auto caller = std::make_shared<bool>(); // expires if this task is cancelled
-    const auto created = co_await complete(instance, instance->create(caller, request.attach));
-    if (!created)
-        co_return fail(created.error());
+    QD_CO_TRY(co_await complete(instance, instance->create(caller, request.attach)));
     m_images.usageChanged();
     containers::Started started{instance->container(), nullptr};
     if (request.attach)
@@ -203,29 +193,22 @@ Task<> NativeRuntime::runInPod(Record record)
 
 Task<std::unique_ptr<containers::Attachment>> NativeRuntime::attach(QString id, bool withInput)
 {
-    const auto found = findRunning(id);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, findRunning(id));
     Instance &instance = **found;
-    if (const auto attached = co_await complete(*found, instance.attach(withInput)); !attached)
-        co_return fail(attached.error());
+    QD_CO_TRY(co_await complete(*found, instance.attach(withInput)));
     co_return std::make_unique<RunAttachment>(
         instance, instance.takeOutput(), instance.takeInput());
 }
 
 Task<> NativeRuntime::act(QString id, api::ContainerAction action)
 {
-    const auto instance = find(id);
-    if (!instance)
-        co_return fail(instance.error());
+    QD_CO_TRY_ASSIGN(instance, find(id));
     co_return co_await complete(*instance, (*instance)->act(std::move(action)));
 }
 
 Task<QString> NativeRuntime::inspect(QString id)
 {
-    const auto instance = find(id);
-    if (!instance)
-        co_return fail(instance.error());
+    QD_CO_TRY_ASSIGN(instance, find(id));
     co_return co_await inWorker(
         m_services->workers, describe, m_services->layout, (*instance)->record(),
         (*instance)->status());
@@ -240,9 +223,7 @@ NativeRuntime::logs(QString id, api::ContainerLogs request)
 Result<std::unique_ptr<containers::Attachment>>
 NativeRuntime::readLog(const QString &id, const LogSelection &selection)
 {
-    const auto instance = find(id);
-    if (!instance)
-        return fail(instance.error());
+    QD_TRY_ASSIGN(instance, find(id));
     m_logThread.start();
     return std::make_unique<LogAttachment>(
         **instance, selection, m_journalDirectory, m_services->clock, m_logThread);
@@ -251,9 +232,7 @@ NativeRuntime::readLog(const QString &id, const LogSelection &selection)
 Task<std::unique_ptr<containers::Attachment>>
 NativeRuntime::exec(QString id, api::ContainerExec request)
 {
-    const auto instance = findRunning(id);
-    if (!instance)
-        co_return fail(instance.error());
+    QD_CO_TRY_ASSIGN(instance, findRunning(id));
     const Record &record = (*instance)->record();
     if ((*instance)->status().state == monitor::Status::State::Paused)
         co_return fail(
@@ -270,9 +249,7 @@ NativeRuntime::exec(QString id, api::ContainerExec request)
 
 Task<containers::Counters> NativeRuntime::counters(QString id)
 {
-    const auto instance = findRunning(id);
-    if (!instance)
-        co_return fail(instance.error());
+    QD_CO_TRY_ASSIGN(instance, findRunning(id));
     const Record &record = (*instance)->record();
     const bool hasOwnNetwork = record.sandbox.network != u"host";
     co_return co_await inWorker(

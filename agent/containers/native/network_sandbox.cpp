@@ -219,21 +219,15 @@ Result<void> republishPorts(const SandboxSetup &setup)
 /// Returns the address.
 Result<QString> connectSandbox(const SandboxSetup &setup, NodeNetwork *node)
 {
-    const auto range = nodeAddressRange(setup.layout);
-    if (!range)
-        return fail(range.error());
-    if (const auto installed = installFirewall(*node, *range); !installed)
-        return fail(installed.error());
-    const auto bridged = runPlugin(setup, "ADD", bridgeConfig(*range, setup.layout.addresses()));
-    if (!bridged)
-        return fail(bridged.error());
+    QD_TRY_ASSIGN(range, nodeAddressRange(setup.layout));
+    QD_TRY(installFirewall(*node, *range));
+    QD_TRY_ASSIGN(bridged, runPlugin(setup, "ADD", bridgeConfig(*range, setup.layout.addresses())));
     if (!setup.ports.isEmpty()) {
         const QJsonObject config = portMapConfig(setup.ports, *bridged);
         const auto mapped = runPlugin(setup, "ADD", config).and_then([&](const QJsonObject &) {
             return savePortMap(setup, config);
         });
-        if (!mapped)
-            return fail(mapped.error());
+        QD_TRY(mapped);
     }
     const QString address = assignedAddress(*bridged);
     // In place, because the file may already be mounted in the container.
@@ -291,9 +285,7 @@ Result<void> repairFirewall(const Layout &layout)
 {
     if (if_nametoindex(kBridgeName) == 0)
         return {};
-    const auto saved = network::readFirewall();
-    if (!saved)
-        return fail(saved.error());
+    QD_TRY_ASSIGN(saved, network::readFirewall());
     Result<void> outcome;
     if (!saved->contains("-A FORWARD -j QD-NATIVE") || !saved->contains("-A QD-NATIVE -i") ||
         !saved->contains("-A POSTROUTING -j QD-NATIVE")) {
@@ -347,10 +339,8 @@ NetworkSandbox::NetworkSandbox(
 
 Task<> NetworkSandbox::create()
 {
-    if (const auto reserved = reservePorts(); !reserved)
-        co_return reserved;
-    if (const auto waited = co_await waitForOverlay(); !waited)
-        co_return waited;
+    QD_CO_TRY(reservePorts());
+    QD_CO_TRY(co_await waitForOverlay());
     const auto created = co_await inWorker(m_workers, createSandbox, m_setup);
     if (!created || !isBridged())
         co_return created;
@@ -383,8 +373,7 @@ Task<> NetworkSandbox::connect()
     const auto address = co_await inWorker(m_workers, connectSandbox, m_setup, &m_node);
     m_setupLock.reset();
     m_address = address.value_or(QString());
-    if (!address)
-        co_return fail(address.error());
+    QD_CO_TRY(address);
     co_return {};
 }
 
@@ -437,8 +426,7 @@ Result<void> NetworkSandbox::reservePorts()
 {
     for (const containers::PortMapping &port : std::as_const(m_setup.ports)) {
         auto holder = reservePort(port);
-        if (!holder)
-            return fail(holder.error());
+        QD_TRY(holder);
         m_reservedPorts.push_back(std::move(*holder));
     }
     return {};

@@ -58,9 +58,7 @@ Result<FileDescriptor> RootDirectory::resolve(const QString &path, int flags) co
 Result<QByteArray> RootDirectory::readFile(const QString &path, qsizetype maxBytes) const
 {
     // The type is checked on an O_PATH descriptor, because opening a device or a FIFO has effects.
-    const auto found = resolve(path, 0);
-    if (!found)
-        return fail(found.error());
+    QD_TRY_ASSIGN(found, resolve(path, 0));
     struct stat about {};
     if (fstat(found->get(), &about) != 0 || !S_ISREG(about.st_mode))
         return invalid(QStringLiteral("The container's %1 is not a regular file.").arg(path));

@@ -77,8 +77,7 @@ resolveUser(const QString &spec, const QByteArray &passwd, const QByteArray &gro
     const auto user = findAccount(
         userName.isEmpty() ? QStringLiteral("0") : userName, users, QStringLiteral("user"),
         QStringLiteral("/etc/passwd"));
-    if (!user)
-        return fail(user.error());
+    QD_TRY(user);
     Credentials out{
         user->id, user->fields.value(3).toLongLong(), {}, QString::fromUtf8(user->fields.value(5))};
     if (out.home.isEmpty())
@@ -87,8 +86,7 @@ resolveUser(const QString &spec, const QByteArray &passwd, const QByteArray &gro
     if (!groupName.isEmpty()) {
         const auto found =
             findAccount(groupName, groups, QStringLiteral("group"), QStringLiteral("/etc/group"));
-        if (!found)
-            return fail(found.error());
+        QD_TRY(found);
         out.gid = found->id;
     }
     // Listing the primary group too stops a setgid program from dropping it (CVE-2022-36109).

@@ -261,8 +261,7 @@ private:
 Result<Aci> readAci(const QString &path)
 {
     Aci aci;
-    const auto layer = listLayer(path, false, aci.manifestText);
-    QD_TRY(layer);
+    QD_TRY_ASSIGN(layer, listLayer(path, false, aci.manifestText));
     QD_TRY(checkLayout(layer->entries));
     const auto manifest = parseImageManifest(aci.manifestText, &aci.warnings);
     if (!manifest)
@@ -280,8 +279,7 @@ Result<Layer> readDockerLayer(const QString &path)
 
 Result<QString> decompressAci(const QString &source, const QString &target)
 {
-    const auto reader = openArchive(source, archive_read_support_format_raw);
-    QD_TRY(reader);
+    QD_TRY_ASSIGN(reader, openArchive(source, archive_read_support_format_raw));
     const FileDescriptor file = openFile(target, O_WRONLY | O_CREAT | O_EXCL, 0644);
     if (!file.isValid())
         return systemError(u"cannot create", target);

@@ -63,8 +63,7 @@ QStringList directoryEntries(const QString &path)
 Result<QCborMap> readRecordFile(const QString &path, int maxVersion)
 {
     constexpr qsizetype maxRecordBytes = 32 << 20;
-    const auto text = readFileBytes(path, maxRecordBytes);
-    QD_TRY(text);
+    QD_TRY_ASSIGN(text, readFileBytes(path, maxRecordBytes));
     QD_TRY(checkJsonNesting(*text));
     const QJsonObject record = QJsonDocument::fromJson(*text).object();
     if (const int version = record[u"version"].toInt(); version < 1 || version > maxVersion)

@@ -20,10 +20,8 @@ struct DockerSource {
 Result<DockerSource>
 registrySource(const Settings &settings, const QString &name, const QString &scratch)
 {
-    const auto reference = images::parseReference(name);
-    QD_TRY(reference);
-    const auto authorization = findAuthorization(settings, "dockerAuth", reference->registry);
-    QD_TRY(authorization);
+    QD_TRY_ASSIGN(reference, images::parseReference(name));
+    QD_TRY_ASSIGN(authorization, findAuthorization(settings, "dockerAuth", reference->registry));
     DockerSource source{*reference, {"docker://" + reference->fullName()}};
     if (settings.skipsTls)
         source.arguments.prepend("--src-tls-verify=false");
@@ -44,10 +42,8 @@ archiveSource(const QString &path, const QString &selected, const QString &scrat
     if (!QFileInfo(path).isFile() ||
         !QFile::link(QFileInfo(path).absoluteFilePath(), scratch + "/archive"))
         return fail(code::notFound, "cannot open the file " + quoted(path));
-    const auto contents = images::inspectArchive(scratch + "/archive", CancelFlag(false));
-    QD_TRY(contents);
-    const auto wanted = selected.isEmpty() ? selected : images::normalizeName(selected);
-    QD_TRY(wanted);
+    QD_TRY_ASSIGN(contents, images::inspectArchive(scratch + "/archive", CancelFlag(false)));
+    QD_TRY_ASSIGN(wanted, selected.isEmpty() ? selected : images::normalizeName(selected));
     QStringList names;
     for (const images::ArchivedImage &image : contents->images) {
         names += image.names;
@@ -126,14 +122,12 @@ Result<DockerImage> loadDockerImage(
     const Settings &settings, const QString &source, const QString &selected,
     const QString &scratchParent)
 {
-    const auto scratch = makeScratch(scratchParent);
-    QD_TRY(scratch);
+    QD_TRY_ASSIGN(scratch, makeScratch(scratchParent));
     const auto from = source.startsWith(u"docker://")
                           ? registrySource(settings, source.section("://", 1), **scratch)
                           : archiveSource(source, selected, **scratch);
     QD_TRY(from);
-    const auto copied = copyWithSkopeo(*from, **scratch);
-    QD_TRY(copied);
+    QD_TRY_ASSIGN(copied, copyWithSkopeo(*from, **scratch));
     const auto manifest = images::readManifest(copied->layout, copied->manifest);
     const auto text =
         readFileBytes(images::blobPath(copied->layout, copied->digest), images::kMaxDocumentBytes);
@@ -143,8 +137,7 @@ Result<DockerImage> loadDockerImage(
     for (const images::Blob &blob : manifest->layers) {
         const QString path = images::blobPath(copied->layout, blob.digest);
         QD_TRY(padLayer(path, blob.isCompressed));
-        const auto layer = readDockerLayer(path);
-        QD_TRY(layer);
+        QD_TRY_ASSIGN(layer, readDockerLayer(path));
         image.layers.append(*layer);
     }
     return image;

@@ -47,8 +47,7 @@ Result<ImageTree> Fetcher::fetch(const QString &reference, const QString &signat
 {
     if (!signature.isEmpty() && (m_settings.skipsSignature || reference.startsWith(u"sha512-")))
         return invalid("--signature cannot be used with an image ID or without verification");
-    const auto top = fetchOne(reference, signature);
-    QD_TRY(top);
+    QD_TRY_ASSIGN(top, fetchOne(reference, signature));
     auto tree =
         resolveTree(*top, [this](const Dependency &wanted) { return fetchName(wanted, {}); });
     for (const TreeNode &node : tree.value_or(ImageTree())) {
@@ -84,8 +83,7 @@ Result<StoredImage> Fetcher::fetchOne(const QString &reference, const QString &s
 
 Result<StoredImage> Fetcher::fetchFile(const QString &path, const QString &signature) const
 {
-    const auto scratch = makeScratch(m_store.scratch());
-    QD_TRY(scratch);
+    QD_TRY_ASSIGN(scratch, makeScratch(m_store.scratch()));
     const Candidate candidate{*scratch};
     QD_TRY(copyPrivately("ACI", path, candidate.archive(), images::kMaxArchiveBytes));
     QD_TRY(getSignature(candidate, signature.isEmpty() ? path + ".asc" : signature, {}));
@@ -116,8 +114,7 @@ Result<StoredImage> Fetcher::fetchUrl(const QString &url, const QString &signatu
     printNote("rkt: fetching image from " + *origin);
     if (isDocker)
         return fetchDocker(*origin);
-    const auto scratch = makeScratch(m_store.scratch());
-    QD_TRY(scratch);
+    QD_TRY_ASSIGN(scratch, makeScratch(m_store.scratch()));
     const Candidate candidate{*scratch, *origin};
     QUrl signatureUrl(url);
     signatureUrl.setPath(signatureUrl.path() + ".asc");
@@ -128,8 +125,7 @@ Result<StoredImage> Fetcher::fetchUrl(const QString &url, const QString &signatu
 
 Result<StoredImage> Fetcher::fetchDocker(const QString &url) const
 {
-    const auto image = loadDockerImage(m_settings, url, {}, m_store.scratch());
-    QD_TRY(image);
+    QD_TRY_ASSIGN(image, loadDockerImage(m_settings, url, {}, m_store.scratch()));
     const Candidate candidate{image->scratch, url, image->reference.tag == u"latest"};
     QD_TRY(writeImage(
         image->layers, manifestJson(api::toMap(convertManifest(*image))), candidate.archive(),
@@ -152,8 +148,7 @@ Result<StoredImage> Fetcher::fetchName(const Dependency &wanted, const QString &
     if (!wanted.imageName.section(u'/', 0, 0).contains(u'.')) // it has no domain
         return unsupportedReference(name);
     printNote("rkt: searching for app image " + name);
-    const auto scratch = makeScratch(m_store.scratch());
-    QD_TRY(scratch);
+    QD_TRY_ASSIGN(scratch, makeScratch(m_store.scratch()));
     Candidate candidate{
         *scratch, {}, valueOf(wanted.labels, "version", "latest") == u"latest", wanted};
     const auto urls = downloadByName(wanted, candidate.archive());
@@ -177,8 +172,7 @@ Result<ImageUrls> Fetcher::downloadByName(const Dependency &wanted, const QStrin
     if (simple && wanted.imageName.contains(u'/') &&
         downloadFile(m_settings, simple->image, path, images::kMaxArchiveBytes))
         return *simple;
-    const auto found = discover(m_settings, wanted, false);
-    QD_TRY(found);
+    QD_TRY_ASSIGN(found, discover(m_settings, wanted, false));
     Result<void> downloaded;
     for (const ImageUrls &urls : found->images) {
         downloaded = downloadFile(m_settings, urls.image, path, images::kMaxArchiveBytes);
@@ -192,8 +186,7 @@ Result<void> Fetcher::trustDiscoveredKeys(const Dependency &wanted) const
 {
     Settings strict = m_settings;
     strict.allowsHttp = strict.skipsTls = false;
-    const auto found = discover(strict, wanted, true);
-    QD_TRY(found);
+    QD_TRY_ASSIGN(found, discover(strict, wanted, true));
     for (const QString &url : found->keys) {
         const auto keys = downloadSecurely(strict, url, kMaxOpenPgpBytes).and_then(parsePublicKeys);
         QD_TRY(keys);

@@ -76,8 +76,7 @@ Result<void> checkSigner(const Settings &settings, const Signer &signer)
     for (const QString &path : newestFirst(keyFiles(settings).values())) {
         if (!path.endsWith(signer.fingerprint))
             continue;
-        const auto packets = readKeyPackets(path);
-        QD_TRY(packets);
+        QD_TRY_ASSIGN(packets, readKeyPackets(path));
         copies.prepend(*packets);
     }
     return checkValidity(copies, signer, QDateTime::currentDateTimeUtc());
@@ -89,8 +88,7 @@ Result<Signer> verifySignature(
     // gpgv uses the first copy of a key, and the newest file may have its revocation.
     QByteArray keyring;
     for (const QString &path : newestFirst(keyFiles(settings).values())) {
-        const auto packets = readKeyPackets(path);
-        QD_TRY(packets);
+        QD_TRY_ASSIGN(packets, readKeyPackets(path));
         keyring += *packets;
     }
     QD_TRY(writeFile(scratch + "/keyring.gpg", keyring));

@@ -218,8 +218,7 @@ Result<QString> registerPod(const Pod &pod, const QString &nodeAddress)
         });
     };
     const QString token = randomHex(kMetadataSecretBytes);
-    const auto port = put("?token=" + token, pod.path() + "/pod");
-    QD_TRY(port);
+    QD_TRY_ASSIGN(port, put("?token=" + token, pod.path() + "/pod"));
     for (const AppRecord &app : pod.record.apps)
         QD_TRY(put(u'/' + app.name, pod.appPath(app) + "/manifest"));
     return "http://" + nodeAddress + u':' + QString(*port) + u'/' + token;

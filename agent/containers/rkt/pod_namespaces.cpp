@@ -110,8 +110,7 @@ openAppSockets(const AppRecord &app, const QString &namespacePath)
             return systemError(u"cannot enter", namespacePath);
         std::vector<FileDescriptor> sockets;
         for (const Port &port : app.sockets) {
-            const auto opened = openActivatedSocket(port);
-            QD_TRY(opened);
+            QD_TRY_ASSIGN(opened, openActivatedSocket(port));
             // Above the numbers that they have in the app, as spawnProcess() requires.
             sockets.emplace_back(fcntl(
                 opened->get(), F_DUPFD_CLOEXEC, SD_LISTEN_FDS_START + int(app.sockets.size())));

@@ -33,8 +33,7 @@ Result<QList<ImageTree>> fetchPodImages(const Settings &settings, PodRequest &re
     const Fetcher fetcher(settings, request.policy);
     QList<ImageTree> trees;
     for (const PodApp &member : std::as_const(request.manifest.apps)) {
-        const auto tree = fetcher.fetch(member.image.id);
-        QD_TRY(tree);
+        QD_TRY_ASSIGN(tree, fetcher.fetch(member.image.id));
         const ImageManifest &image = tree->last().image.manifest;
         if (!member.image.name.isEmpty() && member.image.name != image.name)
             return invalid(
@@ -44,8 +43,7 @@ Result<QList<ImageTree>> fetchPodImages(const Settings &settings, PodRequest &re
         trees.append(*tree);
     }
     for (const AppRequest &app : std::as_const(request.apps)) {
-        const auto tree = fetcher.fetch(app.image, app.signature);
-        QD_TRY(tree);
+        QD_TRY_ASSIGN(tree, fetcher.fetch(app.image, app.signature));
         QD_TRY(checkLabels(tree->last().image.manifest, {}));
         request.manifest.apps.append(appFromRequest(request, app, tree->last().image));
         trees.append(*tree);
@@ -57,8 +55,7 @@ Result<QList<ImageTree>> fetchPodImages(const Settings &settings, PodRequest &re
 /// A user or group that starts with "/" is the owner of that file.
 Result<void> resolveAppUser(const App &app, const QString &rootfs, nativeruntime::Process &process)
 {
-    const auto root = nativeruntime::RootDirectory::open(rootfs);
-    QD_TRY(root);
+    QD_TRY_ASSIGN(root, nativeruntime::RootDirectory::open(rootfs));
     QStringList names{app.user, app.group};
     for (qsizetype i = 0; i < names.size(); ++i) {
         if (!names[i].startsWith(u'/'))
@@ -69,8 +66,7 @@ Result<void> resolveAppUser(const App &app, const QString &rootfs, nativeruntime
         }));
         names[i] = QString::number(i == 0 ? about.st_uid : about.st_gid);
     }
-    const auto user = root->lookUpUser(names.join(u':'));
-    QD_TRY(user);
+    QD_TRY_ASSIGN(user, root->lookUpUser(names.join(u':')));
     process.user = QStringLiteral("%1:%2").arg(user->uid).arg(user->gid);
     process.environment =
         nativeruntime::mergeEnvironment({"HOME=" + user->home}, process.environment);
@@ -84,8 +80,7 @@ Result<void> renderApp(
 {
     QD_TRY(makeDirectory(directory + "/image"));
     if (usesOverlay) {
-        const auto name = store.renderShared(tree);
-        QD_TRY(name);
+        QD_TRY_ASSIGN(name, store.renderShared(tree));
         app.tree = *name;
     } else {
         QD_TRY(store.render(tree, directory + "/image"));
@@ -130,8 +125,7 @@ Result<void> fillPod(const Settings &settings, Pod &pod, PodRequest &request)
         if (settings.debug)
             printNote(line);
     };
-    const auto trees = fetchPodImages(settings, request);
-    QD_TRY(trees);
+    QD_TRY_ASSIGN(trees, fetchPodImages(settings, request));
     debug("Preparing stage1");
     PodManifest &manifest = request.manifest;
     QStringList warnings;
@@ -166,8 +160,7 @@ Result<void> fillPod(const Settings &settings, Pod &pod, PodRequest &request)
         QD_TRY(resolveAppUser(section, pod.appPath(*app) + "/lower", app->launch.process));
         pod.record.apps.append(*app);
     }
-    const auto ports = planPorts(manifest);
-    QD_TRY(ports);
+    QD_TRY_ASSIGN(ports, planPorts(manifest));
     QD_TRY(prepareVolumes(pod, manifest, warnings));
     printWarnings(warnings);
     pod.record.sandbox = {"bridge", "rkt-" + pod.uuid, *ports};

@@ -328,9 +328,7 @@ Task<containers::Started> RktRuntime::run(api::ContainerRun)
 
 Task<> RktRuntime::act(QString id, api::ContainerAction action)
 {
-    const auto found = d->find(id);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, d->find(id));
     const bool removes = action.verb == u"remove";
     if (!removes && action.verb != u"stop" && action.verb != u"kill")
         co_return fail(
@@ -366,9 +364,7 @@ Task<QString> RktRuntime::inspect(QString id)
 Task<std::unique_ptr<containers::Attachment>>
 RktRuntime::logs(QString id, api::ContainerLogs request)
 {
-    const auto found = d->find(id);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, d->find(id));
     const auto exitCode = [runtime = QPointer(this), id]() -> std::optional<int> {
         const auto now = runtime ? runtime->d->find(id) : fail(code::notFound, id);
         if (!now)
@@ -386,9 +382,7 @@ RktRuntime::logs(QString id, api::ContainerLogs request)
 Task<std::unique_ptr<containers::Attachment>>
 RktRuntime::exec(QString id, api::ContainerExec request)
 {
-    const auto found = d->find(id);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, d->find(id));
     const nativeruntime::Record record{.id = id, .launch = found->app.launch};
     const nativeruntime::Layout layout = found->pod.runtimeLayout();
     co_return co_await nativeruntime::ExecAttachment::start(
@@ -397,9 +391,7 @@ RktRuntime::exec(QString id, api::ContainerExec request)
 
 Task<containers::Counters> RktRuntime::counters(QString id)
 {
-    const auto found = d->find(id);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, d->find(id));
     const bool hasOwnNetwork = found->pod.record.sandbox.network != u"host";
     co_return co_await inWorker(
         d->workers, nativeruntime::readLiveCounters, found->app.pid, hasOwnNetwork,

@@ -11,9 +11,8 @@ namespace {
 
 Result<StoredImage> loadStoredImage(const QString &path)
 {
-    const auto record =
-        readRecordFile(path, kImageRecordVersion).and_then(api::fromCbor<ImageRecord>);
-    QD_TRY(record);
+    QD_TRY_ASSIGN(
+        record, readRecordFile(path, kImageRecordVersion).and_then(api::fromCbor<ImageRecord>));
     QD_TRY(require(matchesWhole(record->id, "sha512-[0-9a-f]{128}"), "invalid image ID"));
     return parseImageManifest(record->manifest.toUtf8()).map([&](const ImageManifest &manifest) {
         return StoredImage{*record, manifest};
@@ -163,8 +162,7 @@ Result<void> Store::render(const ImageTree &tree, const QString &directory) cons
 {
     QList<Layer> layers;
     for (const TreeNode &node : tree) {
-        const auto aci = readAci(blobPath(node.image));
-        QD_TRY(aci);
+        QD_TRY_ASSIGN(aci, readAci(blobPath(node.image)));
         layers.append(aci->layer);
         layers.last().whitelists = node.whitelists;
     }
@@ -181,8 +179,7 @@ Result<QString> Store::renderShared(const ImageTree &tree) const
     const QString target = trees() + u'/' + name;
     if (QFileInfo::exists(target))
         return name;
-    const auto work = makeScratch(scratch());
-    QD_TRY(work);
+    QD_TRY_ASSIGN(work, makeScratch(scratch()));
     QD_TRY(render(tree, **work));
     const auto directory = lockDirectory(**work, LOCK_SH);
     if (!directory || syncfs(directory->get()) != 0)

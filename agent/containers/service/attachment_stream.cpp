@@ -78,12 +78,9 @@ void AttachmentStream::receive(const QByteArray &bytes)
 
 Result<void> AttachmentStream::takeInput(const QCborMap &line)
 {
-    const auto input = api::fromCbor<api::ContainerInput>(line);
-    if (!input)
-        return fail(input.error());
+    QD_TRY_ASSIGN(input, api::fromCbor<api::ContainerInput>(line));
     if (input->columns != 0 || input->rows != 0) {
-        if (const auto size = checkTerminalSize(input->columns, input->rows); !size)
-            return size;
+        QD_TRY(checkTerminalSize(input->columns, input->rows));
         m_attachment->resize(input->columns, input->rows);
     }
     if (!input->data.isEmpty()) {

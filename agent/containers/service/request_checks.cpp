@@ -63,8 +63,7 @@ Result<void> checkCount(const QString &what, const QStringList &list)
 /// The words may be secret, so errors do not quote them.
 Result<void> checkWords(const QString &what, const QStringList &words)
 {
-    if (const auto count = checkCount(what, words); !count)
-        return count;
+    QD_TRY(checkCount(what, words));
     for (const QString &word : words) {
         if (word.contains(QChar()))
             return fail(code::badInput, QStringLiteral("The %1 has a NUL character.").arg(what));
@@ -76,11 +75,9 @@ Result<void> checkWords(const QString &what, const QStringList &words)
 
 Result<void> checkEnvironment(const QStringList &environment)
 {
-    if (const auto words = checkWords("environment", environment); !words)
-        return words;
+    QD_TRY(checkWords("environment", environment));
     for (const QString &entry : environment) {
-        if (const auto variable = parseEnvironment(entry); !variable)
-            return fail(variable.error());
+        QD_TRY(parseEnvironment(entry));
     }
     return {};
 }
@@ -105,13 +102,10 @@ Result<void> checkHostname(const QString &hostname)
 
 Result<void> checkVolumes(const QStringList &volumes)
 {
-    if (const auto count = checkCount("list of volumes", volumes); !count)
-        return count;
+    QD_TRY(checkCount("list of volumes", volumes));
     QSet<QString> targets;
     for (const QString &text : volumes) {
-        const auto volume = parseVolume(text);
-        if (!volume)
-            return fail(volume.error());
+        QD_TRY_ASSIGN(volume, parseVolume(text));
         if (targets.contains(volume->target))
             return invalidValue("volume", text, "another volume has the same target");
         targets.insert(volume->target);
@@ -121,13 +115,10 @@ Result<void> checkVolumes(const QStringList &volumes)
 
 Result<void> checkPorts(const QStringList &ports, const QString &network)
 {
-    if (const auto count = checkCount("list of ports", ports); !count)
-        return count;
+    QD_TRY(checkCount("list of ports", ports));
     QList<PortMapping> seen;
     for (const QString &text : ports) {
-        const auto port = parsePort(text);
-        if (!port)
-            return fail(port.error());
+        QD_TRY_ASSIGN(port, parsePort(text));
         if (network != u"bridge")
             return invalidValue("port", text, "only the network \"bridge\" publishes ports");
         const auto collides = [&port](const PortMapping &other) {
@@ -157,7 +148,7 @@ Result<void> checkWorkingDirectory(const QString &path)
 
 Result<api::ContainerRun> checkedRun(api::ContainerRun request)
 {
-    const auto checked = firstError(
+    QD_TRY(firstError(
         {checkImage(request.image),
          request.name.isEmpty() ? Result<void>() : checkName(request.name, "container name"),
          choose("runtime", request.runtime, {"native", "docker"}),
@@ -172,9 +163,7 @@ Result<api::ContainerRun> checkedRun(api::ContainerRun request)
          checkLimit("memory limit", request.memoryBytes, kMinMemoryBytes, kMaxMemoryBytes, "bytes"),
          checkLimit(
              "CPU limit", request.cpuMillicores, kMinMillicores, kMaxMillicores, "millicores"),
-         checkLimit("process limit", request.maxProcesses, 1, kMaxProcesses, "processes")});
-    if (!checked)
-        return fail(checked.error());
+         checkLimit("process limit", request.maxProcesses, 1, kMaxProcesses, "processes")}));
     return request;
 }
 

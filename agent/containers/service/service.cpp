@@ -133,8 +133,7 @@ Result<Service::Target> Service::findLocal(const QString &word) const
     auto container = findContainer(localContainers(), word);
     if (!container && container.error().code == code::notFound)
         container.error().message += QLatin1String(" on ") + m_setup.nodes.selfName();
-    if (!container)
-        return fail(container.error());
+    QD_TRY(container);
     return runtimeNamed(container->runtime).map([&container](Runtime *runtime) {
         return Target{runtime, *container};
     });
@@ -144,17 +143,13 @@ Task<QString> Service::nodeOf(QString word, bool isChange)
 {
     if (const auto local = findLocal(word); local && local->container.id == word)
         co_return m_setup.nodes.self();
-    const auto all = co_await m_containers.gather();
-    if (!all)
-        co_return fail(all.error());
+    QD_CO_TRY_ASSIGN(all, co_await m_containers.gather());
     const auto lacksContainers = [](const control::NodeFailure &failure) {
         return failure.error.code == code::unsupported;
     };
     if (std::ranges::count_if(all->failures, lacksContainers) == m_setup.nodes.members().size())
         co_return fail(code::unsupported, m_setup.unavailable);
-    const auto found = findInCluster(all->rows, all->failures, word, isChange);
-    if (!found)
-        co_return fail(found.error());
+    QD_CO_TRY_ASSIGN(found, findInCluster(all->rows, all->failures, word, isChange));
     co_return found->node;
 }
 
@@ -165,16 +160,12 @@ Service::locate(rpc::CallPtr call, QString word, QString node, bool isChange)
         co_return fail(code::badInput, QStringLiteral("The container's name is missing."));
     // A call that was routed here, or that is addressed to this node, has found its node.
     if (node.isEmpty() && call->caller().origin.isEmpty() && call->node().isEmpty()) {
-        const auto found = co_await nodeOf(word, isChange);
-        if (!found)
-            co_return fail(found.error());
+        QD_CO_TRY_ASSIGN(found, co_await nodeOf(word, isChange));
         node = *found;
     }
     if (call->isSettled() || !m_setup.nodes.runsHere(call, node))
         co_return std::nullopt;
-    const auto target = findLocal(word);
-    if (!target)
-        co_return fail(target.error());
+    QD_CO_TRY_ASSIGN(target, findLocal(word));
     co_return *target;
 }
 
@@ -183,11 +174,8 @@ Task<> Service::run(rpc::CallOf<api::kContainerRun> call)
     if (!m_setup.nodes.runsHere(call.raw(), call->node))
         co_return {};
     auto request = checkedRun(call.request());
-    if (!request)
-        co_return fail(request.error());
-    const auto runtime = runtimeNamed(request->runtime);
-    if (!runtime)
-        co_return fail(runtime.error());
+    QD_CO_TRY(request);
+    QD_CO_TRY_ASSIGN(runtime, runtimeNamed(request->runtime));
     if (request->name.isEmpty())
         request->name = generatedName(request->image, randomHex(kNameSuffixBytes));
     const QString name = request->name;
@@ -204,8 +192,7 @@ Task<> Service::run(rpc::CallOf<api::kContainerRun> call)
     auto started = co_await (*runtime)->run(*request);
     m_reservedNames.remove(name);
     refresh();
-    if (!started)
-        co_return fail(started.error());
+    QD_CO_TRY(started);
     if (started->output && !call.raw()->isSettled())
         keepOutput(started->container.id, std::move(started->output));
     call.reply(asRow(started->container, m_setup.nodes));
@@ -242,8 +229,7 @@ Task<> Service::get(rpc::CallOf<api::kContainerGet> call, Target target)
 
 Task<> Service::act(rpc::CallOf<api::kContainerAct> call, Target target)
 {
-    if (const auto valid = checkAction(call.request()); !valid)
-        co_return valid;
+    QD_CO_TRY(checkAction(call.request()));
     if (endsTheProcess(call->verb))
         m_exits.expectExit(target.container);
     const auto action = resolved(call.request(), target.container);
@@ -255,9 +241,7 @@ Task<> Service::act(rpc::CallOf<api::kContainerAct> call, Target target)
 
 Task<> Service::inspect(rpc::CallOf<api::kContainerInspect> call, Target target)
 {
-    const auto json = co_await target.runtime->inspect(target.container.id);
-    if (!json)
-        co_return fail(json.error());
+    QD_CO_TRY_ASSIGN(json, co_await target.runtime->inspect(target.container.id));
     call.reply(api::ContainerDetails{target.container, *json});
     co_return {};
 }
@@ -271,8 +255,7 @@ Task<> Service::logs(rpc::CallOf<api::kContainerLogs> call, Target target)
 
 Task<> Service::exec(rpc::CallOf<api::kContainerExec> call, Target target)
 {
-    if (const auto valid = checkExec(call.request()); !valid)
-        co_return valid;
+    QD_CO_TRY(checkExec(call.request()));
     if (target.container.state != Container::State::Running) {
         const bool isPaused = target.container.state == Container::State::Paused;
         co_return fail(
@@ -296,13 +279,11 @@ Result<void> Service::checkStreamLimit() const
 
 Task<> Service::attach(rpc::CallPtr call, Task<std::unique_ptr<Attachment>> open, bool acceptsInput)
 {
-    if (const auto allowed = checkStreamLimit(); !allowed)
-        co_return allowed;
+    QD_CO_TRY(checkStreamLimit());
     ++m_openingStreams;
     auto attachment = co_await open;
     --m_openingStreams;
-    if (!attachment)
-        co_return fail(attachment.error());
+    QD_CO_TRY(attachment);
     if (auto stream = call->stream())
         new AttachmentStream(std::move(*attachment), std::move(stream), acceptsInput, &m_streams);
     co_return {};

@@ -109,11 +109,8 @@ Result<Volume> parseVolume(const QString &text)
     const auto source = parts[0].contains(u'/')
                             ? parsePath(parts[0], "volume source")
                             : checkName(parts[0], "volume name").map([&parts] { return parts[0]; });
-    if (!source)
-        return fail(source.error());
-    const auto target = parsePath(parts[1], "volume target");
-    if (!target)
-        return fail(target.error());
+    QD_TRY(source);
+    QD_TRY_ASSIGN(target, parsePath(parts[1], "volume target"));
     if (*target == u"/")
         return invalidValue("volume", text, "it cannot be mounted on /");
     return Volume{*source, *target, mode == u"ro"};

@@ -107,9 +107,7 @@ Task<> Capture::run()
         QList<Observed> activity;
         if (samples && (!previous ||
                         SystemClock().monotonicMs() >= previous->monotonicMs + kSampleIntervalMs)) {
-            const auto snapshot = co_await inWorker(m_tracer.pool, takeSnapshot, m_sources);
-            if (!snapshot)
-                co_return fail(snapshot.error());
+            QD_CO_TRY_ASSIGN(snapshot, co_await inWorker(m_tracer.pool, takeSnapshot, m_sources));
             if (previous) {
                 frame.intervalMs = snapshot->monotonicMs - previous->monotonicMs;
                 activity = activityBetween(*previous, *snapshot);

@@ -77,8 +77,7 @@ Result<void> createUser(const UserChange &user, const Log &log)
         if (group.isEmpty() || groupExists(group))
             continue;
         log(QStringLiteral("Creating group '%1'").arg(group));
-        if (auto added = runAccountTool("groupadd", {"--", group}); !added)
-            return added;
+        QD_TRY(runAccountTool("groupadd", {"--", group}));
     }
     log(QStringLiteral("Creating user '%1'").arg(user.name));
     return runAccountTool("useradd", useraddArguments(user));
@@ -137,9 +136,7 @@ Result<void> authorizeKeys(const QString &user, const QString &setName, const QB
         openat(home->get(), ".ssh", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     if (!directory.isValid() || (isNew && fchown(directory.get(), owner.user, owner.group) != 0))
         return errnoFailure(homePath + QStringLiteral("/.ssh"));
-    const auto before = readAuthorizedKeys(directory, owner.user);
-    if (!before)
-        return fail(before.error());
+    QD_TRY_ASSIGN(before, readAuthorizedKeys(directory, owner.user));
     const QByteArray after = withKeySet(*before, setName, keys);
     if (after == *before)
         return {};

@@ -91,9 +91,7 @@ Result<void> replaceFile(
 {
     const QString clean = cleaned(path); // ".." stays below the root
     const QString parent = clean.section(u'/', 0, -2);
-    const auto directory = openDirectory(root, parent, MissingDirectories::Create);
-    if (!directory)
-        return fail(directory.error());
+    QD_TRY_ASSIGN(directory, openDirectory(root, parent, MissingDirectories::Create));
     auto written = replaceFileIn(*directory, clean.section(u'/', -1), content, mode, owner);
     if (!written)
         written.error().message.prepend(root + parent + u'/');

@@ -31,8 +31,7 @@ tl::unexpected<Error> tooManyKeys()
 Result<Metadata> parseConfigDriveMetadata(const QByteArray &json)
 {
     const auto text = decodeText(json);
-    if (const auto bounded = text ? checkJsonNesting(*text) : fail(text.error()); !bounded)
-        return fail(bounded.error());
+    QD_TRY(text ? checkJsonNesting(*text) : fail(text.error()));
     const QJsonDocument document = QJsonDocument::fromJson(*text);
     if (!document.isObject())
         return fail(code::badInput, QStringLiteral("expected a JSON object"));

@@ -66,16 +66,13 @@ Result<QMap<QString, QString>> localNodeMetadata(const QString &machineId)
     const auto facts = readNodeFacts({});
     const auto userData =
         facts ? readFileBytes(kUserDataPath, kMaxUserDataBytes) : fail(facts.error());
-    const auto plan = userData ? planUserData(*userData, *facts) : fail(userData.error());
-    if (!plan)
-        return fail(plan.error());
+    QD_TRY_ASSIGN(plan, userData ? planUserData(*userData, *facts) : fail(userData.error()));
     const auto text = unitfile::expandSpecifiers(
         QString::fromUtf8(plan->fleetMetadata),
         {.unit = QStringLiteral("fleet.service"),
          .machineId = machineId,
          .hostName = plan->hostName.isEmpty() ? facts->hostName : plan->hostName});
-    if (!text)
-        return fail(text.error());
+    QD_TRY(text);
     for (const QString &pair : text->split(u',', Qt::SkipEmptyParts)) {
         if (pair.indexOf(u'=') <= 0)
             return invalid(QStringLiteral("\"%1\" is not of the form key=value").arg(pair));

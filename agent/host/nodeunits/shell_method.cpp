@@ -15,8 +15,7 @@ namespace {
 
 Result<ShellTarget> mainProcessOf(const QString &unit, const Result<QVariant> &mainPid)
 {
-    if (!mainPid)
-        return fail(mainPid.error());
+    QD_TRY(mainPid);
     const uint pid = mainPid->toUInt();
     QFile status(QStringLiteral("/proc/%1/status").arg(pid));
     if (pid == 0 || !status.open(QIODevice::ReadOnly))

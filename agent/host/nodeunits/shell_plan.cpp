@@ -43,8 +43,7 @@ Result<ShellTarget> shellTargetOf(uint pid, const QByteArray &status)
 Result<UnitRun> shellCommand(
     const api::NodeShell &request, const std::optional<ShellTarget> &target, const QString &caller)
 {
-    if (const auto valid = checkShell(request); !valid)
-        return fail(valid.error());
+    QD_TRY(checkShell(request));
     static const QRegularExpression special(QStringLiteral(R"([^\w .:@-])"));
     UnitRun run;
     run.pipe = run.input = run.terminal = true;

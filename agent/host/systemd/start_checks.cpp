@@ -83,8 +83,7 @@ Task<> Systemd1Backend::checkNotHidden(QString unit)
         ignore(co_await linking); // a failure shows when the unit is started
         auto reloading = fromCallback<void>([this](const Done &done) { reloadNow(done); });
         result = co_await reloading;
-        if (!result)
-            co_return result;
+        QD_CO_TRY(result);
         auto rereading = read();
         result = co_await rereading;
     }
@@ -101,9 +100,7 @@ Task<> Systemd1Backend::checkTriggeredUnits(QString unit)
         m_client.objectProperty(
             unitObjectPath(unit), unitInterfaceName(), QStringLiteral("Triggers"), done);
     });
-    const auto triggers = co_await reading;
-    if (!triggers)
-        co_return fail(triggers.error());
+    QD_CO_TRY_ASSIGN(triggers, co_await reading);
     auto listing = fromCallback<QVariantList>([this, &triggers](const Answer &done) {
         manager(QStringLiteral("ListUnitsByNames"), {triggers->toStringList()}, done);
     });

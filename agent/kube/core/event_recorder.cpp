@@ -37,8 +37,7 @@ Task<> removeSurplusEvents(const State &state, Api &api)
     const DeleteOptions options;
     for (const ObjectPtr &event : oldest) {
         // If it fails, another node is doing the same, or the store is unavailable.
-        if (const auto removed = co_await api.remove(event->key, options); !removed)
-            co_return fail(removed.error());
+        QD_CO_TRY(co_await api.remove(event->key, options));
     }
     co_return {};
 }

@@ -171,9 +171,7 @@ Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp)
         handler, isHttp                      ? "httpGet"
                  : handler.contains(u"grpc") ? "grpc"
                                              : "tcpSocket");
-    const auto place = handlerAddress(details, action.container, podIp);
-    if (!place)
-        co_return fail(place.error());
+    QD_CO_TRY_ASSIGN(place, handlerAddress(details, action.container, podIp));
     auto request =
         isHttp ? requestHttp(details, *place, action.seconds) : connectTcp(*place, action.seconds);
     co_return co_await request;
@@ -191,9 +189,7 @@ Task<CollectedOutput> collectOutput(
     QObject::connect(
         attachment.get(), &containers::Attachment::finished, &receiver,
         [&end](const Result<std::optional<int>> &exitCode) { end.set(exitCode); });
-    const auto exitCode = co_await end.wait(seconds);
-    if (!exitCode)
-        co_return fail(exitCode.error());
+    QD_CO_TRY_ASSIGN(exitCode, co_await end.wait(seconds));
     co_return CollectedOutput{tail, exitCode->value_or(0)};
 }
 

@@ -296,8 +296,7 @@ Task<LocalPods::AttachmentPtr> Kubelet::logs(QString uid, QString container, Log
         return runForLog(
             worker->machine().pod(), worker->machine().status(), container, options.previous);
     });
-    if (!id)
-        co_return fail(id.error());
+    QD_CO_TRY(id);
     constexpr qint64 kMaxSinceMs = std::numeric_limits<qint64>::max() / 1000;
     const nativeruntime::LogSelection selection{
         int(std::min<qint64>(options.tailLines.value_or(-1), std::numeric_limits<int>::max())),

@@ -104,8 +104,7 @@ Result<void> prepareHostPath(const QString &path, const QString &type)
         {"Socket", {S_IFSOCK, "socket file"}},
         {"CharDevice", {S_IFCHR, "character device"}},
         {"BlockDevice", {S_IFBLK, "block device"}}};
-    if (const auto parsed = containers::parsePath(path, "hostPath"); !parsed)
-        return fail(parsed.error());
+    QD_TRY(containers::parsePath(path, "hostPath"));
     const QByteArray name = nativePath(path);
     if (type == u"FileOrCreate" && !QFileInfo::exists(path))
         openFile(path, O_WRONLY | O_CREAT | O_EXCL, 0644).reset();
@@ -183,8 +182,7 @@ writeProjection(const QString &root, const ProjectedFiles &files, const QJsonObj
     const auto at = [&root](const QString &name) { return nativePath(root + u'/' + name); };
     const QString version = versionName(files);
     if (QFileInfo(QFileInfo(root + "/..data").symLinkTarget()).fileName() != version) {
-        if (auto written = writeVersion(root + u'/' + version, files, pod); !written)
-            return written;
+        QD_TRY(writeVersion(root + u'/' + version, files, pod));
         unlink(at("..data_tmp").constData());
         if (symlink(nativePath(version).constData(), at("..data_tmp").constData()) != 0 ||
             rename(at("..data_tmp").constData(), at("..data").constData()) != 0)
@@ -216,8 +214,7 @@ Result<void> bindSubPath(const QString &volume, const QString &subPath, const QS
 {
     const auto file = nativeruntime::RootDirectory::open(volume).and_then(
         [&](const auto &root) { return root.openOrCreate(subPath); });
-    if (!file)
-        return fail(file.error());
+    QD_TRY(file);
     struct stat about {};
     fstat(file->get(), &about);
     unmountAll(target);
@@ -245,8 +242,7 @@ Result<void> createNestedMountPoints(
                 .and_then([&](const auto &root) {
                     return root.openOrCreate(inner.target.mid(outer.target.size()));
                 });
-        if (!created)
-            return fail(created.error());
+        QD_TRY(created);
     }
     return {};
 }
@@ -279,8 +275,7 @@ Result<QJsonObject> loadPod(const PodPaths &paths)
 {
     const auto stored =
         readFileBytes(paths.state + "/pod.json", 2 * kMaxObjectBytes).and_then(parseJsonObject);
-    if (!stored)
-        return stored;
+    QD_TRY(stored);
     if (integerAt(*stored, "version") != kStoredPodVersion)
         return fail(
             code::unsupported, QStringLiteral("It has format %1, and this agent reads %2")
@@ -361,12 +356,10 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
     const auto created =
         target.and_then([&](const QString &) { return makeDirectory(paths.state + "/messages"); })
             .and_then([&] { return nativeruntime::writeFile(paths.message(runId), {}, 0666); });
-    if (!created)
-        return fail(created.error());
+    QD_TRY(created);
     add(paths.message(runId), *target, false);
     for (const VolumeMount &mount : plan.mounts) {
-        if (const auto nested = createNestedMountPoints(paths, mount, byTarget.values()); !nested)
-            return fail(nested.error());
+        QD_TRY(createNestedMountPoints(paths, mount, byTarget.values()));
     }
     return byTarget.values();
 }

@@ -164,8 +164,7 @@ Task<> StaticPods::removeStaleMirrors()
         DeleteOptions options;
         options.gracePeriodSeconds = 0;
         options.uid = pod->uid;
-        if (const auto removed = co_await m_context.api.remove(pod->key, options); !removed)
-            co_return fail(removed.error());
+        QD_CO_TRY(co_await m_context.api.remove(pod->key, options));
     }
     co_return {};
 }

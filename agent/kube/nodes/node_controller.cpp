@@ -279,8 +279,7 @@ NodePlan NodeController::plan(const QString &name)
 Task<> NodeController::runPass(QSet<QString> names)
 {
     // A leader that has lost its quorum, or whose replica is behind, must not act.
-    if (const auto synced = co_await m_context.cache.sync(); !synced)
-        co_return synced;
+    QD_CO_TRY(co_await m_context.cache.sync());
     std::vector<Task<>> tasks;
     for (const QString &name : std::as_const(names))
         tasks.push_back(carryOut(m_context.state().find({Kind::Node, {}, name}), plan(name)));
@@ -320,8 +319,7 @@ Task<> NodeController::editNode(ObjectPtr node, NodePlan plan)
             else
                 m_fleet.tasks().cancel(machineId, done);
         });
-        if (const auto changed = co_await change; !changed)
-            co_return fail(changed.error());
+        QD_CO_TRY(co_await change);
     }
     const auto written = co_await m_context.api.mutate(node->key, node->uid, plan.editNode);
     if (written && isUnreachable((*written)->json) && !isUnreachable(node->json))

@@ -130,8 +130,7 @@ Task<> Registration::update()
         applySelfReport(node, m_report, m_context.nowMs());
         return {};
     };
-    if (const auto removed = co_await removeFormerNodes(); !removed)
-        co_return removed;
+    QD_CO_TRY(co_await removeFormerNodes());
     const ObjectPtr known = m_context.state().find(m_key);
     QJsonObject node = known ? known->json : QJsonObject{{"apiVersion", "v1"}, {"kind", "Node"}};
     setAt(node, "metadata.name", m_key.name);

@@ -102,9 +102,7 @@ Task<QString> CalicoServer::run(CalicoCommand command, QString denial, std::func
         co_await sleepFor(kContainerLookupDelay);
     }
     if (command.container) {
-        const auto subnets = co_await inWorker(m_enforcer.worker(), readLocalSubnets);
-        if (!subnets)
-            co_return fail(subnets.error());
+        QD_CO_TRY_ASSIGN(subnets, co_await inWorker(m_enforcer.worker(), readLocalSubnets));
         command.localSubnets = *subnets;
     }
     const auto listing = co_await store::quorumList(m_store, kCalicoRoot);
@@ -116,9 +114,7 @@ Task<QString> CalicoServer::run(CalicoCommand command, QString denial, std::func
                 command.keys.insert(node.key, {node.value, node.modifiedIndex});
         });
     }
-    const auto plan = planCalicoCommand(command);
-    if (!plan)
-        co_return fail(plan.error());
+    QD_CO_TRY_ASSIGN(plan, planCalicoCommand(command));
     if (plan->writes.isEmpty())
         co_return plan->output;
     audit();
@@ -131,9 +127,7 @@ Task<QString> CalicoServer::run(CalicoCommand command, QString denial, std::func
                 code::denied, "A worker cannot create or change profiles and pools. Run this "
                               "command on a voter first.");
     }
-    const auto done = co_await carryOut(*plan);
-    if (!done)
-        co_return fail(done.error());
+    QD_CO_TRY(co_await carryOut(*plan));
     co_return plan->output;
 }
 

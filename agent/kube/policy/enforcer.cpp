@@ -215,8 +215,7 @@ Task<> Enforcer::route(bool isCalicoHost)
         m_monitor.reset();
     } else if (!m_monitor) {
         auto monitor = network::KernelMonitor::open([this] { schedule(); });
-        if (!monitor)
-            co_return fail(monitor.error());
+        QD_CO_TRY(monitor);
         m_monitor = std::move(*monitor);
     }
     const Calico calico = m_sources.calico();
@@ -230,8 +229,7 @@ Task<> Enforcer::route(bool isCalicoHost)
         const auto changed = co_await m_firewall.keep(name, section);
         if (!isCalicoHost)
             ignore(co_await m_firewall.forget(name));
-        if (!changed)
-            co_return changed;
+        QD_CO_TRY(changed);
         m_forwards = isCalicoHost;
     }
     co_return routed;

@@ -78,8 +78,7 @@ Result<bool> filterBridge()
     if (if_nametoindex(qPrintable(bridge)) == 0)
         return false;
     if (!QFile::exists("/proc/sys/net/bridge")) {
-        if (auto loaded = runLine("modprobe br_netfilter"); !loaded)
-            return fail(loaded.error());
+        QD_TRY(runLine("modprobe br_netfilter"));
     }
     return runLine("ip link set " + bridge + " type bridge nf_call_iptables 1 nf_call_ip6tables 1")
         .map([] { return true; });
@@ -100,8 +99,7 @@ Result<void> syncCalicoRoutes(const Calico &calico, const QString &host, const Q
 {
     const auto netlink = network::Netlink::open();
     const auto present = netlink.and_then([](const auto &open) { return open->routes(); });
-    if (!present)
-        return fail(present.error());
+    QD_TRY(present);
     QMap<Ipv4, network::Route> missing = plannedCalicoRoutes(calico, host, nodes);
     Result<void> outcome;
     const auto note = [&outcome](const network::Route &route, const Result<void> &changed) {

@@ -70,11 +70,8 @@ private:
         auto verdict = check(
             m_enforcer.inputs(), nodeAddresses(*overlay), request,
             m_context.state().serviceRange());
-        if (!verdict)
-            co_return verdict;
-        const auto listing = co_await m_rows.list();
-        if (!listing)
-            co_return fail(listing.error());
+        QD_CO_TRY(verdict);
+        QD_CO_TRY_ASSIGN(listing, co_await m_rows.list());
         verdict->warnings += listing->warnings;
         for (const PolicyEndpoint &row : listing->items) {
             const bool isInvolved = row.name == verdict->from || row.name == verdict->to;

@@ -97,8 +97,7 @@ public:
     Task<> activate() override
     {
         if (m_prepare) {
-            if (const auto prepared = co_await m_prepare(); !prepared)
-                co_return prepared;
+            QD_CO_TRY(co_await m_prepare());
         }
         std::vector<std::pair<Kind, QJsonObject>> objects;
         for (const char *name : {"default", "kube-node-lease", "kube-public", "kube-system"})
@@ -146,9 +145,7 @@ private:
     /// The store index of the write, once the cache has reached it.
     Task<quint64> send(store::WriteRequest request)
     {
-        const auto event = co_await store::write(m_store, request);
-        if (!event)
-            co_return fail(event.error());
+        QD_CO_TRY_ASSIGN(event, co_await store::write(m_store, request));
         ignore(co_await m_cache.reach(event->node.modifiedIndex));
         co_return event->node.modifiedIndex;
     }
@@ -210,9 +207,7 @@ private:
             if (!writes && (isSynced || (request && !confirmUnchanged)))
                 co_return request.map([&](const auto &) { return resultOf(in, *decision, 0); });
             if (writes && decision->allocates && lock.index == 0) {
-                const auto index = co_await lockAllocations();
-                if (!index)
-                    co_return fail(index.error());
+                QD_CO_TRY_ASSIGN(index, co_await lockAllocations());
                 lock.index = *index;
                 continue;
             }
@@ -221,8 +216,7 @@ private:
                 if (index || !isLostRace(index.error()))
                     co_return index.map([&](quint64 at) { return resultOf(in, *decision, at); });
             }
-            if (const auto synced = co_await m_cache.sync(); !synced)
-                co_return fail(synced.error());
+            QD_CO_TRY(co_await m_cache.sync());
             if (writes && isSynced && !in.current && !m_cache.state().find(key))
                 co_return fail(
                     conflictError(key, storage::pathOf(key) + " holds a value of another program"));

@@ -224,13 +224,9 @@ Result<QJsonObject> serverSideApply(
     if (!arrayAt(configuration, kManagedFields).isEmpty())
         return fail(badRequestError("metadata.managedFields must be nil"));
     const Message &message = messageOf(kind);
-    const auto applied =
-        conformConfiguration(kind, writablePart(kind, configuration, manager.status));
-    if (!applied)
-        return applied;
-    const auto claimed = claimedBy(message, ownablePart(kind, *applied, manager.status));
-    if (!claimed)
-        return claimed;
+    QD_TRY_ASSIGN(
+        applied, conformConfiguration(kind, writablePart(kind, configuration, manager.status)));
+    QD_TRY_ASSIGN(claimed, claimedBy(message, ownablePart(kind, *applied, manager.status)));
 
     Owners owners = readOwners(arrayAt(current, kManagedFields));
     if (owners.empty() && !current.isEmpty()) {
@@ -252,9 +248,7 @@ Result<QJsonObject> serverSideApply(
     if (!conflicts.empty() && !force)
         return fail(applyConflictError(kind, conflicts));
 
-    const auto conformed = conform(kind, merged);
-    if (!conformed)
-        return fail(conformed.error());
+    QD_TRY_ASSIGN(conformed, conform(kind, merged));
     QJsonObject result = conformed->object;
     applyDefaults(kind, result);
     if (migrates && !manager.status && lastAppliedOf(result).isString())

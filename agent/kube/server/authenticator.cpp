@@ -45,9 +45,7 @@ Result<http::TlsContext> Authenticator::serverTls()
 
 Result<http::TlsContext> Authenticator::currentTls()
 {
-    const auto issuer = authority();
-    if (!issuer)
-        return fail(issuer.error());
+    QD_TRY_ASSIGN(issuer, authority());
     const QDateTime now = QDateTime::currentDateTimeUtc();
     // The Service range may arrive after the first certificate.
     const QString clusterIp = apiAddress(m_context.state().serviceRange());
@@ -132,8 +130,7 @@ Task<User> Authenticator::identifyToken(QByteArray token)
 {
     const auto claims = tokenKey().and_then(
         [&](const QByteArray &key) { return verifyToken(token, key, m_context.nowMs() / 1000); });
-    if (!claims)
-        co_return fail(claims.error());
+    QD_CO_TRY(claims);
     const Key key{Kind::ServiceAccount, claims->ns, claims->name};
     const auto account = co_await findCurrent(m_context.cache, key);
     if (!account && !hasReason(account.error(), "NotFound"))
@@ -161,9 +158,7 @@ Task<http::Response> Authenticator::issueToken(CallPtr call)
         co_return fail(badRequestError(
             "spec.expirationSeconds: may not specify a duration less than 10 minutes"));
     const Key key = call->route.key();
-    const auto account = co_await findCurrent(m_context.cache, key);
-    if (!account)
-        co_return fail(account.error());
+    QD_CO_TRY_ASSIGN(account, co_await findCurrent(m_context.cache, key));
     const qint64 now = m_context.nowMs() / 1000;
     TokenClaims claims{key.ns, key.name,     (*account)->uid, stringsAt(*request, "spec.audiences"),
                        now,    now + seconds};

@@ -133,8 +133,7 @@ Task<> syncCache(Cache &cache)
 
 Task<ObjectPtr> findCurrent(Cache &cache, Key key)
 {
-    if (const auto synced = co_await syncCache(cache); !synced)
-        co_return fail(synced.error());
+    QD_CO_TRY(co_await syncCache(cache));
     if (ObjectPtr object = cache.state().find(key))
         co_return object;
     co_return fail(notFoundError(key));

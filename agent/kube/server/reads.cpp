@@ -33,8 +33,7 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
     const auto minimum =
         options->continuation ? options->continuation->revision : options->resourceVersion;
     if (!minimum || !cache.isReady() || cache.revision() < *minimum) {
-        if (const auto synced = co_await syncCache(cache); !synced)
-            co_return fail(synced.error());
+        QD_CO_TRY(co_await syncCache(cache));
     }
     if (route.verb == Verb::Get) {
         const ObjectPtr object = cache.state().find(route.key());
@@ -54,15 +53,10 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
 Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallPtr call)
 {
     const Route &route = call->route;
-    const auto options = parseReadOptions(route, call->query);
-    if (!options)
-        co_return fail(options.error());
-    if (const auto synced = co_await syncCache(context.cache); !synced)
-        co_return fail(synced.error());
+    QD_CO_TRY_ASSIGN(options, parseReadOptions(route, call->query));
+    QD_CO_TRY(co_await syncCache(context.cache));
     Page page = selectPage(context.state(), {}, options->filter, {}, 0);
-    const auto items = co_await pods.metrics(std::move(page.objects));
-    if (!items)
-        co_return fail(items.error());
+    QD_CO_TRY_ASSIGN(items, co_await pods.metrics(std::move(page.objects)));
     if (route.verb == Verb::Get && items->isEmpty())
         co_return fail(notFoundError(route.key()));
     QJsonObject body = route.verb == Verb::Get
@@ -76,8 +70,7 @@ Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallP
 Result<http::Response> serveReview(const Call &call)
 {
     auto review = decodeObject(call);
-    if (!review)
-        return fail(review.error());
+    QD_TRY(review);
     const User &user = call.user;
     if (call.route.resource->endpoint == Endpoint::SelfReview) {
         QJsonObject info{

@@ -143,12 +143,8 @@ void Server::accept(const http::Request &request, const http::Answer &answer)
 
 Task<> Server::serve(CallPtr call, Credentials credentials)
 {
-    const auto peer = co_await authenticate(call, std::move(credentials));
-    if (!peer)
-        co_return fail(peer.error());
-    const auto path = splitPath(call->path);
-    if (!path)
-        co_return fail(path.error());
+    QD_CO_TRY_ASSIGN(peer, co_await authenticate(call, std::move(credentials)));
+    QD_CO_TRY_ASSIGN(path, splitPath(call->path));
     if (!isAllowedPath(call->user.privilege, u'/' + path->join(u'/')))
         co_return fail(unauthorizedError());
     // Ignoring either would carry out a different request than the client meant.
@@ -161,14 +157,11 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
         const auto response = co_await serveNonResource(call, *path);
         co_return response.map(send);
     }
-    const auto route =
-        parseRoute(call->method, *path, queryFlag(call->query, "watch").value_or(false));
-    if (!route)
-        co_return fail(route.error());
+    QD_CO_TRY_ASSIGN(
+        route, parseRoute(call->method, *path, queryFlag(call->query, "watch").value_or(false)));
     call->route = *route;
     auditResponse(call);
-    if (const auto authorized = authorize(call->user, *route); !authorized)
-        co_return authorized;
+    QD_CO_TRY(authorize(call->user, *route));
     const Endpoint endpoint = route->resource->endpoint;
     if (endpoint == Endpoint::AccessReview || endpoint == Endpoint::SelfReview)
         co_return serveReview(*call).map(send);
@@ -187,9 +180,7 @@ Task<std::optional<security::Peer>> Server::authenticate(CallPtr call, Credentia
 {
     const QByteArray authorization = call->header("Authorization");
     if (!credentials.certificate.isEmpty()) {
-        const auto peer = co_await m_authenticator.identify(credentials.certificate);
-        if (!peer)
-            co_return fail(peer.error());
+        QD_CO_TRY_ASSIGN(peer, co_await m_authenticator.identify(credentials.certificate));
         call->user = Authenticator::userOf(*peer);
         co_return std::optional(*peer);
     }
@@ -200,9 +191,7 @@ Task<std::optional<security::Peer>> Server::authenticate(CallPtr call, Credentia
         if (authorization.left(space).toLower() != "bearer")
             co_return fail(unauthorizedError());
         const QByteArray token = authorization.mid(space + 1).trimmed();
-        const auto user = co_await m_authenticator.identifyToken(token);
-        if (!user)
-            co_return fail(user.error());
+        QD_CO_TRY_ASSIGN(user, co_await m_authenticator.identifyToken(token));
         call->user = *user;
     }
     co_return std::nullopt;
@@ -330,12 +319,10 @@ Task<> Server::awaitActivation()
 
 Task<> Server::activate()
 {
-    if (const auto synced = co_await syncCache(m_context.cache); !synced)
-        co_return synced;
+    QD_CO_TRY(co_await syncCache(m_context.cache));
     const qint64 deadlineMs =
         m_context.clock.monotonicMs() + (m_context.cache.isActive() ? 0 : kAwaitNodesMs);
-    if (const auto activated = co_await m_context.api.activate(); !activated)
-        co_return activated;
+    QD_CO_TRY(co_await m_context.api.activate());
     while (m_context.clock.monotonicMs() < deadlineMs &&
            std::ssize(m_context.state().all(Kind::Node)) < m_membership.members().size())
         co_await sleepFor(kAwaitNodesStep);

@@ -154,8 +154,7 @@ Task<> serveWatch(const Context &context, CallPtr call)
         *call->route.resource, call->header("Accept"), queryText(call->query, "includeObject"));
     if (!options || !view)
         co_return fail(options ? view.error() : options.error());
-    if (const auto synced = co_await syncCache(context.cache); !synced)
-        co_return synced;
+    QD_CO_TRY(co_await syncCache(context.cache));
     const auto watch = std::make_shared<ApiWatch>(context, call->answer, *options, *view);
     watch->start();
     co_return {};

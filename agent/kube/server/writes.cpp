@@ -24,9 +24,7 @@ Result<WriteOptions> writeOptionsOf(Call &call)
 
 Task<Written> patchObject(Api &api, CallPtr call, WriteOptions options)
 {
-    const auto patch = decodePatch(*call);
-    if (!patch)
-        co_return fail(patch.error());
+    QD_CO_TRY_ASSIGN(patch, decodePatch(*call));
     const bool isApply = patch->type == PatchType::Apply;
     if (isApply && queryText(call->query, "fieldManager").isEmpty())
         co_return fail(invalidOptionError(
@@ -41,8 +39,7 @@ Task<Written> patchObject(Api &api, CallPtr call, WriteOptions options)
 Task<Written> putObject(Api &api, CallPtr call, WriteOptions options)
 {
     auto object = decodeObject(*call);
-    if (!object)
-        co_return fail(object.error());
+    QD_CO_TRY(object);
     const Kind kind = call->route.resource->kind;
     call->route.name = stringAt(*object, "metadata.name");
     if (call->route.verb == Verb::Create)
@@ -102,9 +99,7 @@ Result<QJsonObject> requestedScale(const Call &call, const Object &workload)
 {
     if (call.route.verb == Verb::Update)
         return decodeObject(call);
-    const auto patch = decodePatch(call);
-    if (!patch)
-        return fail(patch.error());
+    QD_TRY_ASSIGN(patch, decodePatch(call));
     // Only a JSON patch can depend on the current values.
     const bool isJson = patch->type == PatchType::Json;
     QJsonObject scale = scaleOf(workload);
@@ -153,13 +148,9 @@ Task<ObjectPtr> editObject(const Context &context, CallPtr call, Edit edit)
 
 Task<http::Response> serveWrite(const Context &context, CallPtr call)
 {
-    const auto options = writeOptionsOf(*call);
-    if (!options)
-        co_return fail(options.error());
+    QD_CO_TRY_ASSIGN(options, writeOptionsOf(*call));
     const auto write = call->route.verb == Verb::Patch ? patchObject : putObject;
-    const auto written = co_await write(context.api, call, *options);
-    if (!written)
-        co_return fail(written.error());
+    QD_CO_TRY_ASSIGN(written, co_await write(context.api, call, *options));
     call->route.name = written->object->key.name;
     const bool isNew = written->created || call->route.verb == Verb::Create;
     co_return jsonResponse(isNew ? 201 : 200, written->object->encoded() + '\n', written->warnings);
@@ -167,13 +158,9 @@ Task<http::Response> serveWrite(const Context &context, CallPtr call)
 
 Task<http::Response> serveDelete(const Context &context, CallPtr call)
 {
-    const auto options = deleteOptionsOf(*call);
-    if (!options)
-        co_return fail(options.error());
+    QD_CO_TRY_ASSIGN(options, deleteOptionsOf(*call));
     const Key key = call->route.key();
-    const auto removed = co_await context.api.remove(key, *options);
-    if (!removed)
-        co_return fail(removed.error());
+    QD_CO_TRY_ASSIGN(removed, co_await context.api.remove(key, *options));
     if (!removed->gone || key.kind == Kind::Pod || key.kind == Kind::Service ||
         key.kind == Kind::ServiceAccount)
         co_return jsonResponse(200, removed->object->encoded() + '\n');
@@ -191,8 +178,7 @@ Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
     const auto read = parseReadOptions(call->route, call->query);
     if (!options || !read)
         co_return fail(options ? read.error() : options.error());
-    if (const auto synced = co_await syncCache(context.cache); !synced)
-        co_return fail(synced.error());
+    QD_CO_TRY(co_await syncCache(context.cache));
     const Continuation from = read->continuation.value_or(Continuation{context.cache.revision()});
     const Page page = selectPage(context.state(), {}, read->filter, from, read->limit);
     Deletions deletions;
@@ -212,9 +198,7 @@ Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
 
 Task<http::Response> serveEviction(const Context &context, CallPtr call)
 {
-    const auto options = deleteOptionsOf(*call);
-    if (!options)
-        co_return fail(options.error());
+    QD_CO_TRY_ASSIGN(options, deleteOptionsOf(*call));
     const Key key = call->route.key();
     const auto removed = co_await context.api.remove(key, *options);
     co_return removed.map([](const Removed &) { return successResponse(201); });
@@ -223,17 +207,14 @@ Task<http::Response> serveEviction(const Context &context, CallPtr call)
 Task<http::Response> serveScale(const Context &context, CallPtr call)
 {
     const Key key = call->route.key();
-    const auto workload = co_await findCurrent(context.cache, key);
-    if (!workload)
-        co_return fail(workload.error());
+    QD_CO_TRY_ASSIGN(workload, co_await findCurrent(context.cache, key));
     if (call->route.verb == Verb::Get)
         co_return jsonResponse(200, scaleOf(**workload));
     const auto options = writeOptionsOf(*call);
     const auto scale = requestedScale(*call, **workload);
     if (!options || !scale)
         co_return fail(options ? scale.error() : options.error());
-    if (const auto met = checkPreconditions(key, *scale, (*workload)->json); !met)
-        co_return fail(met.error());
+    QD_CO_TRY(checkPreconditions(key, *scale, (*workload)->json));
     const QJsonValue replicas = valueAt(*scale, "spec.replicas");
     QJsonObject patch;
     setAt(patch, "spec.replicas", replicas.isUndefined() || replicas.isNull() ? 0 : replicas);
@@ -273,9 +254,7 @@ Task<http::Response> serveFinalize(const Context &context, CallPtr call)
 {
     const Key key = call->route.key();
     const Edit finalize = [&key](const QJsonObject &body, QJsonObject &object) -> Result<void> {
-        const auto conformed = schema::conform(Kind::Namespace, body);
-        if (!conformed)
-            return fail(conformed.error());
+        QD_TRY_ASSIGN(conformed, schema::conform(Kind::Namespace, body));
         if (!std::ranges::all_of(stringsAt(conformed->object, "spec.finalizers"), isQualifiedName))
             return fail(invalidError(
                 key, {{"FieldValueInvalid", "spec.finalizers",

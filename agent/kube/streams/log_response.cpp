@@ -31,8 +31,7 @@ public:
     Task<> run(Opener opener, api::PodStream target)
     {
         auto opened = co_await opener(target);
-        if (!opened)
-            co_return fail(opened.error());
+        QD_CO_TRY(opened);
         m_log = std::move(*opened);
         connect(m_log.get(), &containers::Attachment::output, this, &LogResponse::copy);
         connect(m_log.get(), &containers::Attachment::finished, this, &LogResponse::finish);

@@ -113,8 +113,7 @@ private:
     Task<> serveStream(rpc::CallPtr call, api::PodStream target)
     {
         auto opened = co_await openLocal(target);
-        if (!opened)
-            co_return fail(opened.error());
+        QD_CO_TRY(opened);
         const bool acceptsInput = target.input || target.kind == u"portforward";
         if (const auto stream = call->stream())
             new containers::AttachmentStream(std::move(*opened), stream, acceptsInput, this);
@@ -160,9 +159,7 @@ private:
         auto call = fromCallback<QCborMap>([&](auto done) {
             m_links.call(nodeId, api::kPodUsage.name, api::toMap(request), kUsageDeadlineMs, done);
         });
-        const auto reply = co_await call;
-        if (!reply)
-            co_return fail(reply.error());
+        QD_CO_TRY_ASSIGN(reply, co_await call);
         co_return api::fromCbor<Usages>(*reply);
     }
 

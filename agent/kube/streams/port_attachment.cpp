@@ -134,8 +134,7 @@ private:
 Result<LocalPods::AttachmentPtr> connectToPort(const QString &networkNamespace, quint16 port)
 {
     auto socket = socketIn(networkNamespace, port);
-    if (!socket)
-        return fail(socket.error());
+    QD_TRY(socket);
     const int enabled = 1;
     setsockopt(socket->get(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
     sockaddr_in address{};

@@ -60,13 +60,9 @@ private:
 
     Result<void> readLines(const QByteArray &bytes)
     {
-        const auto lines = m_reader.feed(bytes);
-        if (!lines)
-            return fail(lines.error());
+        QD_TRY_ASSIGN(lines, m_reader.feed(bytes));
         for (const QCborMap &fields : *lines) {
-            const auto line = api::fromCbor<api::ContainerOutput>(fields);
-            if (!line)
-                return fail(line.error());
+            QD_TRY_ASSIGN(line, api::fromCbor<api::ContainerOutput>(fields));
             if (!line->out.isEmpty())
                 Q_EMIT output(line->out, false);
             if (!line->err.isEmpty())

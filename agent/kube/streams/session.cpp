@@ -106,8 +106,7 @@ Task<> Session::attach(quint32 endpoint, api::PodStream target)
 {
     using containers::Attachment;
     auto opened = co_await m_opener(target);
-    if (!opened)
-        co_return fail(opened.error());
+    QD_CO_TRY(opened);
     Attachment *const attachment = opened->release();
     attachment->setParent(this);
     connect(

@@ -65,14 +65,11 @@ public:
         if (given.contains("config-file") || QFile::exists(file)) {
             const auto settings = parseFile(
                 file, [](const QByteArray &text) { return parseConfdSettings(text, kConfdFlags); });
-            if (!settings)
-                return fail(settings.error());
+            QD_TRY(settings);
             m_flags = *settings;
         }
         m_flags.insert(given);
-        const auto interval = m_flags.number("interval", 600, 1, 2'000'000);
-        if (!interval)
-            return fail(interval.error());
+        QD_TRY_ASSIGN(interval, m_flags.number("interval", 600, 1, 2'000'000));
         m_interval = std::chrono::seconds(*interval);
         return m_log
             .setLevel(m_flags.text(
@@ -143,8 +140,7 @@ private:
         paths.sort();
         for (const QString &path : std::as_const(paths)) {
             auto resource = parseFile(path, parseTemplateResource);
-            if (!resource)
-                return fail(resource.error());
+            QD_TRY(resource);
             const QString prefix = joinKeys(m_flags.text("prefix"), {});
             resource->prefix = prefix != u"/" ? prefix : joinKeys(resource->prefix, {});
             resource->source = QDir(root.filePath("templates")).filePath(resource->source);
@@ -167,8 +163,7 @@ private:
                 listing = EtcdKeys::Listing{environmentValues(key), true};
             if (listing && !listing->exists)
                 listing = fail(code::notFound, "100: Key not found (" + key + u')');
-            if (!listing)
-                co_return listing;
+            QD_CO_TRY(listing);
             if (!std::exchange(out.exists, true))
                 out.index = listing->index;
             for (auto each = listing->values.cbegin(); each != listing->values.cend(); ++each)

@@ -17,8 +17,7 @@ namespace {
 
 Result<toml::table> parseTomlTable(const QByteArray &text)
 {
-    if (const auto shallow = checkTomlNesting(text); !shallow)
-        return fail(shallow.error());
+    QD_TRY(checkTomlNesting(text));
     toml::parse_result parsed =
         toml::parse(std::string_view(text.constData(), size_t(text.size())));
     if (parsed)
@@ -74,9 +73,7 @@ resourceNumber(const Flags &values, const char *name, int base, uint highest)
 
 Result<TemplateResource> parseTemplateResource(const QByteArray &text)
 {
-    const auto document = parseTomlTable(text);
-    if (!document)
-        return fail(document.error());
+    QD_TRY_ASSIGN(document, parseTomlTable(text));
     const toml::table *const table = (*document)["template"].as_table();
     if (table == nullptr || document->size() != 1)
         return invalid("expected exactly one table, [template]");
@@ -85,8 +82,7 @@ Result<TemplateResource> parseTemplateResource(const QByteArray &text)
         {"src", "dest", "keys", "prefix", "uid", "gid", "owner", "group", "mode", "check_cmd",
          "reload_cmd"},
         "keys");
-    if (!values)
-        return fail(values.error());
+    QD_TRY(values);
     if (values->text("src").isEmpty())
         return invalid("empty src template");
     for (const char *required : {"dest", "keys"}) {
@@ -133,8 +129,7 @@ Result<Flags> parseConfdSettings(const QByteArray &text, const QList<Flag> &know
     const auto values = parseTomlTable(text).and_then([&](const toml::table &table) {
         return flattenTomlTable(table, flagOfKey.keys(), "nodes");
     });
-    if (!values)
-        return values;
+    QD_TRY(values);
     QStringList arguments;
     for (auto each = values->begin(); each != values->end(); ++each) {
         for (const QString &value : *each)

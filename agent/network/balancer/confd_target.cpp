@@ -51,9 +51,7 @@ TemplateFunctions machineFunctions()
 
 Result<QString> renderSource(const QString &path, const KeyValues &values)
 {
-    const auto text = readTextFile(path, kMaxTemplateBytes, LineEnds::Keep);
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, readTextFile(path, kMaxTemplateBytes, LineEnds::Keep));
     if (const int line = firstNonUtf8Line(*text))
         return invalid(QStringLiteral("%1: line %2 is not UTF-8").arg(path, QString::number(line)));
     TemplateFunctions functions = confdFunctions(values);
@@ -120,9 +118,7 @@ Result<void> syncTarget(
     const TemplateResource &resource, const KeyValues &values, const SyncOptions &options,
     const CommandLog &log)
 {
-    const auto rendered = renderSource(resource.source, values);
-    if (!rendered)
-        return fail(rendered.error());
+    QD_TRY_ASSIGN(rendered, renderSource(resource.source, values));
     const QString &path = resource.destination;
     const std::optional<TargetFile> current = readTarget(path);
     const TargetFile defaults = current.value_or(TargetFile());

@@ -71,9 +71,7 @@ Result<EtcdKeys> EtcdKeys::create(const Setup &setup)
                                .arg(each));
         out.m_endpoints.append(url);
     }
-    const auto tls = http::clientTls(setup.tls);
-    if (!tls)
-        return fail(tls.error());
+    QD_TRY_ASSIGN(tls, http::clientTls(setup.tls));
     out.m_tls = *tls;
     if (!setup.credentials.isEmpty())
         out.m_authorization =
@@ -119,16 +117,13 @@ Task<http::Response> EtcdKeys::send(QByteArray method, QString key, QByteArray q
 
 Task<EtcdKeys::Listing> EtcdKeys::list(QString key)
 {
-    const auto reply = co_await send("GET", key, "quorum=true&recursive=true");
-    if (!reply)
-        co_return fail(reply.error());
+    QD_CO_TRY_ASSIGN(reply, co_await send("GET", key, "quorum=true&recursive=true"));
     Listing out{{}, reply->status == 200, etcdIndexOf(*reply)};
     if (!out.exists) {
         const Error why = etcdRefusal(reply->status, reply->body);
         co_return why.code == code::notFound ? Result<Listing>(out) : fail(why);
     }
-    if (const auto shallow = checkJsonNesting(reply->body); !shallow)
-        co_return fail(shallow.error());
+    QD_CO_TRY(checkJsonNesting(reply->body));
     const QJsonValue node = QJsonDocument::fromJson(reply->body)["node"];
     if (!node.isObject())
         co_return fail(code::corrupt, "cannot decode etcd's response");

@@ -87,8 +87,7 @@ public:
              "http",
              {flags.text("etcdCertFile"), flags.text("etcdKeyFile"), flags.text("etcdCaFile")},
              user.isEmpty() ? user : user + u':' + flags.text("etcdPassword")});
-        if (!etcd)
-            return fail(etcd.error());
+        QD_TRY(etcd);
         m_etcd = std::move(*etcd);
         m_proxy.emplace(m_log, times[0], times[1]);
         m_server.emplace(

@@ -76,16 +76,13 @@ checkPosted(const ApiCollection &collection, const QJsonObject &object, const Ro
 Task<QJsonObject> postObject(
     EtcdKeys &etcd, QString prefix, ApiCollection collection, QByteArray body, RoutingTable table)
 {
-    const auto wrapper = decodeRouterObject(body);
-    if (!wrapper)
-        co_return fail(wrapper.error());
+    QD_CO_TRY_ASSIGN(wrapper, decodeRouterObject(body));
     const QJsonObject object = fieldOf(*wrapper, collection.type).toObject();
     const QString ttl = fieldOf(*wrapper, u"TTL").toVariant().toString();
     const auto ttlMs = checkPosted(collection, object, table).and_then([&] {
         return ttl.isEmpty() ? 0 : parseDurationMs(ttl);
     });
-    if (!ttlMs)
-        co_return fail(ttlMs.error());
+    QD_CO_TRY(ttlMs);
     const QString key =
         prefix + collection.directory + u'/' + fieldOf(object, u"Id").toString() + collection.leaf;
     const QByteArray value = compactJson(object);
@@ -102,9 +99,7 @@ Task<QJsonObject> serveRouterApi(EtcdKeys &etcd, QString prefix, ApiRequest requ
     const auto collection = collectionAt(request.path);
     if (!collection)
         co_return fail(code::notFound, "not found");
-    const auto listing = co_await etcd.list(prefix);
-    if (!listing)
-        co_return fail(listing.error());
+    QD_CO_TRY_ASSIGN(listing, co_await etcd.list(prefix));
     const KeyValues keys = withoutPrefix(listing->values, prefix);
     const RoutingTable table = buildRoutingTable(keys);
     const QMap<QString, QJsonObject> objects = storedObjects(*collection, keys);

@@ -34,8 +34,7 @@ Task<> Nftables::apply(QByteArray script)
     const QString program = os::findProgram(QStringLiteral("nft"));
     if (program.isEmpty())
         co_return fail(code::notFound, "nft was not found; install the package nftables");
-    if (const auto subscribed = subscribe(); !subscribed)
-        co_return subscribed;
+    QD_CO_TRY(subscribe());
 
     os::Command command{{program, "-f", "-"}, kNftTimeoutMs, std::move(script)};
     command.started = [this](int pid) { m_childPid = pid; };

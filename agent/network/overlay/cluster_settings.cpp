@@ -40,8 +40,7 @@ Task<> createKey(store::StoreClient &store, QString key, QByteArray value)
 Task<> createPodNetwork(store::StoreClient &store, QByteArray config)
 {
     const QString key = kDefaultPrefix + "/config";
-    if (const auto created = co_await createKey(store, key, config); !created)
-        co_return created;
+    QD_CO_TRY(co_await createKey(store, key, config));
     co_return co_await createKey(store, kAutostartKey, "true");
 }
 
@@ -158,8 +157,7 @@ Task<> ClusterSettings::enablePodNetwork(QString range)
     const auto config = chooseConfig(
         stored ? std::optional(stored->node.value) : std::nullopt, range,
         parseSubnet(serviceText).value_or(kDefaultServiceRange));
-    if (!config)
-        co_return fail(config.error());
+    QD_CO_TRY(config);
     co_return co_await createPodNetwork(m_store, *config);
 }
 

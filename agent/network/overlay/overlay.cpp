@@ -126,9 +126,7 @@ Result<void> Overlay::readOptions()
             return fail(content.error());
         text += content.value_or(QByteArray()) + '\n';
     }
-    const auto options = parseFlannelOptions(text);
-    if (!options)
-        return fail(options.error());
+    QD_TRY_ASSIGN(options, parseFlannelOptions(text));
     m_options = *options;
     m_hasOptions = true;
     return {};
@@ -188,17 +186,12 @@ Task<> Overlay::pass()
         co_return {};
     m_findings.warnings = m_options.warnings;
     if (!m_monitor) {
-        const auto alone = co_await m_host.checkNoFlanneld();
-        if (!alone)
-            co_return fail(alone.error());
+        QD_CO_TRY(co_await m_host.checkNoFlanneld());
         auto monitor = KernelMonitor::open([this] { noteKernelChange(); });
-        if (!monitor)
-            co_return fail(monitor.error());
+        QD_CO_TRY(monitor);
         m_monitor = std::move(*monitor);
     }
-    const auto uplink = co_await m_host.findUplink(m_options, m_setup.settings.nodeIp);
-    if (!uplink)
-        co_return fail(uplink.error());
+    QD_CO_TRY_ASSIGN(uplink, co_await m_host.findUplink(m_options, m_setup.settings.nodeIp));
 
     if (!m_registry->isLoaded()) {
         m_findings.waitingFor = m_assignment ? "Using the saved subnet until the store is available"
@@ -290,13 +283,10 @@ Task<> Overlay::applyAssignment(Plan plan)
     if (const QByteArray rules = firewallChanges({}, local); rules != m_firewallRules) {
         m_firewallRules.clear();
         const FirewallKeeper::Section section = [local] { return syncFirewall(local); };
-        if (const auto kept = co_await m_setup.firewall.keep(kOverlaySection, section); !kept)
-            co_return kept;
+        QD_CO_TRY(co_await m_setup.firewall.keep(kOverlaySection, section));
         m_firewallRules = rules;
     }
-    const auto report = co_await m_host.apply(plan, m_options.subnetFile);
-    if (!report)
-        co_return fail(report.error());
+    QD_CO_TRY_ASSIGN(report, co_await m_host.apply(plan, m_options.subnetFile));
     // Events of a new device were ignored until now, so look at it once more.
     if (m_monitor->setInterfaces(plan.uplink.index, report->dataPath.device))
         schedule(kKernelDelayMs);
@@ -313,9 +303,7 @@ Task<> Overlay::removeNetwork()
     if (m_assignment) {
         m_firewallRules.clear();
         ignore(co_await m_setup.firewall.forget(kOverlaySection));
-        const auto report = co_await m_host.remove(m_options.subnetFile);
-        if (!report)
-            co_return fail(report.error());
+        QD_CO_TRY_ASSIGN(report, co_await m_host.remove(m_options.subnetFile));
         m_assignment.reset();
         m_applied.reset();
         noteReport(*report);

@@ -40,8 +40,7 @@ Task<Reachability::Probes> Reachability::probeOthers()
 {
     const auto source =
         m_overlay.and_then([](const Overlay *overlay) { return overlay->probeSource(); });
-    if (!source)
-        co_return fail(source.error());
+    QD_CO_TRY(source);
     Probes probes;
     QList<Ipv4> addresses;
     QList<std::pair<qsizetype, QString>> sent; // the probe's index, and advice for a timeout
@@ -65,9 +64,7 @@ Task<Reachability::Probes> Reachability::probeOthers()
             {m_nodes.selfName(), member.name, false, 0,
              target ? QString() : target.error().text()});
     }
-    const auto results = co_await ping(*source, addresses);
-    if (!results)
-        co_return fail(results.error());
+    QD_CO_TRY_ASSIGN(results, co_await ping(*source, addresses));
     for (qsizetype i = 0; i < sent.size(); ++i) {
         api::NetworkProbe &probe = probes.items[sent.at(i).first];
         const Result<qint64> &result = results->at(i);

@@ -188,13 +188,10 @@ void Service::reportOff(const QString &message)
 
 Task<api::NetworkStatus> Service::status()
 {
-    const auto nodes = co_await m_rows.list();
-    if (!nodes)
-        co_return fail(nodes.error());
+    QD_CO_TRY_ASSIGN(nodes, co_await m_rows.list());
     const auto registry = std::make_unique<Registry>(m_setup.store, m_setup.clock, prefix(), [] {});
     const auto loaded = co_await registry->load(false);
-    if (!loaded)
-        co_return fail(loaded.error());
+    QD_CO_TRY(loaded);
     api::NetworkStatus status{
         QString::fromUtf8(registry->config().value_or(QByteArray()).left(kMaxValueBytes)),
         nodes->items, leaseRows(*registry, m_nodes), nodes->warnings};
@@ -214,8 +211,7 @@ Task<api::NetworkStatus> Service::enable(QString range)
 {
     if (!m_setup.settings.unavailable.isEmpty())
         co_return fail(code::unsupported, m_setup.settings.unavailable);
-    if (const auto enabled = co_await m_cluster.enablePodNetwork(std::move(range)); !enabled)
-        co_return fail(enabled.error());
+    QD_CO_TRY(co_await m_cluster.enablePodNetwork(std::move(range)));
     const QDeadlineTimer deadline(kEnableTimeout);
     const auto isStarting = [](const OverlayNode &node) {
         return node.state == OverlayNode::State::Waiting ||

@@ -59,9 +59,7 @@ Task<api::ProbePod> ProbePod::attach()
         co_return fail(code::unreachable, QStringLiteral("The node has no overlay subnet yet"));
     api::ProbePod pod;
     pod.hasOverlay = QFile::exists(layout.overlayRange());
-    const auto range = nativeruntime::nodeAddressRange(layout);
-    if (!range)
-        co_return fail(range.error());
+    QD_CO_TRY_ASSIGN(range, nativeruntime::nodeAddressRange(layout));
     Result<void> done = checkAllocations(layout, *range);
     if (done)
         done = co_await m_sandbox.create();
@@ -69,8 +67,7 @@ Task<api::ProbePod> ProbePod::attach()
         done = co_await m_sandbox.connect();
     if (done)
         done = listen();
-    if (!done)
-        co_return fail(done.error());
+    QD_CO_TRY(done);
     pod.id = m_id;
     pod.address = m_sandbox.address();
     pod.port = kEchoPort;

@@ -113,12 +113,9 @@ Task<> connectFromNode(QString host, quint16 port)
 
 Task<> connectSocket(FileDescriptor tcp, Ipv4 address, quint16 port)
 {
-    if (const auto started = startConnecting(tcp.get(), address, port); !started)
-        co_return started;
+    QD_CO_TRY(startConnecting(tcp.get(), address, port));
     const QDeadlineTimer deadline(api::kProbeTimeoutMs);
-    const auto writable = co_await waitForSocket(tcp.get(), QSocketNotifier::Write, deadline);
-    if (!writable)
-        co_return writable;
+    QD_CO_TRY(co_await waitForSocket(tcp.get(), QSocketNotifier::Write, deadline));
     int error = 0;
     socklen_t size = sizeof error;
     if (getsockopt(tcp.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0)
@@ -130,8 +127,7 @@ Task<> connectSocket(FileDescriptor tcp, Ipv4 address, quint16 port)
 
 Task<int> measureEcho(FileDescriptor udp, Ipv4 address, quint16 port, QByteArray id, int mtu)
 {
-    if (const auto started = startConnecting(udp.get(), address, port); !started)
-        co_return fail(started.error());
+    QD_CO_TRY(startConnecting(udp.get(), address, port));
     forbidFragments(udp.get());
     const auto requestOf = [&id](int packetBytes) {
         return ('?' + id).leftJustified(packetBytes - kIpAndUdpHeaderBytes, '.');
@@ -175,8 +171,7 @@ void answerEchoes(int udp, const QByteArray &id)
 Task<> queryDns(FileDescriptor udp, Ipv4 server, quint16 port, Ipv4 expected)
 {
     constexpr qsizetype kHeaderBytes = 12;
-    if (const auto started = startConnecting(udp.get(), server, port); !started)
-        co_return started;
+    QD_CO_TRY(startConnecting(udp.get(), server, port));
     // RFC 1035: one recursive question of type A and class IN.
     const QByteArray id = SystemRandom::bytes(2);
     QByteArray query = id + QByteArray::fromHex("0100 0001 0000 0000 0000");
@@ -190,9 +185,7 @@ Task<> queryDns(FileDescriptor udp, Ipv4 server, quint16 port, Ipv4 expected)
         return response.size() >= kHeaderBytes && response.startsWith(id);
     };
     const QByteArrayList requests{query};
-    const auto exchanged = co_await exchangeDatagrams(udp.get(), requests, isAnswer);
-    if (!exchanged)
-        co_return exchanged;
+    QD_CO_TRY(co_await exchangeDatagrams(udp.get(), requests, isAnswer));
     if (const int responseCode = answer.at(3) & 0xf; responseCode != 0)
         co_return fail(code::notFound, QStringLiteral("DNS response code %1").arg(responseCode));
     QByteArray record = QByteArray::fromHex("0004 00000000"); // the length and data of an A record

@@ -141,25 +141,21 @@ private:
         } else {
             inspection.pod.unavailable = m_settings.unavailable;
         }
-        const auto disk = co_await measured;
-        if (!disk)
-            co_return fail(disk.error());
+        QD_CO_TRY_ASSIGN(disk, co_await measured);
         inspection.disk = *disk;
         co_return inspection;
     }
 
     Result<Task<int>> prepareProbe(const QString &podId, const api::ProbeTarget &target) const
     {
-        if (const auto valid = checkTarget(target); !valid)
-            return fail(valid.error());
+        QD_TRY(checkTarget(target));
         if (target.kind == u"port")
             return runProbe(target, FileDescriptor(), 0);
         const auto pod = m_pods.find(podId);
         if (pod == m_pods.end())
             return fail(code::conflict, QStringLiteral("The probe pod is unknown or has expired"));
         auto socket = pod->second->openSocket(target.kind == u"tcp" ? SOCK_STREAM : SOCK_DGRAM);
-        if (!socket)
-            return fail(socket.error());
+        QD_TRY(socket);
         return runProbe(target, std::move(*socket), pod->second->mtu());
     }
 
@@ -172,8 +168,7 @@ private:
         std::vector<Task<int>> probes;
         for (const api::ProbeTarget &target : std::as_const(request.targets)) {
             auto prepared = prepareProbe(request.id, target);
-            if (!prepared)
-                co_return fail(prepared.error());
+            QD_CO_TRY(prepared);
             probes.push_back(std::move(*prepared));
         }
         auto all = runAll(std::move(probes));

@@ -97,8 +97,7 @@ std::optional<api::NodeHealth> NodeChecks::report() const
 
 Task<Problems> NodeChecks::checkUsage()
 {
-    if (const auto read = co_await m_usage.refresh(); !read)
-        co_return fail(read.error());
+    QD_CO_TRY(co_await m_usage.refresh());
     const NodeUsage usage = m_usage.rows().value(m_self.node);
     if (usage.diskCapacityBytes <= 0 ||
         m_setup.kubernetes.nowMs() - usage.time.toMSecsSinceEpoch() > kMaxSampleAgeMs)
@@ -108,8 +107,7 @@ Task<Problems> NodeChecks::checkUsage()
 
 Task<Problems> NodeChecks::checkUpdate()
 {
-    if (const auto read = co_await m_update.refresh(); !read)
-        co_return fail(read.error());
+    QD_CO_TRY(co_await m_update.refresh());
     co_return updateProblems(m_update.rows().value(m_self.node));
 }
 
@@ -146,9 +144,7 @@ Task<QString> NodeChecks::whyFailed(QString path)
 {
     auto asking =
         fromCallback<QVariantMap>([&](const auto &done) { m_engine.properties(path, {}, done); });
-    const auto properties = co_await asking;
-    if (!properties)
-        co_return fail(properties.error());
+    QD_CO_TRY_ASSIGN(properties, co_await asking);
     const QString result = properties->value(QStringLiteral("Result")).toString();
     const int status = properties->value(QStringLiteral("ExecMainStatus")).toInt();
     if (status != 0 && result == u"exit-code")
@@ -188,8 +184,7 @@ Task<Problems> NodeChecks::checkNetworkStatus()
 
 Task<Problems> NodeChecks::checkOverlay()
 {
-    if (const auto read = co_await m_overlay.refresh(); !read)
-        co_return fail(read.error());
+    QD_CO_TRY(co_await m_overlay.refresh());
     const OverlayNode overlay = m_overlay.rows().value(m_self.node);
     const control::WorkloadSettings &settings = m_setup.agent.workloads;
     m_network.needsPodNetwork = settings.unavailable.isEmpty() && settings.overlay != u"off";
@@ -208,15 +203,13 @@ Task<Problems> NodeChecks::checkOverlay()
     if (overlay.backend == network::backendName(network::Backend::Alloc)) // it forwards nothing
         co_return problems;
     auto probing = probeOverlay(overlay);
-    if (const auto probed = co_await probing; !probed)
-        co_return fail(probed.error());
+    QD_CO_TRY(co_await probing);
     co_return problems;
 }
 
 Task<> NodeChecks::probeOverlay(OverlayNode overlay)
 {
-    if (const auto read = co_await m_leases.refresh(); !read)
-        co_return read;
+    QD_CO_TRY(co_await m_leases.refresh());
     const auto addressOf = [](const QString &subnet) {
         return network::parseSubnet(subnet).value_or(network::Subnet()).address;
     };
@@ -228,8 +221,7 @@ Task<> NodeChecks::probeOverlay(OverlayNode overlay)
     const auto results = co_await pinging;
     m_network.unreachable.clear();
     m_network.probeError.clear();
-    if (!results)
-        co_return fail(results.error());
+    QD_CO_TRY(results);
     for (qsizetype i = 0; i < subnets.size(); ++i) {
         if (results->at(i))
             continue;

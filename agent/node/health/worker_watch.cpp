@@ -99,9 +99,7 @@ Task<> WorkerWatch::confirm(QString worker)
     const auto isInDoubt = [this, worker] {
         return m_liveness.isSuspect(worker) && !m_liveness.isOutage(m_agent.clock.monotonicMs());
     };
-    const auto presence = co_await m_silent.readPresence(worker);
-    if (!presence)
-        co_return fail(presence.error());
+    QD_CO_TRY_ASSIGN(presence, co_await m_silent.readPresence(worker));
     if (!presence->has_value() || !isInDoubt())
         co_return {};
     const auto isAlive = co_await responds(worker);

@@ -32,9 +32,7 @@ constexpr std::chrono::seconds kPodNetworkNotice(5);
 
 Result<QString> runChecked(const QStringList &command, int timeoutMs = kCommandTimeoutMs)
 {
-    const auto finished = os::runBlocking({command, timeoutMs});
-    if (!finished)
-        return fail(finished.error());
+    QD_TRY_ASSIGN(finished, os::runBlocking({command, timeoutMs}));
     if (finished->exitCode != 0)
         return fail(code::io, QString::fromUtf8(finished->errors).trimmed());
     return QString::fromUtf8(finished->output);
@@ -85,9 +83,7 @@ Task<> checkMembership(node::Config config)
             "reach each other on TCP ports 2380 and 7443");
     if (node::isWorkerFolder(config.paths))
         co_return {};
-    const auto nodes = co_await listNodes(config);
-    if (!nodes)
-        co_return fail(nodes.error());
+    QD_CO_TRY_ASSIGN(nodes, co_await listNodes(config));
     const auto self = std::ranges::find(*nodes, config.machineId, &Node::id);
     if (self == nodes->end() || self->state != Node::State::Ready || !self->isVoter())
         co_return fail(code::unreachable, "the node has not become a ready voter");
@@ -184,9 +180,7 @@ Task<QString> pairRoot(node::Config config)
             name += u'-' + clusterId.left(8);
     }
     const api::TokenRequest request{"console", "admin"};
-    const auto token = co_await node::requestToken(config, request);
-    if (!token)
-        co_return token;
+    QD_CO_TRY_ASSIGN(token, co_await node::requestToken(config, request));
     // Every local user can read a command line, but not an environment.
     qputenv("QD_PAIRING_TOKEN", token->toLatin1());
     const QStringList piped{"sh", "-c", R"(echo "$QD_PAIRING_TOKEN" | "$@")", "sh"};
@@ -204,9 +198,7 @@ Task<QString> makeJoinCommand(node::Config config, api::TokenRequest request)
     const bool asWorker = request.kind == u"worker";
     if (!asWorker)
         request.reusable = true;
-    const auto token = co_await node::requestToken(config, request);
-    if (!token)
-        co_return token;
+    QD_CO_TRY_ASSIGN(token, co_await node::requestToken(config, request));
     const auto nodes = co_await listNodes(config);
     const auto identity = node::loadIdentity(config.paths);
     if (!nodes || !identity)
@@ -217,9 +209,7 @@ Task<QString> makeJoinCommand(node::Config config, api::TokenRequest request)
         if (!voter.worker && voter.id != identity->self.machineId)
             invitation.peers << controlAddressOf(voter.address, identity->self.controlPort);
     }
-    const auto ranges = co_await readClusterRanges(config);
-    if (!ranges)
-        co_return fail(ranges.error());
+    QD_CO_TRY_ASSIGN(ranges, co_await readClusterRanges(config));
     invitation.ranges = *ranges;
     co_return invitation.joinCommand(asWorker);
 }

@@ -14,9 +14,7 @@ Result<Invitation> Invitation::parse(const QString &text)
     if (text.size() > kMaxInvitationChars)
         return invalid(
             QStringLiteral("the token is longer than %1 characters").arg(kMaxInvitationChars));
-    const auto token = security::JoinToken::parse(text.section(u'@', 0, 0));
-    if (!token)
-        return fail(token.error());
+    QD_TRY_ASSIGN(token, security::JoinToken::parse(text.section(u'@', 0, 0)));
     Invitation invitation{token->text(), {}};
     if (!text.contains(u'@'))
         return invitation;

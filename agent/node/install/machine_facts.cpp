@@ -130,9 +130,7 @@ QList<Port> probePorts(const node::Config &config, const QString &address, bool 
 Result<QString> findAddress(const QString &peer)
 {
     if (!peer.isEmpty()) {
-        const auto target = parseHostPort(peer, 0);
-        if (!target)
-            return fail(target.error());
+        QD_TRY_ASSIGN(target, parseHostPort(peer, 0));
         const QHostAddress ip(target->host);
         for (const QHostAddress &candidate :
              ip.isNull() ? QHostInfo::fromName(target->host).addresses() : QList{ip}) {

@@ -77,9 +77,7 @@ Result<void> runChecks(
     const QList<network::Subnet> &ranges = {})
 {
     MachineFacts facts = gatherFacts(config, address, asWorker);
-    const auto used = network::readUsedRanges();
-    if (!used)
-        return fail(used.error());
+    QD_TRY_ASSIGN(used, network::readUsedRanges());
     for (const network::Subnet &range : ranges) {
         if (const QString use = network::findConflict(range, *used);
             config.containers && !use.isEmpty())
@@ -220,24 +218,17 @@ Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWor
 
 Task<> initAndStart(node::Config config, StartOptions options, CreateCluster create)
 {
-    if (const auto installed = requireInstalledSystem(); !installed)
-        co_return installed;
+    QD_CO_TRY(requireInstalledSystem());
     if (const auto existing = findExistingNode(config.paths)) {
-        if (const auto resumed = resume(*existing, existing->isFounder); !resumed)
-            co_return resumed;
+        QD_CO_TRY(resume(*existing, existing->isFounder));
     } else {
-        const auto address = config.address.isEmpty() ? findAddress({}) : config.address;
-        if (!address)
-            co_return fail(address.error());
+        QD_CO_TRY_ASSIGN(address, config.address.isEmpty() ? findAddress({}) : config.address);
         config.address = *address;
         const auto checked =
             options.skipsChecks ? Result<void>() : runChecks(config, *address, false);
         const auto ranges = checked.and_then([&config] { return node::chooseRanges(config); });
-        if (!ranges)
-            co_return fail(ranges.error());
-        const auto made = co_await create(config);
-        if (!made)
-            co_return fail(made.error());
+        QD_CO_TRY(ranges);
+        QD_CO_TRY_ASSIGN(made, co_await create(config));
         report(QStringLiteral(
                    "Created the cluster \"%1\" on %2 (%3). Pod range: %4. Service range: %5.")
                    .arg(
@@ -245,8 +236,7 @@ Task<> initAndStart(node::Config config, StartOptions options, CreateCluster cre
                        ranges->pods ? ranges->pods->text() : "none", ranges->services.text()));
     }
     config.address.clear(); // the node's identity has it
-    if (const auto active = co_await activate(config, options); !active)
-        co_return active;
+    QD_CO_TRY(co_await activate(config, options));
     const api::TokenRequest voterToken{"node", {}};
     const api::TokenRequest workerToken{"worker", {}, kFirstTokenSeconds, "init"};
     const auto voters = co_await makeJoinCommand(config, voterToken);
@@ -263,27 +253,20 @@ Task<> initAndStart(node::Config config, StartOptions options, CreateCluster cre
 
 Task<> joinAndStart(node::Config config, StartOptions options, Invitation invitation, bool asWorker)
 {
-    if (const auto installed = requireInstalledSystem(); !installed)
-        co_return installed;
+    QD_CO_TRY(requireInstalledSystem());
     if (const auto existing = findExistingNode(config.paths)) {
-        if (const auto resumed = resume(*existing, isTokenOf(*existing, invitation.token));
-            !resumed)
-            co_return resumed;
+        QD_CO_TRY(resume(*existing, isTokenOf(*existing, invitation.token)));
     } else {
         const auto address =
             config.address.isEmpty() ? findAddress(invitation.peers.value(0)) : config.address;
-        if (!address)
-            co_return fail(address.error());
+        QD_CO_TRY(address);
         if (!asWorker) // a worker follows its address when it changes
             config.address = *address;
         const auto checked = options.skipsChecks
                                  ? Result<void>()
                                  : runChecks(config, *address, asWorker, invitation.ranges);
-        if (!checked)
-            co_return checked;
-        const auto cluster = co_await joinCluster(config, invitation, asWorker);
-        if (!cluster)
-            co_return fail(cluster.error());
+        QD_CO_TRY(checked);
+        QD_CO_TRY_ASSIGN(cluster, co_await joinCluster(config, invitation, asWorker));
         report(QStringLiteral("%1 (%2) joined the cluster \"%3\" as a %4.")
                    .arg(config.name, *address, *cluster, asWorker ? "worker" : "voter"));
     }

@@ -54,8 +54,7 @@ Task<> Service::sampleForever()
         const qint64 sampledMs = m_clock.monotonicMs();
         const CounterSource source{{}, m_stateDirectory, m_recorder.areWorkloadsDue(slot)};
         auto counters = co_await inWorker(m_worker, readKernelCounters, source);
-        if (!counters)
-            co_return fail(counters.error());
+        QD_CO_TRY(counters);
         // Such a node shares the host's interfaces, so their traffic is not its own.
         if (m_isOnLoopback && !counters->gauges.sharedHost.isEmpty())
             counters->receivedBytes = counters->sentBytes = -1;

@@ -23,21 +23,16 @@ constexpr int kJoinRetryMs = 1'000;
 
 Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QString peer)
 {
-    const auto voter = parseHostPort(peer, rpc::kControlPort);
-    if (!voter)
-        co_return fail(voter.error());
+    QD_CO_TRY_ASSIGN(voter, parseHostPort(peer, rpc::kControlPort));
     // Deleted later, because the task resumes inside its callbacks.
     const QScopedPointer<rpc::JoinClient, QScopedPointerDeleteLater> client(
         new rpc::JoinClient(token));
     auto connecting = fromCallback<QSslCertificate>(
         [&](const auto &done) { client->connectTo(voter->host, voter->port, done); });
-    if (const auto connected = co_await connecting; !connected)
-        co_return fail(connected.error());
+    QD_CO_TRY(co_await connecting);
     if (config.address.isEmpty())
         config.address = client->localAddress();
-    const auto request = makeWorkerRequest(config);
-    if (!request)
-        co_return fail(request.error());
+    QD_CO_TRY_ASSIGN(request, makeWorkerRequest(config));
     auto asking = fromCallback<QCborMap>(
         [&](const auto &done) { client->ask(api::kWorkerJoin.name, api::toMap(*request), done); });
     const auto answer = co_await asking;
@@ -48,8 +43,7 @@ Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QStri
                 "The agent at %1 is too old to support workers. Upgrade all voters first.")
                 .arg(peer));
     const auto reply = answer ? api::fromCbor<api::WorkerJoinReply>(*answer) : fail(answer.error());
-    if (!reply)
-        co_return fail(reply.error());
+    QD_CO_TRY(reply);
     co_return saveJoinedWorker(config.paths, *request, *reply);
 }
 
@@ -65,9 +59,7 @@ bool isWorkerFolder(const NodePaths &paths)
 
 Result<WorkerIdentity> loadWorkerIdentity(const NodePaths &paths)
 {
-    const auto bytes = readFileBytes(paths.workerIdentity(), kMaxConfigFileBytes);
-    if (!bytes)
-        return fail(bytes.error());
+    QD_TRY_ASSIGN(bytes, readFileBytes(paths.workerIdentity(), kMaxConfigFileBytes));
     const QJsonObject json = QJsonDocument::fromJson(*bytes).object();
     auto identity = api::fromCbor<WorkerIdentity>(QCborMap::fromJsonObject(json));
     if (!identity || identity->version != WorkerIdentity().version ||
@@ -104,15 +96,12 @@ Result<void> discardVoterState(const NodePaths &paths)
 
 Result<api::WorkerJoinRequest> makeWorkerRequest(const Config &config)
 {
-    const auto self = thisMachine(config);
-    if (!self)
-        return fail(self.error());
+    QD_TRY_ASSIGN(self, thisMachine(config));
     const auto csr =
         security::PkiFolder(config.paths.worker()).ensureNodeKey().and_then([&](const auto &key) {
             return security::makeRequest(key, self->name);
         });
-    if (!csr)
-        return fail(csr.error());
+    QD_TRY(csr);
     const QHostAddress ip(self->address);
     return api::WorkerJoinRequest{
         {},
@@ -156,13 +145,10 @@ QString localAddressTowards(const QString &ip)
 Task<WorkerIdentity>
 joinAsWorker(Config config, QString token, QStringList peers, QDeadlineTimer patience)
 {
-    const auto parsed = security::JoinToken::parse(token);
-    if (!parsed)
-        co_return fail(parsed.error());
+    QD_CO_TRY_ASSIGN(parsed, security::JoinToken::parse(token));
     if (peers.isEmpty())
         co_return fail(code::badInput, QStringLiteral("a worker needs the address of a voter"));
-    if (const auto claimed = claimStateFolder(config.paths); !claimed)
-        co_return fail(claimed.error());
+    QD_CO_TRY(claimStateFolder(config.paths));
     QString lastFailure;
     for (qsizetype attempt = 1;; ++attempt) {
         const QString &peer = peers.at((attempt - 1) % peers.size());

@@ -74,9 +74,7 @@ void VoterLink::dialNext()
     target.tls = security::clientTls(m_credentials, security::alpnControl);
     target.client = QStringLiteral("worker ") + m_machineId;
     target.verify = [credentials = m_credentials](const QSslSocket &socket) -> Result<void> {
-        const auto server = security::verifyServer(socket.peerCertificateChain(), credentials);
-        if (!server)
-            return fail(server.error());
+        QD_TRY_ASSIGN(server, security::verifyServer(socket.peerCertificateChain(), credentials));
         if (server->kind != security::Identity::Kind::Node)
             return fail(code::denied, QStringLiteral("The agent at that address is not a voter"));
         return {};

@@ -12,9 +12,7 @@ Task<> editWithRetries(StoreClient *store, QString key, KeyEdit edit, EditOption
         if (!isOkOrKeyNotFound(read))
             co_return fail(read.error());
         const auto stored = read.map([](const Event &event) { return event.node.value; });
-        const auto value = edit(stored);
-        if (!value)
-            co_return fail(value.error());
+        QD_CO_TRY_ASSIGN(value, edit(stored));
         if (*value == stored.value_or(QByteArray()))
             co_return {};
         const WriteRequest request =

@@ -177,33 +177,25 @@ Result<void> Replica::proposeV3(quint64 id, const QByteArray &bytes)
     const auto request = kv::decodeRequest(bytes);
     if (!request)
         return fail(code::limit, request.error().text());
-    if (auto supported = findV3Support(0); !supported)
-        return supported;
+    QD_TRY(findV3Support(0));
     const bool grows = kv::effectOf(*request) == kv::Effect::Growth;
     if (auto room = findRoom(); !room) {
         if (grows)
             return room;
-        if (auto little = findRoomToDelete(); !little)
-            return little;
+        QD_TRY(findRoomToDelete());
         m_time.stand(m_world.clock.monotonicMs());
     }
-    if (auto quota = grows ? findQuota(keyQuota()) : Result<void>(); !quota)
-        return quota;
+    QD_TRY(grows ? findQuota(keyQuota()) : Result<void>());
     if (grows && isV3Full())
         return fail(code::noSpace, QStringLiteral("store full: ") + v3QuotaMessage());
-    if (auto space = findLogSpace(bytes.size()); !space)
-        return space;
-    const auto puts = admitV3(*request);
-    if (!puts)
-        return fail(puts.error());
+    QD_TRY(findLogSpace(bytes.size()));
+    QD_TRY_ASSIGN(puts, admitV3(*request));
     Command command;
     command.type = CommandType::V3;
     command.requestId = id;
     command.clockUs = leaderClockUs();
     command.v3 = bytes;
-    const auto index = m_raft->propose(encodeCommand(command));
-    if (!index)
-        return fail(index.error());
+    QD_TRY_ASSIGN(index, m_raft->propose(encodeCommand(command)));
     m_v3Puts[*index] = *puts;
     m_commits.proposed(*index, m_world.clock.wallUs());
     ++m_proposals;

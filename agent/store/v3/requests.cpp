@@ -85,8 +85,7 @@ Result<void> checkMessage(const TxnRequest &txn, size_t maxOperations = kMaxTxnO
     if (count > maxOperations)
         return etcdError("too many operations in txn request");
     for (const Compare &compare : txn.compare) {
-        if (auto checked = checkMessage(compare); !checked)
-            return checked;
+        QD_TRY(checkMessage(compare));
     }
     for (const auto *branch : {&txn.success, &txn.failure}) {
         for (const RequestOp &op : *branch) {
@@ -96,8 +95,7 @@ Result<void> checkMessage(const TxnRequest &txn, size_t maxOperations = kMaxTxnO
                            : op.put         ? checkMessage(*op.put)
                            : op.deleteRange ? checkMessage(*op.deleteRange)
                                             : checkMessage(*op.txn, maxOperations - count);
-            if (!checked)
-                return checked;
+            QD_TRY(checked);
         }
         if (hasDuplicateKey(*branch))
             return etcdError("duplicate key given in txn request");
@@ -135,8 +133,7 @@ Result<Request> decodeAlternative(size_t type, QByteArrayView bytes)
             return decodeAlternative<Index + 1>(type, bytes);
         auto message =
             decode<std::variant_alternative_t<Index, Request>>(bytes, kMaxRequestElements);
-        if (!message)
-            return fail(message.error());
+        QD_TRY(message);
         return Request(std::move(*message));
     }
 }
@@ -180,8 +177,7 @@ Result<Request> decodeRequest(QByteArrayView bytes)
     if (bytes.isEmpty())
         return fail(code::badInput, QStringLiteral("The v3 request is empty"));
     auto request = decodeAlternative(quint8(bytes.front()), bytes.sliced(1));
-    if (const auto valid = request ? validate(*request) : Result<void>(); !valid)
-        return fail(valid.error());
+    QD_TRY(request ? validate(*request) : Result<void>());
     return request;
 }
 

@@ -114,8 +114,7 @@ Result<void> Transaction::check(const TxnRequest &request)
                        : op.put ? check(*op.put)
                        : op.txn ? check(*op.txn)
                                 : Result<void>();
-        if (!checked)
-            return checked;
+        QD_TRY(checked);
         // Also without m_wantsResponse: every member must reach the same decision.
         reserveResponse(op);
         if (m_responseBytes > kMaxTxnResponseBytes)

@@ -85,8 +85,7 @@ struct JsonReader {
             if (elementsLeft < 0)
                 return fail(code::limit, QStringLiteral("the message has too many elements"));
             for (const auto &value : values) {
-                if (auto done = readValue(field, value, field.add(message), depth); !done)
-                    return done;
+                QD_TRY(readValue(field, value, field.add(message), depth));
             }
         }
         return {};
@@ -147,8 +146,7 @@ void toJson(const Schema &schema, const void *message, QByteArray &out)
 
 Result<void> fromJson(const Schema &schema, QByteArrayView text, void *message)
 {
-    if (auto checked = checkJsonNesting(text); !checked)
-        return checked;
+    QD_TRY(checkJsonNesting(text));
     QD_TRY_ASSIGN(document, parseJsonDocument(text.toByteArray()));
     if (!document->isObject())
         return fail(code::badInput, QStringLiteral("invalid JSON: expected an object"));

@@ -54,8 +54,7 @@ Result<void> AgentJournalSockets::open(const QString &directory)
     if (!QDir().mkpath(directory) ||
         !QFile::setPermissions(directory, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner))
         return fail(code::io, QStringLiteral("cannot create %1").arg(directory));
-    if (auto opened = m_sockets.open(directory, {}); !opened)
-        return opened;
+    QD_TRY(m_sockets.open(directory, {}));
     return m_calls.listen(directory + QStringLiteral("/io.systemd.journal"));
 }
 

@@ -68,8 +68,7 @@ Result<void> CgroupVisit::enter(const QString &service)
         // Once controllers are enabled for the units, the service's processes are in a leaf.
         const QString target = QDir::cleanPath(origin + QStringLiteral("/../") + service);
         const QString leaf = target + QStringLiteral("/init.scope");
-        if (auto moved = moveIntoCgroup(QFile::exists(leaf) ? leaf : target); !moved)
-            return moved;
+        QD_TRY(moveIntoCgroup(QFile::exists(leaf) ? leaf : target));
         m_origins.append(origin);
     }
     return {};
@@ -78,8 +77,7 @@ Result<void> CgroupVisit::enter(const QString &service)
 Result<void> CgroupVisit::leave()
 {
     for (const QString &origin : std::exchange(m_origins, {})) {
-        if (auto moved = moveIntoCgroup(origin); !moved)
-            return moved;
+        QD_TRY(moveIntoCgroup(origin));
     }
     return {};
 }

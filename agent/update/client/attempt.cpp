@@ -36,9 +36,7 @@ Result<void> checkFileHash(
     hash.addData(header);
     const qint64 size = offer.sizeBytes - kHeaderBytes;
     for (qint64 offset = 0; offset < size; offset += kMaxPieceBytes) {
-        const auto bytes = disk.readImage(slot, offset, std::min(kMaxPieceBytes, size - offset));
-        if (!bytes)
-            return fail(bytes.error());
+        QD_TRY_ASSIGN(bytes, disk.readImage(slot, offset, std::min(kMaxPieceBytes, size - offset)));
         hash.addData(*bytes);
     }
     if (hash.result() != offer.sha256)
@@ -180,17 +178,13 @@ Task<> UpdateEngine::sendReport(Source &source)
 
 Task<omaha::Response> UpdateEngine::query(Source &source)
 {
-    const auto reported = co_await sendReport(source);
-    if (!reported)
-        co_return fail(reported.error());
+    QD_CO_TRY(co_await sendReport(source));
     omaha::Event event{omaha::kEventUpdateComplete, omaha::kResultSuccessReboot, 0, {}, {}};
     event = m_status.record.report.value_or(event);
     omaha::Request request = newRequest();
     request.hasPing = request.hasUpdateCheck = true;
     request.events = {event};
-    const auto response = co_await source.exchange(request);
-    if (!response)
-        co_return response;
+    QD_CO_TRY_ASSIGN(response, co_await source.exchange(request));
     const QString status =
         response->appStatus == u"ok" ? response->checkStatus : response->appStatus;
     if (status != u"noupdate" && !(status == u"ok" && response->update)) {
@@ -279,15 +273,12 @@ Task<> UpdateEngine::install(Source &source, omaha::Update offer)
     ignore(co_await sendEvent(source, started));
 
     Download download(source, offer, m_setup.settings);
-    const auto header = co_await download.readHeader();
-    if (!header)
-        co_return fail(header.error());
+    QD_CO_TRY_ASSIGN(header, co_await download.readHeader());
     const auto manifest =
         co_await inWorker(m_worker, verifyWithKeys, *header, m_setup.boot.keyDirectories);
     auto done = manifest.and_then(
         [&](const Manifest &verified) { return checkManifest(m_status, offer, verified); });
-    if (!done)
-        co_return done;
+    QD_CO_TRY(done);
 
     Record::Target target;
     target.version = offer.version;
@@ -298,8 +289,7 @@ Task<> UpdateEngine::install(Source &source, omaha::Update offer)
         done = co_await clearSlot(target);
         if (done)
             done = co_await copyImage(source, download, slot);
-        if (!done)
-            co_return done;
+        QD_CO_TRY(done);
         const omaha::Event finished = progressEvent(omaha::kEventDownloadFinished);
         ignore(co_await sendEvent(source, finished));
         done = co_await finalize(offer, slot, *header);
@@ -334,9 +324,7 @@ Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
     if (synced > 0)
         qCInfo(lcUpdateEngine) << "Resuming at byte" << synced;
     for (qint64 offset = synced; offset < size;) {
-        const auto bytes = co_await download.read(kHeaderBytes + offset, size - offset);
-        if (!bytes)
-            co_return fail(bytes.error());
+        QD_CO_TRY_ASSIGN(bytes, co_await download.read(kHeaderBytes + offset, size - offset));
         auto done =
             co_await inWorker(m_worker, &SystemDisk::writeImage, m_disk, slot, offset, *bytes);
         offset += bytes->size();
@@ -347,8 +335,7 @@ Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
                 done = co_await save();
             }
         }
-        if (!done)
-            co_return done;
+        QD_CO_TRY(done);
         const bool isNewPercent = (kHeaderBytes + offset - m_status.doneBytes) * 100 >= size;
         if (isNewPercent || offset == size || m_status.phase != Phase::Downloading) {
             m_status.doneBytes = kHeaderBytes + offset;

@@ -231,9 +231,7 @@ Task<QByteArray> Download::readHeader()
 {
     QByteArray header;
     while (header.size() < kHeaderBytes) {
-        const auto bytes = co_await read(header.size(), kHeaderBytes - header.size());
-        if (!bytes)
-            co_return fail(bytes.error());
+        QD_CO_TRY_ASSIGN(bytes, co_await read(header.size(), kHeaderBytes - header.size()));
         header += *bytes;
     }
     co_return header;

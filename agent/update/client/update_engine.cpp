@@ -279,8 +279,7 @@ void UpdateEngine::setPhase(Phase phase)
 
 Result<qint64> UpdateEngine::startCheck()
 {
-    if (const auto allowed = mayCheck(m_status, settings()); !allowed)
-        return fail(allowed.error());
+    QD_TRY(mayCheck(m_status, settings()));
     if (m_status.isInstalling())
         return m_attempts;
     m_isRequested = true;
@@ -291,9 +290,7 @@ Result<qint64> UpdateEngine::startCheck()
 Task<> UpdateEngine::check()
 {
     ignore(co_await refresh());
-    const auto number = startCheck();
-    if (!number)
-        co_return fail(number.error());
+    QD_CO_TRY_ASSIGN(number, startCheck());
     auto answered = waitUntil(this, &UpdateEngine::changed, [this, number = *number] {
         return finishedAttempts() >= number || m_status.isInstalling() ||
                !mayCheck(m_status, settings());

@@ -28,9 +28,7 @@ Result<BootRecord> loadBootRecord(const QString &runDirectory)
     BootRecord record;
     if (!QFile::exists(path))
         return record;
-    const auto text = readTextFile(path, kMaxBootRecordBytes);
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, readTextFile(path, kMaxBootRecordBytes));
     QMap<QString, QString> values;
     for (const QString &line : QString::fromUtf8(*text).split(u'\n'))
         values.insert(line.section(u'=', 0, 0), line.section(u'=', 1));

@@ -32,9 +32,7 @@ Result<FileDescriptor> openDisk(const QString &disk, int flags)
 
 Result<void> writeDisk(const QString &disk, qint64 offset, QByteArrayView bytes)
 {
-    const auto file = openDisk(disk, O_WRONLY);
-    if (!file)
-        return fail(file.error());
+    QD_TRY_ASSIGN(file, openDisk(disk, O_WRONLY));
     for (qint64 done = 0; done < bytes.size();) {
         const ssize_t count =
             pwrite(file->get(), bytes.data() + done, size_t(bytes.size() - done), offset + done);
@@ -47,9 +45,7 @@ Result<void> writeDisk(const QString &disk, qint64 offset, QByteArrayView bytes)
 
 Result<QByteArray> readDisk(const QString &disk, qint64 offset, qint64 size)
 {
-    const auto file = openDisk(disk, O_RDONLY);
-    if (!file)
-        return fail(file.error());
+    QD_TRY_ASSIGN(file, openDisk(disk, O_RDONLY));
     QByteArray bytes(size, Qt::Uninitialized);
     for (qint64 done = 0; done < size;) {
         const ssize_t count =
@@ -65,9 +61,7 @@ Result<QByteArray> readDisk(const QString &disk, qint64 offset, qint64 size)
 
 Result<void> syncDisk(const QString &disk)
 {
-    const auto file = openDisk(disk, O_RDONLY);
-    if (!file)
-        return fail(file.error());
+    QD_TRY_ASSIGN(file, openDisk(disk, O_RDONLY));
     if (fdatasync(file->get()) != 0)
         return diskError("Cannot write to", disk, errno);
     return {};
@@ -75,18 +69,14 @@ Result<void> syncDisk(const QString &disk)
 
 Result<QByteArray> hashDisk(const QString &disk, qint64 offset, qint64 size)
 {
-    const auto file = openDisk(disk, O_RDONLY);
-    if (!file)
-        return fail(file.error());
+    QD_TRY_ASSIGN(file, openDisk(disk, O_RDONLY));
     posix_fadvise(file->get(), offset, size, POSIX_FADV_DONTNEED);
     // OpenSSL uses the CPU's SHA instructions; QCryptographicHash of Qt 6.4 does not.
     const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(
         EVP_MD_CTX_new(), EVP_MD_CTX_free);
     EVP_DigestInit(context.get(), EVP_sha256());
     for (qint64 done = 0; done < size; done += kHashChunkBytes) {
-        const auto chunk = readDisk(disk, offset + done, std::min(kHashChunkBytes, size - done));
-        if (!chunk)
-            return fail(chunk.error());
+        QD_TRY_ASSIGN(chunk, readDisk(disk, offset + done, std::min(kHashChunkBytes, size - done)));
         EVP_DigestUpdate(context.get(), chunk->constData(), size_t(chunk->size()));
     }
     QByteArray digest(32, 0);

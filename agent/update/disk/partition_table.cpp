@@ -23,8 +23,7 @@ struct LockedDisk {
 Result<LockedDisk> lockDisk(const QString &disk, bool isReadOnly)
 {
     auto file = openDisk(disk, isReadOnly ? O_RDONLY : O_RDWR);
-    if (!file)
-        return fail(file.error());
+    QD_TRY(file);
     while (flock(file->get(), isReadOnly ? LOCK_SH : LOCK_EX) != 0) {
         if (errno != EINTR)
             return diskError("Cannot lock", disk, errno);
@@ -106,17 +105,13 @@ QList<Partition> PartitionTable::systemPartitions() const
 
 Result<PartitionTable> readPartitionTable(const QString &disk)
 {
-    const auto locked = lockDisk(disk, true);
-    if (!locked)
-        return fail(locked.error());
+    QD_TRY_ASSIGN(locked, lockDisk(disk, true));
     return tableOf(locked->context.get(), disk);
 }
 
 Result<void> createPartitionTable(const QString &disk, const QList<Partition> &partitions)
 {
-    const auto locked = lockDisk(disk, false);
-    if (!locked)
-        return fail(locked.error());
+    QD_TRY_ASSIGN(locked, lockDisk(disk, false));
     int error = fdisk_create_disklabel(locked->context.get(), "gpt");
     for (const Partition &partition : partitions) {
         if (error == 0)
@@ -129,16 +124,10 @@ Result<void> createPartitionTable(const QString &disk, const QList<Partition> &p
 
 Result<void> editBootFlags(const QString &disk, const FlagEdit &edit)
 {
-    const auto locked = lockDisk(disk, false);
-    if (!locked)
-        return fail(locked.error());
-    const auto table = tableOf(locked->context.get(), disk);
-    if (!table)
-        return fail(table.error());
+    QD_TRY_ASSIGN(locked, lockDisk(disk, false));
+    QD_TRY_ASSIGN(table, tableOf(locked->context.get(), disk));
     const QList<Partition> system = table->systemPartitions();
-    const auto flags = edit(system);
-    if (!flags)
-        return fail(flags.error());
+    QD_TRY_ASSIGN(flags, edit(system));
     for (qsizetype i = 0; i < system.size(); ++i) {
         if (const int error = fdisk_gpt_set_partition_attrs(
                 locked->context.get(), size_t(system[i].number - 1),

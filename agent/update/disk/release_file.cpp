@@ -69,8 +69,7 @@ QByteArray contentsOf(const MemoryBio &bio)
 
 Result<void> validateManifest(const Manifest &manifest)
 {
-    if (const auto version = parseVersion(manifest.version); !version)
-        return fail(version.error());
+    QD_TRY(parseVersion(manifest.version));
     if (!matchesWhole(manifest.board, "[a-z0-9][a-z0-9_-]{0,63}"))
         return invalid(QStringLiteral("Invalid board \"%1\"").arg(manifest.board.left(64)));
     if (manifest.imageBytes < 1 || manifest.imageBytes > kMaxImageBytes)
@@ -116,9 +115,7 @@ bool isReleaseHeader(QByteArrayView bytes)
 
 Result<Manifest> parseHeader(const QByteArray &header)
 {
-    const auto end = signedLength(header);
-    if (!end)
-        return fail(end.error());
+    QD_TRY_ASSIGN(end, signedLength(header));
     const QByteArray text = header.mid(kManifestOffset, *end - kManifestOffset);
     const QJsonDocument document =
         checkJsonNesting(text) ? QJsonDocument::fromJson(text) : QJsonDocument();
@@ -141,9 +138,7 @@ Result<Manifest> parseHeader(const QByteArray &header)
 
 Result<Manifest> verifyHeader(const QByteArray &header, const QByteArrayList &publicKeys)
 {
-    const auto end = signedLength(header);
-    if (!end)
-        return fail(end.error());
+    QD_TRY_ASSIGN(end, signedLength(header));
     if (publicKeys.isEmpty())
         return fail(
             code::denied,
@@ -157,8 +152,7 @@ Result<Manifest> verifyHeader(const QByteArray &header, const QByteArrayList &pu
 
 Result<QByteArray> signHeader(const Manifest &manifest, const QByteArray &privateKey)
 {
-    if (const auto valid = validateManifest(manifest); !valid)
-        return fail(valid.error());
+    QD_TRY(validateManifest(manifest));
     const QByteArray text = compactJson(manifest.toJson());
     if (text.size() > kMaxManifestBytes)
         return fail(

@@ -39,9 +39,7 @@ Result<Slot> writableSlot(const SystemDisk &disk, int number)
 template <class Predicate>
 Result<Slot> findSlot(const SystemDisk &disk, const QString &description, Predicate matches)
 {
-    const auto all = disk.allSlots();
-    if (!all)
-        return fail(all.error());
+    QD_TRY_ASSIGN(all, disk.allSlots());
     const auto found = std::find_if(all->begin(), all->end(), matches);
     if (found == all->end())
         return fail(code::notFound, QStringLiteral("%1 has no %2").arg(disk.path(), description));
@@ -59,17 +57,13 @@ Result<SystemDisk> SystemDisk::createFile(const QString &path, qint64 slotBytes)
 {
     const qint64 size = (slotBytes + kAlignmentBytes - 1) / kAlignmentBytes * kAlignmentBytes;
     const QString draft = path + QStringLiteral(".new");
-    const auto file = openDisk(draft, O_WRONLY | O_CREAT | O_TRUNC);
-    if (!file)
-        return fail(file.error());
+    QD_TRY_ASSIGN(file, openDisk(draft, O_WRONLY | O_CREAT | O_TRUNC));
     if (ftruncate(file->get(), 2 * (size + kAlignmentBytes)) != 0)
         return diskError("Cannot create", draft, errno);
-    const auto created = createPartitionTable(
+    QD_TRY(createPartitionTable(
         draft,
         {{3, kAlignmentBytes, size, "USR-A", kUsrType, {}, BootFlags{1, 0, true}.intoAttributes(0)},
-         {4, kAlignmentBytes + size, size, "USR-B", kUsrType, {}, 0}});
-    if (!created)
-        return fail(created.error());
+         {4, kAlignmentBytes + size, size, "USR-B", kUsrType, {}, 0}}));
     if (::rename(QFile::encodeName(draft).constData(), QFile::encodeName(path).constData()) != 0)
         return diskError("Cannot create", path, errno);
     return SystemDisk(path);
@@ -77,9 +71,7 @@ Result<SystemDisk> SystemDisk::createFile(const QString &path, qint64 slotBytes)
 
 Result<QList<Slot>> SystemDisk::allSlots() const
 {
-    const auto table = readPartitionTable(m_path);
-    if (!table)
-        return fail(table.error());
+    QD_TRY_ASSIGN(table, readPartitionTable(m_path));
     QList<Slot> all;
     for (const Partition &partition : table->systemPartitions()) {
         Slot slot{partition, {}};
@@ -110,9 +102,7 @@ Result<Slot> SystemDisk::otherSlot(int number) const
 
 Result<Slot> SystemDisk::selectForBoot() const
 {
-    const auto table = readPartitionTable(m_path);
-    if (!table)
-        return fail(table.error());
+    QD_TRY_ASSIGN(table, readPartitionTable(m_path));
     const QList<Partition> system = table->systemPartitions();
     const auto index = chooseBoot(flagsOf(system));
     if (!index)
@@ -123,8 +113,7 @@ Result<Slot> SystemDisk::selectForBoot() const
             all[i].tries = std::max(all[i].tries - 1, 0);
             return Result<void>();
         });
-        if (!counted)
-            return fail(counted.error());
+        QD_TRY(counted);
     }
     return slot(chosen.number);
 }
@@ -191,9 +180,7 @@ Result<void> SystemDisk::invalidate(int number) const
 
 Result<void> SystemDisk::writeImage(const Slot &slot, qint64 offset, QByteArrayView bytes) const
 {
-    const auto current = writableSlot(*this, slot.partition.number);
-    if (!current)
-        return fail(current.error());
+    QD_TRY_ASSIGN(current, writableSlot(*this, slot.partition.number));
     return checkImageRange(*current, offset, bytes.size()).and_then([&] {
         return writeDisk(m_path, current->partition.offsetBytes + offset, bytes);
     });
@@ -213,20 +200,16 @@ Result<void> SystemDisk::sync() const
 
 Result<Manifest> SystemDisk::verify(int number, const QByteArrayList &publicKeys) const
 {
-    const auto target = slot(number);
-    if (!target)
-        return fail(target.error());
+    QD_TRY_ASSIGN(target, slot(number));
     auto manifest =
         readDisk(m_path, headerOffset(*target), kHeaderBytes).and_then([&](const auto &header) {
             return verifyHeader(header, publicKeys);
         });
-    if (!manifest)
-        return manifest;
+    QD_TRY(manifest);
     const auto hash = checkImageRange(*target, 0, manifest->imageBytes).and_then([&] {
         return hashDisk(m_path, target->partition.offsetBytes, manifest->imageBytes);
     });
-    if (!hash)
-        return fail(hash.error());
+    QD_TRY(hash);
     if (*hash != manifest->imageSha256)
         return fail(
             code::corrupt, QStringLiteral("The image in %1 does not match the hash of release %2")
@@ -237,9 +220,7 @@ Result<Manifest> SystemDisk::verify(int number, const QByteArrayList &publicKeys
 Result<Manifest>
 SystemDisk::activate(int number, const QByteArray &header, const QByteArrayList &publicKeys) const
 {
-    const auto target = writableSlot(*this, number);
-    if (!target)
-        return fail(target.error());
+    QD_TRY_ASSIGN(target, writableSlot(*this, number));
     const qint64 offset = headerOffset(*target);
     auto manifest =
         verifyHeader(header, publicKeys)

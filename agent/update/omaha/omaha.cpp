@@ -292,8 +292,7 @@ Result<Response> parseResponse(const QByteArray &xml)
             update.isDowngrade = text("_downgrade") == "true";
         }
     };
-    if (const auto read = visitElements(xml, "response", visit); !read)
-        return fail(read.error());
+    QD_TRY(visitElements(xml, "response", visit));
     if (response.checkStatus != "ok")
         return response;
     if (const QString missing = missingFrom(update); !missing.isEmpty())

@@ -122,9 +122,7 @@ Task<RebootFacts> LockBoard::probeVoters(RebootFacts facts)
 Task<quint64> LockBoard::writeTicket(QString machine, Ticket ticket)
 {
     const auto request = store::putRequest(kTicketDirectory + u'/' + machine, encodeTicket(ticket));
-    const auto event = co_await store::write(m_store, request);
-    if (!event)
-        co_return fail(event.error());
+    QD_CO_TRY_ASSIGN(event, co_await store::write(m_store, request));
     co_return event->node.modifiedIndex;
 }
 

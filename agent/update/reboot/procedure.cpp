@@ -68,9 +68,7 @@ Task<> RebootProcedure::step()
         // Windows open on the minute.
         co_return co_await pause(kRebootIdleMs - m_clock.wallUs() / 1000 % kRebootIdleMs);
     }
-    const auto isTurn = co_await awaitTurn();
-    if (!isTurn)
-        co_return fail(isTurn.error());
+    QD_CO_TRY_ASSIGN(isTurn, co_await awaitTurn());
     if (!*isTurn)
         co_return {};
 
@@ -242,11 +240,9 @@ Task<> RebootProcedure::attempt()
     auto done = co_await setPhase(std::max(m_ticket->phase, Ticket::Phase::Draining));
     if (done && m_ticket->usesLock)
         done = co_await takeSlot();
-    if (!done)
-        co_return done;
+    QD_CO_TRY(done);
     auto facts = co_await confirm(0);
-    if (!facts)
-        co_return fail(facts.error());
+    QD_CO_TRY(facts);
     record("reboot.started", cause());
 
     done = co_await drain();
@@ -254,8 +250,7 @@ Task<> RebootProcedure::attempt()
         done = co_await giveNotice();
     if (done)
         done = co_await setPhase(Ticket::Phase::Rebooting);
-    if (!done)
-        co_return done;
+    QD_CO_TRY(done);
     facts = co_await confirm(kLastCheckMs);
     const QString successor = facts ? chooseSuccessor(*facts, m_self) : QString();
     if (m_store.isLeader() && !successor.isEmpty()) {
@@ -269,8 +264,7 @@ Task<> RebootProcedure::attempt()
             record("reboot.transferFailed", leader.error().text(), true);
         facts = co_await confirm(kLastCheckMs);
     }
-    if (!facts)
-        co_return fail(facts.error());
+    QD_CO_TRY(facts);
     co_return co_await reboot();
 }
 
@@ -317,8 +311,7 @@ Task<RebootFacts> RebootProcedure::confirm(qint64 patienceMs)
         auto facts = co_await m_board.read();
         if (facts)
             facts = co_await m_board.probeVoters(*facts);
-        if (const auto may = mayContinue(); !may)
-            co_return fail(may.error());
+        QD_CO_TRY(mayContinue());
         const QString obstacle =
             facts ? admit(*facts, m_self, *m_ticket).reason
                   : QStringLiteral("Waiting for the store: ") + facts.error().text();
@@ -346,8 +339,7 @@ Task<> RebootProcedure::drain()
     for (;;) {
         if (const QString pods = podObstacle(); !pods.isEmpty())
             co_return fail(code::conflict, pods);
-        if (const auto may = mayContinue(); !may)
-            co_return may;
+        QD_CO_TRY(mayContinue());
         const FleetTask task = m_fleet.state().tasks().value(m_self);
         const auto awaited = awaitedMoves(task);
         if ((awaited && awaited->isEmpty()) || m_clock.monotonicMs() >= until) {
@@ -393,8 +385,7 @@ Task<> RebootProcedure::reboot()
     if (!started && started.error().code == code::conflict)
         co_return started;
     co_await sleepFor(std::chrono::milliseconds(started ? kShutdownMs : kLastCheckMs));
-    if (!started)
-        co_return started;
+    QD_CO_TRY(started);
     co_return fail(code::deadline, QStringLiteral("The machine did not shut down"));
 }
 
@@ -406,9 +397,7 @@ Task<> RebootProcedure::setPhase(Ticket::Phase phase)
     ticket.phase = phase;
     if (phase != Ticket::Phase::Waiting)
         m_ticket = ticket; // a write that fails may still have happened
-    const auto index = co_await m_board.writeTicket(m_self, ticket);
-    if (!index)
-        co_return fail(index.error());
+    QD_CO_TRY_ASSIGN(index, co_await m_board.writeTicket(m_self, ticket));
     ticket.order = ticket.order > 0 ? ticket.order : *index;
     m_ticket = ticket;
     co_return {};
@@ -417,9 +406,7 @@ Task<> RebootProcedure::setPhase(Ticket::Phase phase)
 /// Returns the cordon and the slot. The ticket changes last, so that a crash repeats the rest.
 Task<> RebootProcedure::standDown(bool keepsPlace)
 {
-    const auto facts = co_await m_board.read();
-    if (!facts)
-        co_return fail(facts.error());
+    QD_CO_TRY_ASSIGN(facts, co_await m_board.read());
     if (!m_ticket && !facts->tickets.contains(m_self))
         co_return {};
     m_ticket = m_ticket.value_or(facts->tickets.value(m_self));
@@ -429,8 +416,7 @@ Task<> RebootProcedure::standDown(bool keepsPlace)
             m_fleet.tasks().uncordonAfterReboot(m_self, m_ticket->bootId != m_bootId, done);
         });
         const auto task = co_await uncordon;
-        if (!task)
-            co_return fail(task.error());
+        QD_CO_TRY(task);
     }
     // `locksmithctl reboot` takes the slot before it makes the request.
     const bool ownsSlot = hasBegun || (m_ticket->isRequested && m_ticket->bootId == m_bootId);

@@ -132,8 +132,7 @@ Task<> HttpEndpoint::serve(Download download)
     const http::Answer &answer = asked.answer;
     const auto slot = m_downloads;
     if (!findRelease(m_stored.catalog(), asked.board, asked.version)) {
-        if (const auto fresh = co_await m_stored.refresh(kCatalogKey); !fresh)
-            co_return fresh;
+        QD_CO_TRY(co_await m_stored.refresh(kCatalogKey));
     }
     const ReleaseRecord *found = findRelease(m_stored.catalog(), asked.board, asked.version);
     if (!found) {

@@ -41,8 +41,7 @@ verifyPayloadBlob(const QString &path, const PayloadBlob &blob, const CancelFlag
             return fail(control::cancelledError());
         const auto bytes =
             readRange(path, blob.offset + done, std::min(chunkBytes, blob.sizeBytes - done));
-        if (!bytes)
-            return fail(bytes.error());
+        QD_TRY(bytes);
         hash.addData(*bytes);
     }
     if (blob.sha256.isEmpty() || hash.result() == blob.sha256)
@@ -61,11 +60,9 @@ Result<void> verifyPayload(
         payloadMetadataBytes(header)
             .and_then([&path](qint64 size) { return readRange(path, 0, size); })
             .and_then([=](const QByteArray &bytes) { return parsePayload(bytes, fileBytes); });
-    if (!blobs)
-        return fail(blobs.error());
+    QD_TRY(blobs);
     for (const PayloadBlob &blob : *blobs) {
-        if (const auto verified = verifyPayloadBlob(path, blob, cancelled); !verified)
-            return verified;
+        QD_TRY(verifyPayloadBlob(path, blob, cancelled));
     }
     return {};
 }
@@ -139,14 +136,11 @@ struct Publisher {
 Task<ReleaseRecord> Publisher::run()
 {
     StoredState &stored = services.stored;
-    if (const auto fresh = co_await stored.refresh(kCatalogKey); !fresh)
-        co_return fail(fresh.error());
+    QD_CO_TRY(co_await stored.refresh(kCatalogKey));
     if (const auto channel = channelNamed(stored.catalog(), request.channel);
         !channel && !request.channel.isEmpty())
         co_return fail(channel.error());
-    const auto staged = services.files.stage(request.sizeBytes);
-    if (!staged)
-        co_return fail(staged.error());
+    QD_CO_TRY_ASSIGN(staged, services.files.stage(request.sizeBytes));
     auto upload = stream->receive(*staged, request.sizeBytes, [this](qint64 bytes) {
         if (bytes < request.sizeBytes)
             report("Receiving", bytes);
@@ -158,16 +152,11 @@ Task<ReleaseRecord> Publisher::run()
             return inspectUpload(*path, wanted, keys, cancelled);
         });
     auto release = co_await inspect;
-    if (!release)
-        co_return release;
+    QD_CO_TRY(release);
     Catalog trial = stored.catalog();
-    if (const auto accepted = addRelease(trial, *release, request.channel); !accepted)
-        co_return fail(accepted.error());
-    if (const auto adopted = co_await services.files.adopt(**staged, release->sha256); !adopted)
-        co_return fail(adopted.error());
-    const auto copies = co_await replicate(&*release);
-    if (!copies)
-        co_return fail(copies.error());
+    QD_CO_TRY(addRelease(trial, *release, request.channel));
+    QD_CO_TRY(co_await services.files.adopt(**staged, release->sha256));
+    QD_CO_TRY_ASSIGN(copies, co_await replicate(&*release));
     release->copies = *copies;
     release->publishedMs = services.clock.wallUs() / 1000;
     auto edit = stored.editCatalog(

@@ -41,9 +41,7 @@ Result<FileDigests> digestFile(const QString &path, const CancelFlag &cancelled)
     control::Hasher sha1(control::Hasher::Algorithm::Sha1);
     control::Hasher image;
     for (qint64 offset = 0; !cancelled;) {
-        const auto bytes = readRange(path, offset, kChunkBytes);
-        if (!bytes)
-            return fail(bytes.error());
+        QD_TRY_ASSIGN(bytes, readRange(path, offset, kChunkBytes));
         if (bytes->isEmpty())
             return syncPath(path).map([&] {
                 return FileDigests{sha256.finish(), sha1.finish(), image.finish()};
@@ -150,9 +148,7 @@ Task<> ReleaseFiles::fetch(QString sha256, qint64 sizeBytes, QString source)
 {
     const QString node = std::move(source);
     api::ReleaseRange range{std::move(sha256), 0, kChunkBytes};
-    const auto staged = stage(sizeBytes);
-    if (!staged)
-        co_return fail(staged.error());
+    QD_CO_TRY_ASSIGN(staged, stage(sizeBytes));
     while (range.offset < sizeBytes) {
         Result<QByteArray> bytes;
         if (node.isEmpty()) {
@@ -162,18 +158,15 @@ Task<> ReleaseFiles::fetch(QString sha256, qint64 sizeBytes, QString source)
                 m_nodes, node, api::kReleaseRead, range, kChunkDeadlineMs);
             bytes = chunk.map([](const api::ReleaseChunk &each) { return each.bytes; });
         }
-        if (!bytes)
-            co_return fail(bytes.error());
+        QD_CO_TRY(bytes);
         if (bytes->isEmpty())
             co_return fail(code::corrupt, "the other node's file is too short");
         range.offset += bytes->size();
         auto write = onWorker<void>(
             [path = *staged, bytes](const CancelFlag &) { return appendToFile(*path, *bytes); });
-        if (const auto written = co_await write; !written)
-            co_return written;
+        QD_CO_TRY(co_await write);
     }
-    if (const auto verified = co_await verifyFile(**staged, range.sha256); !verified)
-        co_return verified;
+    QD_CO_TRY(co_await verifyFile(**staged, range.sha256));
     co_return co_await adopt(**staged, range.sha256);
 }
 
@@ -302,8 +295,7 @@ Task<> ReleaseFiles::runMaintenance()
     if (unusedFiles().isEmpty())
         co_return {};
     // The mirror may be arbitrarily old, so nothing is deleted on its word.
-    if (const auto fresh = co_await m_stored.refresh(kCatalogKey); !fresh)
-        co_return fresh;
+    QD_CO_TRY(co_await m_stored.refresh(kCatalogKey));
     for (const QString &name : unusedFiles())
         QFile::remove(pathOf(name));
     co_return {};

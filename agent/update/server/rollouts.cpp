@@ -64,8 +64,7 @@ Task<> Rollouts::editLedger(Origin origin, QString group, LedgerEdit edit)
             return after == before ? StoredState::Change() : encodeRecord(after);
         });
     });
-    if (const auto written = co_await write; !written)
-        co_return written;
+    QD_CO_TRY(co_await write);
     for (const ClusterEvent &event : std::as_const(events))
         m_events.record(event);
     co_return {};
@@ -77,8 +76,7 @@ Task<> Rollouts::recordInstance(const Inquiry *inquiry)
     const bool isExternal = inquiry->origin == Origin::External;
     const QString key = instanceKey(inquiry->origin, request.machineId);
     if (!isExternal) {
-        if (const auto fresh = co_await m_stored.refresh(key); !fresh)
-            co_return fresh;
+        QD_CO_TRY(co_await m_stored.refresh(key));
     }
     const Population &population = m_stored.state().of(inquiry->origin);
     const Instance known = population.instances.value(request.machineId);
@@ -97,8 +95,7 @@ Task<> Rollouts::recordInstance(const Inquiry *inquiry)
         population.instances.size() >= kMaxExternalInstances)
         co_return fail(code::limit, "The update server already serves 1,000 external machines");
     const bool hasGrant = holdsGrant(population.ledgers.value(request.track), request.machineId);
-    if (const auto spent = spendWrite(inquiry->origin, hasGrant); !spent)
-        co_return spent;
+    QD_CO_TRY(spendWrite(inquiry->origin, hasGrant));
     next.seenMs = nowMs();
     const qint64 ttl = isExternal ? kExternalTtlSeconds : 0;
     const auto written = co_await m_stored.swap(key, encodeRecord(next), ttl);
@@ -126,8 +123,7 @@ Task<omaha::Response> Rollouts::exchange(Inquiry inquiry)
     const Inquiry asked = std::move(inquiry);
     const omaha::Request &request = asked.request;
     const bool isExternal = asked.origin == Origin::External;
-    if (const auto fresh = co_await m_stored.refresh(kCatalogKey); !fresh)
-        co_return fail(fresh.error());
+    QD_CO_TRY(co_await m_stored.refresh(kCatalogKey));
     omaha::Response response = refusal(request, "Unknown update group \"" + request.track + '"');
     response.isFault = request.hasUpdateCheck;
     const bool hasGroup =
@@ -164,8 +160,7 @@ Task<> Rollouts::resume(QString group)
         resumeRollout(ledger);
         return Result<void>();
     };
-    if (const auto lifted = co_await editLedger(Origin::Member, name, lift); !lifted)
-        co_return lifted;
+    QD_CO_TRY(co_await editLedger(Origin::Member, name, lift));
     co_return co_await editLedger(Origin::External, name, lift);
 }
 
@@ -185,8 +180,7 @@ Task<> Rollouts::cancel(QString group)
         cancelRollout(ledger);
         return Result<void>();
     };
-    if (const auto stopped = co_await editLedger(Origin::Member, name, check); !stopped)
-        co_return stopped;
+    QD_CO_TRY(co_await editLedger(Origin::Member, name, check));
     co_return co_await editLedger(Origin::External, name, stop);
 }
 

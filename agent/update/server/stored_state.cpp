@@ -155,9 +155,7 @@ Task<> StoredState::swap(QString key, QByteArray value, qint64 ttl)
     const auto request = store::ifUnchanged(
         isDelete ? store::deleteRequest(key) : store::putRequest(key, value, ttl),
         entry.modifiedIndex);
-    const auto written = co_await store::write(m_store, request);
-    if (!written)
-        co_return fail(written.error());
+    QD_CO_TRY_ASSIGN(written, co_await store::write(m_store, request));
     const quint64 index = written->node.modifiedIndex;
     if (apply(request.key, request.value, isDelete ? 0 : index, index))
         Q_EMIT changed();
@@ -177,8 +175,7 @@ Task<> StoredState::edit(QString key, std::function<Result<Change>()> compute)
         auto fresh = co_await refresh(target);
         if (fresh && target != kCatalogKey)
             fresh = co_await refresh(kCatalogKey);
-        if (!fresh)
-            co_return fresh;
+        QD_CO_TRY(fresh);
         const auto change = next();
         if (!change || !*change)
             co_return change.map([](const Change &) {});

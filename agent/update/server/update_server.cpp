@@ -163,9 +163,7 @@ Task<omaha::Response> Service::exchangeWithVoter(api::OmahaMessage request)
 
 Task<api::OmahaMessage> Service::serveWorker(QString machineId, QByteArray xml)
 {
-    const auto request = omaha::parseRequest(xml);
-    if (!request)
-        co_return fail(request.error());
+    QD_CO_TRY_ASSIGN(request, omaha::parseRequest(xml));
     auto deciding = exchangeFor(machineId, m_nodes.nameOf(machineId), *request);
     const auto response = co_await deciding;
     co_return response.map(
@@ -175,9 +173,7 @@ Task<api::OmahaMessage> Service::serveWorker(QString machineId, QByteArray xml)
 Task<omaha::Response> Service::exchangeFor(QString machineId, QString name, omaha::Request request)
 {
     request.machineId = std::move(machineId);
-    const auto inquiry = makeInquiry(std::move(request), Origin::Member, name);
-    if (!inquiry)
-        co_return fail(inquiry.error());
+    QD_CO_TRY_ASSIGN(inquiry, makeInquiry(std::move(request), Origin::Member, name));
     auto response = co_await m_rollouts.exchange(*inquiry);
     if (response && response->update)
         response->update->codebases.first().prepend(kEndpointPath + '/');
@@ -315,8 +311,7 @@ Task<UpdateChannel> Service::promoteChannel(api::ChannelPromotion promotion)
 {
     const api::ChannelPromotion request = std::move(promotion);
     // Another node may just have stored a rollback.
-    if (const auto fresh = co_await m_stored.refresh(kCatalogKey); !fresh)
-        co_return fail(fresh.error());
+    QD_CO_TRY(co_await m_stored.refresh(kCatalogKey));
     QStringList ledgers;
     for (const GroupRecord &group : m_stored.catalog().groups) {
         if (group.channel == request.name)
@@ -324,8 +319,7 @@ Task<UpdateChannel> Service::promoteChannel(api::ChannelPromotion promotion)
                     << ledgerKey(Origin::External, group.name);
     }
     for (const QString &key : std::as_const(ledgers)) {
-        if (const auto fresh = co_await m_stored.refresh(key); !fresh)
-            co_return fail(fresh.error());
+        QD_CO_TRY(co_await m_stored.refresh(key));
     }
     auto change = changeChannel([this, &request](Catalog &catalog) {
         const QString version =
@@ -346,8 +340,7 @@ Task<api::Items<UpdateChannel>> Service::withdrawRelease(QString version)
         return withdraw(catalog, withdrawn, isUsable, nowMs())
             .map([&changed](const QStringList &names) { changed = names; });
     });
-    if (const auto written = co_await write; !written)
-        co_return fail(written.error());
+    QD_CO_TRY(co_await write);
     m_events.record(
         {.kind = "release.withdrawn",
          .subject = withdrawn,

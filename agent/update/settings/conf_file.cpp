@@ -80,9 +80,7 @@ Result<QByteArray> mergeConf(const QByteArray &bytes, const QMap<QString, QStrin
         if (change->contains(control))
             return fail(code::badInput, change.key() + ": the value contains a control character");
     }
-    const auto text = decodeConf(bytes);
-    if (!text)
-        return text;
+    QD_TRY_ASSIGN(text, decodeConf(bytes));
     const QByteArray bom("\xEF\xBB\xBF");
     const QByteArray end = bytes.contains("\r\n") ? "\r\n" : "\n";
     QByteArrayList lines = text->split('\n');

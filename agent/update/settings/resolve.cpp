@@ -213,15 +213,12 @@ Result<QByteArray> applyConfiguration(
     }
     Settings scratch;
     for (const SettingKey &key : kSettingKeys) {
-        if (const auto valid = assignSetting(scratch, key, {lines.value(key.name), key.name});
-            !valid)
-            return fail(valid.error());
+        QD_TRY(assignSetting(scratch, key, {lines.value(key.name), key.name}));
     }
     auto merged = mergeConf(conf, lines);
     const auto values =
         merged.and_then([](const QByteArray &text) { return parseConf(text, "update.conf"); });
-    if (!values)
-        return fail(values.error());
+    QD_TRY(values);
     if (change.windowStart || change.windowLength) {
         const auto window = resolveWindow(scratch, units + QList{*values} + defaults);
         if (!window) // the line that the error names has not been written

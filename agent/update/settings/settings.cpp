@@ -124,11 +124,9 @@ public:
                 change, conf, environmentLayers(readHandovers(m_runDirectory)),
                 fileLayers(defaultConfPaths(m_boot), ignored));
         });
-        if (!merged)
-            return fail(merged.error());
+        QD_TRY(merged);
         QDir().mkpath(m_boot.configDirectory);
-        if (const auto saved = replaceFile(path, *merged); !saved)
-            return saved;
+        QD_TRY(replaceFile(path, *merged));
         if (change.strategy && change.strategy != strategyName(Strategy::Off))
             liftRuntimeMask();
         reload();

@@ -59,9 +59,7 @@ Result<PartitionAddress> partitionAddress(const VerbArguments &arguments)
 
 Result<void> editPartition(const VerbArguments &arguments, const SlotFlagEdit &edit)
 {
-    const auto address = partitionAddress(arguments);
-    if (!address)
-        return fail(address.error());
+    QD_TRY_ASSIGN(address, partitionAddress(arguments));
     if (address->number == 0)
         return fail(
             code::badInput, QStringLiteral("\"%1\" is not a partition; name one, or add -i NUMBER")
@@ -121,8 +119,7 @@ Result<void> showPartitions(const VerbArguments &arguments)
 {
     const auto address = partitionAddress(arguments);
     const auto table = address.and_then([](const auto &at) { return readPartitionTable(at.disk); });
-    if (!table)
-        return fail(table.error());
+    QD_TRY(table);
     if (address->number == 0 && arguments.options.isEmpty()) {
         printTable(*table);
         return {};
@@ -163,9 +160,7 @@ Result<void> findPartitions(const VerbArguments &arguments)
             type = kind.guid;
     }
     const auto disk = arguments.operands.isEmpty() ? bootDisk() : arguments.operands[0];
-    const auto table = disk.and_then(readPartitionTable);
-    if (!table)
-        return fail(table.error());
+    QD_TRY_ASSIGN(table, disk.and_then(readPartitionTable));
     bool hasMatch = false;
     for (const Partition &partition : table->partitions) {
         if ((arguments.has("type") && partition.type != type) ||
@@ -189,8 +184,7 @@ Result<void> setBootFlags(const VerbArguments &arguments)
             valueOr("priority", 15, all[index].priority), valueOr("tries", 15, all[index].tries),
             valueOr("successful", 1, all[index].successful)};
         for (const Result<int> &value : values) {
-            if (!value)
-                return fail(value.error());
+            QD_TRY(value);
         }
         all[index] = {*values[0], *values[1], *values[2] == 1};
         return {};

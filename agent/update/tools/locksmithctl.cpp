@@ -236,8 +236,7 @@ Task<> rebootWithLock(RebootLock *lock, QString group, QString machine)
     Result<void> slot;
     if (!wasHeld)
         slot = co_await changeSlot(lock, group, machine, true);
-    if (!slot)
-        co_return slot;
+    QD_CO_TRY(slot);
     const auto queued = callAgent("POST", "/reboot");
     if (queued)
         co_return {};

@@ -25,8 +25,7 @@ Result<void> copyRange(
     for (qint64 done = 0; done < size; done += kCopyChunkBytes) {
         auto copied = readDisk(source, offset + done, std::min(kCopyChunkBytes, size - done))
                           .and_then([&](const QByteArray &chunk) { return write(done, chunk); });
-        if (!copied)
-            return copied;
+        QD_TRY(copied);
     }
     return {};
 }
@@ -45,9 +44,7 @@ Result<void> generateKeys(const VerbArguments &arguments)
         if (QFileInfo::exists(path))
             return fail(code::conflict, QStringLiteral("%1 already exists").arg(path));
     }
-    const auto keys = generateKeyPair();
-    if (!keys)
-        return fail(keys.error());
+    QD_TRY_ASSIGN(keys, generateKeyPair());
     auto done = createKeyFile(paths[0], keys->privateKey).and_then([&] {
         return createKeyFile(paths[1], keys->publicKey);
     });
@@ -60,9 +57,7 @@ Result<void> generateKeys(const VerbArguments &arguments)
 Result<void> packRelease(const VerbArguments &arguments)
 {
     const QString &image = arguments.operands[0];
-    const auto key = readTextFile(arguments.text("key"), kMaxPemFileBytes);
-    if (!key)
-        return fail(key.error());
+    QD_TRY_ASSIGN(key, readTextFile(arguments.text("key"), kMaxPemFileBytes));
     const qint64 size = QFileInfo(image).size();
     const auto header = hashDisk(image, 0, size).and_then([&](const QByteArray &hash) {
         return signHeader(
@@ -71,11 +66,9 @@ Result<void> packRelease(const VerbArguments &arguments)
              arguments.options.value("component")},
             *key);
     });
-    if (!header)
-        return fail(header.error());
+    QD_TRY(header);
     auto out = FileReplacement::begin(arguments.operands[1]);
-    if (!out)
-        return fail(out.error());
+    QD_TRY(out);
     const auto append = [&out](qint64, const QByteArray &chunk) { return out->write(chunk); };
     return out->write(*header)
         .and_then([&] { return copyRange(image, 0, size, append); })
@@ -143,8 +136,7 @@ Result<void> bootRelease(const VerbArguments &arguments)
             return fail(code::corrupt, QStringLiteral("It holds no release"));
         return {};
     });
-    if (!slot)
-        return fail(slot.error());
+    QD_TRY(slot);
     const Manifest manifest = slot->manifest.value_or(Manifest());
     printLine(
         QStringLiteral("PARTITION=%1\nOFFSET=%2\nVERSION=%3\nBOARD=%4\nTRIAL=%5")

@@ -23,8 +23,7 @@ QString editorCommand()
 
 Result<QString> asUnitText(const QString &path, const Result<QByteArray> &bytes)
 {
-    if (!bytes)
-        return fail(bytes.error());
+    QD_TRY(bytes);
     if (const int line = firstNonUtf8Line(*bytes); line > 0)
         return fail(
             code::badInput, QStringLiteral("%1:%2: invalid UTF-8; save the file as UTF-8")

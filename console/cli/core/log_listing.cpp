@@ -24,9 +24,7 @@ Result<TimeRange> timeRangeOf(const Values &values)
          {std::pair("since", &range.sinceMs), std::pair("until", &range.untilMs)}) {
         if (!values.has(name))
             continue;
-        const auto us = logs::parseLogTime(values.text(name), nowUs);
-        if (!us)
-            return fail(us.error());
+        QD_TRY_ASSIGN(us, logs::parseLogTime(values.text(name), nowUs));
         *ms = *us / 1000;
     }
     if (range.untilMs < range.sinceMs)

@@ -141,8 +141,7 @@ Result<UpdateStep> firstStep(const RollingUpdate &update, const QJsonObject &old
         return fail(code::notFound, "No update of " + update.oldName + " is in progress");
     auto next = update.image.isEmpty() ? checkedManifest(update.manifest, old)
                                        : controllerWithImage(update, old);
-    if (!next)
-        return fail(next.error());
+    QD_TRY(next);
     const qint64 original = integerAt(old, "spec.replicas");
     annotate(*next, kSourceId, sourceIdOf(old));
     annotate(*next, kDesiredReplicas, QString::number(integerAt(*next, "spec.replicas", original)));

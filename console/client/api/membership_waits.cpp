@@ -27,9 +27,7 @@ tl::unexpected<Error> stillPending(const char *reason)
 Task<Node> listedNode(Client &client, QString id)
 {
     auto listing = fromFuture(call(client, api::kNodeList));
-    const auto nodes = co_await listing;
-    if (!nodes)
-        co_return fail(nodes.error());
+    QD_CO_TRY_ASSIGN(nodes, co_await listing);
     const auto node = std::ranges::find(nodes->items, id, &Node::id);
     if (node == nodes->items.end())
         co_return stillPending("it is not listed");
@@ -38,9 +36,7 @@ Task<Node> listedNode(Client &client, QString id)
 
 Task<> checkVoter(Client &client, Node node)
 {
-    const auto listed = co_await listedNode(client, node.id);
-    if (!listed)
-        co_return fail(listed.error());
+    QD_CO_TRY_ASSIGN(listed, co_await listedNode(client, node.id));
     if (listed->role != Node::Role::Follower && listed->role != Node::Role::Leader)
         co_return stillPending("it has not caught up");
     auto listing = fromFuture(call(client, api::kAccessList));
@@ -55,9 +51,7 @@ Task<> checkVoter(Client &client, Node node)
 
 Task<> checkWorker(qint64 started, Client &client, Node node)
 {
-    const auto listed = co_await listedNode(client, node.id);
-    if (!listed)
-        co_return fail(listed.error());
+    QD_CO_TRY_ASSIGN(listed, co_await listedNode(client, node.id));
     if (!listed->worker)
         co_return stillPending("it is still listed as a voter");
     const CallOptions options{.node = node.id};

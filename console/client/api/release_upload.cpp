@@ -26,8 +26,7 @@ Result<std::unique_ptr<ReleaseUpload>>
 ReleaseUpload::start(Client &client, const QString &path, api::ReleasePublish request)
 {
     auto file = openUpload(path);
-    if (!file)
-        return fail(file.error());
+    QD_TRY(file);
     request.sizeBytes = (*file)->size();
     if (request.version.isEmpty())
         request.version = declaredVersion(**file);
@@ -44,9 +43,7 @@ ReleaseUpload::ReleaseUpload(
 
 Result<void> ReleaseUpload::takeLine(const QCborMap &line)
 {
-    const auto step = api::fromCbor<api::ReleaseProgress>(line);
-    if (!step)
-        return fail(step.error());
+    QD_TRY_ASSIGN(step, api::fromCbor<api::ReleaseProgress>(line));
     if (step->release)
         m_release = step->release;
     else

@@ -50,9 +50,7 @@ void ShellStream::flush()
 
 Result<void> ShellStream::takeLine(const QCborMap &line)
 {
-    const auto report = codec::fromJson<UnitRunNews>(line.toJsonObject());
-    if (!report)
-        return fail(report.error());
+    QD_TRY_ASSIGN(report, codec::fromJson<UnitRunNews>(line.toJsonObject()));
     if (report->wants > 0) {
         m_credit += report->wants;
         m_isAccepting = true;

@@ -130,9 +130,7 @@ void ContainerStream::resize(int columns, int rows)
 
 Result<void> ContainerStream::takeLine(const QCborMap &line)
 {
-    const auto piece = api::fromCbor<api::ContainerOutput>(line);
-    if (!piece)
-        return fail(piece.error());
+    QD_TRY_ASSIGN(piece, api::fromCbor<api::ContainerOutput>(line));
     if (piece->exitCode)
         m_exitCode = piece->exitCode;
     const QPointer<ContainerStream> self(this);
@@ -163,16 +161,13 @@ Result<std::unique_ptr<ImageTransfer>>
 ImageTransfer::importFile(Client &client, const QString &path, const QString &name)
 {
     auto archive = openUpload(path);
-    if (!archive)
-        return fail(archive.error());
+    QD_TRY(archive);
     return std::make_unique<ImageTransfer>(client, std::move(*archive), name);
 }
 
 Result<void> ImageTransfer::takeLine(const QCborMap &line)
 {
-    const auto step = api::fromCbor<api::ImageProgress>(line);
-    if (!step)
-        return fail(step.error());
+    QD_TRY_ASSIGN(step, api::fromCbor<api::ImageProgress>(line));
     m_last = *step;
     Q_EMIT progress(*step);
     return {};

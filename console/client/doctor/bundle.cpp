@@ -72,15 +72,12 @@ Task<QByteArray> readAgentLog(session::Client &client, QString nodeId)
         });
     });
     const auto outcome = co_await ended;
-    if (!outcome)
-        co_return fail(outcome.error());
+    QD_CO_TRY(outcome);
     journal::ExportReader reader;
     reader.add(*bytes);
     QByteArrayList lines;
     for (;;) {
-        const auto item = reader.next();
-        if (!item)
-            co_return fail(item.error());
+        QD_CO_TRY_ASSIGN(item, reader.next());
         const std::optional<journal::Told> &told = *item;
         if (!told)
             co_return lines.join();

@@ -37,9 +37,7 @@ Task<ClockOffset> readClock(session::Client &client, QString nodeId)
         QElapsedTimer roundTrip;
         roundTrip.start();
         auto call = callNode(client, nodeId, api::kDoctorClock, none, kClockDeadlineMs);
-        const auto reading = co_await call;
-        if (!reading)
-            co_return fail(reading.error());
+        QD_CO_TRY_ASSIGN(reading, co_await call);
         const qint64 halfUs = roundTrip.nsecsElapsed() / 2'000;
         if (!best || halfUs < best->uncertaintyUs)
             best = ClockOffset{reading->wallUs - sentUs - halfUs, halfUs};
@@ -65,9 +63,7 @@ Task<QList<Probe>> runProbes(session::Client &client, Examination own, QList<Pro
     for (const Probe &probe : std::as_const(probes))
         request.targets.append(probe.target);
     auto call = callNode(client, own.node.id, api::kDoctorProbe, request);
-    const auto outcomes = co_await call;
-    if (!outcomes)
-        co_return fail(outcomes.error());
+    QD_CO_TRY_ASSIGN(outcomes, co_await call);
     if (outcomes->items.size() != probes.size())
         co_return fail(code::badInput, QStringLiteral("The agent omitted some probes"));
     for (qsizetype i = 0; i < probes.size(); ++i)
@@ -145,12 +141,9 @@ Task<Report> examineCluster(session::Client &client, Scope scope)
     auto health = callNode(client, {}, api::kClusterHealth); // runs meanwhile
     auto listed = callNode(client, {}, api::kNodeList);
     auto nodes = co_await listed;
-    if (!nodes)
-        co_return fail(nodes.error());
+    QD_CO_TRY(nodes);
     nodes->items.removeIf([](const Node &node) { return node.role == Node::Role::Proxy; });
-    const auto groups = groupsFor(nodes->items, scope);
-    if (!groups)
-        co_return fail(groups.error());
+    QD_CO_TRY_ASSIGN(groups, groupsFor(nodes->items, scope));
 
     Report report;
     report.clusterNodes = nodes->items.size();

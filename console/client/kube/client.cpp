@@ -34,8 +34,7 @@ QString objectPath(const kube::Resource &type, const QString &ns, const QString 
 
 Task<Written> roundTrip(TransportPointer transport, Request request)
 {
-    if (const auto valid = checkPath(request.path); !valid)
-        co_return fail(valid.error());
+    QD_CO_TRY(checkPath(request.path));
     QByteArray body;
     const std::unique_ptr<Stream> stream = transport->open(request);
     auto ended = fromCallback<void>([&](const auto &done) {
@@ -48,8 +47,7 @@ Task<Written> roundTrip(TransportPointer transport, Request request)
             done(error.code.isEmpty() ? Result<void>() : fail(error));
         });
     });
-    if (const auto end = co_await ended; !end)
-        co_return fail(end.error());
+    QD_CO_TRY(co_await ended);
     const auto object = kube::parseJsonObject(body);
     if (!object)
         co_return fail(object.error().during(QStringLiteral("Invalid response")));
@@ -76,9 +74,7 @@ fetchPages(TransportPointer transport, kube::Resource type, Query query, Client:
         request.add("fieldSelector", query.fieldSelector);
         request.add("limit", QString::number(kListPageSize));
         request.add("continue", next);
-        const auto page = co_await roundTrip(transport, request);
-        if (!page)
-            co_return fail(page.error());
+        QD_CO_TRY_ASSIGN(page, co_await roundTrip(transport, request));
         for (QJsonObject &item : kube::objectsAt(page->object, "items")) {
             item.insert("apiVersion", type.apiVersion());
             item.insert("kind", type.kindName);
@@ -122,9 +118,7 @@ Task<QString> collectionOf(TransportPointer transport, QJsonObject manifest, QSt
 Task<Written>
 writeObject(TransportPointer transport, QByteArray method, QJsonObject object, WriteOptions options)
 {
-    const auto collection = co_await collectionOf(transport, object, options.ns);
-    if (!collection)
-        co_return fail(collection.error());
+    QD_CO_TRY_ASSIGN(collection, co_await collectionOf(transport, object, options.ns));
     Request request;
     request.method = method;
     request.path = *collection;
@@ -148,9 +142,7 @@ writeObject(TransportPointer transport, QByteArray method, QJsonObject object, W
 
 Task<QJsonObject> fetchStored(TransportPointer transport, QJsonObject manifest, QString defaultNs)
 {
-    const auto collection = co_await collectionOf(transport, manifest, defaultNs);
-    if (!collection)
-        co_return fail(collection.error());
+    QD_CO_TRY_ASSIGN(collection, co_await collectionOf(transport, manifest, defaultNs));
     const QString path = *collection + pathSegment(kube::stringAt(manifest, "metadata.name"));
     co_return co_await fetchObject(transport, path);
 }

@@ -165,10 +165,8 @@ private:
         const auto field = [&](const char *name) { return status[name].toString().toUtf8(); };
         if (field("token").isEmpty() && field("clientKeyData").isEmpty())
             return fail(code::io, QStringLiteral("it printed no ExecCredential"));
-        const auto set = setCredential(
-            m_endpoint, field("token"), field("clientCertificateData"), field("clientKeyData"));
-        if (!set)
-            return fail(set.error());
+        QD_TRY(setCredential(
+            m_endpoint, field("token"), field("clientCertificateData"), field("clientKeyData")));
         const auto expiry = kube::parseTime(status["expirationTimestamp"].toString());
         *m_validUntilMs = expiry.value_or(std::numeric_limits<qint64>::max()) - kRenewAheadMs;
         return m_endpoint;
@@ -205,9 +203,7 @@ QString Kubeconfig::Context::pluginCommand() const
 
 Result<Kubeconfig> Kubeconfig::read(const QString &path)
 {
-    const auto text = readTextFile(path, kMaxPemFileBytes);
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, readTextFile(path, kMaxPemFileBytes));
     return parse(*text, QFileInfo(path).absolutePath()).map_error([&](const Error &error) {
         return error.during(QStringLiteral("Cannot read %1").arg(path));
     });
@@ -215,9 +211,7 @@ Result<Kubeconfig> Kubeconfig::read(const QString &path)
 
 Result<Kubeconfig> Kubeconfig::parse(const QByteArray &text, const QString &directory)
 {
-    const auto documents = decodeText(text).and_then(kube::parseYamlDocuments);
-    if (!documents)
-        return fail(documents.error());
+    QD_TRY_ASSIGN(documents, decodeText(text).and_then(kube::parseYamlDocuments));
     const QJsonObject root = documents->value(0);
     Kubeconfig config;
     config.currentContext = root.value("current-context").toString();
@@ -247,9 +241,7 @@ contextTransport(const Kubeconfig::Context &context, Plugin plugin)
         return fail(
             code::denied, QStringLiteral("The context runs a command that was not confirmed: %1")
                               .arg(context.pluginCommand()));
-    const auto endpoint = endpointOf(context);
-    if (!endpoint)
-        return fail(endpoint.error());
+    QD_TRY_ASSIGN(endpoint, endpointOf(context));
     const std::shared_ptr<CredentialSource> source(
         new CredentialSource(context, *endpoint), [](QObject *object) { object->deleteLater(); });
     return httpTransport([source] {

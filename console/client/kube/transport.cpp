@@ -14,9 +14,7 @@ Task<Endpoint> sessionEndpoint(QPointer<session::Client> session)
 {
     if (!session)
         co_return fail(code::cancelled, QStringLiteral("The session was closed"));
-    const auto access = co_await fromFuture(session::kubeAccess(*session));
-    if (!access)
-        co_return fail(access.error());
+    QD_CO_TRY_ASSIGN(access, co_await fromFuture(session::kubeAccess(*session)));
     QSslConfiguration tls;
     tls.setPeerVerifyMode(QSslSocket::VerifyPeer);
     tls.setCaCertificates(QSslCertificate::fromData(access->authorityPem));

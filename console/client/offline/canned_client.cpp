@@ -112,9 +112,7 @@ CannedClient::respond(const QString &method, const QCborMap &params, const QStri
         return fail(code::unreachable, QStringLiteral("There is no connection to the cluster."));
     if (m_dataSet.replies(method).isEmpty())
         return answer(method, params, nodeId);
-    const auto match = matchCase(method, params);
-    if (!match)
-        return fail(match.error());
+    QD_TRY_ASSIGN(match, matchCase(method, params));
     return match->value(QLatin1String("reply")).toMap();
 }
 

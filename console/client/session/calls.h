@@ -43,8 +43,7 @@ auto mapResult(QFuture<Result<T>> future, Convert convert)
 {
     using Converted = std::remove_cvref_t<std::invoke_result_t<Convert, const T &>>;
     return future.then([convert](const Result<T> &result) -> Result<Converted> {
-        if (!result)
-            return fail(result.error());
+        QD_TRY(result);
         if constexpr (std::is_void_v<Converted>)
             return {};
         else

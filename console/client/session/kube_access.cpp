@@ -13,13 +13,10 @@ QFuture<Result<KubeAccess>> kubeAccess(Client &client)
     const QPointer<RemoteClient> remote = qobject_cast<RemoteClient *>(&client);
     return call(client, api::kKubeEndpoint)
         .then([remote](const Result<api::KubeEndpoint> &endpoint) -> Result<KubeAccess> {
-            if (!endpoint)
-                return fail(endpoint.error());
+            QD_TRY(endpoint);
             if (!remote)
                 return fail(code::notFound, QStringLiteral("This session has no certificate."));
-            const auto node = parseHostPort(remote->connectedTo(), rpc::kControlPort);
-            if (!node)
-                return fail(node.error());
+            QD_TRY_ASSIGN(node, parseHostPort(remote->connectedTo(), rpc::kControlPort));
             return KubeAccess{
                 node->host,
                 quint16(endpoint->port),

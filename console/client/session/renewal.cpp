@@ -84,22 +84,19 @@ Result<void> Renewal::save(const api::RenewedCertificate &renewed)
     const QSslCertificate authority(renewed.ca.toLatin1());
     security::Credentials &credentials = m_client.credentials();
     // This also rejects a certificate from a node whose clock is ahead.
-    if (const auto valid = security::verifyPeer(certificate, authority); !valid)
-        return fail(valid.error());
+    QD_TRY(security::verifyPeer(certificate, authority));
     const QString key = security::keyId(credentials.certificate);
     if (security::keyId(certificate) != key)
         return fail(code::badInput, QStringLiteral("The new certificate is for another key."));
     auto profile = m_profiles->store().load(m_profile);
-    if (!profile)
-        return fail(profile.error());
+    QD_TRY(profile);
     if (security::keyId(QSslCertificate(profile->certificate)) != key)
         return fail(
             code::conflict, QStringLiteral("The profile was paired again during the renewal."));
     profile->certificate = renewed.certificate.toLatin1();
     if (security::keyId(authority) != security::keyId(QSslCertificate(profile->authority)))
         profile->authority = renewed.ca.toLatin1();
-    if (auto saved = m_profiles->store().update(*profile); !saved)
-        return saved;
+    QD_TRY(m_profiles->store().update(*profile));
     credentials.certificate = certificate;
     credentials.authority = authority;
     return {};

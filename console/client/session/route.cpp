@@ -9,9 +9,7 @@ Result<Route> Route::create(const QString &via, const ssh::Prompter &prompter)
 {
     if (via.isEmpty())
         return Route();
-    const auto jumpHost = ssh::JumpHost::create(via, prompter);
-    if (!jumpHost)
-        return fail(jumpHost.error());
+    QD_TRY_ASSIGN(jumpHost, ssh::JumpHost::create(via, prompter));
     Route route;
     route.m_via = via;
     route.m_jumpHost = *jumpHost;

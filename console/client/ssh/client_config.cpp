@@ -65,9 +65,7 @@ Result<QList<ConfigFile>> readConfigFiles(const QString &pattern)
             return fail(
                 code::denied,
                 QStringLiteral("%1 is writable by all users; run chmod o-w on it").arg(name));
-        const auto text = readBoundedFile(name, kMaxConfigBytes);
-        if (!text)
-            return fail(text.error());
+        QD_TRY_ASSIGN(text, readBoundedFile(name, kMaxConfigBytes));
         files.append({name, *text});
     }
     return files;
@@ -124,8 +122,7 @@ Result<void> ClientConfig::parse(const ConfigFile &file, const Include &include,
         } else if (keyword == u"match") {
             applies = matchesCriteria(*arguments);
         } else if (applies && keyword == u"include") {
-            if (const auto included = includeFiles(*arguments, include, depth + 1); !included)
-                return included;
+            QD_TRY(includeFiles(*arguments, include, depth + 1));
         } else if (applies && keyword != u"proxy") { // not a keyword; it names the setting below
             // ProxyJump and ProxyCommand compete: the first of either wins.
             const bool isProxy = keyword == u"proxyjump" || keyword == u"proxycommand";
@@ -141,12 +138,9 @@ Result<void>
 ClientConfig::includeFiles(const QStringList &patterns, const Include &include, int depth)
 {
     for (const QString &pattern : patterns) {
-        const auto files = include(pattern);
-        if (!files)
-            return fail(files.error());
+        QD_TRY_ASSIGN(files, include(pattern));
         for (const ConfigFile &file : *files) {
-            if (const auto parsed = parse(file, include, depth); !parsed)
-                return parsed;
+            QD_TRY(parse(file, include, depth));
         }
     }
     return {};
@@ -283,9 +277,7 @@ Result<Target> ClientConfig::target() const
 
 Result<Target> resolveDestination(const QString &text)
 {
-    const auto destination = Destination::parse(text);
-    if (!destination)
-        return fail(destination.error());
+    QD_TRY_ASSIGN(destination, Destination::parse(text));
     const passwd *const account = ::getpwuid(::geteuid());
     const QString localUser = account ? account->pw_name : qEnvironmentVariable("USER");
     const QDir userDirectory(fullPath("~/.ssh"));

@@ -210,9 +210,7 @@ void Clusters::disconnectAll()
 
 Result<void> Clusters::replay(const QString &name, capture::Capture capture)
 {
-    const auto idle = idleSession(sessionOwner(name, true));
-    if (!idle)
-        return fail(idle.error());
+    QD_TRY_ASSIGN(idle, idleSession(sessionOwner(name, true)));
     m_lastProfiles.remove(*idle);
     (*idle)->openRecording(name, std::make_unique<capture::ReplayClient>(std::move(capture)));
     setCurrent(*idle);

@@ -102,8 +102,7 @@ Result<RowFilter::Term> RowFilter::takeTerm(QStringView &rest)
     const bool isNumeric = term.op >= Operator::Less;
     if (const auto pattern = isNumeric ? std::nullopt : takeFilterPattern(rest)) {
         auto regex = compileFilterPattern(*pattern);
-        if (!regex)
-            return fail(regex.error());
+        QD_TRY(regex);
         term.regex = *regex;
         term.values = QStringList{u'/' + pattern->toCaseFolded() + u'/'};
     } else {
@@ -137,8 +136,7 @@ Result<RowFilter> RowFilter::parse(const QString &text)
     RowFilter filter;
     for (QStringView rest = QStringView(text).trimmed(); !rest.isEmpty(); rest = rest.trimmed()) {
         auto term = takeTerm(rest);
-        if (!term)
-            return fail(term.error());
+        QD_TRY(term);
         // A term without a value, such as "!" or "cpu>", is still being typed.
         if (!term->values.isEmpty())
             filter.m_terms.push_back(std::move(*term));

@@ -35,21 +35,17 @@ Result<api::ContainerRun> parseRunForm(const QVariantMap &form)
     for (const auto &[field, list] :
          {std::pair("command", &request.command), std::pair("ports", &request.ports),
           std::pair("volumes", &request.volumes), std::pair("environment", &request.environment)}) {
-        const auto words = splitFormField(QLatin1String(field), text(field));
-        if (!words)
-            return fail(words.error());
+        QD_TRY_ASSIGN(words, splitFormField(QLatin1String(field), text(field)));
         *list = *words;
     }
     const auto memory = parseLimit(
         text("memory"), 1024 * 1024,
         QObject::tr("Invalid memory limit \"%1\"; expected a number of MiB, such as 256"));
-    if (!memory)
-        return fail(memory.error());
+    QD_TRY(memory);
     const auto cpu = parseLimit(
         text("cpus"), 1000,
         QObject::tr("Invalid CPU limit \"%1\"; expected a number of cores, such as 0.5"));
-    if (!cpu)
-        return fail(cpu.error());
+    QD_TRY(cpu);
     request.memoryBytes = *memory;
     request.cpuMillicores = *cpu;
     return request;

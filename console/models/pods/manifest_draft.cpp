@@ -209,8 +209,7 @@ Task<> ManifestDraft::submit(kubeclient::Client client, QList<QJsonObject> manif
         if (!written && !dryRun && index > 0)
             co_return fail(written.error().during(
                 tr("Applied %1 of %2 objects").arg(index).arg(manifests.size())));
-        if (!written)
-            co_return fail(written.error());
+        QD_CO_TRY(written);
         if (manifest.value("kind") == QLatin1String("Namespace"))
             newNamespaces.append(kube::stringAt(manifest, "metadata.name"));
         const QList<DiffLine> lines = diffObjects(stored.at(index), written->object);

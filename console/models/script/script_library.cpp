@@ -61,9 +61,7 @@ Result<ScriptFile> ScriptFile::read(const QString &path)
         return invalid(ScriptLibrary::tr("%1 is not a regular file").arg(path));
     else
         bytes = readFileBytes(path, kMaxBytes);
-    const auto text = bytes ? decodeText(*bytes) : bytes;
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, bytes ? decodeText(*bytes) : bytes);
     if (const int line = firstNonUtf8Line(*text); line > 0)
         return invalid(
             ScriptLibrary::tr("Line %1 is not valid UTF-8; convert the file to UTF-8").arg(line));

@@ -146,8 +146,7 @@ StoreActions::writeBack(StoreEntry entry, std::optional<QByteArray> expected)
         {current ? State::Changed : State::New, entry, current ? current->entry.modifiedIndex : 0,
          QString()});
     const auto written = co_await fromFuture(api.storeSet(write));
-    if (!written)
-        co_return fail(written.error());
+    QD_CO_TRY(written);
     co_return current ? std::optional(current->entry) : std::nullopt;
 }
 

@@ -169,8 +169,7 @@ Task<> UnitActions::restoreFirst(Destroyed units)
         const std::optional<QString> mustBeNew = QStringLiteral("");
         const auto submitted =
             co_await fromFuture(api.unitSubmit(unit.name, unit.text, false, mustBeNew));
-        if (!submitted)
-            co_return fail(submitted.error());
+        QD_CO_TRY(submitted);
         units->first().isResubmitted = true;
     }
     if (unit.desired == Unit::Target::Inactive)

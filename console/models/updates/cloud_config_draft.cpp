@@ -120,9 +120,7 @@ Result<void> CloudConfigDraft::load(const QByteArray &bytes, const QString &orig
 {
     if (bytes.size() > kMaxEditedUserDataBytes)
         return fail(code::limit, tr("The editor opens at most 256 KiB. Use qdctl cloud-config."));
-    const auto decoded = decodeText(bytes);
-    if (!decoded)
-        return fail(decoded.error());
+    QD_TRY_ASSIGN(decoded, decodeText(bytes));
     if (!isText(*decoded))
         return fail(code::badInput, tr("The user data is not text. Unpack a gzip file first."));
     setText(QString::fromUtf8(*decoded));

@@ -146,8 +146,7 @@ QByteArray toCompactJson(const QJsonObject &object)
 
 Result<QJsonObject> parseJsonObject(const QByteArray &text)
 {
-    if (const auto bounded = checkJsonNesting(text); !bounded)
-        return fail(bounded.error());
+    QD_TRY(checkJsonNesting(text));
     // Qt drops U+FEFF at the start of any string, unless it is escaped.
     const QByteArrayView bom("\xef\xbb\xbf");
     QByteArray escaped = text.startsWith(bom) ? text.mid(bom.size()) : text;

@@ -138,9 +138,7 @@ Result<Selector> Selector::parse(const QString &text)
             inSet = text[i] == '(' || (inSet && text[i] != ')');
             continue;
         }
-        const auto requirement = parseRequirement(text.mid(start, i - start).trimmed());
-        if (!requirement)
-            return fail(requirement.error());
+        QD_TRY_ASSIGN(requirement, parseRequirement(text.mid(start, i - start).trimmed()));
         selector.requirements.append(*requirement);
         start = i + 1;
     }
@@ -166,8 +164,7 @@ Result<Selector> Selector::fromLabelSelector(const QJsonObject &selector)
         const auto requirement = checked(
             {stringAt(expression, "key"), Operator(operators.indexOf(op)),
              stringsAt(expression, "values")});
-        if (!requirement)
-            return fail(requirement.error());
+        QD_TRY(requirement);
         result.requirements.append(*requirement);
     }
     return result;

@@ -332,8 +332,7 @@ Result<QList<QJsonObject>> parseYamlDocuments(const QByteArray &text)
             documents += *json;
         } else {
             const Result<QJsonValue> document = reader.read(part, line);
-            if (!document)
-                return fail(document.error());
+            QD_TRY(document);
             documents.append(document->toObject());
         }
         at += part.size();

@@ -71,9 +71,7 @@ Result<QByteArray> BlockingExchange::read(int timeoutMs)
 Result<QByteArray> BlockingExchange::readAll(int timeoutMs, qsizetype maxBytes)
 {
     for (QByteArray body; body.size() <= maxBytes;) {
-        const auto part = read(timeoutMs);
-        if (!part)
-            return fail(part.error());
+        QD_TRY_ASSIGN(part, read(timeoutMs));
         if (part->isEmpty())
             return body;
         body += *part;

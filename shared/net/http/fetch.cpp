@@ -41,8 +41,7 @@ fetch(Exchange::Place place, QByteArray request, Exchange::Times times, qsizetyp
             std::move(place), std::move(request), times, Exchange::Ears{head, part, end});
     });
     const auto outcome = co_await ended;
-    if (!outcome)
-        co_return fail(outcome.error());
+    QD_CO_TRY(outcome);
     co_return response;
 }
 

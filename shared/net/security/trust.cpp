@@ -76,8 +76,7 @@ Result<Peer> identify(
             issuer = latestSuccessor(chain, authority);
         identity = verifyPeer(certificate, issuer, now);
     }
-    if (!identity)
-        return fail(identity.error());
+    QD_TRY(identity);
     const QString issuerId = keyId(issuer);
     return Peer{
         *identity,
@@ -105,8 +104,7 @@ Result<void> requireNode(const Peer &peer)
 Result<Identity> verifyServer(const QList<QSslCertificate> &chain, const Credentials &credentials)
 {
     if (credentials.checkServer) {
-        if (const auto accepted = credentials.checkServer(chain); !accepted)
-            return fail(accepted.error());
+        QD_TRY(credentials.checkServer(chain));
         return claimedIdentity(chain.value(0));
     }
     const auto direct = verifyNode(chain.value(0), credentials.authority);

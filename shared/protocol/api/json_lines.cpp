@@ -20,8 +20,7 @@ QJsonValue jsonOfBytes(const QByteArray &bytes)
 
 Result<QCborMap> parseJsonLine(const QByteArray &line)
 {
-    if (const auto bounded = checkJsonNesting(line); !bounded)
-        return fail(bounded.error());
+    QD_TRY(checkJsonNesting(line));
     const QJsonDocument document = QJsonDocument::fromJson(line);
     if (!document.isObject())
         return fail(code::badInput, QStringLiteral("A line of the stream is not a JSON object."));
@@ -70,9 +69,7 @@ Result<QList<QCborMap>> JsonLineReader::feed(const QByteArray &bytes)
         m_partial.append(bytes.sliced(start, end - start));
         if (newline < 0)
             break;
-        const auto line = parseJsonLine(std::exchange(m_partial, {}));
-        if (!line)
-            return fail(line.error());
+        QD_TRY_ASSIGN(line, parseJsonLine(std::exchange(m_partial, {})));
         lines.append(*line);
         start = end + 1;
     }

@@ -16,9 +16,7 @@ qd::Result<void> update(const QString &path, const QString &generated, bool chec
     if (!in.open(QIODevice::ReadOnly))
         return qd::fail(qd::code::io, in.errorString());
     const QString current = QString::fromUtf8(in.readAll());
-    const auto wanted = qd::api::replaceGenerated(current, generated);
-    if (!wanted)
-        return qd::fail(wanted.error());
+    QD_TRY_ASSIGN(wanted, qd::api::replaceGenerated(current, generated));
     if (*wanted == current)
         return {};
     if (checkOnly)

@@ -259,8 +259,7 @@ Result<void> Fields::decode(const QCborValue &from, const QString &path) const
     for (qsizetype i = 0; i < m_names.size(); ++i) {
         auto decoded = m_fields[i].type->decode(
             m_fields[i].value, map.value(m_names[i]), childPath(path, m_names[i]));
-        if (!decoded)
-            return decoded;
+        QD_TRY(decoded);
     }
     return {};
 }

@@ -270,8 +270,7 @@ Result<T> fromCbor(const QCborValue &from)
         return {};
     } else {
         T value;
-        if (const auto decoded = Wire<T>::decode(value, from, QString()); !decoded)
-            return fail(decoded.error());
+        QD_TRY(Wire<T>::decode(value, from, QString()));
         return value;
     }
 }

@@ -119,8 +119,7 @@ private:
         std::vector<Filter> terms;
         do {
             auto next = isOr ? sequence(false, depth) : term(depth);
-            if (!next)
-                return next;
+            QD_TRY(next);
             terms.push_back(std::move(*next));
         } while (accept(isOr ? u"or" : u"and"));
         return Filter([terms = std::move(terms), isOr](Traced record) {
@@ -185,9 +184,7 @@ private:
             return filterError("expected ( after in");
         QStringList operands;
         for (bool more = how != u"exists"; more; more = isList && accept(u",")) {
-            const auto value = operand(field);
-            if (!value)
-                return fail(value.error());
+            QD_TRY_ASSIGN(value, operand(field));
             operands.append(*value);
         }
         if (isList && !accept(u")"))

@@ -61,9 +61,7 @@ Result<QList<api::TraceFrame>> decodeTraceFile(const QByteArray &bytes)
 {
     if (bytes.size() > kMaxTraceFileBytes)
         return fail(sizeLimitError(kMaxTraceFileBytes));
-    const auto text = decodeText(bytes);
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, decodeText(bytes));
     QList<api::TraceFrame> frames;
     for (qsizetype start = 0, number = 1; start < text->size(); ++number) {
         const qsizetype newline = text->indexOf('\n', start);

@@ -75,15 +75,11 @@ qint64 Manifest::totalBytes() const
 
 Result<Manifest> parseManifest(const QByteArray &bytes)
 {
-    const auto document = parseDocument(bytes, "the manifest");
-    if (!document)
-        return fail(document.error());
+    QD_TRY_ASSIGN(document, parseDocument(bytes, "the manifest"));
     const QJsonObject object = document->object();
     if (object[u"schemaVersion"] != 2 || !object[u"config"].isObject())
         return fail(code::badInput, "the manifest does not describe a container image");
-    const auto config = parseDescriptor(object[u"config"]);
-    if (!config)
-        return fail(config.error());
+    QD_TRY_ASSIGN(config, parseDescriptor(object[u"config"]));
     if (config->size > kMaxDocumentBytes)
         return fail(code::limit, "the image configuration is larger than 4 MiB");
     const QJsonArray layers = object[u"layers"].toArray();
@@ -91,9 +87,7 @@ Result<Manifest> parseManifest(const QByteArray &bytes)
         return fail(code::limit, "the image has more than 127 layers");
     Manifest manifest{{config->digest, config->size}, {}};
     for (const QJsonValue value : layers) {
-        const auto layer = parseDescriptor(value);
-        if (!layer)
-            return fail(layer.error());
+        QD_TRY_ASSIGN(layer, parseDescriptor(value));
         manifest.layers.append(*layer);
     }
     return manifest;
@@ -135,9 +129,7 @@ QString manifestForPlatform(const QJsonObject &list, const QString &architecture
 
 Result<Configuration> parseConfiguration(const QByteArray &bytes)
 {
-    const auto document = parseDocument(bytes, "the image configuration");
-    if (!document)
-        return fail(document.error());
+    QD_TRY_ASSIGN(document, parseDocument(bytes, "the image configuration"));
     const QJsonObject object = document->object();
     if (const QString system = object[u"os"].toString("linux"); system != u"linux")
         return fail(
@@ -156,9 +148,7 @@ Result<Configuration> parseConfiguration(const QByteArray &bytes)
 
 Result<QString> importName(const QString &text)
 {
-    const auto reference = parseReference(text);
-    if (!reference)
-        return fail(reference.error());
+    QD_TRY_ASSIGN(reference, parseReference(text));
     if (!reference->digest.isEmpty())
         return invalid(
             QStringLiteral("Invalid image name %1: an imported image needs a tag, not a digest")
@@ -168,20 +158,15 @@ Result<QString> importName(const QString &text)
 
 Result<QList<ArchivedImage>> parseDockerArchiveIndex(const QByteArray &bytes)
 {
-    const auto document = parseDocument(bytes, "manifest.json");
-    if (!document)
-        return fail(document.error());
+    QD_TRY_ASSIGN(document, parseDocument(bytes, "manifest.json"));
     const QJsonArray entries = document->array();
-    if (const auto counted = checkImageCount(entries.size()); !counted)
-        return fail(counted.error());
+    QD_TRY(checkImageCount(entries.size()));
     QList<ArchivedImage> images;
     for (const QJsonValue entry : entries) {
         ArchivedImage image{QStringLiteral(":@%1").arg(images.size()), {}, {}};
         const QJsonArray tags = entry[u"RepoTags"].toArray();
         for (const QJsonValue tag : tags) {
-            const auto name = importName(tag.toString());
-            if (!name)
-                return fail(name.error());
+            QD_TRY_ASSIGN(name, importName(tag.toString()));
             image.names.append(*name);
         }
         image.names.removeDuplicates();
@@ -192,18 +177,13 @@ Result<QList<ArchivedImage>> parseDockerArchiveIndex(const QByteArray &bytes)
 
 Result<QList<ArchivedImage>> parseOciArchiveIndex(const QByteArray &bytes)
 {
-    const auto document = parseDocument(bytes, "index.json");
-    if (!document)
-        return fail(document.error());
+    QD_TRY_ASSIGN(document, parseDocument(bytes, "index.json"));
     const QJsonArray entries = (*document)[u"manifests"].toArray();
-    if (const auto counted = checkImageCount(entries.size()); !counted)
-        return fail(counted.error());
+    QD_TRY(checkImageCount(entries.size()));
     QList<ArchivedImage> images;
     QMap<QString, QString> digestOfRef;
     for (const QJsonValue entry : entries) {
-        const auto manifest = parseDescriptor(entry);
-        if (!manifest)
-            return fail(manifest.error());
+        QD_TRY_ASSIGN(manifest, parseDescriptor(entry));
         const QJsonObject annotations = entry[u"annotations"].toObject();
         const QString ref = annotations[QLatin1String(kRefNameAnnotation)].toString();
         if (entries.size() > 1 &&
@@ -217,9 +197,7 @@ Result<QList<ArchivedImage>> parseOciArchiveIndex(const QByteArray &bytes)
         const QString name =
             annotations[u"io.containerd.image.name"].toString(isFullName ? ref : QString());
         if (!name.isEmpty()) {
-            const auto normalized = importName(name);
-            if (!normalized)
-                return fail(normalized.error());
+            QD_TRY_ASSIGN(normalized, importName(name));
             image.names.append(*normalized);
         }
         images.append(image);

@@ -72,11 +72,9 @@ Result<void> checkImportedImage(const ImportedImage &image)
 Result<CatalogRecord> decodeCatalog(const QByteArray &bytes)
 {
     auto catalog = decodeVersioned<CatalogRecord>(bytes, "the catalog of imported images");
-    if (!catalog)
-        return catalog;
+    QD_TRY(catalog);
     for (const ImportedImage &image : std::as_const(catalog->images)) {
-        if (const auto valid = checkImportedImage(image); !valid)
-            return fail(valid.error());
+        QD_TRY(checkImportedImage(image));
     }
     return catalog;
 }
@@ -89,8 +87,7 @@ Result<CredentialsRecord> decodeCredentials(const QByteArray &bytes)
 Result<NodeRecord> decodeNodeRecord(const QByteArray &bytes)
 {
     auto record = decodeVersioned<NodeRecord>(bytes, "the list of pulled images");
-    if (!record)
-        return record;
+    QD_TRY(record);
     for (const PulledImage &image : std::as_const(record->pulled)) {
         if (!isDigest(image.digest))
             return fail(code::corrupt, "the list of pulled images contains an invalid digest");

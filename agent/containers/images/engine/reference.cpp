@@ -56,8 +56,7 @@ Result<Reference> splitReference(QString rest)
     if (rest.contains(u"://"))
         return fail(code::badInput, "expected a name such as quay.io/coreos/etcd, not a URL");
     Reference reference{kDockerHub, {}, {}, {}};
-    if (const auto taken = takeVersion(rest, reference); !taken)
-        return fail(taken.error());
+    QD_TRY(takeVersion(rest, reference));
     if (const qsizetype slash = rest.indexOf(u'/');
         slash >= 0 && looksLikeRegistry(rest.left(slash))) {
         const auto registry = parseRegistry(rest.left(slash));

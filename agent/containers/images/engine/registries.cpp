@@ -64,9 +64,7 @@ Result<QList<PullSource>> sourcesOfEntry(const toml::table &entry, const QString
     endpoints.append(&entry);
     QList<PullSource> sources;
     for (const toml::table *endpoint : std::as_const(endpoints)) {
-        const auto reference = parseReference(textIn(*endpoint, "location") + rest);
-        if (!reference)
-            return fail(reference.error());
+        QD_TRY_ASSIGN(reference, parseReference(textIn(*endpoint, "location") + rest));
         sources.append({*reference, (*endpoint)["insecure"].value_or(false)});
     }
     return sources;
@@ -80,8 +78,7 @@ Result<QList<PullSource>> pullSources(const QByteArrayList &settings, const Refe
     Result<QList<PullSource>> sources = QList<PullSource>{{reference}};
     qsizetype longest = 1;
     for (const QByteArray &text : settings) {
-        if (const auto shallow = checkTomlNesting(text); !shallow)
-            return fail(shallow.error());
+        QD_TRY(checkTomlNesting(text));
         const auto parsed = toml::parse(std::string_view(text.constData(), size_t(text.size())));
         if (!parsed || parsed.table().contains("registries"))
             return fail(code::unsupported, "registries.conf is invalid or has the old format");

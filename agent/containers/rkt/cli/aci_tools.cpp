@@ -35,8 +35,7 @@ Result<QString> validateOne(const QString &path, const QString &type, QStringLis
 {
     const bool isDirectory = QFileInfo(path).isDir();
     if (type == u"manifest" || (type.isEmpty() && !isDirectory && !path.endsWith(u".aci"))) {
-        const auto text = readTextFile(path, images::kMaxDocumentBytes);
-        QD_TRY(text);
+        QD_TRY_ASSIGN(text, readTextFile(path, images::kMaxDocumentBytes));
         if (images::parseDocument(*text, path).value_or(QJsonDocument())[u"acKind"] ==
             u"PodManifest"_qs)
             return parsePodManifest(*text, &warnings).map([](const auto &) {
@@ -91,8 +90,7 @@ Result<int> printDiscovery(const CommandLine &line)
 
 Result<int> printAciManifest(const CommandLine &line)
 {
-    const auto aci = readAci(line.value({}));
-    QD_TRY(aci);
+    QD_TRY_ASSIGN(aci, readAci(line.value({})));
     printManifest(line, decodeText(aci->manifestText).value_or(""));
     return 0;
 }
@@ -132,8 +130,7 @@ Result<int> convertDockerImage(const CommandLine &line)
     QD_TRY(require(
         line.value("image").isEmpty() || !source.startsWith(u"docker://"),
         "--image is only for files"));
-    const auto image = loadDockerImage(line.settings, source, line.value("image"), ".");
-    QD_TRY(image);
+    QD_TRY_ASSIGN(image, loadDockerImage(line.settings, source, line.value("image"), "."));
     const ImageManifest whole = convertManifest(*image);
     const bool squashes = !line.isSet("nosquash") || image->layers.isEmpty();
     const CommandLine overwriting{{{"overwrite", "true"}}};

@@ -272,8 +272,7 @@ Result<int> createOutput(
         return fail(code::conflict, "Target file exists (try --overwrite)");
     QD_TRY(require(
         !QFileInfo::exists(path) || QFileInfo(path).isFile(), path + " is not a regular file"));
-    const auto scratch = makeScratch(QFileInfo(path).path());
-    QD_TRY(scratch);
+    QD_TRY_ASSIGN(scratch, makeScratch(QFileInfo(path).path()));
     QD_TRY(write(**scratch + "/output"));
     return renamePath(**scratch + "/output", path).map([] { return 0; });
 }

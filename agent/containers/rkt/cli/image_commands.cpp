@@ -38,8 +38,7 @@ Result<void> reviewKey(const CommandLine &line, const QString &location, const P
     const bool skipsReview = line.isSet("skip-fingerprint-review") ||
                              (line.settings.trustsKeysFromHttps && !line.settings.allowsHttp &&
                               location.startsWith(u"https://"));
-    const auto isAccepted = skipsReview ? true : askToTrust();
-    QD_TRY(isAccepted);
+    QD_TRY_ASSIGN(isAccepted, skipsReview ? true : askToTrust());
     if (!*isAccepted) {
         printLine("Not trusting \"" + location + u'"');
         return {};
@@ -148,16 +147,14 @@ Result<StoredImage> imageOperand(const CommandLine &line)
 
 Result<int> printImageManifest(const CommandLine &line)
 {
-    const auto image = imageOperand(line);
-    QD_TRY(image);
+    QD_TRY_ASSIGN(image, imageOperand(line));
     printManifest(line, image->record.manifest.toUtf8());
     return 0;
 }
 
 Result<int> exportImage(const CommandLine &line)
 {
-    const auto image = imageOperand(line);
-    QD_TRY(image);
+    QD_TRY_ASSIGN(image, imageOperand(line));
     return createOutput(line, line.value({}), [&](const QString &path) -> Result<void> {
         return copyFile(Store(line.settings.dataDirectory).blobPath(*image), path);
     });
@@ -181,8 +178,7 @@ Result<int> unpackImage(const CommandLine &line, bool withDependencies)
         "the output directory must not be /"));
     QD_TRY(require(
         !output.exists() || line.isSet("overwrite"), "output directory exists (try --overwrite)"));
-    const auto scratch = makeScratch(output.path());
-    QD_TRY(scratch);
+    QD_TRY_ASSIGN(scratch, makeScratch(output.path()));
     const QString image = **scratch + "/image";
     QD_TRY(makeDirectory(image, 0755));
     QD_TRY(store.render(*tree, image));

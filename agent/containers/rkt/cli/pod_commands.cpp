@@ -62,8 +62,7 @@ Result<int> printPodStatus(const CommandLine &line)
 Result<int> enterPod(const CommandLine &line)
 {
     QStringList command = line.operands();
-    const auto pod = findPod(line.settings.dataDirectory, command.takeFirst());
-    QD_TRY(pod);
+    QD_TRY_ASSIGN(pod, findPod(line.settings.dataDirectory, command.takeFirst()));
     QD_TRY(require(pod->isRunning(), "Pod " + quoted(pod->uuid) + " isn't currently running"));
     const QList<AppRecord> &apps = pod->record.apps;
     QStringList names;

@@ -83,8 +83,7 @@ Result<QList<AppRequest>> parseApps(const CommandLine &line)
         if (word.name.isEmpty()) {
             apps.append({.image = word.value, .mounts = commonMounts});
         } else if (word.name == u"mount") {
-            const auto values = parseKeyValues(word.value, {"volume", "target"});
-            QD_TRY(values);
+            QD_TRY_ASSIGN(values, parseKeyValues(word.value, {"volume", "target"}));
             (apps.isEmpty() ? commonMounts : apps.last().mounts)
                 .append({values->value("volume"), values->value("target")});
         } else if (word.name == u"--" || fields.contains(word.name)) {
@@ -223,8 +222,7 @@ Result<int> prepareOnly(const CommandLine &line)
 
 Result<int> runPrepared(const CommandLine &line)
 {
-    const auto pod = findPod(line.settings.dataDirectory, line.value({}));
-    QD_TRY(pod);
+    QD_TRY_ASSIGN(pod, findPod(line.settings.dataDirectory, line.value({})));
     auto lock = pod->lock();
     if (!lock || pod->phase != u"prepared" || pod->record.apps.isEmpty())
         return fail(code::conflict, "pod " + quoted(pod->uuid) + " is not prepared");
@@ -239,8 +237,7 @@ Result<int> runPrepared(const CommandLine &line)
 
 Result<int> continueAsStage1(const CommandLine &line)
 {
-    const auto pod = findPod(line.settings.dataDirectory, line.value({}));
-    QD_TRY(pod);
+    QD_TRY_ASSIGN(pod, findPod(line.settings.dataDirectory, line.value({})));
     QD_TRY(require(pod->isRunning() && pod->record.pid == getpid(), "only rkt run starts stage1"));
     fcntl(qEnvironmentVariableIntValue("RKT_LOCK_FD"), F_SETFD, FD_CLOEXEC);
     prctl(PR_SET_NAME, "rkt");
@@ -256,8 +253,7 @@ Result<int> fetchImages(const CommandLine &line)
     QD_TRY(policy);
     QD_TRY(lock);
     for (const AppRequest &app : *apps) {
-        const auto tree = Fetcher(line.settings, *policy).fetch(app.image, app.signature);
-        QD_TRY(tree);
+        QD_TRY_ASSIGN(tree, Fetcher(line.settings, *policy).fetch(app.image, app.signature));
         printLine(tree->last().image.key(line.isSet("full") ? 64 : 32));
     }
     return 0;

@@ -158,8 +158,7 @@ Result<void> checkValidity(const QByteArray &packets, const Signer &signer, cons
     KeyState &primary = keys[signer.fingerprint];
     KeyState *current = &primary;
     for (qsizetype at = 0; at < packets.size();) {
-        const auto packet = readPacket(packets, at);
-        QD_TRY(packet);
+        QD_TRY_ASSIGN(packet, readPacket(packets, at));
         if (packet->tag == kPublicKey || packet->tag == kPublicSubkey) {
             current = &keys[keyFingerprint(packet->body).value_or(QString())];
             current->created = bigEndianAt(packet->body, 1, 4);
@@ -186,17 +185,14 @@ Result<QList<PublicKey>> parsePublicKeys(const QByteArray &bytes)
 {
     if (bytes.size() > kMaxOpenPgpBytes)
         return fail(sizeLimitError(kMaxOpenPgpBytes));
-    const auto data = removeArmor(bytes);
-    QD_TRY(data);
+    QD_TRY_ASSIGN(data, removeArmor(bytes));
     QList<PublicKey> keys;
     for (qsizetype at = 0; at < data->size();) {
-        const auto packet = readPacket(*data, at);
-        QD_TRY(packet);
+        QD_TRY_ASSIGN(packet, readPacket(*data, at));
         if (packet->tag == kSecretKey)
             return invalid("openpgp: this is a secret key; export the public key");
         if (packet->tag == kPublicKey || (packet->tag == kPublicSubkey && !keys.isEmpty())) {
-            const auto fingerprint = keyFingerprint(packet->body);
-            QD_TRY(fingerprint);
+            QD_TRY_ASSIGN(fingerprint, keyFingerprint(packet->body));
             if (packet->tag == kPublicKey)
                 keys.append(PublicKey{*fingerprint});
             else

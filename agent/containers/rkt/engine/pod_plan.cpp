@@ -114,9 +114,8 @@ planAppMounts(const PodManifest &pod, const PodApp &member, const App &app)
             return each.name == mount.mountPoint || each.path == mount.path;
         });
         const bool isDeclared = point != app.mountPoints.end();
-        const auto target =
-            containers::parsePath(isDeclared ? point->path : mount.path, "mount path");
-        QD_TRY(target);
+        QD_TRY_ASSIGN(
+            target, containers::parsePath(isDeclared ? point->path : mount.path, "mount path"));
         const bool isExplicit = i < member.mounts.size();
         if (mounts.contains(*target) && !isExplicit)
             continue;

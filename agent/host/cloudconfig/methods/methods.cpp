@@ -40,9 +40,7 @@ Result<api::StoredCloudConfig> readStored()
     if (!bytes && bytes.error().code == code::notFound)
         return api::StoredCloudConfig{kUserDataPath, {}};
     UnpackBudget budget{kMaxMethodTextBytes};
-    const auto text = bytes ? unpacked(*bytes, &budget) : bytes;
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, bytes ? unpacked(*bytes, &budget) : bytes);
     if (firstNonUtf8Line(*text) != 0)
         return invalid(kUserDataPath + QStringLiteral(" is not UTF-8 text"));
     return api::StoredCloudConfig{kUserDataPath, QString::fromUtf8(*text)};
@@ -50,9 +48,7 @@ Result<api::StoredCloudConfig> readStored()
 
 Result<void> validateAndStore(const QByteArray &text, const QString &nodeName)
 {
-    const auto checked = previewText(text, nodeName);
-    if (!checked)
-        return fail(checked.error());
+    QD_TRY_ASSIGN(checked, previewText(text, nodeName));
     if (const api::CloudConfigFinding *const error = firstError(*checked))
         return invalid(
             QStringLiteral("Invalid user data: line %1: %2").arg(error->line).arg(error->message));
@@ -78,9 +74,7 @@ Task<> restartCloudinit()
             },
             [done](quint32, const Result<QString> &result) { done(result); });
     });
-    const auto result = co_await job;
-    if (!result)
-        co_return fail(result.error());
+    QD_CO_TRY_ASSIGN(result, co_await job);
     if (*result != u"done")
         co_return fail(code::io, QStringLiteral("see the journal of coreos-cloudinit.service"));
     co_return {};
@@ -136,16 +130,14 @@ private:
 
     Task<api::StoredCloudConfig> get(api::CloudConfigNode /*request*/)
     {
-        if (const auto own = checkOwnRoot(); !own)
-            co_return fail(own.error());
+        QD_CO_TRY(checkOwnRoot());
         auto work = inWorker(m_worker, readStored);
         co_return co_await work;
     }
 
     Task<api::StoredCloudConfig> set(api::CloudConfigChange change)
     {
-        if (const auto own = checkOwnRoot(); !own)
-            co_return fail(own.error());
+        QD_CO_TRY(checkOwnRoot());
         if (change.apply && nodeRoot() != NodeRoot::Own)
             co_return fail(
                 code::unsupported,
@@ -154,8 +146,7 @@ private:
                     .arg(m_nodes.selfName()));
         auto work = inWorker(m_worker, validateAndStore, change.text.toUtf8(), m_nodes.selfName());
         auto done = co_await work;
-        if (!done)
-            co_return fail(done.error());
+        QD_CO_TRY(done);
         if (change.apply)
             done = co_await restartCloudinit();
         if (!done)

@@ -127,8 +127,7 @@ plannedMounts(const QJsonObject &pod, const QJsonObject &container, const Variab
                 QStringLiteral("cannot find volume \"%1\" to mount into container \"%2\"")
                     .arg(stringAt(mount, "name"), stringAt(container, "name")));
         const auto target = containers::parsePath(u'/' + stringAt(mount, "mountPath"), "mountPath");
-        if (!target)
-            return fail(target.error());
+        QD_TRY(target);
         const QString expression = stringAt(mount, "subPathExpr");
         const QString subPath = expression.isEmpty() ? stringAt(mount, "subPath")
                                                      : expandVariables(expression, variables);
@@ -255,16 +254,13 @@ Result<ContainerPlan> planContainer(
     const PodInputs &inputs, const QJsonObject &container, const QJsonObject &image,
     const NodeFacts &node)
 {
-    const auto variables = containerVariables(inputs, container);
-    if (!variables)
-        return fail(variables.error());
+    QD_TRY_ASSIGN(variables, containerVariables(inputs, container));
     const QJsonObject security = effectiveSecurity(inputs.pod, container);
     const auto user = plannedUser(
         security, stringAt(image, "User"),
         QStringLiteral("(pod: \"%1\", container: %2)")
             .arg(describePod(inputs.pod), stringAt(container, "name")));
-    if (!user)
-        return fail(user.error());
+    QD_TRY(user);
     qsizetype size = 0;
     const auto expanded = [&](std::string_view field) {
         QStringList words = stringsAt(container, field);

@@ -124,9 +124,7 @@ sourcedValue(const PodInputs &inputs, const QJsonObject &container, const QJsonO
         const QJsonObject reference = objectAt(from, source.keyReference);
         if (reference.isEmpty())
             continue;
-        const auto data = referencedData(inputs, source.kind, reference);
-        if (!data)
-            return fail(data.error());
+        QD_TRY_ASSIGN(data, referencedData(inputs, source.kind, reference));
         const QString key = stringAt(reference, "key");
         if (data->contains(key))
             return QString::fromUtf8(data->value(key));
@@ -191,9 +189,7 @@ Result<void> projectData(
     ProjectedFiles &files, const PodInputs &inputs, Kind kind, const QJsonObject &reference,
     int mode)
 {
-    const auto data = referencedData(inputs, kind, reference);
-    if (!data)
-        return fail(data.error());
+    QD_TRY_ASSIGN(data, referencedData(inputs, kind, reference));
     const QList<QJsonObject> items = objectsAt(reference, "items");
     for (auto entry = data->begin(); items.isEmpty() && entry != data->end(); ++entry)
         files.insert(entry.key(), {*entry, mode});
@@ -250,14 +246,9 @@ Result<Variables> containerVariables(const PodInputs &inputs, const QJsonObject 
     };
     for (const QJsonObject &from : objectsAt(container, "envFrom")) {
         const DataSource &source = kDataSources[from.contains(u"secretRef") ? 1 : 0];
-        const auto data = referencedData(inputs, source.kind, objectAt(from, source.reference));
-        if (!data)
-            return fail(data.error());
+        QD_TRY_ASSIGN(data, referencedData(inputs, source.kind, objectAt(from, source.reference)));
         for (auto entry = data->begin(); entry != data->end(); ++entry) {
-            if (const auto added =
-                    set(stringAt(from, "prefix") + entry.key(), QString::fromUtf8(*entry));
-                !added)
-                return fail(added.error());
+            QD_TRY(set(stringAt(from, "prefix") + entry.key(), QString::fromUtf8(*entry)));
         }
     }
     for (const QJsonObject &variable : objectsAt(container, "env")) {
@@ -268,8 +259,7 @@ Result<Variables> containerVariables(const PodInputs &inputs, const QJsonObject 
         const auto added = value.and_then([&](const std::optional<QString> &text) {
             return text ? set(stringAt(variable, "name"), *text) : Result<void>();
         });
-        if (!added)
-            return fail(added.error());
+        QD_TRY(added);
     }
     return variables;
 }
@@ -290,15 +280,10 @@ Result<ProjectedFiles> projectVolume(const PodInputs &inputs, const QJsonObject 
         for (const DataSource &source : kDataSources) {
             if (!part.contains(QLatin1String(source.volume)))
                 continue;
-            if (const auto added =
-                    projectData(files, inputs, source.kind, objectAt(part, source.volume), mode);
-                !added)
-                return fail(added.error());
+            QD_TRY(projectData(files, inputs, source.kind, objectAt(part, source.volume), mode));
         }
         for (const QJsonObject &item : objectsAt(part, "downwardAPI.items")) {
-            const auto value = downwardValue(inputs, {}, item);
-            if (!value)
-                return fail(value.error());
+            QD_TRY_ASSIGN(value, downwardValue(inputs, {}, item));
             files.insert(
                 stringAt(item, "path"), {value->toUtf8(), int(integerAt(item, "mode", mode))});
         }

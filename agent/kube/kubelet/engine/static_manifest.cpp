@@ -18,9 +18,7 @@ constexpr char kManifestAnnotation[] = "quarterdeck/manifest";
 
 Result<QJsonObject> readOnePod(const QByteArray &bytes)
 {
-    const auto documents = decodeText(bytes).and_then(parseYamlDocuments);
-    if (!documents)
-        return fail(documents.error());
+    QD_TRY_ASSIGN(documents, decodeText(bytes).and_then(parseYamlDocuments));
     if (documents->size() != 1)
         return fail(
             code::badInput,
@@ -28,9 +26,7 @@ Result<QJsonObject> readOnePod(const QByteArray &bytes)
     const QJsonObject &document = documents->first();
     if (stringAt(document, "apiVersion") != u"v1" || stringAt(document, "kind") != u"Pod")
         return fail(code::badInput, "expected apiVersion: v1 and kind: Pod");
-    const auto conformed = schema::conform(Kind::Pod, document);
-    if (!conformed)
-        return fail(conformed.error());
+    QD_TRY_ASSIGN(conformed, schema::conform(Kind::Pod, document));
     if (!conformed->unknownFields.isEmpty())
         return fail(code::badInput, "unknown field " + conformed->unknownFields.join(", "));
     if (stringAt(document, "metadata.name").isEmpty())
@@ -44,8 +40,7 @@ Result<StaticManifest>
 parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QString &nodeName)
 {
     auto read = readOnePod(bytes);
-    if (!read)
-        return fail(read.error());
+    QD_TRY(read);
     QJsonObject &pod = *read;
     if (const QString bound = stringAt(pod, "spec.nodeName"); !bound.isEmpty() && bound != nodeName)
         return fail(code::badInput, "spec.nodeName must be empty or " + nodeName);

@@ -30,9 +30,7 @@ Result<void> readWorkloadFields(Workload &workload, const QByteArray &bytes)
 {
     static const QRegularExpression interface(R"(\Acali[0-9a-zA-Z]{1,11}\z)");
     static const QRegularExpression mac(R"(\A[0-9a-fA-F]{2}(:[0-9a-fA-F]{2}){5}\z)");
-    const auto json = readCalicoObject(bytes);
-    if (!json)
-        return fail(json.error());
+    QD_TRY_ASSIGN(json, readCalicoObject(bytes));
     workload.json = *json;
     workload.name = kube::valueAt(*json, "labels.name").toString(workload.name);
     const auto profiles = readCalicoNames(json->value(u"profile_ids"));
@@ -134,9 +132,7 @@ Calico readManagedCalico(const Keys &keys)
 
 Result<void> readProfileRules(const QByteArray &json, const QString &name, Profile &profile)
 {
-    const auto object = readCalicoObject(json);
-    if (!object)
-        return fail(object.error());
+    QD_TRY_ASSIGN(object, readCalicoObject(json));
     if (const QString id = object->value(u"id").toString(name); id != name)
         return invalid(QStringLiteral("Rules JSON \"id\"=%1 doesn't match profile name %2.")
                            .arg(id.left(80), name));
@@ -148,9 +144,7 @@ Result<void> readProfileRules(const QByteArray &json, const QString &name, Profi
                 QStringLiteral("%1 must be a list of at most %2 rules.").arg(field).arg(kMaxRules));
         rules->clear();
         for (const QJsonValue each : list.toArray()) {
-            const auto rule = ruleFromJson(each);
-            if (!rule)
-                return fail(rule.error());
+            QD_TRY_ASSIGN(rule, ruleFromJson(each));
             rules->append(*rule);
         }
     }

@@ -37,8 +37,7 @@ CalicoPlanner::CalicoPlanner(const CalicoCommand &command)
 
 Result<CalicoPlan> CalicoPlanner::plan()
 {
-    if (const auto planned = dispatch(); !planned)
-        return fail(planned.error());
+    QD_TRY(dispatch());
     for (const store::WriteRequest &write : std::as_const(m_plan.writes)) {
         if (write.value.size() > kMaxCalicoValueBytes)
             return refuse(QStringLiteral("%1 would exceed %2 bytes.")

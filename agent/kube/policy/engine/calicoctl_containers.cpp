@@ -74,11 +74,8 @@ Result<void> CalicoPlanner::addContainer(const QString &name)
     const Container &container = *m_command.container;
     if (container.address == u"host")
         return refuse("Can't add " + name + " to Calico because it is running NetworkMode = host.");
-    const auto address = parseAddress(m_words[3]);
-    if (!address)
-        return fail(address.error());
-    if (auto assigned = assign(*address); !assigned)
-        return assigned;
+    QD_TRY_ASSIGN(address, parseAddress(m_words[3]));
+    QD_TRY(assign(*address));
     const QString id = QString::fromLatin1(m_command.random.left(16).toHex());
     const QString mac = "02:" + QString::fromLatin1(m_command.random.right(5).toHex(':'));
     const QString outer = "cali" + id.left(11);
@@ -118,14 +115,11 @@ void CalicoPlanner::removeWorkload(const Workload &workload)
 Result<void> CalicoPlanner::changeAddress(const QString &name, const Workload &workload)
 {
     const QString text = m_words[4];
-    const auto address = parseAddress(text);
-    if (!address)
-        return fail(address.error());
+    QD_TRY_ASSIGN(address, parseAddress(text));
     const bool adds = m_words[3] == u"add";
     QList<Ipv4> addresses = workload.addresses;
     if (adds) {
-        if (auto assigned = assign(*address); !assigned)
-            return assigned;
+        QD_TRY(assign(*address));
         addresses.append(*address);
     } else if (!addresses.removeOne(*address)) {
         return refuse("IP address is not assigned to container.");

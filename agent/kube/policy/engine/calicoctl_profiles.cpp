@@ -26,8 +26,7 @@ Result<void> CalicoPlanner::profileCommand()
         return refuse("Profile " + name + " not found.");
     Profile profile = m_calico.profiles[name];
     if (is("profile * rule update")) {
-        if (auto read = readProfileRules(m_command.input, name, profile); !read)
-            return read;
+        QD_TRY(readProfileRules(m_command.input, name, profile));
         put(kProfileKeys + name + "/rules", profileRulesJson(name, profile));
         print("Successfully updated rules on profile " + name);
         return {};

@@ -56,9 +56,7 @@ Result<QJsonObject> checkedPolicySpec(const QString &path, const QByteArray &val
     const kube::ObjectPtr object = key ? kube::storage::decode(*key, value, 0) : nullptr;
     if (!object)
         return fail(code::corrupt, "The stored value is not a NetworkPolicy.");
-    const auto conformed = kube::schema::conform(kind, object->json);
-    if (!conformed)
-        return fail(conformed.error());
+    QD_TRY_ASSIGN(conformed, kube::schema::conform(kind, object->json));
     if (!conformed->unknownFields.isEmpty())
         return fail(code::corrupt, "Unknown field " + conformed->unknownFields.first());
     QJsonObject json = conformed->object;

@@ -137,8 +137,7 @@ Result<ProfileRule> ruleFromJson(const QJsonValue &json)
     for (auto field = object.begin(); field != object.end(); ++field) {
         if (field->isNull())
             continue;
-        if (const auto read = readRuleField(rule, field.key(), field.value()); !read)
-            return fail(read.error());
+        QD_TRY(readRuleField(rule, field.key(), field.value()));
     }
     const bool isIcmp = rule.protocol == u"icmp";
     if ((isIcmp || rule.protocol.isEmpty()) &&
@@ -196,9 +195,7 @@ Result<QList<ProfileRule>> parseAnnotation(const QString &text)
     for (const QString &part : text.split(u';')) {
         if (part.trimmed().isEmpty())
             continue;
-        const auto rule = parseRule(part.simplified().split(u' '), true);
-        if (!rule)
-            return fail(rule.error());
+        QD_TRY_ASSIGN(rule, parseRule(part.simplified().split(u' '), true));
         if (!rule->allows)
             return fail(code::badInput, "Only allow rules are valid.");
         rules.append(*rule);

@@ -104,9 +104,7 @@ allocateClusterIp(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
         return rejected(in.key, "spec.clusterIP", '"' + address + '"', "may not change once set");
     const bool isNew = had.isEmpty() && address != "None";
     if (isNew) {
-        const auto chosen = chooseAddress(in, address, taken);
-        if (!chosen)
-            return fail(chosen.error());
+        QD_TRY_ASSIGN(chosen, chooseAddress(in, address, taken));
         address = *chosen;
     }
     setAt(spec, "clusterIP", address);

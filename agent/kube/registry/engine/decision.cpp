@@ -19,8 +19,7 @@ Result<Body> readBody(const Key &key, const QJsonObject &json, FieldValidation v
     constexpr qsizetype kMaxUnknownFields = 100;
     const Resource &resource = resourceOf(key.kind);
     auto conformed = schema::conform(key.kind, json);
-    if (!conformed)
-        return fail(conformed.error());
+    QD_TRY(conformed);
     Body body{std::move(conformed->object), {}};
     for (const QString &path : conformed->unknownFields.mid(0, kMaxUnknownFields)) {
         if (validation != FieldValidation::Ignore)
@@ -112,8 +111,7 @@ Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options,
 {
     const Kind kind = in.key.kind;
     const QJsonObject previous = in.current ? in.current->json : QJsonObject();
-    if (const auto ok = checkPreconditions(in, body.object); !ok)
-        return fail(ok.error());
+    QD_TRY(checkPreconditions(in, body.object));
     schema::applyDefaults(kind, body.object);
     QJsonObject object = withinScope(in, std::move(body.object), options.status);
     if (in.current && !valueAt(object, "metadata.managedFields").isArray())
@@ -131,8 +129,7 @@ Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options,
             setAt(object, "metadata.uid", options.uid);
     }
     const Result<bool> allocates = kind == Kind::Service ? allocateAddresses(in, object) : false;
-    if (!allocates)
-        return fail(allocates.error());
+    QD_TRY(allocates);
     if (in.current)
         recordFields();
 
@@ -157,10 +154,8 @@ Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const Wr
     if (!patch.isObject())
         return fail(badRequestError("the body of an apply must be an object"));
     auto body = readBody(in.key, patch.toObject(), options.fieldValidation);
-    if (!body)
-        return fail(body.error());
-    if (const auto ok = checkPreconditions(in, body->object); !ok)
-        return fail(ok.error());
+    QD_TRY(body);
+    QD_TRY(checkPreconditions(in, body->object));
     // Not the conformed body: an explicit `false` or "" must take the field over, too.
     QJsonObject configuration = patch.toObject();
     for (const char *path : {"apiVersion", "kind", "metadata.name", "metadata.namespace"})
@@ -169,8 +164,7 @@ Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const Wr
     const auto applied = schema::serverSideApply(
         in.key.kind, in.current ? in.current->json : QJsonObject(), configuration,
         managerOf(in, options), options.force);
-    if (!applied)
-        return fail(applied.error());
+    QD_TRY(applied);
     return admit(in, {*applied, body->warnings}, options, true);
 }
 
@@ -196,10 +190,8 @@ Result<Decision>
 decideCreate(const Inputs &in, const QJsonObject &object, const WriteOptions &options)
 {
     auto body = readBody(in.key, object, options.fieldValidation);
-    if (!body)
-        return fail(body.error());
-    if (const auto open = checkNamespaceOpen(in); !open)
-        return fail(open.error());
+    QD_TRY(body);
+    QD_TRY(checkNamespaceOpen(in));
     if (in.current)
         return fail(alreadyExistsError(in.key));
     // The output of `kubectl get` can be created again.
@@ -211,8 +203,7 @@ Result<Decision>
 decideUpdate(const Inputs &in, const QJsonObject &object, const WriteOptions &options)
 {
     auto body = readBody(in.key, object, options.fieldValidation);
-    if (!body)
-        return fail(body.error());
+    QD_TRY(body);
     if (!in.current)
         return fail(notFoundError(in.key));
     return admit(in, std::move(*body), options, false);
@@ -225,9 +216,7 @@ decidePatch(const Inputs &in, PatchType type, const QJsonValue &patch, const Wri
         return decideApply(in, patch, options);
     if (!in.current)
         return fail(notFoundError(in.key));
-    const auto patched = schema::applyPatch(in.key.kind, type, in.current->json, patch);
-    if (!patched)
-        return fail(patched.error());
+    QD_TRY_ASSIGN(patched, schema::applyPatch(in.key.kind, type, in.current->json, patch));
     return decideUpdate(in, *patched, options);
 }
 
@@ -236,8 +225,7 @@ Result<Decision> decideMutation(const Inputs &in, const QString &uid, const Muta
     if (!in.current || (!uid.isEmpty() && uid != in.current->uid))
         return fail(notFoundError(in.key));
     QJsonObject next = in.current->json;
-    if (const auto edited = mutation(next); !edited)
-        return fail(edited.error());
+    QD_TRY(mutation(next));
     for (const char *path : {"metadata.resourceVersion", "metadata.generation"}) {
         if (const QJsonValue kept = valueAt(in.current->json, path); valueAt(next, path) != kept)
             setAt(next, path, kept);

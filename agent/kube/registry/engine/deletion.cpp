@@ -65,8 +65,7 @@ qint64 gracePeriodOf(const Object &object, const DeleteOptions &options)
 
 Result<Decision> decideDelete(const Inputs &in, const DeleteOptions &options)
 {
-    if (const auto allowed = checkDeletable(in, options); !allowed)
-        return fail(allowed.error());
+    QD_TRY(checkDeletable(in, options));
     const Object &current = *in.current;
     QJsonObject next = current.json;
     const QStringList finalizers = finalizersForDeletion(current, options.propagation);

@@ -25,8 +25,7 @@ Result<Filter> parseFilter(const Route &route, const http::Form &query)
     if (!labels)
         return fail(badRequestError(labels.error().text()));
     auto fields = parseFieldSelector(*route.resource, queryText(query, "fieldSelector"));
-    if (!fields)
-        return fail(fields.error());
+    QD_TRY(fields);
     // Each object of a list is compared with every term.
     constexpr qsizetype kMaxRequirements = 64;
     constexpr qsizetype kMaxValues = 1'000;
@@ -124,9 +123,7 @@ std::optional<bool> queryFlag(const http::Form &query, QByteArrayView name)
 
 Result<ReadOptions> parseReadOptions(const Route &route, const http::Form &query)
 {
-    const auto filter = parseFilter(route, query);
-    if (!filter)
-        return fail(filter.error());
+    QD_TRY_ASSIGN(filter, parseFilter(route, query));
     const auto version = queryInteger(query, "resourceVersion");
     const auto limit = queryInteger(query, "limit");
     const auto timeout = queryInteger(query, "timeoutSeconds");
@@ -145,9 +142,7 @@ Result<ReadOptions> parseReadOptions(const Route &route, const http::Form &query
     options.bookmarks = queryFlag(query, "allowWatchBookmarks").value_or(false);
     options.sendInitialEvents = queryFlag(query, "sendInitialEvents");
     if (const QString token = queryText(query, "continue"); !token.isEmpty()) {
-        const auto continuation = Continuation::decode(token.toLatin1());
-        if (!continuation)
-            return fail(continuation.error());
+        QD_TRY_ASSIGN(continuation, Continuation::decode(token.toLatin1()));
         if (options.resourceVersion.value_or(0) != 0)
             return fail(
                 badRequestError("specifying resource version is not allowed when using continue"));
@@ -162,9 +157,7 @@ Result<ReadOptions> parseReadOptions(const Route &route, const http::Form &query
 
 Result<WriteOptions> parseWriteOptions(const http::Form &query, const QByteArray &userAgent)
 {
-    const auto dryRun = parseDryRun("UpdateOptions", query, QJsonValue::Undefined);
-    if (!dryRun)
-        return fail(dryRun.error());
+    QD_TRY_ASSIGN(dryRun, parseDryRun("UpdateOptions", query, QJsonValue::Undefined));
     WriteOptions options;
     options.dryRun = *dryRun;
     options.force = queryFlag(query, "force").value_or(false);

@@ -24,9 +24,7 @@ ChannelServer::ChannelServer(const QList<Channel> &channels, bool canHalfClose)
 
 Result<StreamEvents> ChannelServer::receive(QByteArrayView bytes)
 {
-    const auto messages = m_framer.receive(bytes);
-    if (!messages)
-        return fail(messages.error());
+    QD_TRY_ASSIGN(messages, m_framer.receive(bytes));
     for (const QByteArray &message : *messages) {
         if (message.size() < 2)
             continue;

@@ -212,9 +212,7 @@ Result<Upgrade> negotiateWebSocket(const http::Request &headers, const StreamReq
     QByteArrayList supported{kChannelsV5, kChannelsV4};
     if (isForward)
         supported.append(kTunnelledPortForward);
-    const auto protocol = selectProtocol(headers, "Sec-WebSocket-Protocol", supported);
-    if (!protocol)
-        return fail(protocol.error());
+    QD_TRY_ASSIGN(protocol, selectProtocol(headers, "Sec-WebSocket-Protocol", supported));
     const auto fields = websocket::responseFields(
         headers.field("Sec-WebSocket-Key"), headers.field("Sec-WebSocket-Version"), *protocol);
     if (!fields)
@@ -238,18 +236,14 @@ std::optional<quint16> parsePort(const QByteArray &text)
 Result<StreamRequest>
 parseRequest(const QJsonObject &pod, const QString &kind, QByteArrayView query, qint64 nowMs)
 {
-    const auto parameters = parseQuery(query);
-    if (!parameters)
-        return fail(parameters.error());
+    QD_TRY_ASSIGN(parameters, parseQuery(query));
     StreamRequest request;
     request.target.uid = stringAt(pod, "metadata.uid");
     request.target.kind = kind;
     const auto parsed = [&request] { return request; };
     if (kind == u"portforward")
         return readPorts(*parameters, request).map(parsed);
-    const auto container = selectContainer(pod, parameters->value("container").value(0));
-    if (!container)
-        return fail(container.error());
+    QD_TRY_ASSIGN(container, selectContainer(pod, parameters->value("container").value(0)));
     request.target.container = *container;
     if (kind == u"log")
         return readLogOptions(pod, *parameters, nowMs, request).map(parsed);
@@ -270,8 +264,7 @@ Result<Upgrade> negotiate(const http::Request &headers, const StreamRequest &req
         headers, "X-Stream-Protocol-Version",
         request.target.kind == u"portforward" ? QByteArrayList{kPortForward}
                                               : QByteArrayList{kChannelsV4});
-    if (!protocol)
-        return fail(protocol.error());
+    QD_TRY(protocol);
     return Upgrade{
         "Upgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: " + *protocol + "\r\n",
         std::make_unique<SpdyServer>()};

@@ -51,10 +51,8 @@ Result<StreamEvents> SpdyServer::receive(QByteArrayView bytes)
         if (m_remaining > 0)
             break;
         if (isControl) {
-            const auto read = readControl(
-                FrameType(first & 0xffff), QByteArrayView(m_frame).sliced(kFrameHeaderBytes));
-            if (!read)
-                return fail(read.error());
+            QD_TRY(readControl(
+                FrameType(first & 0xffff), QByteArrayView(m_frame).sliced(kFrameHeaderBytes)));
         }
         m_frame.clear();
     }
@@ -100,9 +98,7 @@ Result<void> SpdyServer::readHeaders(FrameType type, QByteArrayView payload)
     if (payload.size() < fixedBytes)
         return truncatedFrame();
     const quint32 stream = spdy::wordAt(payload, 0) & ~spdy::kControlBit;
-    const auto headers = m_headers.decode(payload.sliced(fixedBytes));
-    if (!headers)
-        return fail(headers.error());
+    QD_TRY_ASSIGN(headers, m_headers.decode(payload.sliced(fixedBytes)));
     if (type == FrameType::SynStream) {
         if (stream % 2 == 0 || stream <= m_lastStream)
             return fail(code::badInput, QStringLiteral("Invalid SPDY stream ID"));

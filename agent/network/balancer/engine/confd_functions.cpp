@@ -128,8 +128,7 @@ TemplateFunctions storeFunctions(const KeyValues &store)
 Result<QVariant> decodeJsonValue(const QString &text, bool wantsArray)
 {
     const QByteArray bytes = text.toUtf8();
-    if (const auto shallow = checkJsonNesting(bytes); !shallow)
-        return fail(shallow.error());
+    QD_TRY(checkJsonNesting(bytes));
     QD_TRY_ASSIGN(document, parseJsonDocument(bytes, "invalid JSON at offset {offset}: {reason}"));
     if (document->isArray() != wantsArray)
         return fail(

@@ -45,9 +45,7 @@ Result<Route::Condition> Route::condition(const QString &function, const QString
         out.header = arguments.first().toUtf8();
     const QString &text = arguments.last();
     const bool isHost = out.subject == Subject::Host;
-    const auto pattern = isRegexp ? text : placeholderPattern(text, isHost ? u'.' : u'/');
-    if (!pattern)
-        return fail(pattern.error());
+    QD_TRY_ASSIGN(pattern, isRegexp ? text : placeholderPattern(text, isHost ? u'.' : u'/'));
     out.pattern.setPattern(*pattern);
     if (isHost)
         out.pattern.setPatternOptions(QRegularExpression::CaseInsensitiveOption);
@@ -76,14 +74,10 @@ Result<Route> Route::parse(const QString &expression)
                     .arg(at + 1));
         QStringList arguments;
         for (int group = 2; group <= 3 && match.hasCaptured(group); ++group) {
-            const auto argument = unquoteGoString(match.capturedView(group));
-            if (!argument)
-                return fail(argument.error());
+            QD_TRY_ASSIGN(argument, unquoteGoString(match.capturedView(group)));
             arguments.append(*argument);
         }
-        const auto parsed = condition(match.captured(1), arguments);
-        if (!parsed)
-            return fail(parsed.error());
+        QD_TRY_ASSIGN(parsed, condition(match.captured(1), arguments));
         route.m_conditions.append(*parsed);
         if (match.capturedLength(4) == 0)
             return route;

@@ -85,9 +85,7 @@ Result<void> addKey(RoutingTable &table, const QStringList &path, const QString 
         !QStringList{"backends/backend", "backends/servers/*", "frontends/frontend"}.contains(
             shape))
         return fail(code::unsupported, "only backends, servers and frontends are supported");
-    const auto object = decodeRouterObject(value.toUtf8());
-    if (!object)
-        return fail(object.error());
+    QD_TRY_ASSIGN(object, decodeRouterObject(value.toUtf8()));
     if (shape == u"frontends/frontend")
         return addFrontend(table, id, *object);
     if (shape == u"backends/backend")
@@ -136,8 +134,7 @@ Result<QJsonObject> decodeRouterObject(const QByteArray &text)
 {
     if (text.size() > kMaxRouterValueBytes)
         return fail(sizeLimitError(kMaxRouterValueBytes));
-    if (const auto shallow = checkJsonNesting(text); !shallow)
-        return fail(shallow.error());
+    QD_TRY(checkJsonNesting(text));
     QD_TRY_ASSIGN(document, parseJsonDocument(text));
     if (!document->isObject())
         return invalid("expected a JSON object");
@@ -186,8 +183,7 @@ Result<RouterFrontend> decodeFrontend(const QJsonObject &object)
         checkHttpType(object)
             .and_then([&] { return checkFrontendSettings(settings); })
             .and_then([&] { return Route::parse(fieldOf(object, u"Route").toString()); });
-    if (!route)
-        return fail(route.error());
+    QD_TRY(route);
     RouterFrontend out{{}, fieldOf(object, u"BackendId").toString(), *route};
     if (out.backendId.isEmpty())
         return invalid("BackendId is required");

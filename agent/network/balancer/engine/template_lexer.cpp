@@ -31,8 +31,7 @@ public:
             if (open < 0)
                 break;
             take(trims ? 4 : 2);
-            if (const auto read = m_rest.startsWith(u"/*") ? comment() : action(); !read)
-                return fail(read.error());
+            QD_TRY(m_rest.startsWith(u"/*") ? comment() : action());
         }
         m_out.push_back({Lexeme::Kind::End, {}, m_line});
         return std::move(m_out);

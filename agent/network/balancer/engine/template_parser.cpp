@@ -245,8 +245,7 @@ Result<Templates> parseTemplate(const QString &text, const QStringList &function
     if (text.size() > kMaxTemplateBytes)
         return fail(sizeLimitError(kMaxTemplateBytes));
     auto lexemes = lexTemplate(text);
-    if (!lexemes)
-        return fail(lexemes.error());
+    QD_TRY(lexemes);
     return TemplateParser(std::move(*lexemes), functions).run();
 }
 

@@ -263,9 +263,7 @@ renderTemplate(const QString &text, const TemplateFunctions &functions, const QV
 {
     TemplateFunctions all = builtinFunctions();
     all.insert(functions);
-    const auto templates = parseTemplate(text, all.keys());
-    if (!templates)
-        return fail(templates.error());
+    QD_TRY_ASSIGN(templates, parseTemplate(text, all.keys()));
     return TemplateRenderer(*templates, all).run(data);
 }
 

@@ -192,8 +192,7 @@ Result<QVariant> printFormatted(Arguments arguments)
         auto text = formatVerb(
             match.captured(4).at(0).toLatin1(),
             match.hasCaptured(3) ? match.captured(3).toInt() : -1, value);
-        if (!text)
-            return fail(text.error());
+        QD_TRY(text);
         const QString flags = match.captured(1);
         if (flags.contains(u'+') && isNumberValue(value) && !text->startsWith(u'-'))
             text->prepend(u'+');

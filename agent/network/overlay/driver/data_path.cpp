@@ -42,9 +42,7 @@ std::optional<Address> overlayAddress(const Assignment &assignment, const Link &
 
 Result<void> syncAddress(Netlink &netlink, int device, const std::optional<Address> &wanted)
 {
-    const auto addresses = netlink.addresses();
-    if (!addresses)
-        return fail(addresses.error());
+    QD_TRY_ASSIGN(addresses, netlink.addresses());
     for (const Address &address : *addresses) {
         if ((address.link != device && address.label != kLoopbackLabel) || address == wanted)
             continue;
@@ -64,8 +62,7 @@ Result<void> syncNeighbours(
     DataPathState &state)
 {
     auto surplus = netlink.neighbours(table, device);
-    if (!surplus)
-        return fail(surplus.error());
+    QD_TRY(surplus);
     QMap<Subnet, Neighbour> missing;
     QList<Neighbour> seen;
     for (const Peer &peer : peers) {
@@ -113,9 +110,7 @@ QList<Route> plannedRoutes(const Plan &plan, int device)
 
 Result<void> syncRoutes(Netlink &netlink, const QList<Route> &planned, DataPathState &state)
 {
-    const auto routes = netlink.routes();
-    if (!routes)
-        return fail(routes.error());
+    QD_TRY_ASSIGN(routes, netlink.routes());
     std::set<Route> missing(planned.begin(), planned.end());
     for (const Route &route : *routes) {
         if (route.protocol != kRouteProtocol || missing.erase(route) != 0)
@@ -138,9 +133,7 @@ Result<void> syncRoutes(Netlink &netlink, const QList<Route> &planned, DataPathS
 
 Result<Address> uplinkAddress(Netlink &netlink, const QString &interface, const QString &nodeIp)
 {
-    const auto addresses = netlink.addresses();
-    if (!addresses)
-        return fail(addresses.error());
+    QD_TRY_ASSIGN(addresses, netlink.addresses());
     const auto wanted = parseIpv4(interface.isEmpty() ? nodeIp : interface);
     const auto named = firstWhere(*addresses, [&](const Address &each) {
         return wanted ? each.address.address == *wanted : each.label == interface;
@@ -152,9 +145,7 @@ Result<Address> uplinkAddress(Netlink &netlink, const QString &interface, const 
             code::notFound,
             "FLANNELD_IFACE " + quoted(interface) + " matches no interface with an IPv4 address");
     }
-    const auto routes = netlink.routes();
-    if (!routes)
-        return fail(routes.error());
+    QD_TRY_ASSIGN(routes, netlink.routes());
     for (const Route &route : *routes) {
         const auto isOnLink = [&route](const Address &each) { return each.link == route.link; };
         if (const auto first =
@@ -197,9 +188,7 @@ LocalNetwork Plan::local() const
 
 Result<void> DataPath::removeDevicesExcept(Netlink &netlink, const QString &name)
 {
-    const auto links = netlink.links();
-    if (!links)
-        return fail(links.error());
+    QD_TRY_ASSIGN(links, netlink.links());
     for (const Link &link : *links) {
         if (link.alias != kDeviceAlias || link.name == name)
             continue;
@@ -213,16 +202,13 @@ Result<Link> DataPath::ensureDevice(Netlink &netlink, const Plan &plan)
 {
     const NetworkConfig &config = plan.assignment.config;
     const QString name = config.device();
-    const auto existing = findLink(netlink, name);
-    if (!existing)
-        return fail(existing.error());
+    QD_TRY_ASSIGN(existing, findLink(netlink, name));
     std::optional<Link> link = *existing;
     const VxlanSettings vxlan{config.vni, config.port, plan.uplink.address, plan.uplink.index};
     if (config.backend == Backend::Udp && (!link || !m_tunnel || m_tunnel->port() != config.port)) {
         m_tunnel.reset();
         auto tunnel = UdpTunnel::open(name, config.port);
-        if (!tunnel)
-            return fail(tunnel.error());
+        QD_TRY(tunnel);
         m_tunnel = std::move(*tunnel);
         link.reset();
     } else if (config.backend == Backend::Vxlan && (!link || link->vxlan != vxlan)) {
@@ -257,8 +243,7 @@ Result<DataPathState> DataPath::apply(Netlink &netlink, const Plan &plan)
     const auto device = removeDevicesExcept(netlink, config.device()).and_then([&] {
         return config.device().isEmpty() ? Result<Link>() : ensureDevice(netlink, plan);
     });
-    if (!device)
-        return fail(device.error());
+    QD_TRY(device);
     if (m_tunnel)
         m_tunnel->setRoutes(assignment.subnet, assignment.peers);
 

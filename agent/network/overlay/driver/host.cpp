@@ -20,9 +20,7 @@ Result<void> syncBridges(
     Netlink &netlink, const std::optional<Subnet> &previous,
     const std::optional<LocalNetwork> &local, HostReport &report)
 {
-    const auto addresses = netlink.addresses();
-    if (!addresses)
-        return fail(addresses.error());
+    QD_TRY_ASSIGN(addresses, netlink.addresses());
     for (const Address &address : *addresses) {
         const bool isDocker = address.label == u"docker0";
         if ((!isDocker && address.label != u"qd0") ||
@@ -132,9 +130,7 @@ Task<HostReport> Host::remove(QString subnetFile)
 Result<void> Host::removeNow(const QString &subnetFile)
 {
     m_worker.waitForDone();
-    const auto netlink = Netlink::open();
-    if (!netlink)
-        return fail(netlink.error());
+    QD_TRY_ASSIGN(netlink, Netlink::open());
     return removeWith(**netlink, subnetFile).map([](const HostReport &) {});
 }
 
@@ -142,9 +138,7 @@ Result<HostReport> Host::applyWith(Netlink &netlink, const Plan &plan, const QSt
 {
     const LocalNetwork local = plan.local();
     HostReport report;
-    if (const auto bridges = syncBridges(netlink, savedSubnet(m_paths.assignment), local, report);
-        !bridges)
-        return fail(bridges.error());
+    QD_TRY(syncBridges(netlink, savedSubnet(m_paths.assignment), local, report));
     // A full disk must not take the network down.
     if (const auto saved = updateFile(m_paths.assignment, formatAssignment(plan.assignment));
         !saved)
@@ -152,8 +146,7 @@ Result<HostReport> Host::applyWith(Netlink &netlink, const Plan &plan, const QSt
 
     const auto dataPath =
         enableForwarding().and_then([&] { return m_dataPath.apply(netlink, plan); });
-    if (!dataPath)
-        return fail(dataPath.error());
+    QD_TRY(dataPath);
     report.dataPath = *dataPath;
 
     if (plan.assignment.config.backend != Backend::Alloc) // whose routes are the user's

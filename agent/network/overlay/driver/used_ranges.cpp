@@ -20,9 +20,7 @@ bool isOverlayInterface(const QString &name)
 
 Result<QList<UsedRange>> readUsedRanges()
 {
-    const auto netlink = Netlink::open();
-    if (!netlink)
-        return fail(netlink.error());
+    QD_TRY_ASSIGN(netlink, Netlink::open());
     const auto routes = (*netlink)->routes();
     const auto addresses = (*netlink)->addresses();
     if (!routes || !addresses)

@@ -92,9 +92,7 @@ nextLeaseStep(const LeaseRequest &request, const QList<Lease> &leases, Random &r
         own.begin(), own.end(), [&](const Lease &a, const Lease &b) { return rank(a) > rank(b); });
 
     if (own.isEmpty() || !std::get<0>(rank(own.first()))) {
-        const auto subnet = chooseSubnet(request, others, random);
-        if (!subnet)
-            return fail(subnet.error());
+        QD_TRY_ASSIGN(subnet, chooseSubnet(request, others, random));
         // Release first: flanneld drops a node's forwarding entry when any of its leases ends.
         if (!own.isEmpty())
             return LeaseStep{Kind::Release, own.first()};

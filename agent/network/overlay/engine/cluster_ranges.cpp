@@ -87,9 +87,7 @@ chooseClusterRanges(const QString &pods, const QString &services, QList<UsedRang
     QList<UsedRange> usedOrPods = used;
     if (const auto requested = parseSubnet(pods))
         usedOrPods.append({*requested, "the pod network " + requested->text()});
-    const auto serviceRange = chooseServiceRange(services, usedOrPods);
-    if (!serviceRange)
-        return fail(serviceRange.error());
+    QD_TRY_ASSIGN(serviceRange, chooseServiceRange(services, usedOrPods));
     if (pods == u"none")
         return ClusterRanges{std::nullopt, *serviceRange};
     used.append({*serviceRange, "the Service network " + serviceRange->text()});
@@ -119,9 +117,7 @@ Result<ClusterRanges> parseClusterRanges(const QByteArray &json)
 {
     if (json.isEmpty())
         return ClusterRanges();
-    const auto object = parseJsonObject(json);
-    if (!object)
-        return fail(object.error());
+    QD_TRY_ASSIGN(object, parseJsonObject(json));
     const QString podText = object->value(u"pods").toString();
     const auto pods = parseSubnet(podText);
     const auto services = parseSubnet(object->value(u"services").toString());

@@ -12,8 +12,7 @@ Result<QJsonObject> parseJsonObject(const QByteArray &text)
 {
     if (text.size() > kMaxValueBytes)
         return fail(sizeLimitError(kMaxValueBytes));
-    if (const auto shallow = checkJsonNesting(text); !shallow)
-        return fail(shallow.error());
+    QD_TRY(checkJsonNesting(text));
     QD_TRY_ASSIGN(document, parseJsonDocument(text, "invalid JSON at byte {offset}: {reason}"));
     if (!document->isObject())
         return fail(code::badInput, QStringLiteral("expected a JSON object"));

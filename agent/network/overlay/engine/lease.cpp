@@ -43,8 +43,7 @@ std::optional<Subnet> parseLeaseName(QStringView name)
 Result<LeaseHolder> parseLeaseValue(const QByteArray &json)
 {
     auto object = parseJsonObject(json);
-    if (!object)
-        return fail(object.error());
+    QD_TRY(object);
     const auto publicIp = parseIpv4(takeMember(*object, "PublicIP").toString());
     if (!publicIp || *publicIp == 0)
         return fail(code::badInput, QStringLiteral("PublicIP is not an IPv4 address"));
@@ -127,9 +126,7 @@ Result<Assignment> parseAssignment(const QByteArray &json)
     if (object["version"].toInt() != kFormatVersion)
         return fail(code::corrupt, QStringLiteral("the file is damaged, or from a later version"));
     const QByteArray configText = object["config"].toString().toUtf8();
-    const auto config = parseNetworkConfig(configText);
-    if (!config)
-        return fail(config.error());
+    QD_TRY_ASSIGN(config, parseNetworkConfig(configText));
     const auto subnet = parseSubnet(object["subnet"].toString());
     if (!subnet || !config->allows(*subnet))
         return fail(code::corrupt, QStringLiteral("the subnet is invalid"));

@@ -76,8 +76,7 @@ Result<void> takeRange(QJsonObject &object, NetworkConfig &config)
     const int shortest = config.network.length + 2;
     const auto length =
         takeInteger(object, "SubnetLen", std::max(24, shortest), shortest, kMaxSubnetLength);
-    if (!length)
-        return fail(length.error());
+    QD_TRY(length);
     config.subnetLength = *length;
     const quint64 step = Subnet{0, *length}.size();
     const Ipv4 first = config.network.address;
@@ -135,21 +134,15 @@ Result<void> takeBackend(QJsonObject &object, NetworkConfig &config)
     if (!value.isUndefined() && !value.isObject())
         return invalid(R"(Backend must be an object, for example {"Type": "vxlan"})");
     QJsonObject settings = value.toObject();
-    const auto backend = takeBackendType(settings);
-    if (!backend)
-        return fail(backend.error());
+    QD_TRY_ASSIGN(backend, takeBackendType(settings));
     config.backend = *backend;
     const bool isVxlan = *backend == Backend::Vxlan;
     if (isVxlan || *backend == Backend::Udp) {
-        const auto port = takeInteger(settings, "Port", isVxlan ? 8472 : 8285, 1, 65535);
-        if (!port)
-            return fail(port.error());
+        QD_TRY_ASSIGN(port, takeInteger(settings, "Port", isVxlan ? 8472 : 8285, 1, 65535));
         config.port = quint16(*port);
     }
     if (isVxlan) {
-        const auto vni = takeInteger(settings, "VNI", 1, 1, kMaxVni);
-        if (!vni)
-            return fail(vni.error());
+        QD_TRY_ASSIGN(vni, takeInteger(settings, "VNI", 1, 1, kMaxVni));
         config.vni = quint32(*vni);
         if (takeMember(settings, "GBP").toBool()) // it changes the packet format
             return fail(code::unsupported, QStringLiteral("GBP is not supported"));
@@ -187,17 +180,12 @@ int NetworkConfig::overheadBytes() const
 Result<NetworkConfig> parseNetworkConfig(const QByteArray &json)
 {
     auto object = parseJsonObject(json);
-    if (!object)
-        return fail(object.error());
+    QD_TRY(object);
     NetworkConfig config;
-    const auto network = takeNetwork(*object);
-    if (!network)
-        return fail(network.error());
+    QD_TRY_ASSIGN(network, takeNetwork(*object));
     config.network = *network;
-    if (const auto range = takeRange(*object, config); !range)
-        return fail(range.error());
-    if (const auto backend = takeBackend(*object, config); !backend)
-        return fail(backend.error());
+    QD_TRY(takeRange(*object, config));
+    QD_TRY(takeBackend(*object, config));
     warnAboutRest(*object, QString(), config);
     return config;
 }

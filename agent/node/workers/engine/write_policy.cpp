@@ -499,8 +499,7 @@ checkWrite(const Views &views, const Worker &worker, const store::WriteRequest &
     WriteCheck check(views, worker, request);
     const bool isAllowed = check.isAllowed();
     if (check.dependsOnValue()) {
-        if (const auto current = check.checkCondition(); !current)
-            return current;
+        QD_TRY(check.checkCondition());
     }
     if (isAllowed)
         return {};

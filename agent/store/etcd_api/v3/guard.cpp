@@ -105,13 +105,10 @@ Result<const Guard::Account *> Guard::identify(const Call &call)
 
 Result<void> Guard::check(Call &call, const Needs &needs)
 {
-    if (auto local = call.isPrivileged ? Result<void>() : checkLocalUser(call, needs); !local)
-        return local;
+    QD_TRY(call.isPrivileged ? Result<void>() : checkLocalUser(call, needs));
     if (!m_auth.isEnabled())
         return {};
-    const auto user = identify(call);
-    if (!user)
-        return fail(user.error());
+    QD_TRY_ASSIGN(user, identify(call));
     call.wasAdmitted = true;
     const auto isGranted = [&](const KeyAccess &keys) { return covers((*user)->grants, keys); };
     if ((needs.administers && !(*user)->isRoot) ||

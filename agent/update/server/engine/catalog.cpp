@@ -118,8 +118,7 @@ Result<GroupRecord> groupNamed(const Catalog &catalog, const QString &name)
 
 Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QString &channel)
 {
-    if (const auto version = parseVersion(release.version); !version)
-        return fail(version.error());
+    QD_TRY(parseVersion(release.version));
     if (!isToken(release.board))
         return invalid(
             "Invalid board; expected a name such as amd64-usr, of up to 64 characters including "
@@ -151,8 +150,7 @@ Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QS
 Result<void> removeRelease(Catalog &catalog, const api::ReleaseId &id)
 {
     const auto known = lookUp(catalog.releases, &ReleaseRecord::version, "release", id.version);
-    if (!known)
-        return fail(known.error());
+    QD_TRY(known);
     const auto removed = catalog.releases.removeIf([&id](const ReleaseRecord &release) {
         return release.version == id.version &&
                (id.board.isEmpty() || release.board == id.board ||
@@ -172,13 +170,11 @@ Result<void> setChannel(Catalog &catalog, const api::ChannelChange &change, qint
 {
     if (!isToken(change.name))
         return invalid("Invalid channel name; expected up to 64 letters, digits, dots and hyphens");
-    if (const auto known = checkPublished(catalog, change.version.value_or(QString())); !known)
-        return known;
+    QD_TRY(checkPublished(catalog, change.version.value_or(QString())));
     if (change.next == change.name)
         return fail(code::badInput, "A channel cannot be its own next channel");
     if (change.next && !change.next->isEmpty()) {
-        if (const auto next = channelNamed(catalog, *change.next); !next)
-            return fail(next.error());
+        QD_TRY(channelNamed(catalog, *change.next));
     }
     ChannelRecord *channel = findBy(catalog.channels, &ChannelRecord::name, change.name);
     if (!channel) {
@@ -197,9 +193,7 @@ Result<void> setChannel(Catalog &catalog, const api::ChannelChange &change, qint
 Result<QString> promote(
     Catalog &catalog, const api::ChannelPromotion &promotion, const QString &failure, qint64 nowMs)
 {
-    const auto from = channelNamed(catalog, promotion.name);
-    if (!from)
-        return fail(from.error());
+    QD_TRY_ASSIGN(from, channelNamed(catalog, promotion.name));
     const QString to = promotion.to.isEmpty() ? from->next : promotion.to;
     if (from->version.isEmpty())
         return fail(code::conflict, "The channel " + from->name + " has no version to promote");
@@ -224,8 +218,7 @@ Result<QStringList> withdraw(
     qint64 nowMs)
 {
     const auto known = lookUp(catalog.releases, &ReleaseRecord::version, "release", version);
-    if (!known)
-        return fail(known.error());
+    QD_TRY(known);
     const QString cannot = "Cannot withdraw the release " + version;
     if (const auto *group = findBy(catalog.groups, &GroupRecord::pinnedVersion, version))
         return fail(code::conflict, cannot + ": unpin the group " + group->name + " first");
@@ -250,8 +243,7 @@ Result<void> removeChannel(Catalog &catalog, const QString &name)
     const auto removable = channelNamed(catalog, name).and_then([&name](const auto &) {
         return checkCustom("channel", name);
     });
-    if (!removable)
-        return removable;
+    QD_TRY(removable);
     catalog.groups.removeIf(
         [&name](const GroupRecord &group) { return group.name == name && group.channel == name; });
     if (const auto *group = findBy(catalog.groups, &GroupRecord::channel, name))

@@ -92,9 +92,7 @@ Result<qint64> payloadMetadataBytes(QByteArrayView header)
 
 Result<QList<PayloadBlob>> parsePayload(QByteArrayView metadata, qint64 fileBytes)
 {
-    const auto metadataBytes = payloadMetadataBytes(metadata);
-    if (!metadataBytes)
-        return fail(metadataBytes.error());
+    QD_TRY_ASSIGN(metadataBytes, payloadMetadataBytes(metadata));
     if (metadata.size() < *metadataBytes)
         return fail(code::corrupt, "the payload ends within its manifest");
     QList<PayloadBlob> blobs;

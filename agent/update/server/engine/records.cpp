@@ -35,8 +35,7 @@ Result<QCborMap> decodeFields(const QByteArray &json)
 {
     if (json.size() > kMaxRecordBytes)
         return fail(code::limit, "the record is larger than 1 MiB");
-    if (const auto nesting = checkJsonNesting(json); !nesting)
-        return fail(nesting.error());
+    QD_TRY(checkJsonNesting(json));
     const QJsonObject object = QJsonDocument::fromJson(json).object();
     const int format = object.value("formatVersion").toInt();
     if (format > kRecordFormat)

@@ -56,9 +56,7 @@ QString conclusionOf(const doctor::Report &report)
 
 Task<int> diagnose(Invocation &run, doctor::Scope scope)
 {
-    const auto report = co_await doctor::examineCluster(run.client(), scope);
-    if (!report)
-        co_return fail(report.error());
+    QD_CO_TRY_ASSIGN(report, co_await doctor::examineCluster(run.client(), scope));
     if (run.json()) {
         run.out().json(report->toJson());
     } else {
@@ -67,9 +65,7 @@ Task<int> diagnose(Invocation &run, doctor::Scope scope)
         run.out().line(u'\n' + conclusionOf(*report));
     }
     if (const QString path = run.values().text("bundle"); !path.isEmpty()) {
-        const auto missing = co_await doctor::writeBundle(run.client(), *report, path);
-        if (!missing)
-            co_return fail(missing.error());
+        QD_CO_TRY_ASSIGN(missing, co_await doctor::writeBundle(run.client(), *report, path));
         for (const QString &part : *missing)
             run.out().error("The bundle lacks " + visible(part));
         run.out().note("Wrote " + path);

@@ -9,15 +9,9 @@ constexpr int kSlowStartMs = 3'000;
 
 Result<api::ContainerRun> runRequestOf(const Values &values)
 {
-    const auto environment = environmentOf(values);
-    if (!environment)
-        return fail(environment.error());
-    const auto memory = values.has("memory") ? parseMemorySize(values.text("memory")) : 0;
-    if (!memory)
-        return fail(memory.error());
-    const auto millicores = values.has("cpus") ? parseMillicores(values.text("cpus")) : 0;
-    if (!millicores)
-        return fail(millicores.error());
+    QD_TRY_ASSIGN(environment, environmentOf(values));
+    QD_TRY_ASSIGN(memory, values.has("memory") ? parseMemorySize(values.text("memory")) : 0);
+    QD_TRY_ASSIGN(millicores, values.has("cpus") ? parseMillicores(values.text("cpus")) : 0);
     api::ContainerRun request;
     request.image = values.text("IMAGE");
     request.node = values.text("node");

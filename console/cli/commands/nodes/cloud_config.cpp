@@ -15,9 +15,7 @@ const Argument kUserDataFile{"FILE", "a cloud-config or a script; - for standard
 Result<QString> readUserData(const Invocation &run)
 {
     const QString path = run.values().text("FILE");
-    const auto text = readTextFileOrStdin(path, kMaxUploadedUserDataBytes);
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, readTextFileOrStdin(path, kMaxUploadedUserDataBytes));
     if (const int line = firstNonUtf8Line(*text))
         return fail(
             code::badInput,

@@ -117,14 +117,11 @@ Task<> runRollingUpdate(Invocation *run, UpdateJob job)
     for (bool isFirst = true; !run->isOver(); isFirst = false) {
         const auto listing =
             co_await client.list(kube::resourceOf(kube::Kind::ReplicationController), query);
-        if (!listing)
-            co_return fail(listing.error());
+        QD_CO_TRY(listing);
         const QString partner = updateInProgress(job.update.oldName, listing->items);
         if (!isFirst && partner.isEmpty())
             co_return fail(code::conflict, "Another client has ended the update");
-        const auto step = nextUpdateStep(job.update, listing->items);
-        if (!step)
-            co_return fail(step.error());
+        QD_CO_TRY_ASSIGN(step, nextUpdateStep(job.update, listing->items));
         if (job.options.dryRun && !partner.isEmpty())
             co_return fail(code::conflict, "--dry-run cannot preview an update in progress");
         if (isFirst && !partner.isEmpty() && !job.update.rollback)
@@ -145,8 +142,7 @@ Task<> runRollingUpdate(Invocation *run, UpdateJob job)
         const auto written = co_await writeUpdateStep(client, *step, job.options);
         if (!written && kube::hasReason(written.error(), "Conflict") && !partner.isEmpty())
             continue;
-        if (!written)
-            co_return fail(written.error());
+        QD_CO_TRY(written);
         if (step->action == UpdateStep::Action::Create)
             printWarnings(run->out(), written->warnings);
         if (job.options.dryRun) {
@@ -179,9 +175,7 @@ milliseconds durationOption(Invocation &run, const QString &option, const QStrin
 
 Result<QJsonObject> readControllerFile(const QString &path)
 {
-    const auto text = readTextFileOrStdin(path, kube::kMaxManifestBytes);
-    if (!text)
-        return fail(text.error());
+    QD_TRY_ASSIGN(text, readTextFileOrStdin(path, kube::kMaxManifestBytes));
     const auto documents = kube::parseYamlDocuments(*text);
     if (!documents)
         return fail(documents.error().during("Cannot read " + path));

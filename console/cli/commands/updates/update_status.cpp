@@ -115,8 +115,7 @@ Task<> gatherUpdateStatus(Invocation *run, Node only, QList<Node> all)
     session::Client &client = run->client();
     auto listingCall = fromFuture(session::call(client, api::kUpdateStatus));
     auto listing = co_await listingCall;
-    if (!listing)
-        co_return fail(listing.error());
+    QD_CO_TRY(listing);
     auto groupCall = fromFuture(session::call(client, api::kGroupList));
     auto lockCall = fromFuture(session::call(client, api::kRebootLockQueues));
     const auto groups = co_await groupCall;
