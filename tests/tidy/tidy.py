@@ -44,6 +44,19 @@ BANS = {
     r"\bqFatal\(": "errors are values; a broken invariant goes through its named check",
     r"\bFIXME\b|\bTODO\b|\bXXX\b": "do it now or write an issue",
 }
+# Mechanisms with one implementation: pattern -> (what to use, the files that may match).
+MECHANISMS = {
+    r"\bQProcess\b": ("os::run(), unless the program streams, is interactive or is detached", (
+        "agent/containers/service/machines.", "agent/containers/tracing/probe.", "agent/fleet/leases/guard_process.",
+        "console/cli/commands/help/completion_command.", "console/cli/core/editor.", "console/cli/fleetctl/remote_run.",
+        "console/client/ssh/prompt.", "console/scripting/script_supervisor.", "console/ui/window/local_nodes.")),
+    r"\bQNetworkAccessManager\b": ("http::fetch(), unless the server is outside the cluster", (
+        "shared/net/http/", "agent/cluster/membership/discovery.", "agent/containers/images/registry_probe.",
+        "agent/containers/rkt/download.", "agent/host/cloudconfig/source.", "agent/update/client/source.",
+        "agent/update/tools/locksmithctl.")),
+    r" HTTP/1\.[01]\\r": ("http::formatRequest()", ("shared/net/http/",)),
+    r'"etcd\.\d+"': ("a name from etcd_error.h", ("shared/protocol/model/etcd_error.h",)),
+}
 # Nonstandard phrases in the product's string literals, and the standard term for each.
 WORDING = {
     r"\banew\b": "restart, reload or again",
@@ -142,6 +155,9 @@ class Tidy:
                 for pattern, mend in BANS.items():
                     if re.search(pattern, code if "FIXME" not in pattern else line):
                         self.complain("banned", path, number, mend)
+                for pattern, (shared, homes) in MECHANISMS.items():
+                    if re.search(pattern, line.split("//")[0]) and not path.startswith(homes):
+                        self.complain("mechanism", path, number, f"use {shared}")
             if pure:
                 for pattern, mend in PURE_BANS.items():
                     if re.search(pattern, code):
