@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 
 // Lines that go and lines that come.
@@ -34,19 +33,14 @@ FocusScope {
         anchors.fill: parent
         color: Theme.sunken
     }
-    ListView {
+    UiList {
         id: list
 
         anchors.fill: parent
-        clip: true
         focus: true
         activeFocusOnTab: true
-        boundsBehavior: Flickable.StopAtBounds
         model: view.rows
-        Accessible.role: Accessible.List
         Accessible.name: view.label
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Rectangle {
             id: row

@@ -73,18 +73,15 @@ Popup {
             text: qsTr("No notifications")
             color: Theme.textMuted
         }
-        ListView {
+        UiList {
             id: list
 
             objectName: "notificationList"
             width: parent.width
             height: Math.min(list.contentHeight, 560, panel.maxHeight - head.height - foot.height)
-            clip: true
             activeFocusOnTab: true
-            boundsBehavior: Flickable.StopAtBounds
             highlightMoveDuration: 0
             model: panel.entries.length
-            Accessible.role: Accessible.List
             Accessible.name: qsTr("Notification history")
             Keys.onReturnPressed: panel.follow(panel.entries[list.currentIndex])
             Keys.onPressed: event => {
@@ -94,8 +91,6 @@ Popup {
                 else if (entry && event.matches(StandardKey.Copy))
                     PlainText.copy([entry.title, entry.text].filter(Boolean).join("\n"));
             }
-
-            ScrollBar.vertical: UiScrollBar {}
 
             delegate: NotificationRow {
                 required property int index

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -56,7 +55,7 @@ DetailPane {
             return all > details.most ? qsTr("%1 of %2").arg(details.most).arg(total) : total;
         }
     }
-    ListView {
+    UiList {
         id: list
 
         anchors.top: heading.bottom
@@ -64,13 +63,8 @@ DetailPane {
         anchors.bottom: parent.bottom
         x: Theme.lg - Theme.xs
         width: parent.width - x
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         model: details.units
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Units")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: LinkRow {
             required property var modelData

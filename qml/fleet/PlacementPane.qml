@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -75,7 +74,7 @@ DetailPane {
             note: pane.placement.counts
         }
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "placementNodes"
@@ -83,17 +82,12 @@ DetailPane {
         anchors.topMargin: Theme.xs
         anchors.bottom: parent.bottom
         width: parent.width
-        clip: true
         activeFocusOnTab: true
-        boundsBehavior: Flickable.StopAtBounds
         visible: pane.known
         model: pane.placement.machines
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Nodes")
         Keys.onUpPressed: list.flick(0, 600)
         Keys.onDownPressed: list.flick(0, -600)
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: RemarkRow {
             width: list.width

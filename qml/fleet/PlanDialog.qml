@@ -101,7 +101,7 @@ UiDialog {
                 text: qsTr("Plan")
                 note: dialog.plan.summary
             }
-            ListView {
+            UiList {
                 id: list
 
                 objectName: "planMoves"
@@ -109,13 +109,8 @@ UiDialog {
                 anchors.topMargin: 32
                 anchors.bottomMargin: 1
                 visible: dialog.plan.count > 0
-                clip: true
-                boundsBehavior: Flickable.StopAtBounds
                 model: dialog.plan.moves
-                Accessible.role: Accessible.List
                 Accessible.name: qsTr("Plan")
-
-                ScrollBar.vertical: UiScrollBar {}
 
                 delegate: RemarkRow {
                     width: list.width

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -113,7 +112,7 @@ DetailPane {
             note: qsTr("%1 of %2 done").arg(pane.task.done ?? 0).arg(pane.task.all ?? 0)
         }
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "taskMoves"
@@ -121,13 +120,8 @@ DetailPane {
         anchors.topMargin: Theme.xs
         anchors.bottom: parent.bottom
         width: parent.width
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         model: pane.visible ? pane.tasks.moves : []
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Units of the task")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: RemarkRow {
             id: move

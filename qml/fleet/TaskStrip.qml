@@ -33,20 +33,15 @@ Rectangle {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "taskRows"
         y: 34
         width: parent.width
         height: strip.shownRows * 30
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         model: strip.rows
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Tasks")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: AbstractButton {
             id: row

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -15,20 +14,15 @@ Rectangle {
     visible: list.count > 0
     color: Theme.surface
 
-    ListView {
+    UiList {
         id: list
 
         anchors.fill: parent
         anchors.topMargin: Theme.xs
         anchors.bottomMargin: Theme.xs
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         // A count, so that a progress report does not recreate the row under the pointer.
         model: transfers.entries.length
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Transfers")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Item {
             id: row

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -19,21 +18,16 @@ DetailPane {
     title: pane.valueOf("SYSLOG_IDENTIFIER") || pane.valueOf("_COMM") || qsTr("Entry")
     subtitle: pane.valueOf("_HOSTNAME")
 
-    ListView {
+    UiList {
         id: list
 
         y: pane.headHeight
         width: parent.width
         height: parent.height - y
-        clip: true
         activeFocusOnTab: true
-        boundsBehavior: Flickable.StopAtBounds
         model: pane.fields
-        Accessible.role: Accessible.List
         cacheBuffer: 2000 // screen readers also find the fields that are scrolled out of view
         Accessible.name: qsTr("Fields of the entry")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: EntryField {
             width: list.width

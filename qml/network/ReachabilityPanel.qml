@@ -27,7 +27,7 @@ Panel {
             color: panel.model.testError ? Theme.bad : Theme.textMuted
             wrapMode: Text.Wrap
         }
-        ListView {
+        UiList {
             id: matrix
 
             objectName: "reachability"
@@ -35,16 +35,13 @@ Panel {
             height: (Math.min(10, panel.names.length) + 1) * Theme.rowHeight
             visible: panel.names.length > 0
             opacity: panel.model.testing ? 0.55 : 1
-            clip: true
             contentWidth: (panel.names.length + 1) * panel.cellWidth
             flickableDirection: Flickable.AutoFlickIfNeeded
-            boundsBehavior: Flickable.StopAtBounds
             headerPositioning: ListView.OverlayHeader
             model: panel.model.testRows
             Accessible.role: Accessible.Table
             Accessible.name: qsTr("Round-trip times")
 
-            ScrollBar.vertical: UiScrollBar {}
             ScrollBar.horizontal: UiScrollBar {}
 
             header: Rectangle {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -33,24 +32,20 @@ Panel {
     onRowsChanged: panel.resize()
     Component.onCompleted: panel.resize()
 
-    ListView {
+    UiList {
         id: list
 
         anchors.fill: parent
         anchors.leftMargin: -Theme.sm
         anchors.rightMargin: 2 - Theme.lg
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: true
         highlightMoveDuration: 0
         model: ListModel {
             id: slots
         }
-        Accessible.role: Accessible.List
         Accessible.name: panel.title
         Keys.onReturnPressed: panel.open(list.currentIndex)
         Keys.onEnterPressed: panel.open(list.currentIndex)
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Rectangle {
             id: item

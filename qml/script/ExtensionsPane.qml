@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
@@ -31,18 +30,13 @@ FocusScope {
                 .arg(item.rules.length).arg(item.views.length);
     }
 
-    ListView {
+    UiList {
         id: list
 
         width: lines.visible ? Math.round(parent.width * 0.6) : parent.width
         height: parent.height
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         model: pane.keys.length
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Extensions")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Item {
             id: row

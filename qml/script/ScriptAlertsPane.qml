@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
@@ -51,23 +50,18 @@ FocusScope {
         lines: pane.status.broken.map(item => qsTr("%1 may miss alerts. %2").arg(item.key)
                                       .arg(pane.status.problemOf(item)))
     }
-    ListView {
+    UiList {
         id: list
 
         anchors.top: notice.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        clip: true
         focus: true
         activeFocusOnTab: true
-        boundsBehavior: Flickable.StopAtBounds
         model: pane.rows.length
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Active alerts")
         Keys.onReturnPressed: pane.open(pane.rows[list.currentIndex])
         Keys.onSpacePressed: pane.toggleSilence(pane.rows[list.currentIndex])
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Rectangle {
             id: row

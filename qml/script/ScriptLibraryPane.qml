@@ -30,25 +30,20 @@ Rectangle {
         placeholderText: label
         onDismissed: list.forceActiveFocus()
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "scriptLibrary"
         anchors.top: filter.bottom
         anchors.bottom: note.top
         width: parent.width
-        clip: true
         activeFocusOnTab: true
-        boundsBehavior: Flickable.StopAtBounds
         model: pane.entries
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Script library")
         Keys.onReturnPressed: {
             if (list.currentIndex >= 0)
                 pane.chosen(pane.entries[list.currentIndex].key);
         }
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Column {
             id: row

@@ -134,26 +134,21 @@ Workspace {
             SplitView.minimumWidth: 420
             focus: true
 
-            ListView {
+            UiList {
                 id: list
 
                 objectName: "serviceList"
                 anchors.fill: parent
                 focus: true
-                clip: true
                 visible: workspace.board.count > 0
                 model: workspace.board
                 activeFocusOnTab: true
                 keyNavigationEnabled: false
-                boundsBehavior: Flickable.StopAtBounds
-                Accessible.role: Accessible.List
                 Accessible.name: qsTr("Registrations")
                 onVisibleChanged: list.focus = true
                 Keys.onMenuPressed: menu.popup(list, Theme.xxl, Theme.xxl)
                 Keys.onUpPressed: workspace.choose(workspace.board.currentRow - 1)
                 Keys.onDownPressed: workspace.choose(workspace.board.currentRow + 1)
-
-                ScrollBar.vertical: UiScrollBar {}
 
                 FocusRing {
                     z: 1

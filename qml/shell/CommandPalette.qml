@@ -122,20 +122,15 @@ UiDialog {
                     dialog.move(event.key === Qt.Key_PageDown ? 10 : -10);
             }
         }
-        ListView {
+        UiList {
             id: list
 
             width: parent.width
             height: Math.min(Math.max(1, dialog.results.length), 11) * dialog.rowHeight
             model: dialog.results.length
-            clip: true
             reuseItems: true
             cacheBuffer: 0
-            boundsBehavior: Flickable.StopAtBounds
-            Accessible.role: Accessible.List
             Accessible.name: qsTr("Results")
-
-            ScrollBar.vertical: UiScrollBar {}
 
             delegate: PaletteRow {
                 required property int index

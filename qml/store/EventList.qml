@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -25,7 +24,7 @@ FocusScope {
         list.atNewest = list.currentIndex === 0;
     }
 
-    ListView {
+    UiList {
         id: list
 
         // What comes is in sight, unless older ones are looked at.
@@ -36,18 +35,13 @@ FocusScope {
         anchors.bottom: values.top
         width: parent.width
         focus: true
-        clip: true
         model: view.events
         currentIndex: 0
         highlightFollowsCurrentItem: false
         keyNavigationEnabled: false
         reuseItems: true
-        boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: true
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Changes")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         onMovementEnded: list.atNewest = list.atYBeginning
         onCountChanged: {

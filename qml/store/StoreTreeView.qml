@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -45,7 +44,7 @@ FocusScope {
         anchors.fill: parent
         color: Theme.table
     }
-    ListView {
+    UiList {
         id: list
 
         property real placeBefore: 0
@@ -55,19 +54,15 @@ FocusScope {
         anchors.fill: parent
         topMargin: Theme.xs
         focus: true
-        clip: true
         model: view.tree
         currentIndex: view.tree.currentRow
         highlightFollowsCurrentItem: false
         keyNavigationEnabled: false
         reuseItems: true
         cacheBuffer: 0
-        boundsBehavior: Flickable.StopAtBounds
         pixelAligned: true
         Accessible.role: Accessible.Tree
         Accessible.name: qsTr("Keys")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Keys.onPressed: event => {
             const steps = ({

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -124,20 +123,15 @@ UiDialog {
             color: Theme.sunken
             border.color: Theme.line
 
-            ListView {
+            UiList {
                 id: steps
 
                 objectName: "transferSteps"
                 anchors.fill: parent
                 anchors.margins: 1
-                clip: true
                 activeFocusOnTab: true
-                boundsBehavior: Flickable.StopAtBounds
                 model: transfer.model.steps
-                Accessible.role: Accessible.List
                 Accessible.name: qsTr("Planned changes")
-
-                ScrollBar.vertical: UiScrollBar {}
 
                 delegate: ImportRow {
                     width: steps.width

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -56,21 +55,16 @@ Rectangle {
         text: panel.headline
         font.weight: Font.Medium
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "remarks"
         y: 34
         width: parent.width
         height: parent.height - y
-        clip: true
         currentIndex: -1
         model: panel.draft.diagnostics
-        boundsBehavior: Flickable.StopAtBounds
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Problems")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: LinkRow {
             required property var modelData

@@ -56,21 +56,16 @@ Rectangle {
                         Format.grouped(all - running));
         }
     }
-    ListView {
+    UiList {
         id: rows
 
         objectName: "jobRows"
         y: 34
         width: parent.width
         height: panel.shownRows * 28
-        clip: true
         model: panel.jobs
-        boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: panel.jobs.count > 0
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Jobs")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Item {
             id: row

@@ -90,18 +90,13 @@ Popup {
         }
     }
 
-    contentItem: ListView {
+    contentItem: UiList {
         id: list
 
         objectName: "suggestions"
-        clip: true
         model: popup.items
-        boundsBehavior: Flickable.StopAtBounds
         onCurrentIndexChanged: list.positionViewAtIndex(list.currentIndex, ListView.Contain)
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Suggestions")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Rectangle {
             id: row

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -77,7 +76,7 @@ FocusScope {
                                          : qsTr("usage summed over processes");
         }
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "unitProcesses"
@@ -85,18 +84,13 @@ FocusScope {
         anchors.bottom: foot.top
         width: parent.width
         focus: true
-        clip: true
         activeFocusOnTab: true
         keyNavigationEnabled: false
-        boundsBehavior: Flickable.StopAtBounds
         model: view.processes
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Processes of %1").arg(view.activity.unit)
         Keys.onUpPressed: view.choose(Math.max(0, view.processes.currentRow - 1))
         Keys.onDownPressed: view.choose(Math.min(view.processes.count - 1,
                                                  view.processes.currentRow + 1))
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: ProcessRow {
             id: row
