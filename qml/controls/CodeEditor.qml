@@ -38,16 +38,13 @@ FocusScope {
         anchors.fill: parent
         color: Theme.sunken
     }
-    Flickable {
+    UiFlickable {
         id: flick
 
         anchors.fill: parent
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         contentWidth: Math.max(width, gutter.width + area.implicitWidth)
         contentHeight: Math.max(height, area.implicitHeight)
 
-        ScrollBar.vertical: UiScrollBar {}
         ScrollBar.horizontal: UiScrollBar {}
 
         EditorGutter {

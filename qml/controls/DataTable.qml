@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Items
 import Quarterdeck.Models
@@ -324,7 +323,7 @@ FocusScope {
     }
 
     // The flickable knows how far the table is scrolled; the rows in view stand still in it.
-    Flickable {
+    UiFlickable {
         id: list
 
         readonly property int pageRows: Math.max(1, Math.floor(list.height / Theme.rowHeight) - 1)
@@ -337,8 +336,6 @@ FocusScope {
         width: parent.width
         contentHeight: table.model.count * Theme.rowHeight
         focus: true
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         pixelAligned: true
         // What is current stays in sight when something else takes room, and comes there when it
         // was chosen before there was any.
@@ -349,8 +346,6 @@ FocusScope {
                 table.reveal(table.model.currentRow);
             list.heightBefore = list.height;
         }
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Keys.onShortcutOverride: event => {
             event.accepted = event.key === Qt.Key_Escape && table.model.selectedCount > 0;

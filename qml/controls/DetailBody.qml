@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import QtQuick.Window
 import Quarterdeck
 
 // What stands below the head of a DetailPane. In a low window it scrolls, so that all of it has the
 // room that it needs.
-Flickable {
+UiFlickable {
     id: body
 
     property real least: 0 // the height below which it scrolls
@@ -22,8 +21,6 @@ Flickable {
     contentWidth: body.width
     contentHeight: Math.max(body.height, body.least)
     interactive: body.contentHeight > body.height
-    boundsBehavior: Flickable.StopAtBounds
-    clip: true
     onFocusedChanged: {
         let item = body.focused;
         while (item && item !== body.contentItem)
@@ -31,6 +28,4 @@ Flickable {
         if (item)
             body.show(body.focused);
     }
-
-    ScrollBar.vertical: UiScrollBar {}
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Items
 import Quarterdeck.Models
@@ -59,7 +58,7 @@ FocusScope {
 
     onColumnsChanged: grid.reveal()
 
-    Flickable {
+    UiFlickable {
         id: flick
 
         readonly property int firstLine: Math.max(0, Math.floor(flick.contentY / grid.pitch))
@@ -69,13 +68,9 @@ FocusScope {
         contentHeight: grid.lines * grid.pitch + grid.gap
         focus: true
         activeFocusOnTab: true
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         pixelAligned: true
         Accessible.role: Accessible.List
         Accessible.name: qsTr("Cards")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Keys.onPressed: event => {
             const steps = ({

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -41,16 +40,12 @@ DetailPane {
         active: details.nodeId !== ""
         node: details.nodeId
     }
-    Flickable {
+    UiFlickable {
         id: flick
 
         anchors.fill: parent
         anchors.topMargin: details.headHeight
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         contentHeight: column.height + Theme.lg
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Column {
             id: column

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -108,15 +107,12 @@ Workspace {
         session: workspace.session
         active: workspace.visible
     }
-    Flickable {
+    UiFlickable {
         id: flick
 
         anchors.fill: parent
-        clip: true
         contentHeight: page.height + workspace.gap * 2
         interactive: contentHeight > height
-        boundsBehavior: Flickable.StopAtBounds
-        ScrollBar.vertical: UiScrollBar {}
 
         Item {
             id: page

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -108,18 +107,14 @@ Workspace {
                 .arg(workspace.raft.needed);
         }
     }
-    Flickable {
+    UiFlickable {
         id: flick
 
         anchors.top: bar.bottom
         anchors.bottom: parent.bottom
         width: parent.width
         visible: workspace.shown
-        clip: true
         contentHeight: content.height + Theme.lg * 2
-        boundsBehavior: Flickable.StopAtBounds
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Column {
             id: content

@@ -72,17 +72,14 @@ DetailPane {
         radius: Theme.radius
         border.color: Theme.line
 
-        Flickable {
+        UiFlickable {
             id: flick
 
             anchors.fill: parent
             anchors.margins: 1
-            clip: true
-            boundsBehavior: Flickable.StopAtBounds
             contentWidth: details.entry.isText ? width : Math.max(width, value.implicitWidth)
             contentHeight: value.implicitHeight
 
-            ScrollBar.vertical: UiScrollBar {}
             ScrollBar.horizontal: UiScrollBar {}
 
             TextEdit {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Items
 
@@ -44,15 +43,11 @@ Item {
         FocusRing {
             shown: content.activeFocus
         }
-        Flickable {
+        UiFlickable {
             anchors.fill: parent
             anchors.margins: 1
-            clip: true
-            boundsBehavior: Flickable.StopAtBounds
             contentWidth: width
             contentHeight: content.implicitHeight
-
-            ScrollBar.vertical: UiScrollBar {}
 
             TextEdit {
                 id: content

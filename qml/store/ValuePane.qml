@@ -240,17 +240,14 @@ FocusScope {
         border.color: Theme.line
         clip: true
 
-        Flickable {
+        UiFlickable {
             id: flick
 
             anchors.fill: parent
             anchors.margins: 1
-            clip: true
-            boundsBehavior: Flickable.StopAtBounds
             contentWidth: pane.shownAs === "hex" ? Math.max(width, value.implicitWidth) : width
             contentHeight: value.implicitHeight
 
-            ScrollBar.vertical: UiScrollBar {}
             ScrollBar.horizontal: UiScrollBar {}
 
             TextEdit {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Items
 
@@ -24,17 +23,13 @@ Item {
         text: qsTr("Current files")
         note: pane.files.length === 1 ? qsTr("1 file") : qsTr("%1 files").arg(pane.files.length)
     }
-    Flickable {
+    UiFlickable {
         id: flick
 
         anchors.top: heading.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         contentHeight: all.height + Theme.lg
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Column {
             id: all
