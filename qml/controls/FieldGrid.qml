@@ -64,19 +64,12 @@ Column {
                 font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
-            TextEdit {
+            SelectableText {
                 id: value
 
                 x: grid.labelWidth
                 width: parent.width - x
                 text: PlainText.visible(line.modelData.value)
-                textFormat: TextEdit.PlainText
-                wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
-                readOnly: true
-                selectByMouse: true
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
                 font.family: line.modelData.mono ? Theme.monoFamily : Theme.fontFamily
                 font.pixelSize: line.modelData.mono ? Theme.small : Theme.body
                 Accessible.role: Accessible.StaticText

@@ -27,22 +27,13 @@ Item {
         color: Theme.textMuted
         Accessible.ignored: true
     }
-    TextEdit {
+    SelectableText {
         id: body
 
         x: Theme.lg
         y: 20
         width: parent.width - x - Theme.lg
         text: PlainText.visible(field.value)
-        textFormat: TextEdit.PlainText
-        wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
-        readOnly: true
-        selectByMouse: true
-        color: Theme.text
-        selectionColor: Theme.accent
-        selectedTextColor: Theme.textOnAccent
-        font.family: Theme.monoFamily
-        font.pixelSize: Theme.small
         Accessible.role: Accessible.StaticText
         Accessible.name: field.name + ": " + field.value
     }

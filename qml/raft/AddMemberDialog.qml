@@ -68,20 +68,13 @@ UiDialog {
             color: Theme.sunken
             border.color: Theme.line
 
-            TextEdit {
+            SelectableText {
                 id: command
 
                 objectName: "joinCommand"
                 anchors.fill: parent
                 anchors.margins: Theme.md
                 text: dialog.invitation.command
-                textFormat: TextEdit.PlainText
-                readOnly: true
-                selectByMouse: true
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
                 font.pixelSize: Theme.body
                 wrapMode: TextEdit.WrapAnywhere
                 Accessible.role: Accessible.StaticText

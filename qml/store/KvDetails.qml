@@ -82,24 +82,16 @@ DetailPane {
 
             ScrollBar.horizontal: UiScrollBar {}
 
-            TextEdit {
+            SelectableText {
                 id: value
 
                 objectName: "kvValue"
                 width: flick.contentWidth
                 padding: Theme.md
-                readOnly: true
-                selectByMouse: true
                 activeFocusOnTab: true
-                textFormat: TextEdit.PlainText
                 wrapMode: details.entry.isText ? TextEdit.WrapAtWordBoundaryOrAnywhere
                                                : TextEdit.NoWrap
                 text: PlainText.visible(details.entry.text ?? "")
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
-                font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
                 Accessible.name: qsTr("Value")

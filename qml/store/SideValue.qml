@@ -49,23 +49,14 @@ Item {
             contentWidth: width
             contentHeight: content.implicitHeight
 
-            TextEdit {
+            SelectableText {
                 id: content
 
                 width: parent.width
                 padding: Theme.sm
                 rightPadding: Theme.md // beside the scroll bar
-                readOnly: true
-                selectByMouse: true
                 activeFocusOnTab: true
-                textFormat: TextEdit.PlainText
-                wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
                 text: PlainText.visible(side.text)
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
-                font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
                 Accessible.name: side.title

@@ -250,16 +250,13 @@ FocusScope {
 
             ScrollBar.horizontal: UiScrollBar {}
 
-            TextEdit {
+            SelectableText {
                 id: value
 
                 objectName: "value"
                 width: flick.contentWidth
                 padding: Theme.md
-                readOnly: true
-                selectByMouse: true
                 activeFocusOnTab: true
-                textFormat: TextEdit.PlainText
                 wrapMode: {
                     const dump = pane.shownAs === "hex";
                     return dump ? TextEdit.NoWrap : TextEdit.WrapAtWordBoundaryOrAnywhere;
@@ -269,11 +266,6 @@ FocusScope {
                         return "";
                     return PlainText.visible(pane.entry[pane.shownAs]);
                 }
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
-                font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
                 Accessible.name: qsTr("Value as %1").arg(pane.shownAs)

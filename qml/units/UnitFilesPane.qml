@@ -64,21 +64,12 @@ Item {
                         color: Theme.sunken
                         border.color: Theme.line
 
-                        TextEdit {
+                        SelectableText {
                             id: content
 
                             width: parent.width
                             padding: Theme.sm
-                            readOnly: true
-                            selectByMouse: true
-                            textFormat: TextEdit.PlainText
-                            wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
                             text: PlainText.visible(file.modelData.text)
-                            color: Theme.text
-                            selectionColor: Theme.accent
-                            selectedTextColor: Theme.textOnAccent
-                            font.family: Theme.monoFamily
-                            font.pixelSize: Theme.small
                             Accessible.role: Accessible.StaticText
                             Accessible.name: file.modelData.path + ": " + text
 
