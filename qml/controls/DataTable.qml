@@ -314,11 +314,8 @@ FocusScope {
                 }
             }
         }
-        Rectangle {
-            width: parent.width
-            height: 1
+        Divider {
             anchors.bottom: parent.bottom
-            color: Theme.line
         }
     }
 

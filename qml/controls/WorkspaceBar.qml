@@ -40,10 +40,7 @@ Item {
         anchors.verticalCenter: parent.verticalCenter
         spacing: Theme.sm
     }
-    Rectangle {
-        width: parent.width
-        height: 1
+    Divider {
         anchors.bottom: parent.bottom
-        color: Theme.line
     }
 }

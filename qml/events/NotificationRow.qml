@@ -87,10 +87,7 @@ Rectangle {
                 .arg(row.entry.eventKind ?? "")
         onClicked: row.muteToggled()
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
 }

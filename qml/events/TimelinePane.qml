@@ -363,10 +363,7 @@ FocusScope {
             shown: chart.activeFocus
         }
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
 }

@@ -20,11 +20,7 @@ Rectangle {
     Accessible.role: Accessible.Grouping
     Accessible.name: qsTr("Tasks")
 
-    Rectangle {
-        width: parent.width
-        height: 1
-        color: Theme.line
-    }
+    Divider {}
     UiText {
         x: Theme.lg
         height: 34

@@ -110,10 +110,7 @@ Rectangle {
             }
         }
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
 }

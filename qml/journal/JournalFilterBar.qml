@@ -160,10 +160,7 @@ Item {
             onClicked: bar.filter.clear()
         }
     }
-    Rectangle {
-        width: parent.width
-        height: 1
+    Divider {
         anchors.bottom: parent.bottom
-        color: Theme.line
     }
 }

@@ -96,10 +96,7 @@ Item {
             onDismissed: toolbar.dismissed()
         }
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
 }

@@ -71,11 +71,7 @@ Column {
             height: Theme.controlHeight + Theme.sm
             color: Theme.surface
 
-            Rectangle {
-                width: parent.width
-                height: 1
-                color: Theme.line
-            }
+            Divider {}
             StateMark {
                 x: Theme.lg
                 anchors.verticalCenter: parent.verticalCenter

@@ -102,11 +102,8 @@ FocusScope {
                     onClicked: pane.extensions.setEnabled(row.key, row.item === null)
                 }
             }
-            Rectangle {
+            Divider {
                 anchors.bottom: parent.bottom
-                width: parent.width
-                height: 1
-                color: Theme.line
             }
         }
     }

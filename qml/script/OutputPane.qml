@@ -129,11 +129,8 @@ FocusScope {
                 onClicked: pane.lines.output.clear()
             }
         }
-        Rectangle {
-            width: parent.width
-            height: 1
+        Divider {
             anchors.bottom: parent.bottom
-            color: Theme.line
         }
     }
     Item {

@@ -157,11 +157,8 @@ Rectangle {
             }
         }
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
     Shortcut {
         sequence: "F10"

@@ -153,11 +153,7 @@ FocusScope {
         width: parent.width
         height: 40
 
-        Rectangle {
-            width: parent.width
-            height: 1
-            color: Theme.line
-        }
+        Divider {}
         UiText {
             x: Theme.lg
             width: pager.x - x - Theme.md

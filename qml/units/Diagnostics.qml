@@ -33,11 +33,7 @@ Rectangle {
     height: 34 + Math.min(5, panel.count) * 28 + (panel.count > 0 ? Theme.xs : 0)
     color: Theme.surface
 
-    Rectangle {
-        width: parent.width
-        height: 1
-        color: Theme.line
-    }
+    Divider {}
     StateMark {
         x: Theme.lg
         y: 12

@@ -196,11 +196,7 @@ FocusScope {
         visible: startup.drawn
         color: Theme.surface
 
-        Rectangle {
-            width: parent.width
-            height: 1
-            color: Theme.line
-        }
+        Divider {}
         UiText {
             x: Theme.lg
             width: parent.width - x * 2

@@ -212,11 +212,8 @@ FocusScope {
             ]
             onChosen: value => list.show(value)
         }
-        Rectangle {
+        Divider {
             anchors.bottom: parent.bottom
-            width: parent.width
-            height: 1
-            color: Theme.line
         }
     }
     NodeUnitColumns {

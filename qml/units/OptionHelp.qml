@@ -17,11 +17,7 @@ Rectangle {
     height: 30
     color: Theme.surface
 
-    Rectangle {
-        width: parent.width
-        height: 1
-        color: Theme.line
-    }
+    Divider {}
     UiText {
         id: title
 

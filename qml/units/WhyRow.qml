@@ -18,11 +18,7 @@ Rectangle {
     Accessible.role: Accessible.List
     Accessible.name: qsTr("Pulled in by")
 
-    Rectangle {
-        width: parent.width
-        height: 1
-        color: Theme.line
-    }
+    Divider {}
     UiText {
         id: title
 
