@@ -37,11 +37,8 @@ UiDialog {
             visible: name !== "" && ask.namesCluster
             foreignName: ask.foreignCluster
         }
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: ask.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         UiText {
             width: parent.width

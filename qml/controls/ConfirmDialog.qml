@@ -57,11 +57,8 @@ UiDialog {
         ClusterBadge {
             foreignName: confirm.foreignCluster
         }
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: confirm.isMany && confirm.manyTitle || confirm.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         UiText {
             width: parent.width

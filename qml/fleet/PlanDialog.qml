@@ -63,12 +63,9 @@ UiDialog {
         spacing: Theme.md
 
         ClusterBadge {}
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: Format.oneLine(dialog.title)
             maximumLineCount: 1
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         NoticeStrip {
             width: parent.width

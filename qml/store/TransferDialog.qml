@@ -54,11 +54,8 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: transfer.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         UiText {
             width: parent.width

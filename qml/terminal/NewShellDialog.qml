@@ -42,12 +42,9 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.sm
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             bottomPadding: Theme.xs
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         Segmented {
             objectName: "shellTransport"
