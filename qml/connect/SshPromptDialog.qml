@@ -78,10 +78,7 @@ UiDialog {
             text: qsTr("Wrong passphrase. Try again.")
             color: Theme.bad
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

@@ -66,10 +66,7 @@ UiDialog {
                 maximumLineCount: ask.maxSubjectLines
             }
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

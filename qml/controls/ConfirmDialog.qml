@@ -109,10 +109,7 @@ UiDialog {
             mono: true
             onAccepted: confirm.act()
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: qsTr("Cancel")
                 onClicked: confirm.close()

@@ -50,10 +50,7 @@ UiDialog {
             maximumLineCount: 4
             Accessible.role: Accessible.AlertMessage
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: dialog.closeText
                 onClicked: dialog.close()

@@ -205,10 +205,7 @@ UiDialog {
             wrapMode: Text.Wrap
             maximumLineCount: 3
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

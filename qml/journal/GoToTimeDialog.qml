@@ -53,10 +53,7 @@ UiDialog {
             wrapMode: Text.Wrap
             maximumLineCount: 3
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: qsTr("Cancel")
                 onClicked: dialog.close()

@@ -86,10 +86,7 @@ UiDialog {
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 4
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: dialog.work.busy ? qsTr("Stop") : qsTr("Close")
                 onClicked: {

@@ -96,10 +96,7 @@ UiDialog {
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 5
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: dialog.issued ? qsTr("Close") : qsTr("Cancel")
                 onClicked: dialog.close()

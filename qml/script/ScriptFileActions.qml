@@ -143,10 +143,7 @@ Item {
                 color: Theme.textMuted
                 wrapMode: Text.Wrap
             }
-            Row {
-                anchors.right: parent.right
-                spacing: Theme.sm
-
+            DialogButtons {
                 UiButton {
                     id: keepEditing
 

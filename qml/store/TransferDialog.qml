@@ -142,10 +142,7 @@ UiDialog {
             color: Theme.textMuted
             font.pixelSize: Theme.small
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: transfer.importing ? qsTr("Close") : qsTr("Cancel")
                 onClicked: transfer.close()

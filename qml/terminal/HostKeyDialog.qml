@@ -64,10 +64,7 @@ UiDialog {
                 ]
             }
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

@@ -105,10 +105,8 @@ UiDialog {
             label: qsTr("Private key file (empty: use ssh-agent)")
             onAccepted: dialog.connectNow()
         }
-        Row {
-            anchors.right: parent.right
+        DialogButtons {
             topPadding: Theme.xs
-            spacing: Theme.sm
 
             UiButton {
                 text: qsTr("Cancel")

@@ -85,10 +85,7 @@ UiDialog {
             text: dialog.one ? qsTr("Process %1 of %2").arg(dialog.pid).arg(dialog.unit)
                              : qsTr("All processes of %1").arg(dialog.unit)
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: qsTr("Cancel")
                 onClicked: dialog.close()
