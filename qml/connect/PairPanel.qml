@@ -114,13 +114,10 @@ FocusScope {
             placeholderText: qsTr("Default: the cluster's name")
             onAccepted: pair.session.confirmPairing(profileName.text)
         }
-        UiText {
-            width: parent.width
+        ErrorText {
             visible: pair.session.pairingTrouble !== ""
             text: pair.session.pairingTrouble
             topPadding: Theme.sm
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 8
         }
         Row {

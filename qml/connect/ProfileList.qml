@@ -46,12 +46,9 @@ FocusScope {
                 onForgotten: name => forget.ask(name)
             }
         }
-        UiText {
-            width: parent.width
+        ErrorText {
             visible: profiles.session.trouble !== ""
             text: profiles.session.trouble
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 8
         }
         UiButton {

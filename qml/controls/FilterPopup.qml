@@ -29,14 +29,10 @@ Item {
         contentItem: Column {
             id: content
 
-            UiText {
+            ErrorText {
                 objectName: "filterError"
-                width: parent.width
-                visible: text !== ""
                 padding: Theme.sm
                 text: root.errorText
-                color: Theme.bad
-                wrapMode: Text.Wrap
                 maximumLineCount: 4
             }
             Repeater {

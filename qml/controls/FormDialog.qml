@@ -41,12 +41,8 @@ UiDialog {
             width: parent.width
             spacing: Theme.md
         }
-        UiText {
-            width: parent.width
-            visible: text !== ""
+        ErrorText {
             text: dialog.errorText
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 4
             Accessible.role: Accessible.AlertMessage
         }

@@ -197,12 +197,9 @@ UiDialog {
                 }
             }
         }
-        UiText {
-            width: parent.width
+        ErrorText {
             visible: dialog.known && text !== ""
             text: dialog.plan.trouble
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 3
         }
         DialogButtons {

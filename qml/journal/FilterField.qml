@@ -37,18 +37,15 @@ Item {
         onAccepted: part.accepted()
         Keys.onEscapePressed: part.dismissed()
     }
-    UiText {
+    ErrorText {
         id: sentence
 
         anchors.top: field.bottom
         anchors.topMargin: 2
-        width: parent.width
         height: implicitHeight
         visible: part.trouble !== ""
         text: part.trouble
-        color: Theme.bad
         font.pixelSize: Theme.caption
-        wrapMode: Text.Wrap
         maximumLineCount: 5
     }
 }

@@ -44,13 +44,9 @@ UiDialog {
             wrong: trouble.text !== ""
             onAccepted: dialog.go()
         }
-        UiText {
+        ErrorText {
             id: trouble
 
-            width: parent.width
-            visible: text !== ""
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 3
         }
         DialogButtons {

@@ -78,11 +78,8 @@ UiDialog {
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 3
         }
-        UiText {
-            width: parent.width
-            visible: text !== ""
+        ErrorText {
             text: dialog.work.trouble
-            color: Theme.bad
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 4
         }

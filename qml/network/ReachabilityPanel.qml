@@ -102,14 +102,10 @@ Panel {
                 }
             }
         }
-        UiText {
-            width: parent.width
-            visible: text !== ""
+        ErrorText {
             text: Array.from(panel.model.testFailures).join("\n")
-            color: Theme.bad
             font.pixelSize: Theme.small
             lineHeight: 1.3
-            wrapMode: Text.Wrap
         }
     }
 }

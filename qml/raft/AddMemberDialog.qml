@@ -87,12 +87,9 @@ UiDialog {
             color: Theme.textMuted
             wrapMode: Text.Wrap
         }
-        UiText {
+        ErrorText {
             objectName: "addMemberTrouble"
-            width: parent.width
-            visible: text !== ""
             text: dialog.invitation.trouble
-            color: Theme.bad
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 5
         }

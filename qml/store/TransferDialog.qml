@@ -95,12 +95,9 @@ UiDialog {
             onTextEdited: transfer.model.forget()
             onAccepted: path.accept()
         }
-        UiText {
+        ErrorText {
             objectName: "transferTrouble"
-            width: parent.width
-            visible: text !== ""
             text: transfer.model.trouble
-            color: Theme.bad
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 5
         }

@@ -130,12 +130,9 @@ DetailPane {
                 ]
                 onChosen: value => details.page = value
             }
-            UiText {
-                width: parent.width
+            ErrorText {
                 visible: details.engine.detailsTrouble !== ""
                 text: details.engine.detailsTrouble
-                color: Theme.bad
-                wrapMode: Text.Wrap
             }
             FieldGrid {
                 width: parent.width
