@@ -47,12 +47,9 @@ FocusScope {
                     font.weight: Font.DemiBold
                 }
             }
-            UiText {
-                width: parent.width
+            MutedParagraph {
                 visible: screen.hosting
                 text: screen.session.notice
-                color: Theme.textMuted
-                wrapMode: Text.Wrap
                 maximumLineCount: 12
                 lineHeight: 1.3
                 Accessible.role: Accessible.AlertMessage

@@ -16,12 +16,9 @@ Column {
 
     spacing: Theme.sm
 
-    UiText {
-        width: parent.width
+    MutedParagraph {
         text: qsTr("Compare this fingerprint of the cluster's CA with the one that your "
                    + "administrator sees. The token has not been sent yet.")
-        color: Theme.textMuted
-        wrapMode: Text.Wrap
         lineHeight: 1.3
     }
     Rectangle {

@@ -34,13 +34,10 @@ FocusScope {
         width: parent.width
         spacing: Theme.xs
 
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: !pair.confirming
             text: qsTr("To pair, you need a token. An administrator creates one with "
                        + "\"qdctl cluster token --kind console\".")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         FormLabel {

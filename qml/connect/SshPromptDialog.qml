@@ -28,15 +28,12 @@ UiDialog {
         DialogTitle {
             text: dialog.title
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: dialog.prompts.passphrase
                   ? qsTr("Enter the passphrase for this key. It is remembered until the console "
                          + "exits.")
                   : qsTr("The host key of %1 is unknown. Compare its fingerprint with the one that "
                          + "the host's administrator gives you.").arg(dialog.prompts.subject)
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {

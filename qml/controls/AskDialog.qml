@@ -40,11 +40,8 @@ UiDialog {
         DialogTitle {
             text: ask.title
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: ask.text
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {

@@ -60,11 +60,8 @@ UiDialog {
         DialogTitle {
             text: confirm.isMany && confirm.manyTitle || confirm.title
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: confirm.isMany && confirm.manyText || confirm.text
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {

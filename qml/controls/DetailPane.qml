@@ -48,13 +48,10 @@ FocusScope {
                 maximumLineCount: 3
                 Accessible.role: Accessible.Heading
             }
-            UiText {
-                width: parent.width
+            MutedParagraph {
                 visible: text !== ""
                 text: pane.subtitle
-                color: Theme.textMuted
                 font.pixelSize: Theme.small
-                wrapMode: Text.Wrap
                 maximumLineCount: 2
             }
             UiText {

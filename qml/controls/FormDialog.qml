@@ -28,12 +28,9 @@ UiDialog {
         DialogTitle {
             text: dialog.title
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: text !== ""
             text: dialog.text
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
         }
         Flow {
             id: form

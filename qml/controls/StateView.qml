@@ -56,13 +56,10 @@ Item {
             horizontalAlignment: Text.AlignHCenter
             wrapMode: Text.Wrap
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: view.text !== ""
             text: view.text
-            color: Theme.textMuted
             horizontalAlignment: Text.AlignHCenter
-            wrapMode: Text.Wrap
             maximumLineCount: 6
             lineHeight: 1.3
         }

@@ -56,13 +56,10 @@ Rectangle {
             maximumLineCount: 3
             Accessible.ignored: true
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: text !== ""
             text: row.entry.text ?? ""
-            color: Theme.textMuted
             font.pixelSize: Theme.small
-            wrapMode: Text.Wrap
             maximumLineCount: 5
             Accessible.ignored: true
         }

@@ -74,11 +74,8 @@ UiDialog {
             lines: dialog.losesPods
                    ? [qsTr("Pods without a controller will be lost, with their data.")] : []
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: dialog.words[dialog.plan.ofCopies ? "copies" : dialog.plan.kind] ?? ""
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {

@@ -32,11 +32,8 @@ UiDialog {
         DialogTitle {
             text: dialog.title
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: qsTr("Exports every entry that matches the filter, not only the loaded ones.")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             maximumLineCount: 3
         }
         FormLabel {

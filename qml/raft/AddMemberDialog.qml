@@ -37,9 +37,8 @@ UiDialog {
         DialogTitle {
             text: dialog.title
         }
-        UiText {
+        MutedParagraph {
             objectName: "addMemberText"
-            width: parent.width
             text: dialog.forWorkers
                   ? qsTr("Workers run workloads, but have no vote and no copy of the store. A "
                          + "token admits any number of them for 24 hours; anyone who has it can "
@@ -47,8 +46,6 @@ UiDialog {
                   : dialog.session.raft.withOneMore + " "
                   + qsTr("The node joins as a learner, and votes once it has caught up. A token "
                          + "admits one node within 15 minutes; anyone who has it can join.")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         UiText {
@@ -78,14 +75,11 @@ UiDialog {
                 Accessible.name: command.text
             }
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: dialog.issued
             text: qsTr("Valid until %1.")
                   .arg(Qt.formatDateTime(dialog.invitation.expires,
                                          dialog.forWorkers ? "yyyy-MM-dd HH:mm" : "HH:mm:ss"))
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
         }
         ErrorText {
             objectName: "addMemberTrouble"

@@ -137,11 +137,8 @@ Item {
                 font.pixelSize: Theme.heading
                 font.weight: Font.DemiBold
             }
-            UiText {
-                width: parent.width
+            MutedParagraph {
                 text: qsTr("%1 was changed after you opened it.").arg(actions.documents.path)
-                color: Theme.textMuted
-                wrapMode: Text.Wrap
             }
             DialogButtons {
                 UiButton {

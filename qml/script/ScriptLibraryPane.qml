@@ -113,11 +113,10 @@ Rectangle {
             }
         }
     }
-    UiText {
+    MutedParagraph {
         id: note
 
         anchors.bottom: parent.bottom
-        width: parent.width
         height: text === "" ? 0 : implicitHeight
         padding: Theme.lg
         text: {
@@ -128,8 +127,6 @@ Rectangle {
             return pane.all.some(entry => !entry.example)
                  ? "" : qsTr("Scripts that you save to the library appear here.");
         }
-        color: Theme.textMuted
         font.pixelSize: Theme.small
-        wrapMode: Text.Wrap
     }
 }

@@ -44,10 +44,7 @@ FocusScope {
                                                 : qsTr("The key changed while you were editing.");
             }
         }
-        UiText {
-            width: parent.width
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
+        MutedParagraph {
             text: qsTr("Nothing has been saved. Your changes are kept.")
         }
     }

@@ -23,13 +23,10 @@ UiDialog {
         DialogTitle {
             text: dialog.title
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: qsTr("The identity of %1 cannot be verified. Before you connect, compare "
                        + "this fingerprint with the output of ssh-keygen -l -f for the host's "
                        + "key in /etc/ssh.").arg(dialog.shell?.place ?? "")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {

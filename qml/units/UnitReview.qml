@@ -55,11 +55,8 @@ FocusScope {
             text: review.draft.overtaken ? qsTr("The unit file changed while you were editing it.")
                                          : qsTr("Review your changes")
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: text !== ""
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             text: {
                 if (review.draft.overtaken)
                     return qsTr("Nothing was saved. To keep both versions, go back and add the "

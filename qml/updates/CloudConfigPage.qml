@@ -137,18 +137,15 @@ FocusScope {
                     specifierColor: Theme.warn
                 }
             }
-            UiText {
+            MutedParagraph {
                 id: help
 
-                width: parent.width
                 height: 56
                 leftPadding: Theme.lg
                 rightPadding: Theme.lg
                 // The keys arrive with the first findings.
                 text: page.findings ? page.draft.helpAt(code.area.cursorPosition) : ""
-                color: Theme.textMuted
                 font.pixelSize: Theme.small
-                wrapMode: Text.Wrap
             }
         }
         CloudConfigPreviewPane {

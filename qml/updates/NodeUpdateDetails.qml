@@ -143,13 +143,10 @@ DetailPane {
                             .arg(details.node.newVersion))
                 }
             }
-            UiText {
-                width: parent.width
+            MutedParagraph {
                 visible: details.obstacle !== ""
                 text: qsTr("Cannot roll back: %1").arg(details.obstacle)
-                color: Theme.textMuted
                 font.pixelSize: Theme.small
-                wrapMode: Text.Wrap
             }
             Row {
                 spacing: Theme.md

@@ -80,13 +80,10 @@ DetailBody {
                         font.pixelSize: Theme.title
                         font.weight: Font.DemiBold
                     }
-                    UiText {
-                        width: parent.width
+                    MutedParagraph {
                         text: qsTr("Nodes per trigger of a reboot timer: %1. Nodes per hour of a "
                                    + "maintenance window, at 5 minutes a reboot: %2.")
                             .arg(panel.lock.max).arg(panel.lock.max * 12)
-                        color: Theme.textMuted
-                        wrapMode: Text.Wrap
                     }
                     NoticeStrip {
                         width: parent.width

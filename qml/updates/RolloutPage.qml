@@ -138,13 +138,10 @@ DetailBody {
                 }
             }
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: page.unused
             text: qsTr("Build a signed release with ./qd release VERSION, and then publish the "
                        + "file on a channel. The nodes that follow the channel update themselves.")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
         }
         Flow {
             width: parent.width
