@@ -51,7 +51,7 @@ Rectangle {
             font.weight: Font.DemiBold
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             readonly property string cluster: row.modelData.clusterName
             readonly property string route: {
                 const profile = row.modelData;
@@ -61,8 +61,6 @@ Rectangle {
 
             width: parent.width
             text: (cluster !== row.modelData.name ? cluster + "  ·  " : "") + route
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             Accessible.ignored: true
         }
     }

@@ -26,14 +26,12 @@ Item {
         readOnly: true
         text: PlainText.visible(inspection.text)
     }
-    UiText {
+    NoteText {
         x: Theme.lg
         width: copy.x - x - Theme.sm
         height: copy.height
         visible: !placeholder.visible
         text: qsTr("Includes the environment, which may hold secrets.")
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     UiButton {
         id: copy

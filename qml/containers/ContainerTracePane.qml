@@ -29,14 +29,12 @@ Item {
         nameFilters: [qsTr("Traces (*.trace)")]
         onChosen: file => trace.save(file)
     }
-    UiText {
+    NoteText {
         x: Theme.lg
         width: save.x - x - Theme.sm
         height: save.height
         visible: !placeholder.visible
         text: qsTr("Recorded: %1. Commands may hold secrets.").arg(Format.span(trace.seconds))
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     UiButton {
         id: save

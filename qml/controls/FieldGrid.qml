@@ -56,12 +56,10 @@ Column {
                     }
                 }
             }
-            UiText {
+            NoteText {
                 width: grid.labelWidth - Theme.xs
                 height: 18
                 text: line.modelData.label
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             SelectableText {

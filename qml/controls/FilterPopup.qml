@@ -79,12 +79,10 @@ Item {
                         mono: true
                         Accessible.ignored: true
                     }
-                    UiText {
+                    NoteText {
                         width: content.width - 116 - Theme.md
                         height: 22
                         text: example.modelData[1]
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         Accessible.ignored: true
                     }
                 }

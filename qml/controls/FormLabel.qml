@@ -3,8 +3,6 @@ import QtQuick
 import Quarterdeck
 
 // The visible label of a form's control. The control carries the accessible name.
-UiText {
-    color: Theme.textMuted
-    font.pixelSize: Theme.small
+NoteText {
     Accessible.ignored: true
 }

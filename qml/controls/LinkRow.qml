@@ -31,15 +31,13 @@ AbstractButton {
             color: link.hovered ? Theme.accent : Theme.text
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             id: noteText
 
             anchors.right: parent.right
             anchors.rightMargin: Theme.xs
             anchors.verticalCenter: parent.verticalCenter
             text: link.note
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             Accessible.ignored: true
         }
     }

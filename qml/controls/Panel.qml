@@ -28,15 +28,13 @@ Rectangle {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.left: heading.right
         anchors.leftMargin: Theme.md
         anchors.right: toolRow.left
         anchors.rightMargin: Theme.md
         height: panel.headHeight
         text: panel.note
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     Row {
         id: toolRow

@@ -19,11 +19,9 @@ Item {
         color: Theme.text
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.right: parent.right
         anchors.verticalCenter: parent.verticalCenter
         text: section.note
-        font.pixelSize: Theme.small
-        color: Theme.textMuted
     }
 }

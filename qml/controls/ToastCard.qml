@@ -74,12 +74,10 @@ Rectangle {
             maximumLineCount: card.expanded ? 4 : 1
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             width: card.expanded ? lines.width : lines.width - heading.width - Theme.sm
             visible: card.text !== "" && width > 0
             text: card.text
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             wrapMode: card.expanded ? Text.Wrap : Text.NoWrap
             maximumLineCount: card.expanded ? 10 : 1
             Accessible.ignored: true

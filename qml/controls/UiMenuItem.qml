@@ -36,14 +36,12 @@ MenuItem {
             color: item.ink
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             id: trailer
 
             anchors.right: parent.right
             anchors.verticalCenter: parent.verticalCenter
             text: item.subMenu ? "›" : item.keys
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             Accessible.ignored: true
         }
     }

@@ -22,15 +22,13 @@ Item {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.left: titleText.right
         anchors.leftMargin: Theme.md
         anchors.right: toolRow.left
         anchors.rightMargin: Theme.md
         anchors.verticalCenter: titleText.verticalCenter
         text: bar.summary
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     Row {
         id: toolRow

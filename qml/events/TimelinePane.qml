@@ -174,12 +174,10 @@ FocusScope {
                 hint: qsTr("Clear the selected time range")
                 onClicked: pane.choosePreset(pane.preset)
             }
-            UiText {
+            NoteText {
                 anchors.verticalCenter: parent.verticalCenter
                 visible: pane.selection === null && pane.width > 900
                 text: qsTr("Drag to select, scroll to zoom, Shift+drag to pan")
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
             }
         }
         Row {

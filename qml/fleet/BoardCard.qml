@@ -192,7 +192,7 @@ Rectangle {
         font.pixelSize: Theme.small
         Accessible.name: qsTr("Presence expires in %1 s").arg(card.presenceSeconds)
     }
-    UiText {
+    NoteText {
         x: Theme.md
         anchors.bottom: parent.bottom
         anchors.bottomMargin: Theme.sm
@@ -203,8 +203,6 @@ Rectangle {
             const note = card.content.note ?? "";
             return more > 0 ? qsTr("%1 · %2 not shown").arg(note).arg(Format.grouped(more)) : note;
         }
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
 }

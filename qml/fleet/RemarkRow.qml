@@ -47,7 +47,7 @@ Item {
         visible: text !== ""
         text: row.modelData.tag ?? ""
     }
-    UiText {
+    NoteText {
         anchors.right: parent.right
         anchors.rightMargin: Theme.lg
         anchors.left: nameText.right
@@ -56,8 +56,6 @@ Item {
         height: 20
         text: row.modelData.note
         horizontalAlignment: Text.AlignRight
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
     UiText {

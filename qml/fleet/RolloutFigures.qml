@@ -48,10 +48,8 @@ Column {
                         font.weight: Font.DemiBold
                         Accessible.ignored: true
                     }
-                    UiText {
+                    NoteText {
                         text: tile.count[0]
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         Accessible.ignored: true
                     }
                 }

@@ -82,15 +82,13 @@ Rectangle {
                     all: row.modelData.all
                     tone: row.modelData.tone
                 }
-                UiText {
+                NoteText {
                     id: farText
 
                     anchors.right: stageText.left
                     width: 76
                     height: parent.height
                     text: row.far
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                     Accessible.ignored: true
                 }
                 UiText {

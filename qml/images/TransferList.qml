@@ -85,13 +85,11 @@ Rectangle {
                       ? Math.min(1000, 1000 * row.entry.doneBytes / row.entry.totalBytes) : 0
                 tone: row.tone
             }
-            UiText {
+            NoteText {
                 x: progress.x
                 y: message.y
                 width: progress.width
                 text: row.amount
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 horizontalAlignment: Text.AlignRight
                 Accessible.ignored: true
             }

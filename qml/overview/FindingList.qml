@@ -83,18 +83,16 @@ Panel {
                 font.weight: panel.rowHeight > 30 ? Font.Medium : Font.Normal
                 Accessible.ignored: true
             }
-            UiText {
+            NoteText {
                 id: aside
 
                 x: item.width - width - Theme.sm
                 anchors.verticalCenter: title.verticalCenter
                 text: item.hasProgress ? qsTr("%1 of %2").arg(item.row.done).arg(item.row.total)
                                        : item.row.aside ?? ""
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
-            UiText {
+            NoteText {
                 id: detail
 
                 x: title.x
@@ -103,8 +101,6 @@ Panel {
                 height: 18
                 visible: text !== ""
                 text: Format.oneLine(item.row.detail ?? "")
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             Rectangle {

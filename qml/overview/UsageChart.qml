@@ -236,7 +236,7 @@ Item {
             font.pixelSize: Theme.caption
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             anchors.fill: parent
             anchors.topMargin: chart.sharesNetwork ? -10 - caption.height : 0
             anchors.bottomMargin: chart.sharesNetwork ? 0 : parent.height / 2
@@ -244,8 +244,6 @@ Item {
             text: chart.model.error !== "" ? qsTr("Unavailable")
                                            : chart.count === 0 ? qsTr("Loading…") : chart.noData
             wrapMode: Text.Wrap
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             horizontalAlignment: Text.AlignHCenter
             Accessible.ignored: true
         }

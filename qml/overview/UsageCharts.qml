@@ -54,12 +54,10 @@ Column {
             }
         }
     }
-    UiText {
+    NoteText {
         width: charts.width
         visible: usageModel.error !== ""
         text: qsTr("Cannot load the usage history: %1").arg(usageModel.error)
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         wrapMode: Text.Wrap
         maximumLineCount: 3
     }

@@ -136,22 +136,18 @@ DetailBody {
                         text: entry.modelData.reason
                               + (entry.modelData.count > 1 ? ` ×${entry.modelData.count}` : "")
                     }
-                    UiText {
+                    NoteText {
                         anchors.right: parent.right
                         anchors.rightMargin: Theme.xs
                         text: Format.moment(entry.modelData.timeMs)
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                     }
-                    UiText {
+                    NoteText {
                         id: message
 
                         x: 22
                         y: 18
                         width: parent.width - x
                         text: entry.modelData.message
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         wrapMode: Text.Wrap
                         maximumLineCount: 4
                     }

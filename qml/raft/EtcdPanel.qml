@@ -79,13 +79,11 @@ Panel {
             Repeater {
                 model: panel.headings
 
-                UiText {
+                NoteText {
                     required property int index
 
                     width: rows.width * panel.shares[index]
                     text: panel.headings[index]
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                 }
             }
         }

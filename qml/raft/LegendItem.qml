@@ -25,11 +25,9 @@ Row {
         border.width: item.outlined ? 1 : 0
         border.color: item.swatch
     }
-    UiText {
+    NoteText {
         height: parent.height
         width: Math.min(implicitWidth, item.limit)
         text: item.text
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
 }

@@ -175,7 +175,7 @@ Panel {
             Repeater {
                 model: panel.columns
 
-                UiText {
+                NoteText {
                     required property var modelData
 
                     width: modelData.width - Theme.md
@@ -183,8 +183,6 @@ Panel {
                     height: 24
                     text: modelData.text
                     horizontalAlignment: modelData.right ? Text.AlignRight : Text.AlignLeft
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                 }
             }
             spacing: Theme.md

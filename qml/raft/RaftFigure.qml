@@ -18,11 +18,9 @@ Column {
         return figure.label + ": " + figure.value + remark;
     }
 
-    UiText {
+    NoteText {
         width: figure.width
         text: figure.label
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
     UiText {
@@ -33,11 +31,9 @@ Column {
         font.weight: Font.DemiBold
         Accessible.ignored: true
     }
-    UiText {
+    NoteText {
         width: figure.width
         text: figure.remark
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
 }

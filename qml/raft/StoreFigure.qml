@@ -29,12 +29,10 @@ Item {
                      .arg(Format.grouped(figure.modelData.fail))
                      + (figure.rate === "" ? "" : ", " + figure.rate)
 
-    UiText {
+    NoteText {
         width: parent.width
         height: 18
         text: figure.name
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
     UiText {
@@ -58,7 +56,7 @@ Item {
         font.pixelSize: Theme.small
         Accessible.ignored: true
     }
-    UiText {
+    NoteText {
         anchors.left: speed.text === "" ? number.right : speed.right
         anchors.leftMargin: Theme.sm
         anchors.right: parent.right
@@ -66,8 +64,6 @@ Item {
         height: 22
         visible: Number(figure.modelData.fail) > 0
         text: qsTr("%1 failed").arg(Format.grouped(figure.modelData.fail))
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
 }

@@ -88,13 +88,11 @@ Rectangle {
             onTextEdited: bar.select(bar.area.selectionStart, false)
             Keys.onReturnPressed: event => bar.step(event.modifiers & Qt.ShiftModifier)
         }
-        UiText {
+        NoteText {
             Layout.preferredWidth: 72
             horizontalAlignment: Text.AlignHCenter
             text: bar.current >= 0 ? qsTr("%1 of %2").arg(bar.current + 1).arg(bar.matches.length)
                                    : qsTr("Matches: %1").arg(bar.matches.length)
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
         }
         UiButton {
             ghost: true

@@ -89,12 +89,10 @@ FocusScope {
                 tone: pane.outcome?.[0] ?? Tone.Neutral
                 text: pane.outcome?.[1] ?? ""
             }
-            UiText {
+            NoteText {
                 Layout.fillWidth: true
                 text: pane.lines?.dropped
                       ? qsTr("Earlier lines dropped: %1").arg(pane.lines.dropped) : ""
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
             }
             UiButton {
                 ghost: true

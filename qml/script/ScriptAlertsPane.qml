@@ -102,18 +102,14 @@ FocusScope {
                     text: Format.oneLine(row.alert.text ?? "")
                     Accessible.ignored: true
                 }
-                UiText {
+                NoteText {
                     visible: row.isSilenced
                     text: qsTr("Silenced until %1").arg(Format.moment(row.alert.silencedUntil))
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                 }
-                UiText {
+                NoteText {
                     visible: !row.isSilenced || row.alert.stale === true
                     text: row.alert.stale ? qsTr("Last known state")
                                           : qsTr("Since %1").arg(Format.moment(row.alert.since))
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                 }
                 UiButton {
                     objectName: "silence:" + row.index

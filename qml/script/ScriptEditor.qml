@@ -141,7 +141,7 @@ FocusScope {
                 signature: assist.signature
                 hint: qsTr("Ctrl+Space completes names. F6 leaves the editor.")
             }
-            UiText {
+            NoteText {
                 id: position
 
                 anchors.right: parent.right
@@ -149,8 +149,6 @@ FocusScope {
                 height: parent.height
                 text: qsTr("Line %1, column %2").arg(code.currentLine).arg(
                           code.area.cursorPosition - editor.lineStart(code.area.cursorPosition) + 1)
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
             }
         }
     }

@@ -306,10 +306,8 @@ Workspace {
                         onChosen: index => workspace.showTab(index)
                         onCloseWanted: index => files.close(index)
                     }
-                    UiText {
+                    NoteText {
                         text: argumentsField.label
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         Accessible.ignored: true
                     }
                     UiField {

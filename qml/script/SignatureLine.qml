@@ -59,13 +59,11 @@ Item {
             Accessible.ignored: true
         }
     }
-    UiText {
+    NoteText {
         x: Theme.md + (call.visible ? call.width + Theme.md : 0)
         width: parent.width - x - Theme.md
         height: parent.height
         text: line.member?.doc ?? line.hint
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
 }

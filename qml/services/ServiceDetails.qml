@@ -90,14 +90,12 @@ DetailPane {
                                     .arg(Format.span(change.what.lasted ?? 0))
                             Accessible.ignored: true
                         }
-                        UiText {
+                        NoteText {
                             id: when
 
                             anchors.right: parent.right
                             height: parent.height
                             text: qsTr("%1 ago").arg(Format.span(change.what.ago ?? 0))
-                            color: Theme.textMuted
-                            font.pixelSize: Theme.small
                             Accessible.ignored: true
                         }
                     }

@@ -77,12 +77,10 @@ Item {
             maximumLineCount: 1
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             width: parent.width
             height: 18
             text: row.service
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             elide: Text.ElideMiddle
             maximumLineCount: 1
             Accessible.ignored: true

@@ -139,12 +139,10 @@ Rectangle {
                 name: "search"
                 size: 12
             }
-            UiText {
+            NoteText {
                 x: Theme.xl
                 height: parent.height
                 text: search.text
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             UiText {

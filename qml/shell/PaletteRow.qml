@@ -47,14 +47,12 @@ Rectangle {
         height: parent.height
         spacing: Theme.sm
 
-        UiText {
+        NoteText {
             id: note
 
             width: Math.min(implicitWidth, row.width * 0.4)
             height: parent.height
             text: Format.oneLine(row.result.note ?? "")
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             Accessible.ignored: true
         }
         KeyCap {

@@ -128,7 +128,7 @@ Rectangle {
                 tone: bar.noQuorum ? Tone.Bad : bar.linkTones[bar.session.link]
                 text: bar.noQuorum ? qsTr("no quorum") : bar.linkWords[bar.session.link]
             }
-            UiText {
+            NoteText {
                 anchors.verticalCenter: parent.verticalCenter
                 width: Math.min(implicitWidth, bar.width * 0.15)
                 visible: bar.session.nodeName !== "" && bar.wide
@@ -136,8 +136,6 @@ Rectangle {
                       ?? (bar.lost || bar.session.recorded ? qsTr("was on %1") : qsTr("on %1"))
                           .arg(bar.session.nodeName)
                 maximumLineCount: 1
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
             }
             UiText {
                 anchors.verticalCenter: parent.verticalCenter

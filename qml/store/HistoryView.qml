@@ -26,14 +26,12 @@ FocusScope {
             view.events.load(view.tree.currentKey, view.isDir);
     }
 
-    UiText {
+    NoteText {
         id: note
 
         objectName: "historyNote"
         width: parent.width - again.width - Theme.sm
         height: 30
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         text: {
             if (view.events.phase !== StoreEvents.Loaded)
                 return "";

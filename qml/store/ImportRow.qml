@@ -37,15 +37,13 @@ Item {
         mono: true
         Accessible.ignored: true
     }
-    UiText {
+    NoteText {
         id: why
 
         anchors.right: parent.right
         anchors.rightMargin: Theme.md
         height: parent.height
         text: row.modelData.why
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         Accessible.ignored: true
     }
 }

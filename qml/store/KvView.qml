@@ -154,13 +154,11 @@ FocusScope {
         height: 40
 
         Divider {}
-        UiText {
+        NoteText {
             x: Theme.lg
             width: pager.x - x - Theme.md
             anchors.verticalCenter: parent.verticalCenter
             text: qsTr("Keys that contain /secrets/ are not shown.")
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
         }
         Row {
             id: pager
@@ -170,11 +168,9 @@ FocusScope {
             anchors.verticalCenter: parent.verticalCenter
             spacing: Theme.sm
 
-            UiText {
+            NoteText {
                 anchors.verticalCenter: parent.verticalCenter
                 text: qsTr("Page %1").arg(browser.page)
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
             }
             UiButton {
                 text: previousPage.text

@@ -21,15 +21,13 @@ Item {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.right: parent.right
         anchors.left: heading.right
         anchors.leftMargin: Theme.sm
         height: 24
         horizontalAlignment: Text.AlignRight
         text: side.note
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     Rectangle {
         anchors.top: heading.bottom

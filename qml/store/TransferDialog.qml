@@ -132,12 +132,10 @@ UiDialog {
                 }
             }
         }
-        UiText {
+        NoteText {
             width: parent.width
             visible: transfer.model.unshown > 0
             text: qsTr("and %1 more").arg(Format.grouped(transfer.model.unshown))
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
         }
         DialogButtons {
             UiButton {

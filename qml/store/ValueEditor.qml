@@ -162,13 +162,11 @@ FocusScope {
                     ]
                     onChosen: value => editor.draft.folder = value === "folder"
                 }
-                UiText {
+                NoteText {
                     visible: !editor.draft.creating
                     anchors.verticalCenter: parent.verticalCenter
                     width: parent.width - ttlField.width - parent.spacing
                     text: editor.draft.ttl === "" ? "" : qsTr("Restarts when you save")
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                 }
             }
         }

@@ -65,7 +65,7 @@ FocusScope {
         onChosen: value => head.draft.openOnNode(head.session.engine.nodeId, head.draft.name,
                                                  value === "full")
     }
-    UiText {
+    NoteText {
         anchors.left: parts.right
         anchors.leftMargin: Theme.md
         anchors.right: parent.right
@@ -73,8 +73,6 @@ FocusScope {
         anchors.verticalCenter: parent.verticalCenter
         visible: parts.visible && width > 80
         text: head.draft.path
-        color: Theme.textMuted
         elide: Text.ElideMiddle
-        font.pixelSize: Theme.small
     }
 }

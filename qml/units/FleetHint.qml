@@ -23,7 +23,7 @@ Item {
         anchors.verticalCenter: parent.verticalCenter
         name: "info"
     }
-    UiText {
+    NoteText {
         anchors.left: icon.right
         anchors.leftMargin: Theme.sm
         anchors.right: act.left
@@ -32,8 +32,6 @@ Item {
         text: qsTr("This unit runs only on %1 and does not fail over.").arg(
                   Format.oneLine(hint.nodeName))
         maximumLineCount: 1
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     UiButton {
         id: act

@@ -32,12 +32,10 @@ Rectangle {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.left: title.right
         anchors.leftMargin: Theme.md
         height: 34
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         text: {
             const all = panel.jobs.total;
             if (panel.jobs.phase !== LiveTable.Ready)
@@ -87,13 +85,11 @@ Rectangle {
                 anchors.verticalCenter: parent.verticalCenter
                 tone: row.tone
             }
-            UiText {
+            NoteText {
                 x: Theme.lg + 18
                 width: 64
                 height: parent.height
                 text: row.cells[NodeJobsModel.Type]
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             UiText {

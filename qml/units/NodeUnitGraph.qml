@@ -232,13 +232,11 @@ FocusScope {
             onClicked: graph.pictures.load()
         }
     }
-    UiText {
+    NoteText {
         x: Theme.lg
         anchors.bottom: foot.top
         anchors.bottomMargin: Theme.sm
         visible: graph.drawn
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         text: {
             const left = graph.pictures.left;
             const legend = qsTr("Solid: Requires. Dashed: Wants");

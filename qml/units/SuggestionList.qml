@@ -123,15 +123,13 @@ Popup {
                 mono: true
                 Accessible.ignored: true
             }
-            UiText {
+            NoteText {
                 anchors.left: word.right
                 anchors.leftMargin: Theme.md
                 anchors.right: parent.right
                 anchors.rightMargin: Theme.md
                 height: parent.height
                 text: row.modelData.note
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             TapHandler {

@@ -35,15 +35,13 @@ AbstractButton {
             color: chip.hovered ? Theme.accent : Theme.text
             Accessible.ignored: true
         }
-        UiText {
+        NoteText {
             id: noteText
 
             anchors.right: parent.right
             anchors.rightMargin: chip.note === "" ? 0 : Theme.sm
             height: parent.height
             text: chip.note
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
             Accessible.ignored: true
         }
     }

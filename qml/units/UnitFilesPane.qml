@@ -49,11 +49,9 @@ Item {
                     width: all.width
                     spacing: Theme.xs
 
-                    UiText {
+                    NoteText {
                         width: parent.width
                         text: file.modelData.path
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         wrapMode: Text.WrapAnywhere
                         maximumLineCount: 3
                     }

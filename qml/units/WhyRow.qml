@@ -28,15 +28,13 @@ Rectangle {
         font.pixelSize: Theme.small
         font.weight: Font.DemiBold
     }
-    UiText {
+    NoteText {
         anchors.left: title.right
         anchors.leftMargin: Theme.lg
         anchors.right: parent.right
         anchors.rightMargin: Theme.lg
         height: parent.height
         visible: row.why.length === 0
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         maximumLineCount: 1
         text: {
             if (row.pictures.root === row.pictures.goal)
@@ -76,11 +74,9 @@ Rectangle {
                 tone: step.modelData.tone
                 onClicked: row.unitWanted(step.modelData.from)
             }
-            UiText {
+            NoteText {
                 height: parent.height
                 text: step.modelData.kind.toLowerCase() + " →"
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             UiText {

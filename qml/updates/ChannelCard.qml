@@ -58,13 +58,11 @@ Panel {
         enabled: card.actions.model.mayAdminister
         onClicked: card.actions.promote(card.channel)
     }
-    UiText {
+    NoteText {
         anchors.bottom: parent.bottom
         width: parent.width
         visible: !!card.channel.version
         text: Format.moment(card.channel.updated) + (card.channel.previousVersion
             ? Format.oneLine(qsTr(", previously %1").arg(card.channel.previousVersion)) : "")
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
 }

@@ -74,12 +74,10 @@ RowLayout {
             all: row.group.instances ?? 0
             tone: row.look.tone
         }
-        UiText {
+        NoteText {
             width: parent.width
             text: Format.oneLine(row.staleness.stale
                                  ? `${row.progress} (${row.staleness.ageText})` : row.progress)
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
         }
     }
     UiButton {
