@@ -148,7 +148,6 @@ AbstractButton {
             anchors.verticalCenter: parent.verticalCenter
             visible: tab.current
             name: "down"
-            color: Theme.textMuted
         }
     }
     Loader {

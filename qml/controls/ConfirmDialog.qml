@@ -93,7 +93,6 @@ UiDialog {
         FormLabel {
             width: parent.width
             text: typed.label
-            Accessible.ignored: true
         }
         UiField {
             id: typed

@@ -16,7 +16,6 @@ Item {
         text: section.text
         font.pixelSize: Theme.small
         font.weight: Font.DemiBold
-        color: Theme.text
         Accessible.role: Accessible.Heading
     }
     NoteText {

@@ -242,7 +242,6 @@ Workspace {
             text: qsTr("Test reachability")
             hint: qsTr("Send probes between all nodes across the overlay (T)")
             enabled: workspace.mayTest
-            focusPolicy: Qt.TabFocus
             onClicked: workspace.runTest()
         }
     }

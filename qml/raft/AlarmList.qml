@@ -60,7 +60,6 @@ Rectangle {
 
                     anchors.right: parent.right
                     text: qsTr("since %1").arg(Format.moment(row.modelData.since))
-                    color: Theme.text
                     font.pixelSize: Theme.small
                     Accessible.ignored: true
                 }

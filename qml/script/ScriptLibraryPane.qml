@@ -97,7 +97,6 @@ Rectangle {
                     x: Theme.sm
                     anchors.verticalCenter: parent.verticalCenter
                     name: row.modelData.extension ? "plug" : "file"
-                    color: Theme.textMuted
                 }
                 StateMark {
                     anchors.right: parent.right

@@ -38,7 +38,6 @@ Rectangle {
         UiText {
             width: Math.max(0, Math.min(implicitWidth, banner.width - x - Theme.xl * 2))
             text: banner.session.trouble
-            color: Theme.text
             Accessible.ignored: true
         }
     }

@@ -90,7 +90,6 @@ UiButton {
                         visible: item.isCluster
                         anchors.verticalCenter: parent.verticalCenter
                         name: "units"
-                        color: Theme.textMuted
                     }
                     StateMark {
                         visible: !item.isCluster
