@@ -34,13 +34,10 @@ FocusScope {
         width: parent.width
         spacing: Theme.xs
 
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: !pair.confirming
             text: qsTr("To pair, you need a token. An administrator creates one with "
                        + "\"qdctl cluster token --kind console\".")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         FormLabel {
@@ -114,13 +111,10 @@ FocusScope {
             placeholderText: qsTr("Default: the cluster's name")
             onAccepted: pair.session.confirmPairing(profileName.text)
         }
-        UiText {
-            width: parent.width
+        ErrorText {
             visible: pair.session.pairingTrouble !== ""
             text: pair.session.pairingTrouble
             topPadding: Theme.sm
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 8
         }
         Row {

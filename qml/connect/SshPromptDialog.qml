@@ -25,21 +25,15 @@ UiDialog {
         spacing: Theme.md
         Keys.onEscapePressed: dialog.respond("")
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: dialog.prompts.passphrase
                   ? qsTr("Enter the passphrase for this key. It is remembered until the console "
                          + "exits.")
                   : qsTr("The host key of %1 is unknown. Compare its fingerprint with the one that "
                          + "the host's administrator gives you.").arg(dialog.prompts.subject)
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {
@@ -81,10 +75,7 @@ UiDialog {
             text: qsTr("Wrong passphrase. Try again.")
             color: Theme.bad
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

@@ -37,17 +37,11 @@ UiDialog {
             visible: name !== "" && ask.namesCluster
             foreignName: ask.foreignCluster
         }
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: ask.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: ask.text
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {
@@ -69,10 +63,7 @@ UiDialog {
                 maximumLineCount: ask.maxSubjectLines
             }
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

@@ -57,17 +57,11 @@ UiDialog {
         ClusterBadge {
             foreignName: confirm.foreignCluster
         }
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: confirm.isMany && confirm.manyTitle || confirm.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: confirm.isMany && confirm.manyText || confirm.text
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {
@@ -99,7 +93,6 @@ UiDialog {
         FormLabel {
             width: parent.width
             text: typed.label
-            Accessible.ignored: true
         }
         UiField {
             id: typed
@@ -112,10 +105,7 @@ UiDialog {
             mono: true
             onAccepted: confirm.act()
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: qsTr("Cancel")
                 onClicked: confirm.close()

@@ -29,14 +29,10 @@ Item {
         contentItem: Column {
             id: content
 
-            UiText {
+            ErrorText {
                 objectName: "filterError"
-                width: parent.width
-                visible: text !== ""
                 padding: Theme.sm
                 text: root.errorText
-                color: Theme.bad
-                wrapMode: Text.Wrap
                 maximumLineCount: 4
             }
             Repeater {
@@ -83,12 +79,10 @@ Item {
                         mono: true
                         Accessible.ignored: true
                     }
-                    UiText {
+                    NoteText {
                         width: content.width - 116 - Theme.md
                         height: 22
                         text: example.modelData[1]
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         Accessible.ignored: true
                     }
                 }

@@ -25,18 +25,12 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: text !== ""
             text: dialog.text
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
         }
         Flow {
             id: form
@@ -44,19 +38,12 @@ UiDialog {
             width: parent.width
             spacing: Theme.md
         }
-        UiText {
-            width: parent.width
-            visible: text !== ""
+        ErrorText {
             text: dialog.errorText
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 4
             Accessible.role: Accessible.AlertMessage
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: dialog.closeText
                 onClicked: dialog.close()

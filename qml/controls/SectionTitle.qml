@@ -16,14 +16,11 @@ Item {
         text: section.text
         font.pixelSize: Theme.small
         font.weight: Font.DemiBold
-        color: Theme.text
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.right: parent.right
         anchors.verticalCenter: parent.verticalCenter
         text: section.note
-        font.pixelSize: Theme.small
-        color: Theme.textMuted
     }
 }

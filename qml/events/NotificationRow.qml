@@ -56,13 +56,10 @@ Rectangle {
             maximumLineCount: 3
             Accessible.ignored: true
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: text !== ""
             text: row.entry.text ?? ""
-            color: Theme.textMuted
             font.pixelSize: Theme.small
-            wrapMode: Text.Wrap
             maximumLineCount: 5
             Accessible.ignored: true
         }
@@ -87,10 +84,7 @@ Rectangle {
                 .arg(row.entry.eventKind ?? "")
         onClicked: row.muteToggled()
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
 }

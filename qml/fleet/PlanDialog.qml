@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -63,12 +62,9 @@ UiDialog {
         spacing: Theme.md
 
         ClusterBadge {}
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: Format.oneLine(dialog.title)
             maximumLineCount: 1
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         NoticeStrip {
             width: parent.width
@@ -77,11 +73,8 @@ UiDialog {
             lines: dialog.losesPods
                    ? [qsTr("Pods without a controller will be lost, with their data.")] : []
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: dialog.words[dialog.plan.ofCopies ? "copies" : dialog.plan.kind] ?? ""
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {
@@ -101,7 +94,7 @@ UiDialog {
                 text: qsTr("Plan")
                 note: dialog.plan.summary
             }
-            ListView {
+            UiList {
                 id: list
 
                 objectName: "planMoves"
@@ -109,13 +102,8 @@ UiDialog {
                 anchors.topMargin: 32
                 anchors.bottomMargin: 1
                 visible: dialog.plan.count > 0
-                clip: true
-                boundsBehavior: Flickable.StopAtBounds
                 model: dialog.plan.moves
-                Accessible.role: Accessible.List
                 Accessible.name: qsTr("Plan")
-
-                ScrollBar.vertical: UiScrollBar {}
 
                 delegate: RemarkRow {
                     width: list.width
@@ -205,18 +193,12 @@ UiDialog {
                 }
             }
         }
-        UiText {
-            width: parent.width
+        ErrorText {
             visible: dialog.known && text !== ""
             text: dialog.plan.trouble
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 3
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

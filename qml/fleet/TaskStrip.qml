@@ -20,11 +20,7 @@ Rectangle {
     Accessible.role: Accessible.Grouping
     Accessible.name: qsTr("Tasks")
 
-    Rectangle {
-        width: parent.width
-        height: 1
-        color: Theme.line
-    }
+    Divider {}
     UiText {
         x: Theme.lg
         height: 34
@@ -33,20 +29,15 @@ Rectangle {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "taskRows"
         y: 34
         width: parent.width
         height: strip.shownRows * 30
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         model: strip.rows
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Tasks")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: AbstractButton {
             id: row
@@ -91,15 +82,13 @@ Rectangle {
                     all: row.modelData.all
                     tone: row.modelData.tone
                 }
-                UiText {
+                NoteText {
                     id: farText
 
                     anchors.right: stageText.left
                     width: 76
                     height: parent.height
                     text: row.far
-                    color: Theme.textMuted
-                    font.pixelSize: Theme.small
                     Accessible.ignored: true
                 }
                 UiText {

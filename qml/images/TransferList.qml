@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -15,20 +14,15 @@ Rectangle {
     visible: list.count > 0
     color: Theme.surface
 
-    ListView {
+    UiList {
         id: list
 
         anchors.fill: parent
         anchors.topMargin: Theme.xs
         anchors.bottomMargin: Theme.xs
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         // A count, so that a progress report does not recreate the row under the pointer.
         model: transfers.entries.length
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Transfers")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Item {
             id: row
@@ -91,13 +85,11 @@ Rectangle {
                       ? Math.min(1000, 1000 * row.entry.doneBytes / row.entry.totalBytes) : 0
                 tone: row.tone
             }
-            UiText {
+            NoteText {
                 x: progress.x
                 y: message.y
                 width: progress.width
                 text: row.amount
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 horizontalAlignment: Text.AlignRight
                 Accessible.ignored: true
             }
@@ -116,10 +108,7 @@ Rectangle {
             }
         }
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
 }

@@ -27,11 +27,8 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         FormLabel {
             text: time.label
@@ -47,19 +44,12 @@ UiDialog {
             wrong: trouble.text !== ""
             onAccepted: dialog.go()
         }
-        UiText {
+        ErrorText {
             id: trouble
 
-            width: parent.width
-            visible: text !== ""
-            color: Theme.bad
-            wrapMode: Text.Wrap
             maximumLineCount: 3
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: qsTr("Cancel")
                 onClicked: dialog.close()

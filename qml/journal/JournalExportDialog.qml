@@ -29,17 +29,11 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: qsTr("Exports every entry that matches the filter, not only the loaded ones.")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             maximumLineCount: 3
         }
         FormLabel {
@@ -81,18 +75,12 @@ UiDialog {
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 3
         }
-        UiText {
-            width: parent.width
-            visible: text !== ""
+        ErrorText {
             text: dialog.work.trouble
-            color: Theme.bad
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 4
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: dialog.work.busy ? qsTr("Stop") : qsTr("Close")
                 onClicked: {

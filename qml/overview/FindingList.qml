@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -33,24 +32,20 @@ Panel {
     onRowsChanged: panel.resize()
     Component.onCompleted: panel.resize()
 
-    ListView {
+    UiList {
         id: list
 
         anchors.fill: parent
         anchors.leftMargin: -Theme.sm
         anchors.rightMargin: 2 - Theme.lg
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: true
         highlightMoveDuration: 0
         model: ListModel {
             id: slots
         }
-        Accessible.role: Accessible.List
         Accessible.name: panel.title
         Keys.onReturnPressed: panel.open(list.currentIndex)
         Keys.onEnterPressed: panel.open(list.currentIndex)
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Rectangle {
             id: item
@@ -88,18 +83,16 @@ Panel {
                 font.weight: panel.rowHeight > 30 ? Font.Medium : Font.Normal
                 Accessible.ignored: true
             }
-            UiText {
+            NoteText {
                 id: aside
 
                 x: item.width - width - Theme.sm
                 anchors.verticalCenter: title.verticalCenter
                 text: item.hasProgress ? qsTr("%1 of %2").arg(item.row.done).arg(item.row.total)
                                        : item.row.aside ?? ""
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
-            UiText {
+            NoteText {
                 id: detail
 
                 x: title.x
@@ -108,8 +101,6 @@ Panel {
                 height: 18
                 visible: text !== ""
                 text: Format.oneLine(item.row.detail ?? "")
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             Rectangle {

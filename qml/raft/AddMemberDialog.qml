@@ -34,15 +34,11 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
+        MutedParagraph {
             objectName: "addMemberText"
-            width: parent.width
             text: dialog.forWorkers
                   ? qsTr("Workers run workloads, but have no vote and no copy of the store. A "
                          + "token admits any number of them for 24 hours; anyone who has it can "
@@ -50,8 +46,6 @@ UiDialog {
                   : dialog.session.raft.withOneMore + " "
                   + qsTr("The node joins as a learner, and votes once it has caught up. A token "
                          + "admits one node within 15 minutes; anyone who has it can join.")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         UiText {
@@ -68,48 +62,32 @@ UiDialog {
             color: Theme.sunken
             border.color: Theme.line
 
-            TextEdit {
+            SelectableText {
                 id: command
 
                 objectName: "joinCommand"
                 anchors.fill: parent
                 anchors.margins: Theme.md
                 text: dialog.invitation.command
-                textFormat: TextEdit.PlainText
-                readOnly: true
-                selectByMouse: true
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
                 font.pixelSize: Theme.body
                 wrapMode: TextEdit.WrapAnywhere
                 Accessible.role: Accessible.StaticText
                 Accessible.name: command.text
             }
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             visible: dialog.issued
             text: qsTr("Valid until %1.")
                   .arg(Qt.formatDateTime(dialog.invitation.expires,
                                          dialog.forWorkers ? "yyyy-MM-dd HH:mm" : "HH:mm:ss"))
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
         }
-        UiText {
+        ErrorText {
             objectName: "addMemberTrouble"
-            width: parent.width
-            visible: text !== ""
             text: dialog.invitation.trouble
-            color: Theme.bad
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 5
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: dialog.issued ? qsTr("Close") : qsTr("Cancel")
                 onClicked: dialog.close()

@@ -137,16 +137,10 @@ Item {
                 font.pixelSize: Theme.heading
                 font.weight: Font.DemiBold
             }
-            UiText {
-                width: parent.width
+            MutedParagraph {
                 text: qsTr("%1 was changed after you opened it.").arg(actions.documents.path)
-                color: Theme.textMuted
-                wrapMode: Text.Wrap
             }
-            Row {
-                anchors.right: parent.right
-                spacing: Theme.sm
-
+            DialogButtons {
                 UiButton {
                     id: keepEditing
 

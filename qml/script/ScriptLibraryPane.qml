@@ -30,25 +30,20 @@ Rectangle {
         placeholderText: label
         onDismissed: list.forceActiveFocus()
     }
-    ListView {
+    UiList {
         id: list
 
         objectName: "scriptLibrary"
         anchors.top: filter.bottom
         anchors.bottom: note.top
         width: parent.width
-        clip: true
         activeFocusOnTab: true
-        boundsBehavior: Flickable.StopAtBounds
         model: pane.entries
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Script library")
         Keys.onReturnPressed: {
             if (list.currentIndex >= 0)
                 pane.chosen(pane.entries[list.currentIndex].key);
         }
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Column {
             id: row
@@ -102,7 +97,6 @@ Rectangle {
                     x: Theme.sm
                     anchors.verticalCenter: parent.verticalCenter
                     name: row.modelData.extension ? "plug" : "file"
-                    color: Theme.textMuted
                 }
                 StateMark {
                     anchors.right: parent.right
@@ -118,11 +112,10 @@ Rectangle {
             }
         }
     }
-    UiText {
+    MutedParagraph {
         id: note
 
         anchors.bottom: parent.bottom
-        width: parent.width
         height: text === "" ? 0 : implicitHeight
         padding: Theme.lg
         text: {
@@ -133,8 +126,6 @@ Rectangle {
             return pane.all.some(entry => !entry.example)
                  ? "" : qsTr("Scripts that you save to the library appear here.");
         }
-        color: Theme.textMuted
         font.pixelSize: Theme.small
-        wrapMode: Text.Wrap
     }
 }

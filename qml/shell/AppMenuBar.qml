@@ -139,12 +139,10 @@ Rectangle {
                 name: "search"
                 size: 12
             }
-            UiText {
+            NoteText {
                 x: Theme.xl
                 height: parent.height
                 text: search.text
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             UiText {
@@ -157,11 +155,8 @@ Rectangle {
             }
         }
     }
-    Rectangle {
+    Divider {
         anchors.bottom: parent.bottom
-        width: parent.width
-        height: 1
-        color: Theme.line
     }
     Shortcut {
         sequence: "F10"

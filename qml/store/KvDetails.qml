@@ -72,37 +72,26 @@ DetailPane {
         radius: Theme.radius
         border.color: Theme.line
 
-        Flickable {
+        UiFlickable {
             id: flick
 
             anchors.fill: parent
             anchors.margins: 1
-            clip: true
-            boundsBehavior: Flickable.StopAtBounds
             contentWidth: details.entry.isText ? width : Math.max(width, value.implicitWidth)
             contentHeight: value.implicitHeight
 
-            ScrollBar.vertical: UiScrollBar {}
             ScrollBar.horizontal: UiScrollBar {}
 
-            TextEdit {
+            SelectableText {
                 id: value
 
                 objectName: "kvValue"
                 width: flick.contentWidth
                 padding: Theme.md
-                readOnly: true
-                selectByMouse: true
                 activeFocusOnTab: true
-                textFormat: TextEdit.PlainText
                 wrapMode: details.entry.isText ? TextEdit.WrapAtWordBoundaryOrAnywhere
                                                : TextEdit.NoWrap
                 text: PlainText.visible(details.entry.text ?? "")
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
-                font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
                 Accessible.name: qsTr("Value")

@@ -153,18 +153,12 @@ FocusScope {
         width: parent.width
         height: 40
 
-        Rectangle {
-            width: parent.width
-            height: 1
-            color: Theme.line
-        }
-        UiText {
+        Divider {}
+        NoteText {
             x: Theme.lg
             width: pager.x - x - Theme.md
             anchors.verticalCenter: parent.verticalCenter
             text: qsTr("Keys that contain /secrets/ are not shown.")
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
         }
         Row {
             id: pager
@@ -174,11 +168,9 @@ FocusScope {
             anchors.verticalCenter: parent.verticalCenter
             spacing: Theme.sm
 
-            UiText {
+            NoteText {
                 anchors.verticalCenter: parent.verticalCenter
                 text: qsTr("Page %1").arg(browser.page)
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
             }
             UiButton {
                 text: previousPage.text

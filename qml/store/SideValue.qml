@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Items
 
@@ -22,15 +21,13 @@ Item {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.right: parent.right
         anchors.left: heading.right
         anchors.leftMargin: Theme.sm
         height: 24
         horizontalAlignment: Text.AlignRight
         text: side.note
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
     }
     Rectangle {
         anchors.top: heading.bottom
@@ -44,33 +41,20 @@ Item {
         FocusRing {
             shown: content.activeFocus
         }
-        Flickable {
+        UiFlickable {
             anchors.fill: parent
             anchors.margins: 1
-            clip: true
-            boundsBehavior: Flickable.StopAtBounds
             contentWidth: width
             contentHeight: content.implicitHeight
 
-            ScrollBar.vertical: UiScrollBar {}
-
-            TextEdit {
+            SelectableText {
                 id: content
 
                 width: parent.width
                 padding: Theme.sm
                 rightPadding: Theme.md // beside the scroll bar
-                readOnly: true
-                selectByMouse: true
                 activeFocusOnTab: true
-                textFormat: TextEdit.PlainText
-                wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
                 text: PlainText.visible(side.text)
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
-                font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
                 Accessible.name: side.title

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -55,11 +54,8 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: transfer.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         UiText {
             width: parent.width
@@ -99,12 +95,9 @@ UiDialog {
             onTextEdited: transfer.model.forget()
             onAccepted: path.accept()
         }
-        UiText {
+        ErrorText {
             objectName: "transferTrouble"
-            width: parent.width
-            visible: text !== ""
             text: transfer.model.trouble
-            color: Theme.bad
             wrapMode: Text.WrapAtWordBoundaryOrAnywhere
             maximumLineCount: 5
         }
@@ -124,37 +117,27 @@ UiDialog {
             color: Theme.sunken
             border.color: Theme.line
 
-            ListView {
+            UiList {
                 id: steps
 
                 objectName: "transferSteps"
                 anchors.fill: parent
                 anchors.margins: 1
-                clip: true
                 activeFocusOnTab: true
-                boundsBehavior: Flickable.StopAtBounds
                 model: transfer.model.steps
-                Accessible.role: Accessible.List
                 Accessible.name: qsTr("Planned changes")
-
-                ScrollBar.vertical: UiScrollBar {}
 
                 delegate: ImportRow {
                     width: steps.width
                 }
             }
         }
-        UiText {
+        NoteText {
             width: parent.width
             visible: transfer.model.unshown > 0
             text: qsTr("and %1 more").arg(Format.grouped(transfer.model.unshown))
-            color: Theme.textMuted
-            font.pixelSize: Theme.small
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: transfer.importing ? qsTr("Close") : qsTr("Cancel")
                 onClicked: transfer.close()

@@ -240,29 +240,23 @@ FocusScope {
         border.color: Theme.line
         clip: true
 
-        Flickable {
+        UiFlickable {
             id: flick
 
             anchors.fill: parent
             anchors.margins: 1
-            clip: true
-            boundsBehavior: Flickable.StopAtBounds
             contentWidth: pane.shownAs === "hex" ? Math.max(width, value.implicitWidth) : width
             contentHeight: value.implicitHeight
 
-            ScrollBar.vertical: UiScrollBar {}
             ScrollBar.horizontal: UiScrollBar {}
 
-            TextEdit {
+            SelectableText {
                 id: value
 
                 objectName: "value"
                 width: flick.contentWidth
                 padding: Theme.md
-                readOnly: true
-                selectByMouse: true
                 activeFocusOnTab: true
-                textFormat: TextEdit.PlainText
                 wrapMode: {
                     const dump = pane.shownAs === "hex";
                     return dump ? TextEdit.NoWrap : TextEdit.WrapAtWordBoundaryOrAnywhere;
@@ -272,11 +266,6 @@ FocusScope {
                         return "";
                     return PlainText.visible(pane.entry[pane.shownAs]);
                 }
-                color: Theme.text
-                selectionColor: Theme.accent
-                selectedTextColor: Theme.textOnAccent
-                font.family: Theme.monoFamily
-                font.pixelSize: Theme.small
                 Accessible.role: Accessible.EditableText
                 Accessible.readOnly: true
                 Accessible.name: qsTr("Value as %1").arg(pane.shownAs)

@@ -20,19 +20,13 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
-        UiText {
-            width: parent.width
+        MutedParagraph {
             text: qsTr("The identity of %1 cannot be verified. Before you connect, compare "
                        + "this fingerprint with the output of ssh-keygen -l -f for the host's "
                        + "key in /etc/ssh.").arg(dialog.shell?.place ?? "")
-            color: Theme.textMuted
-            wrapMode: Text.Wrap
             lineHeight: 1.3
         }
         Rectangle {
@@ -67,10 +61,7 @@ UiDialog {
                 ]
             }
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 id: cancelButton
 

@@ -42,12 +42,9 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.sm
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             bottomPadding: Theme.xs
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         Segmented {
             objectName: "shellTransport"
@@ -108,10 +105,8 @@ UiDialog {
             label: qsTr("Private key file (empty: use ssh-agent)")
             onAccepted: dialog.connectNow()
         }
-        Row {
-            anchors.right: parent.right
+        DialogButtons {
             topPadding: Theme.xs
-            spacing: Theme.sm
 
             UiButton {
                 text: qsTr("Cancel")

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -21,11 +20,7 @@ Rectangle {
     Accessible.role: Accessible.Grouping
     Accessible.name: qsTr("Jobs")
 
-    Rectangle {
-        width: parent.width
-        height: 1
-        color: Theme.line
-    }
+    Divider {}
     UiText {
         id: title
 
@@ -36,12 +31,10 @@ Rectangle {
         font.weight: Font.DemiBold
         Accessible.role: Accessible.Heading
     }
-    UiText {
+    NoteText {
         anchors.left: title.right
         anchors.leftMargin: Theme.md
         height: 34
-        color: Theme.textMuted
-        font.pixelSize: Theme.small
         text: {
             const all = panel.jobs.total;
             if (panel.jobs.phase !== LiveTable.Ready)
@@ -56,21 +49,16 @@ Rectangle {
                         Format.grouped(all - running));
         }
     }
-    ListView {
+    UiList {
         id: rows
 
         objectName: "jobRows"
         y: 34
         width: parent.width
         height: panel.shownRows * 28
-        clip: true
         model: panel.jobs
-        boundsBehavior: Flickable.StopAtBounds
         activeFocusOnTab: panel.jobs.count > 0
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Jobs")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Item {
             id: row
@@ -96,13 +84,11 @@ Rectangle {
                 anchors.verticalCenter: parent.verticalCenter
                 tone: row.tone
             }
-            UiText {
+            NoteText {
                 x: Theme.lg + 18
                 width: 64
                 height: parent.height
                 text: row.cells[NodeJobsModel.Type]
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             UiText {

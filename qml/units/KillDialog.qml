@@ -41,11 +41,8 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        UiText {
-            width: parent.width
+        DialogTitle {
             text: dialog.title
-            font.pixelSize: Theme.heading
-            font.weight: Font.DemiBold
         }
         Segmented {
             id: signals
@@ -88,10 +85,7 @@ UiDialog {
             text: dialog.one ? qsTr("Process %1 of %2").arg(dialog.pid).arg(dialog.unit)
                              : qsTr("All processes of %1").arg(dialog.unit)
         }
-        Row {
-            anchors.right: parent.right
-            spacing: Theme.sm
-
+        DialogButtons {
             UiButton {
                 text: qsTr("Cancel")
                 onClicked: dialog.close()

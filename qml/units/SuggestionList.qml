@@ -90,18 +90,13 @@ Popup {
         }
     }
 
-    contentItem: ListView {
+    contentItem: UiList {
         id: list
 
         objectName: "suggestions"
-        clip: true
         model: popup.items
-        boundsBehavior: Flickable.StopAtBounds
         onCurrentIndexChanged: list.positionViewAtIndex(list.currentIndex, ListView.Contain)
-        Accessible.role: Accessible.List
         Accessible.name: qsTr("Suggestions")
-
-        ScrollBar.vertical: UiScrollBar {}
 
         delegate: Rectangle {
             id: row
@@ -128,15 +123,13 @@ Popup {
                 mono: true
                 Accessible.ignored: true
             }
-            UiText {
+            NoteText {
                 anchors.left: word.right
                 anchors.leftMargin: Theme.md
                 anchors.right: parent.right
                 anchors.rightMargin: Theme.md
                 height: parent.height
                 text: row.modelData.note
-                color: Theme.textMuted
-                font.pixelSize: Theme.small
                 Accessible.ignored: true
             }
             TapHandler {

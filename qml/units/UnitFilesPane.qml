@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Controls.Basic
 import Quarterdeck
 import Quarterdeck.Items
 
@@ -24,17 +23,13 @@ Item {
         text: qsTr("Current files")
         note: pane.files.length === 1 ? qsTr("1 file") : qsTr("%1 files").arg(pane.files.length)
     }
-    Flickable {
+    UiFlickable {
         id: flick
 
         anchors.top: heading.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        clip: true
-        boundsBehavior: Flickable.StopAtBounds
         contentHeight: all.height + Theme.lg
-
-        ScrollBar.vertical: UiScrollBar {}
 
         Column {
             id: all
@@ -54,11 +49,9 @@ Item {
                     width: all.width
                     spacing: Theme.xs
 
-                    UiText {
+                    NoteText {
                         width: parent.width
                         text: file.modelData.path
-                        color: Theme.textMuted
-                        font.pixelSize: Theme.small
                         wrapMode: Text.WrapAnywhere
                         maximumLineCount: 3
                     }
@@ -69,21 +62,12 @@ Item {
                         color: Theme.sunken
                         border.color: Theme.line
 
-                        TextEdit {
+                        SelectableText {
                             id: content
 
                             width: parent.width
                             padding: Theme.sm
-                            readOnly: true
-                            selectByMouse: true
-                            textFormat: TextEdit.PlainText
-                            wrapMode: TextEdit.WrapAtWordBoundaryOrAnywhere
                             text: PlainText.visible(file.modelData.text)
-                            color: Theme.text
-                            selectionColor: Theme.accent
-                            selectedTextColor: Theme.textOnAccent
-                            font.family: Theme.monoFamily
-                            font.pixelSize: Theme.small
                             Accessible.role: Accessible.StaticText
                             Accessible.name: file.modelData.path + ": " + text
 
