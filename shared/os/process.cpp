@@ -7,14 +7,17 @@
 #include <QFile>
 #include <QSocketNotifier>
 #include <QStandardPaths>
+#include <QtEndian>
 #include <array>
 #include <csignal>
 #include <fcntl.h>
+#include <spawn.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -77,19 +80,20 @@ public:
         if (m_pid <= 0)
             return;
         kill(m_pid, SIGKILL);
-        // A process that waits for a disk can take long to die.
-        std::thread([pid = m_pid] { TEMP_FAILURE_RETRY(waitpid(pid, nullptr, 0)); }).detach();
+        const auto reap = [pid = m_pid] { TEMP_FAILURE_RETRY(waitpid(pid, nullptr, 0)); };
+        try {
+            std::thread(reap).detach(); // a process that waits for a disk can take long to die
+        } catch (const std::system_error &) {
+            reap();
+        }
     }
 
     int events() const { return m_events.get(); }
 
     Result<void> start()
     {
-        if (const int number = spawn()) {
-            const QString text =
-                QStringLiteral("cannot start %1: %2").arg(name(), qt_error_string(number));
-            return fail(Error{code::io, text}.with("errno", QString::number(number)));
-        }
+        if (const int number = spawn())
+            return fail(startError(number));
         // Without pidfd_open (before Linux 5.3), the next tick notices the exit.
         m_process = FileDescriptor(int(syscall(SYS_pidfd_open, m_pid, 0)));
         for (const int fd : {m_process.get(), m_pipes[0].reader.get(), m_pipes[1].reader.get()}) {
@@ -112,6 +116,9 @@ public:
             stop(Error{code::io, "cannot wait for " + name() + ": " + qt_error_string(errno)});
         collect();
         if (exited != 0) {
+            if (const QByteArray number = readPending(m_failure); number.size() == sizeof(int))
+                stop(startError(qFromUnaligned<int>(number.constData())));
+            m_output.wasKilled = WIFSIGNALED(status);
             m_output.exitCode = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
             return true;
         }
@@ -133,6 +140,13 @@ public:
 private:
     QString name() const { return m_command.arguments.value(0); }
 
+    Error startError(int number) const
+    {
+        const QString text =
+            QStringLiteral("cannot start %1: %2").arg(name(), qt_error_string(number));
+        return Error{code::io, text}.with("errno", QString::number(number));
+    }
+
     /// Returns 0 or an errno value.
     int spawn()
     {
@@ -143,36 +157,51 @@ private:
         const QByteArray directory = QFile::encodeName(m_command.directory);
         const FileDescriptor input = openProcessInput(m_command.input);
         m_events = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
-        ProcessPipe failure; // carries errno if exec fails
-        if (!input.isValid() || !m_events.isValid() || !failure.reader.isValid() ||
+        if (!input.isValid() || !m_events.isValid() || !m_failure.reader.isValid() ||
             !m_pipes[0].reader.isValid() || !m_pipes[1].reader.isValid())
             return errno != 0 ? errno : EIO;
-        m_pid = fork();
-        if (m_pid < 0)
-            return errno;
-        if (m_pid == 0) {
-            int report = failure.writer.get();
-            if (prepareChild(input.get(), directory, report))
-                execvpe(
-                    arguments.pointers[0], arguments.pointers.data(),
-                    m_command.environment ? environment.pointers.data() : environ);
-            const int number = errno;
-            std::ignore = write(report, &number, sizeof number);
-            _exit(127);
+        char *const *argv = arguments.pointers.data();
+        char *const *envp = m_command.environment ? environment.pointers.data() : environ;
+        return m_command.childSetup ? spawnByFork(argv, envp, input.get(), directory)
+                                    : spawnDirectly(argv, envp, input.get(), directory);
+    }
+
+    /// Unlike fork(), posix_spawn() does not copy the page tables of a large process.
+    int spawnDirectly(char *const *argv, char *const *envp, int input, const QByteArray &directory)
+    {
+        posix_spawn_file_actions_t actions;
+        posix_spawn_file_actions_init(&actions);
+        posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+        if (!m_command.forwardsOutput) {
+            posix_spawn_file_actions_adddup2(&actions, m_pipes[0].writer.get(), STDOUT_FILENO);
+            posix_spawn_file_actions_adddup2(&actions, m_pipes[1].writer.get(), STDERR_FILENO);
         }
-        failure.writer.reset();
-        int number = 0;
-        TEMP_FAILURE_RETRY(read(failure.reader.get(), &number, sizeof number));
-        if (number != 0) {
-            TEMP_FAILURE_RETRY(waitpid(m_pid, nullptr, 0));
+        if (!directory.isEmpty())
+            posix_spawn_file_actions_addchdir_np(&actions, directory.constData());
+        if (m_command.closesDescriptors)
+            posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+        posix_spawnattr_t attributes;
+        posix_spawnattr_init(&attributes);
+        sigset_t signalSet;
+        sigemptyset(&signalSet);
+        posix_spawnattr_setsigmask(&attributes, &signalSet);
+        sigfillset(&signalSet);
+        posix_spawnattr_setsigdefault(&attributes, &signalSet);
+        posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+        const int number = posix_spawnp(&m_pid, argv[0], &actions, &attributes, argv, envp);
+        posix_spawnattr_destroy(&attributes);
+        posix_spawn_file_actions_destroy(&actions);
+        if (number != 0)
             m_pid = 0;
-        }
         return number;
     }
 
-    /// Runs between fork and exec. It may move the descriptor `report`.
-    bool prepareChild(int input, const QByteArray &directory, int &report) const
+    /// Does not wait for the exec, because the setup may be slow. advance() reports a failed one.
+    int spawnByFork(char *const *argv, char *const *envp, int input, const QByteArray &directory)
     {
+        m_pid = fork();
+        if (m_pid != 0)
+            return m_pid < 0 ? errno : 0;
         for (int number = 1; number < NSIG; ++number)
             signal(number, SIG_DFL);
         sigset_t none;
@@ -183,16 +212,19 @@ private:
             dup2(m_pipes[0].writer.get(), STDOUT_FILENO);
             dup2(m_pipes[1].writer.get(), STDERR_FILENO);
         }
-        if (!directory.isEmpty() && chdir(directory.constData()) != 0)
-            return false;
-        if (m_command.childSetup)
+        int report = m_failure.writer.get();
+        if (directory.isEmpty() || chdir(directory.constData()) == 0) {
             m_command.childSetup();
-        if (m_command.closesDescriptors) {
-            report = dup2(report, STDERR_FILENO + 1);
-            fcntl(report, F_SETFD, FD_CLOEXEC);
-            closefrom(report + 1);
+            if (m_command.closesDescriptors) {
+                report = dup2(report, STDERR_FILENO + 1);
+                fcntl(report, F_SETFD, FD_CLOEXEC);
+                closefrom(report + 1);
+            }
+            execvpe(argv[0], argv, envp);
         }
-        return true;
+        const int number = errno;
+        std::ignore = write(report, &number, sizeof number);
+        _exit(127);
     }
 
     /// The write ends stay open here, so a pipe is readable only while it holds data.
@@ -229,6 +261,7 @@ private:
     QDeadlineTimer m_deadline;
     QDeadlineTimer m_nextCheck{kProcessTickMs * 9 / 10};
     std::array<ProcessPipe, 2> m_pipes; ///< standard output and error
+    ProcessPipe m_failure;              ///< carries errno if exec fails after a fork
     FileDescriptor m_events;
     FileDescriptor m_process;
     pid_t m_pid = 0;

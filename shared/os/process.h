@@ -29,6 +29,7 @@ struct Output {
     int exitCode = 0; ///< 128 + the signal, if one ended the program
     QByteArray output;
     QByteArray errors; ///< the last 64 KiB of standard error
+    bool wasKilled = false;
 };
 
 /// Runs a program, with default signal handling, until it exits. A nonzero exit code is not an

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/common/preferences.h"
 #include "console/ui/window/automation/accessible_text.h"
-#include "console/ui/window/demo_connector.h"
 #include "console/ui/window/stage.h"
 #include "tests/support/proof.h"
 

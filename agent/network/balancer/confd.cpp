@@ -196,7 +196,7 @@ private:
     {
         for (;;) {
             const auto listing = co_await fetch(resource);
-            sync(resource, listing);
+            ignore(sync(resource, listing)); // it has logged the error
             if (!m_flags.isOn("watch")) {
                 co_await sleepFor(listing ? m_interval : std::min(m_interval, kConfdRetry));
             } else if (!listing) {

@@ -65,7 +65,7 @@ Result<void> runShell(const QString &command)
 {
     const auto ran =
         os::runBlocking({.arguments = {"/bin/sh", "-c", command}, .forwardsOutput = true});
-    if (!ran || ran->exitCode > 128)
+    if (!ran || ran->wasKilled)
         return fail(code::io, "the command was killed or could not start");
     if (ran->exitCode != 0)
         return fail(code::io, QStringLiteral("exit status %1").arg(ran->exitCode));

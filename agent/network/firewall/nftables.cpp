@@ -45,7 +45,7 @@ Task<> Nftables::apply(QByteArray script)
         co_return fail(code::io, "nft: " + ran.error().text());
     if (ran->exitCode == 0)
         co_return {};
-    if (ran->exitCode > 128)
+    if (ran->wasKilled)
         co_return fail(code::io, "nft: Process crashed");
     const QString printed = QString::fromUtf8(ran->errors);
     co_return fail(code::io, "nft failed: " + printed.simplified().left(kMaxNftErrorLength));

@@ -101,7 +101,7 @@ Result<JobId> startTransient(Context &context, const Call &call, JobMode mode)
         if (!job)
             QFile::remove(fileOf(context, unit.name));
         else if (unit.isHeld)
-            context.hold(call, unit.name);
+            ignore(context.hold(call, unit.name));
     }
     return job;
 }

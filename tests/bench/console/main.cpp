@@ -3,7 +3,7 @@
 // scrolling costs, what a key of the filter costs, and how much memory it takes. Then the Journal
 // over a million lines of three invented nodes, read back page by page. scale.h has the other
 // parts.
-#include "console/ui/window/demo_connector.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/ui/window/stage.h"
 #include "fixture_agent.h"
 #include "frame_meter.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "scale.h"
 
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/pods/pods_model.h"
-#include "console/ui/window/demo_connector.h"
 #include "console/ui/window/stage.h"
 #include "fixture_agent.h"
 #include "frame_meter.h"

@@ -26,7 +26,7 @@ QByteArrayList kvSeeds()
     QByteArrayList seeds;
     kv::Keyspace keyspace(deferNothing);
     for (const kv::Request &request : sampleKvRequests()) {
-        keyspace.execute(request, {});
+        qd::ignore(keyspace.execute(request, {}));
         seeds << saved(keyspace)
               << store::encodeCommand(
                      {.type = store::CommandType::V3, .v3 = kv::encodeRequest(request)});
@@ -44,7 +44,7 @@ Finding runKvInput(const QByteArray &input)
     if (const auto command = store::decodeCommand(input)) {
         const auto samples = sampleKvRequests();
         for (size_t i = 0; i + 1 < samples.size(); ++i)
-            keyspace.execute(samples[i], {});
+            qd::ignore(keyspace.execute(samples[i], {}));
         const auto response = kv::decodeRequest(command->v3).and_then([&](const auto &request) {
             return keyspace.execute(request, {command->clockUs, command->requestId});
         });
@@ -59,9 +59,9 @@ Finding runKvInput(const QByteArray &input)
         return {QStringLiteral("a snapshot does not restore its own state"), {}};
     for (kv::Keyspace *each : {&keyspace, &copy}) {
         for (const kv::Request &request : sampleKvRequests())
-            each->execute(request, {});
+            qd::ignore(each->execute(request, {}));
         each->expire(store::kEndOfTimeUs);
-        each->execute(kv::CompactionRequest{each->status().revision}, {});
+        qd::ignore(each->execute(kv::CompactionRequest{each->status().revision}, {}));
     }
     if (saved(copy) != saved(keyspace))
         return {QStringLiteral("equal states differ after equal requests"), {}};

@@ -97,9 +97,9 @@ QByteArrayList states()
     store::Keyspace full = emptyKeyspace();
     raft::Index index = 1;
     for (const char *key : {"/a/b", "/a/c", "/_hidden/x", "/q/1", "/q/2"})
-        full.apply(index++, 1, put(QString::fromLatin1(key), "value of it"));
-    full.apply(index++, 1, put(QStringLiteral("/ttl"), "goes", 5'000'000));
-    full.apply(index++, 1, dated());
+        qd::ignore(full.apply(index++, 1, put(QString::fromLatin1(key), "value of it")));
+    qd::ignore(full.apply(index++, 1, put(QStringLiteral("/ttl"), "goes", 5'000'000)));
+    qd::ignore(full.apply(index++, 1, dated()));
     return {saved(emptyKeyspace()), saved(full)};
 }
 
@@ -117,15 +117,15 @@ Finding restoreState(const QByteArray &input)
         return {QStringLiteral("two snapshots of one state differ"), {}};
     // Whatever was taken must bear to be used.
     for (store::Keyspace *each : {&keyspace, &again}) {
-        each->apply(1000, 9, put(QStringLiteral("/a/b"), "later"));
+        qd::ignore(each->apply(1000, 9, put(QStringLiteral("/a/b"), "later")));
         store::Command sync;
         sync.type = store::CommandType::Sync;
         sync.clockUs = 6'000'000;
-        each->apply(1001, 9, sync);
+        qd::ignore(each->apply(1001, 9, sync));
         store::GetRequest all;
         all.key = QStringLiteral("/");
         all.recursive = true;
-        each->get(all);
+        qd::ignore(each->get(all));
     }
     if (saved(again) != saved(keyspace))
         return {QStringLiteral("equal states with equal commands differ"), {}};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/ui/window/demo_connector.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/ui/window/stage.h"
 
 #include <functional>

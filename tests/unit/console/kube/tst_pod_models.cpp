@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/console_session.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/pods/manifest_text.h"
 #include "console/models/pods/object_details.h"
-#include "console/ui/window/demo_connector.h"
 #include "shared/formats/kube/yaml.h"
 #include "tests/support/proof.h"
 #include "tests/support/time_bound.h"

@@ -2,8 +2,8 @@
 // Captures, and the read-only guard between the models and a cluster.
 #include "console/client/capture/recorder.h"
 #include "console/client/capture/replay_client.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/common/guarded_client.h"
-#include "console/ui/window/demo_connector.h"
 #include "shared/protocol/api/catalog.h"
 #include "tests/support/proof.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/console_session.h"
-#include "console/ui/window/demo_connector.h"
+#include "console/models/clusters/demo_connector.h"
 #include "tests/support/proof.h"
 
 #include <QSignalSpy>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/console_session.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/common/preferences.h"
 #include "console/models/events/events_model.h"
 #include "console/models/events/notification_center.h"
-#include "console/ui/window/demo_connector.h"
 #include "tests/support/proof.h"
 
 #include <QDBusConnection>

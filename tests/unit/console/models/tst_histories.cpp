@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/offline/demo_client.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/common/log_window.h"
 #include "console/models/raft/raft_history.h"
-#include "console/ui/window/demo_connector.h"
 #include "model_watch.h"
 #include "shared/formats/codec/codec.h"
 #include "tests/support/proof.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/offline/demo_client.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/overview/attention.h"
 #include "console/models/overview/map_tiles.h"
 #include "console/models/raft/raft_history.h"
-#include "console/ui/window/demo_connector.h"
 #include "tests/support/proof.h"
 
 using namespace qd;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/offline/demo_client.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/services/service_board.h"
-#include "console/ui/window/demo_connector.h"
 #include "model_watch.h"
 #include "tests/support/proof.h"
 

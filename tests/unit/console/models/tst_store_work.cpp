@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/offline/demo_client.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/store/store_draft.h"
 #include "console/models/store/store_events.h"
 #include "console/models/store/store_transfer.h"
 #include "console/models/store/store_tree.h"
-#include "console/ui/window/demo_connector.h"
 #include "model_watch.h"
 #include "tests/support/proof.h"
 

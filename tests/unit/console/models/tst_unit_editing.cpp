@@ -2,10 +2,10 @@
 // What an editor of unit files knows: what can be written where, what a line is for, what a change
 // is; and how it is written without losing what others wrote.
 #include "console/models/clusters/console_session.h"
+#include "console/models/clusters/demo_connector.h"
 #include "console/models/common/chart_series.h"
 #include "console/models/common/line_diff.h"
 #include "console/models/units/unit_completion.h"
-#include "console/ui/window/demo_connector.h"
 #include "tests/support/proof.h"
 
 using namespace qd;

@@ -294,7 +294,7 @@ void Cluster::edit(const Key &key, const std::function<void(QJsonObject &)> &cha
         change(object);
         return Result<void>();
     };
-    write(key, [&](const auto &in) { return decideMutation(in, {}, mutation); });
+    ignore(write(key, [&](const auto &in) { return decideMutation(in, {}, mutation); }));
 }
 
 void Cluster::remove(const Key &key, Propagation propagation, int grace)
@@ -302,7 +302,7 @@ void Cluster::remove(const Key &key, Propagation propagation, int grace)
     DeleteOptions options{propagation};
     if (grace >= 0)
         options.gracePeriodSeconds = grace;
-    write(key, [&](const auto &in) { return decideDelete(in, options); });
+    ignore(write(key, [&](const auto &in) { return decideDelete(in, options); }));
 }
 
 void Cluster::addNode(const QString &name)

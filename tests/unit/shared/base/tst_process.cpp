@@ -38,6 +38,8 @@ private Q_SLOTS:
             QCOMPARE(result->errors, "value / 0027\n");
         }
         QCOMPARE(os::runBlocking(shell("kill $$")).value().exitCode, 128 + SIGTERM);
+        QVERIFY(os::runBlocking(shell("kill $$")).value().wasKilled);
+        QVERIFY(!os::runBlocking(shell("exit 255")).value().wasKilled);
     }
 
     void reportsMissingProgram()
@@ -45,6 +47,22 @@ private Q_SLOTS:
         const auto result = os::runBlocking({.arguments = {"/missing"}, .closesDescriptors = true});
         QVERIFY(!result);
         QCOMPARE(result.error().detail["errno"].toInt(), ENOENT);
+    }
+
+    void doesNotWaitForTheChildsSetup()
+    {
+        int ends[2];
+        QCOMPARE(pipe(ends), 0);
+        const FileDescriptor reader(ends[0]);
+        const FileDescriptor writer(ends[1]);
+        os::Command command{{"/missing"}};
+        command.childSetup = [&] { std::ignore = read(reader.get(), ends, 1); };
+        std::optional<Result<os::Output>> awaited;
+        os::run(command).spawn(this, [&](const auto &result) { awaited = result; });
+        QCOMPARE(write(writer.get(), "x", 1), 1);
+        QTRY_VERIFY(awaited);
+        QVERIFY(!*awaited);
+        QCOMPARE(awaited->error().detail["errno"].toInt(), ENOENT);
     }
 
     void closesDescriptorsOnRequest()

@@ -71,7 +71,7 @@ void TestMounts::mountingRunsItsCommand()
         world.runs(),
         QStringList{"media-disk.mount /bin/mount /dev/sdb1 /media/disk -s -w -t ext4 -o "
                     "nodev,commit=600"});
-    world.ask(JobType::Stop, kUnit);
+    qd::ignore(world.ask(JobType::Stop, kUnit));
     world.settle();
     QCOMPARE(world.runs().last(), "media-disk.mount /bin/umount /media/disk -c -l -f");
 }
@@ -107,14 +107,14 @@ void TestMounts::theNameSaysWhere()
     World world;
     const QString name = "media-my\\x2dmount\\x2dpoint.mount";
     world.file(name, "[Mount]\nWhat=/dev/sdb1\nWhere=/media/my-mount-point\n");
-    world.ask(JobType::Start, name);
+    qd::ignore(world.ask(JobType::Start, name));
     world.settle();
     QCOMPARE(world.state(name), "activating/mounting");
     world.file("media-other.mount", "[Mount]\nWhat=/dev/sdb1\nWhere=/media/another\n");
     QCOMPARE(world.start("media-other.mount"), error::badSetting);
     QVERIFY(world.wasSaid("media-other.mount: Where= setting doesn't match unit name. Refusing."));
     world.file("media-nowhere.mount", "[Mount]\nWhat=/dev/sdc\n"); // the name alone will do
-    world.ask(JobType::Start, "media-nowhere.mount");
+    qd::ignore(world.ask(JobType::Start, "media-nowhere.mount"));
     world.settle();
     QCOMPARE(world.runs().last(), "media-nowhere.mount /bin/mount /dev/sdc /media/nowhere");
 }
@@ -176,7 +176,7 @@ void TestMounts::whatABindMountShowsIsMade()
 {
     World world;
     world.file("media-disk.mount", "[Mount]\nWhat=/srv/data\nWhere=/media/disk\nOptions=bind\n");
-    world.ask(JobType::Start, kUnit);
+    qd::ignore(world.ask(JobType::Start, kUnit));
     world.settle();
     QVERIFY(world.driver.existing.contains("/srv/data"));
 }
@@ -185,7 +185,7 @@ void TestMounts::aCommandThatHasMountedNothingFailsIt()
 {
     World world;
     aMount(world);
-    world.ask(JobType::Start, kUnit);
+    qd::ignore(world.ask(JobType::Start, kUnit));
     world.settle();
     ends(world, kUnit);
     QCOMPARE(toText(world.unit(kUnit).result), "protocol");
@@ -207,7 +207,7 @@ void TestMounts::whatHangsIsKilled()
 
     World patient; // 0 is no limit
     aMount(patient, "TimeoutSec=0\n");
-    patient.ask(JobType::Start, kUnit);
+    qd::ignore(patient.ask(JobType::Start, kUnit));
     patient.settle();
     patient.advance(3'600'000);
     QCOMPARE(patient.state(kUnit), "activating/mounting");
@@ -226,7 +226,7 @@ void TestMounts::whatIsMountedByHandIsAUnit()
 
     World known; // and one that has a file is the one of the file
     aMount(known);
-    known.manager.load(kUnit);
+    qd::ignore(known.manager.load(kUnit));
     known.mounted("/dev/sdb1", "/media/disk");
     QCOMPARE(known.state(kUnit), "active/mounted");
     QVERIFY(known.runs().isEmpty());
@@ -318,7 +318,7 @@ void TestMounts::mountsComeBeforeTheirTarget()
     aMount(world);
     world.file("srv.mount", "[Mount]\nWhat=server:/x\nWhere=/srv\nType=nfs\n");
     for (const QString &name : {kUnit, QString("srv.mount")})
-        world.manager.load(name);
+        qd::ignore(world.manager.load(name));
     QVERIFY(world.manager.load(kUnit)); // which it is before run() forgets it
     const auto before = [&world](const QString &name) {
         return (*world.manager.load(name))->dependencyNames(Dependency::Before);

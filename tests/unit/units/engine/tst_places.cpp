@@ -241,7 +241,7 @@ void TestPlaces::aSwapThatFailsOrHangs()
     ends(world, kSwap, 255);
     QCOMPARE(world.resultOf(*job), "failed");
     QCOMPARE(toText(world.unit(kSwap).result), "exit-code");
-    world.ask(JobType::Start, kSwap);
+    qd::ignore(world.ask(JobType::Start, kSwap));
     world.settle();
     world.advance(5000);
     QCOMPARE(toText(world.unit(kSwap).result), "timeout");

@@ -196,9 +196,9 @@ void TestServiceRestart::theLimitIsTheUnitsOwn()
     w.file(
         "a.service",
         "[Unit]\nStartLimitBurst=3\nStartLimitIntervalSec=1h\n[Service]\nExecStart=/bin/sleep 9\n");
-    w.manager.load("a.service");
+    qd::ignore(w.manager.load("a.service"));
     w.start("a.service");
-    w.manager.ref("a.service"); // so that its history is kept between the starts
+    qd::ignore(w.manager.ref("a.service")); // so that its history is kept between the starts
     for (int i = 0; i < 2; ++i) {
         w.stop("a.service");
         QCOMPARE(w.start("a.service"), "done");
@@ -247,7 +247,7 @@ void TestServiceRestart::theCounterLivesUntilTheNextManualStart()
         w.advance(20'000);
     }
     QCOMPARE(w.unit("a.service").run.restarts, 3u);
-    w.manager.ref("a.service");
+    qd::ignore(w.manager.ref("a.service"));
     w.exit("a.service", 0);
     QCOMPARE(w.state("a.service"), "inactive/dead");
     QCOMPARE(w.unit("a.service").run.restarts, 3u); // it can be looked at

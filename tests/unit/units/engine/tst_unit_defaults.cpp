@@ -81,7 +81,7 @@ private Q_SLOTS:
         QCOMPARE(b.exec.limits.value("CORE").hard, 0U);
         QCOMPARE(b.resources.tasksMax, 9U);
         QCOMPARE(w.unit("a.timer").timer.accuracyUs, kSecond);
-        w.manager.load("once.service");
+        qd::ignore(w.manager.load("once.service"));
         QCOMPARE(w.unit("once.service").service.timeoutStartUs, kInfinity);
     }
 

@@ -70,7 +70,7 @@ void TestUnitDependencies::requiresAndAfterFailsWithTheOther()
         "a.service", "[Unit]\nDescription=Depends\nRequires=b.service\nAfter=b.service\n[Service]\n"
                      "ExecStart=/bin/sleep 9\n");
     w.file("b.service", "Type=oneshot\nExecStart=/bin/false\n");
-    w.manager.load("a.service");
+    qd::ignore(w.manager.load("a.service"));
     QCOMPARE(w.start("a.service"), "dependency");
     QCOMPARE(w.runs(), QStringList{"b.service /bin/false"});
     QCOMPARE(
@@ -118,7 +118,7 @@ void TestUnitDependencies::aRestartTakesThoseAlongThatRun()
         "[Unit]\nRequires=b.service\nAfter=b.service\n[Service]\nExecStart=/bin/sleep 9\n");
     w.file("c.service", "[Unit]\nRequires=b.service\n[Service]\nExecStart=/bin/sleep 9\n");
     w.start("a.service");
-    w.manager.load("c.service"); // known, but not running
+    qd::ignore(w.manager.load("c.service")); // known, but not running
     w.driver.log.clear();
     QCOMPARE(w.restart("b.service"), "done");
     QCOMPARE(

@@ -248,7 +248,7 @@ void TestUnitJobs::tryRestartOfAStoppedUnitDoesNothing()
     QCOMPARE(w.resultOf(*job), "done");
     QVERIFY(w.runs().isEmpty());
     w.start("a.service");
-    w.ask(JobType::TryRestart, "a.service");
+    qd::ignore(w.ask(JobType::TryRestart, "a.service"));
     w.settle();
     QCOMPARE(w.runs().size(), 2);
 }

@@ -46,7 +46,7 @@ void TestUnitLoading::valuesOutOfTheirRangeAreNotTaken()
         "a.service",
         "[Unit]\nDocumentation=man:a(1) a-word https://example.org/\n[Service]\nNice=5\n"
         "Nice=20\nOOMScoreAdjust=-1001\nExecStart=/bin/sleep 9\n");
-    w.manager.load("a.service");
+    qd::ignore(w.manager.load("a.service"));
     QCOMPARE(w.unit("a.service").exec.nice, std::optional(5));
     QCOMPARE(w.unit("a.service").exec.oomScoreAdjust, std::nullopt);
     QCOMPARE(
@@ -150,7 +150,7 @@ void TestUnitLoading::aFileIsComplainedOfOnce()
 {
     World w;
     const auto look = [&w](const QString &unit) {
-        w.manager.load(unit); // as each look at its object's path does
+        qd::ignore(w.manager.load(unit)); // as each look at its object's path does
         w.settle();
         return w.said(unit).size();
     };
@@ -252,7 +252,7 @@ void TestUnitLoading::aLinkedFileIsWhereItsLinkIs()
     World w;
     w.file("a.service", "[Unit]\nDescription=From %y\n[Service]\nExecStart=/bin/sleep 9\n");
     w.source.origins["a.service"] = "/srv/a.service";
-    w.manager.load("a.service");
+    qd::ignore(w.manager.load("a.service"));
     QCOMPARE(w.unit("a.service").fragmentPath, "/etc/systemd/system/a.service");
     QCOMPARE(w.unit("a.service").description(), "From /srv/a.service");
 }
@@ -390,7 +390,7 @@ void TestUnitLoading::idleUnitsAreForgotten()
     World w;
     w.file("a.service", "[Unit]\nAfter=b.service\n[Service]\nExecStart=/bin/sleep 9\n");
     w.file("b.service", "ExecStart=/bin/sleep 9\n");
-    w.manager.load("a.service");
+    qd::ignore(w.manager.load("a.service"));
     QCOMPARE(w.state("b.service"), "inactive/dead"); // what it names is loaded with it
     w.settle();
     QCOMPARE(w.state("a.service"), "gone");
@@ -421,7 +421,7 @@ void TestUnitLoading::aReferenceKeepsAUnit()
 {
     World w;
     w.file("a.service", "Type=oneshot\nExecStart=/bin/true\n");
-    w.manager.load("a.service");
+    qd::ignore(w.manager.load("a.service"));
     QVERIFY(w.manager.ref("a.service").has_value());
     w.start("a.service");
     QCOMPARE(w.state("a.service"), "inactive/dead");
