@@ -142,7 +142,7 @@ DetailPane {
                 ContainerFailure {
                     width: parent.width
                     visible: details.container.state === "Exited" && details.tone === Tone.Bad
-                    session: details.model.session
+                    session: details.model.session as ConsoleSession
                     container: details.container
                     onOpenLog: details.openTab("logs")
                 }
@@ -219,26 +219,26 @@ DetailPane {
         ContainerLogPane {
             anchors.fill: parent
             visible: details.tab === "logs"
-            session: details.model.session
+            session: details.model.session as ConsoleSession
             container: details.container
         }
         ContainerUsagePane {
             anchors.fill: parent
             visible: details.tab === "usage"
-            session: details.model.session
+            session: details.model.session as ConsoleSession
             container: details.container
             stale: details.stale
         }
         ContainerInspectPane {
             anchors.fill: parent
             visible: details.tab === "inspect"
-            session: details.model.session
+            session: details.model.session as ConsoleSession
             container: details.container
         }
         ContainerTracePane {
             anchors.fill: parent
             visible: details.tab === "trace"
-            session: details.model.session
+            session: details.model.session as ConsoleSession
             container: details.container
             stale: details.stale
         }

@@ -74,7 +74,7 @@ FormDialog {
             id: node
 
             width: dialog.quarter
-            session: dialog.model.session
+            session: dialog.model.session as ConsoleSession
         },
         RuntimeChoice {
             id: runtime

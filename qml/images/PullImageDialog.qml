@@ -36,7 +36,7 @@ FormDialog {
             id: node
 
             width: dialog.half
-            session: dialog.model.session
+            session: dialog.model.session as ConsoleSession
         },
         RuntimeChoice {
             id: runtime

@@ -83,7 +83,7 @@ FocusScope {
             width: 140
             showsLabel: false
             setsValue: false
-            session: page.draft.session
+            session: page.draft.session as ConsoleSession
             value: page.draft.node || (node.connected?.id ?? "")
             onChosen: value => page.draft.node = value
         }

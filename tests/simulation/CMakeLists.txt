@@ -16,7 +16,7 @@ qd_fast_build(qd_simulate)
 set_target_properties(qd_simulate PROPERTIES OUTPUT_NAME qd-simulate)
 
 qd_test(tst_simulation SOURCES tst_simulation.cpp stories.h LINKS qd_simulation TIMEOUT 420 LABEL simulation)
-qd_test(tst_simulation_mutants SOURCES tst_mutants.cpp LINKS qd_simulation TIMEOUT 300 LABEL simulation)
+qd_test(tst_simulation_mutants SOURCES tst_mutants.cpp LINKS qd_simulation TIMEOUT 300 LABEL simulation FULL)
 qd_test(tst_simulation_recovery SOURCES tst_recovery.cpp stories.h LINKS qd_simulation TIMEOUT 240 LABEL simulation)
 qd_test(tst_simulation_damage SOURCES tst_damage.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_simulation_clocks SOURCES tst_clocks.cpp stories.h LINKS qd_simulation LABEL simulation)

@@ -18,7 +18,7 @@ import re
 import zlib
 
 import unit_graphs
-from qdtest import SOURCE
+from qdtest import DEADLINE_FACTOR, SOURCE
 from unit_machine import UnitMachine
 
 HOME = os.path.join(SOURCE, "tests", "units_reference")
@@ -143,7 +143,7 @@ def play(machine, sets, together=12):
     folder = machine.put("sets.json", json.dumps({name: one.to_play() for name, one in sets.items()}))
     with open(os.path.join(HOME, "player.py"), encoding="utf-8") as file:
         player = os.path.join(machine.put("player.py", file.read()), "player.py")
-    done = machine.run("python3", player, folder, str(together), timeout=400)
+    done = machine.run("python3", player, folder, str(together), timeout=400 * DEADLINE_FACTOR)
     assert done.returncode == 0, done.stderr
     answers = json.loads(done.stdout)
     return ({name: sets[name].plain(answer["lines"]) for name, answer in answers.items()},

@@ -5,7 +5,7 @@ qd_python_test(tidy_layers SCRIPT layers.py LABEL tidy)
 qd_python_test(format SCRIPT format.py LABEL tidy)
 qd_python_test(qmllint SCRIPT qmllint.py LABEL tidy)
 qd_python_test(translations SCRIPT ../../tools/translations.py LABEL tidy ARGS --check)
-qd_python_test(lint_tool SCRIPT test_lint.py TIMEOUT 120 LABEL tidy)
+qd_python_test(lint_tool SCRIPT test_lint.py TIMEOUT 120 LABEL tidy FULL)
 
 # The linter's plug-in, built against the headers of the installed clang-tidy. The linter also works without it.
 find_program(QD_CLANG_TIDY clang-tidy HINTS /usr/bin)

@@ -27,7 +27,7 @@ namespace qd::models {
 
 /// One cluster in the window: its connection and the models that its views show. Views act through
 /// it and hold nothing themselves.
-class ConsoleSession : public ClusterSession {
+class ConsoleSession : public qd::models::ClusterSession {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by the program")

@@ -16,7 +16,8 @@ namespace qd::models {
 /// ConsoleSession derives from it, keeps it up to date and adds the models of single workspaces.
 class ClusterSession : public QObject {
     Q_OBJECT
-    QML_ANONYMOUS
+    QML_ELEMENT
+    QML_UNCREATABLE("made by the program")
     Q_PROPERTY(Link link READ link NOTIFY linkChanged)
     Q_PROPERTY(QString trouble READ trouble NOTIFY linkChanged)
     Q_PROPERTY(QString clusterName READ clusterName NOTIFY linkChanged)

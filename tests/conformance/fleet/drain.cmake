@@ -1,1 +1,1 @@
-qd_python_test(conformance_drain SCRIPT drain.py TIMEOUT 240 LABEL conformance AREA fleet)
+qd_python_test(conformance_drain SCRIPT drain.py TIMEOUT 240 LABEL conformance AREA fleet FULL)

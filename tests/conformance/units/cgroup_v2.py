@@ -32,8 +32,9 @@ class CgroupV2(Case):
     @proves()
     def test_suites_pass(self):
         environment = [f"QD_BUILD_DIR={BUILD}", f"QD_SOURCE_DIR={SOURCE}", f"PYTHONPATH={SOURCE}/tests/support"]
-        lines = [SESSION, shlex.join(["export", *environment]), shlex.join(["cd", f"{SOURCE}/tests/conformance"])]
-        lines += [shlex.join(["python3", "../support/isolate.py", *options, "python3", *suite]) + " || failed=1"
+        lines = [SESSION, shlex.join(["export", *environment]),
+                 shlex.join(["cd", f"{SOURCE}/tests/conformance/units"])]
+        lines += [shlex.join(["python3", "../../support/isolate.py", *options, "python3", *suite]) + " || failed=1"
                   for options, suite in SUITES]
         self.assertEqual(virtual_machine.run("\n".join([*lines, "exit $failed\n"])), 0)
 

@@ -1,1 +1,1 @@
-qd_python_test(conformance_takeover SCRIPT takeover.py TIMEOUT 120 LABEL conformance AREA units)
+qd_python_test(conformance_takeover SCRIPT takeover.py TIMEOUT 120 LABEL conformance AREA units FULL)

@@ -18,24 +18,24 @@ Finding parseAppContainerInput(const QByteArray &input)
     if (const auto image = note(appc::parseImageManifest(input, &warnings))) {
         if (!appc::parseImageManifest(appc::manifestJson(api::toMap(*image))))
             return {"the manifest does not survive encoding", {}};
-        noteqd::ignore(
-            (appc::planApp({}, {}, image->app.value_or(appc::App()), image->acVersion, warnings)));
+        qd::ignore(note(
+            appc::planApp({}, {}, image->app.value_or(appc::App()), image->acVersion, warnings)));
     }
     if (const auto pod = note(appc::parsePodManifest(input, &warnings))) {
         const appc::PodApp &first = pod->apps.first();
-        noteqd::ignore((
+        qd::ignore(note(
             appc::planApp(*pod, first, first.app.value_or(appc::App()), pod->acVersion, warnings)));
-        noteqd::ignore((appc::planPorts(*pod)));
+        qd::ignore(note(appc::planPorts(*pod)));
     }
     for (const auto &key : note(appc::parsePublicKeys(input)).value_or(QList<appc::PublicKey>())) {
         const auto again = appc::parsePublicKeys(appc::armoredKey(key));
         if (!again || again->first().fingerprint != key.fingerprint)
             return {"the key does not survive its armor", {}};
-        noteqd::ignore((appc::checkValidity(
+        qd::ignore(note(appc::checkValidity(
             key.packets, {{}, key.fingerprint}, QDateTime::fromSecsSinceEpoch(1 << 30))));
     }
-    noteqd::ignore((appc::parseImageName(input)));
-    noteqd::ignore((appc::parseVerification(input, true)));
+    qd::ignore(note(appc::parseImageName(input)));
+    qd::ignore(note(appc::parseVerification(input, true)));
     return {
         {}, way + QByteArray::number(appc::parseDiscoveryPage(input, {"a.test/b"}).images.size())};
 }

@@ -42,12 +42,12 @@ Finding parseImageDocument(const QByteArray &input)
             return {"the catalog does not survive encoding", {}};
     }
     const auto named = [](const auto &archived) { return images::assignNames(archived, {}); };
-    noteqd::ignore((images::parseDockerArchiveIndex(input).and_then(named)));
-    noteqd::ignore((images::parseOciArchiveIndex(input).and_then(named)));
-    noteqd::ignore((images::parseConfiguration(input)));
-    noteqd::ignore((images::decodeNodeRecord(input)));
-    noteqd::ignore((images::decodeCredentials(input)));
-    noteqd::ignore((images::decodeLayerRecord(input)));
+    qd::ignore(note(images::parseDockerArchiveIndex(input).and_then(named)));
+    qd::ignore(note(images::parseOciArchiveIndex(input).and_then(named)));
+    qd::ignore(note(images::parseConfiguration(input)));
+    qd::ignore(note(images::decodeNodeRecord(input)));
+    qd::ignore(note(images::decodeCredentials(input)));
+    qd::ignore(note(images::decodeLayerRecord(input)));
     const images::Reference reference{"a.example.org", "team/web", "1", {}};
     if (const auto sources = note(images::pullSources({input}, reference));
         sources && sources->isEmpty())

@@ -32,7 +32,7 @@ inline QMap<QString, Machine> threeMachines()
 }
 
 /// A cluster whose engine's writes are carried out as the store would.
-struct Cluster {
+struct EngineCluster {
     ClusterView view{threeMachines(), {}, {}};
     QMap<QString, QString> reasons;
 

@@ -164,7 +164,7 @@ private Q_SLOTS:
     void unitsSpreadToTheLeastLoaded()
     {
         QD_PROVES("F2", "F34", "F76");
-        Cluster cluster;
+        EngineCluster cluster;
         for (int i = 1; i <= 7; ++i) {
             cluster.add(u(i));
             cluster.round();
@@ -188,7 +188,7 @@ private Q_SLOTS:
 
     void oneRoundSpreadsManyAndOrderDoesNotMatter()
     {
-        Cluster cluster;
+        EngineCluster cluster;
         for (int i = 0; i < 90; ++i)
             cluster.add(u(i));
         cluster.round();
@@ -201,7 +201,7 @@ private Q_SLOTS:
     void machineIdPins()
     {
         QD_PROVES("F35");
-        Cluster cluster;
+        EngineCluster cluster;
         for (int i = 0; i < 6; ++i)
             cluster.add(u(i), "MachineID=" + kB.toLatin1() + '\n');
         cluster.add(QStringLiteral("short.service"), "MachineID=bbbbbbbb\n");
@@ -225,7 +225,7 @@ private Q_SLOTS:
     void machineOfFollows()
     {
         QD_PROVES("F36");
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.add(QStringLiteral("b.service"), "MachineOf=a.service\n");
         cluster.add(QStringLiteral("c.service"), "MachineOf=nope.service\n");
         cluster.add(QStringLiteral("m.service"), "MachineOf=n.service\n");
@@ -271,7 +271,7 @@ private Q_SLOTS:
         QD_PROVES("F37");
         QFETCH(QByteArray, lines);
         QFETCH(QStringList, machines);
-        Cluster cluster;
+        EngineCluster cluster;
         // A conflict with itself's kind puts one on each machine that fits.
         for (int i = 0; i < 4; ++i)
             cluster.add(u(i), lines + "Conflicts=u*.service\n");
@@ -287,7 +287,7 @@ private Q_SLOTS:
 
     void aTagThatGoesTakesTheUnitAway()
     {
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.add(u(1), "MachineMetadata=disk=ssd\n");
         cluster.settle();
         QCOMPARE(cluster.of(u(1)), kC);
@@ -301,7 +301,7 @@ private Q_SLOTS:
     void conflictsKeepApart()
     {
         QD_PROVES("F38");
-        Cluster cluster;
+        EngineCluster cluster;
         for (int i = 1; i <= 4; ++i)
             cluster.add(QStringLiteral("hello%1.service").arg(i), "X-Conflicts=hello*.service\n");
         cluster.settle();
@@ -328,7 +328,7 @@ private Q_SLOTS:
     void globalRunsOnEachFittingMachine()
     {
         QD_PROVES("F39");
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.add(
             QStringLiteral("log.service"),
             "Global=TRUE\nMachineMetadata=region=us-east-1\nConflicts=*\nMachineID=dddd\n");
@@ -347,7 +347,7 @@ private Q_SLOTS:
 
     void theReplacedUnitMoves()
     {
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.view.machines.remove(kC);
         cluster.add(QStringLiteral("old.service"));
         cluster.settle();
@@ -375,7 +375,7 @@ private Q_SLOTS:
     void aLostMachinesUnitsRunElsewhereAndDoNotComeBack()
     {
         QD_PROVES("F3", "F66", "F68", "F69");
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.view.names = {{kB, QStringLiteral("core-02")}};
         for (int i = 0; i < 9; ++i)
             cluster.add(u(i));
@@ -403,7 +403,7 @@ private Q_SLOTS:
 
     void everyMachineLost()
     {
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.add(u(1));
         cluster.settle();
         cluster.view.machines.clear();
@@ -418,7 +418,7 @@ private Q_SLOTS:
     {
         for (quint64 seed = 1; seed <= 200; ++seed) {
             SeededRandom random(seed);
-            Cluster cluster;
+            EngineCluster cluster;
             const QMap<QString, Machine> all = threeMachines();
             const QList<QByteArray> kinds{
                 "", "Conflicts=u*\n", "MachineOf=u1.service\n", "MachineMetadata=disk=ssd\n",

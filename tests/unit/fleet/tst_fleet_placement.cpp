@@ -15,9 +15,9 @@ namespace {
 constexpr qint64 kGiB = qint64(1) << 30;
 
 /// Its machines have 4, 8 and 16 GiB and as many cores.
-Cluster sizedCluster(Policy policy = Policy::Spread)
+EngineCluster sizedCluster(Policy policy = Policy::Spread)
 {
-    Cluster out;
+    EngineCluster out;
     out.view.policy = policy;
     qint64 size = 4;
     for (Machine &machine : out.view.machines) {
@@ -28,7 +28,7 @@ Cluster sizedCluster(Policy policy = Policy::Spread)
 }
 
 /// What the engine sees of such a cluster; for as long as that stays as it is.
-Snapshot snapshotOf(const Cluster &cluster)
+Snapshot snapshotOf(const EngineCluster &cluster)
 {
     Snapshot out{cluster.view.machines, {}, cluster.view.policy};
     for (const PlannedUnit &unit : cluster.view.units) {
@@ -76,7 +76,7 @@ private Q_SLOTS:
 
     void itGoesWhereThereIsRoom()
     {
-        Cluster cluster = sizedCluster();
+        EngineCluster cluster = sizedCluster();
         cluster.add(QStringLiteral("big.service"), "Memory=10G\n");
         cluster.add(QStringLiteral("bigger.service"), "Memory=10G\n");
         cluster.add(QStringLiteral("busy.service"), "CPU=7.5\n");
@@ -102,7 +102,7 @@ private Q_SLOTS:
 
     void whatHasAPlaceKeepsIt()
     {
-        Cluster cluster = sizedCluster();
+        EngineCluster cluster = sizedCluster();
         cluster.add(QStringLiteral("big.service"), "Memory=10G\n");
         cluster.settle();
         // The machine says less now, or nothing, as one whose agent is older.
@@ -119,7 +119,7 @@ private Q_SLOTS:
 
     void aHeavyUnitCountsForSeveral()
     {
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.add(QStringLiteral("a-heavy.service"), "Weight=4\n");
         for (int i = 0; i < 8; ++i)
             cluster.add(u(i));
@@ -136,7 +136,7 @@ private Q_SLOTS:
 
     void soManyOfATemplateOnAMachine()
     {
-        Cluster cluster;
+        EngineCluster cluster;
         for (int i = 1; i <= 7; ++i)
             cluster.add(QStringLiteral("web@%1.service").arg(i), "MaxPerNode=2\n");
         cluster.add(QStringLiteral("web@8.timer"), "MaxPerNode=2\n"); // of another template
@@ -157,7 +157,7 @@ private Q_SLOTS:
 
     void packingFillsOneMachineAfterTheOther()
     {
-        Cluster cluster = sizedCluster(Policy::Pack);
+        EngineCluster cluster = sizedCluster(Policy::Pack);
         for (int i = 0; i < 6; ++i)
             cluster.add(u(i), "Memory=2G\n");
         cluster.add(QStringLiteral("v.service"));
@@ -176,7 +176,7 @@ private Q_SLOTS:
 
     void everyMachineSaysItsPart()
     {
-        Cluster cluster = sizedCluster();
+        EngineCluster cluster = sizedCluster();
         cluster.add(QStringLiteral("big.service"), "Memory=6G\nCPU=2\n");
         cluster.add(QStringLiteral("rival.service"), "MachineID=bbbbbbbb\n");
         cluster.settle();
@@ -205,7 +205,7 @@ private Q_SLOTS:
 
     void aUnitIsNotInItsOwnWay()
     {
-        Cluster cluster = sizedCluster();
+        EngineCluster cluster = sizedCluster();
         cluster.add(QStringLiteral("big.service"), "Memory=10G\n");
         cluster.add(QStringLiteral("log.service"), "Global=true\nMachineMetadata=disk=ssd\n");
         cluster.settle();

@@ -81,7 +81,7 @@ QString numbered(int machine)
 /// Some machines that are fuller than others, with units that nobody has asked whether they may be
 /// there, and some that have failed elsewhere.
 struct CrowdedFleet {
-    Cluster cluster;
+    EngineCluster cluster;
     QMap<QString, FleetTask> tasks;
 
     explicit CrowdedFleet(quint64 seed)
@@ -256,7 +256,7 @@ private:
     }
 
     SeededRandom m_random;
-    Cluster m_cluster;
+    EngineCluster m_cluster;
     std::optional<Planner> m_planner;
     std::optional<KeptView> m_kept;
 };
@@ -317,7 +317,7 @@ private Q_SLOTS:
     void aLostMachineConcernsItsOwnUnits()
     {
         QFETCH(const int, machines);
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.view.machines.clear();
         for (int i = 0; i < machines; ++i)
             cluster.view.machines.insert(numbered(i), {numbered(i), {}, {}});
@@ -369,7 +369,7 @@ private Q_SLOTS:
         QFETCH(const QByteArray, there);
         constexpr int kFull = 1'000;
         constexpr int kUnits = 10 * kFull;
-        Cluster cluster;
+        EngineCluster cluster;
         cluster.view.machines.clear();
         const QString disk = QStringLiteral("disk");
         for (int i = 0; i < kFull; ++i)

@@ -178,7 +178,7 @@ private Q_SLOTS:
         QTest::addColumn<QJsonObject>("step");
         QTest::addColumn<QJsonObject>("before");
         QFile file(
-            qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/unit/kube_schema/recorded.jsonl");
+            qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/unit/kube/schema/recorded.jsonl");
         QVERIFY(file.open(QIODevice::ReadOnly));
         QHash<QString, QJsonObject> stored;
         for (int line = 1; !file.atEnd(); ++line) {

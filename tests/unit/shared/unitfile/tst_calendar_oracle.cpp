@@ -200,6 +200,21 @@ bool stepsOverTheEnd(const Calendar &calendar)
            open(calendar.minute);
 }
 
+/// Whether the lists first differ in which occurrence of a repeated local time they take. systemd
+/// leaves that to mktime(), whose choice depends on its earlier calls.
+bool differsInRepeatedHour(
+    const QStringList &ours, const QStringList &theirs, const QTimeZone &zone)
+{
+    const auto wallClock = [&](const QString &utc) {
+        return QDateTime::fromString(utc + u'Z', Qt::ISODate)
+            .toTimeZone(zone)
+            .toString(u"yyyyMMddHHmmss");
+    };
+    const auto at = std::mismatch(ours.begin(), ours.end(), theirs.begin(), theirs.end());
+    return at.first != ours.end() && at.second != theirs.end() &&
+           wallClock(*at.first) == wallClock(*at.second);
+}
+
 QStringList ourTimes(const Calendar &calendar, qint64 afterUs, const QTimeZone &zone)
 {
     QStringList out;
@@ -275,7 +290,8 @@ void TestCalendarOracle::expressionsMeanWhatTheyMeanToSystemd()
                 toText(*ours) + QLatin1Char('\n') + expression,
                 theirs.normal + QLatin1Char('\n') + expression);
             const QStringList times = ourTimes(*ours, base.toMSecsSinceEpoch() * 1000, local);
-            if (times != theirs.times && stepsOverTheEnd(*ours)) {
+            if (times != theirs.times &&
+                (stepsOverTheEnd(*ours) || differsInRepeatedHour(times, theirs.times, local))) {
                 ++leftAside;
                 continue;
             }

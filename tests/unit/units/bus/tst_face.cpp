@@ -149,7 +149,7 @@ QMap<QString, QString> systemdsTypes()
     QMap<QString, QString> out;
     QFile file(
         qEnvironmentVariable("QD_SOURCE_DIR") +
-        QStringLiteral("/tests/unit/units_bus/systemd1_types.txt"));
+        QStringLiteral("/tests/unit/units/bus/systemd1_types.txt"));
     if (!file.open(QIODevice::ReadOnly))
         return out;
     QString section;

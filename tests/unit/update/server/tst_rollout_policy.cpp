@@ -304,7 +304,7 @@ private Q_SLOTS:
     void transcripts()
     {
         QD_PROVES("U86", "U88");
-        QFile file(qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/unit/update_server/policy.txt");
+        QFile file(qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/unit/update/server/policy.txt");
         QVERIFY(file.open(QIODevice::ReadOnly));
         Transcript transcript;
         for (int number = 1; !file.atEnd(); ++number) {
