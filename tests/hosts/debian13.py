@@ -54,6 +54,7 @@ class Debian13(HostCase):
         self.addCleanup(self.builder.attempt, checkout.as_user("[ ! -d .qd ] || ./qd stop"))
         self.assertNotRegex(self.as_user("./qd run --headless --detach"), "could not|CMake Warning")
         self.assertNotIn("locale", self.as_user("LC_ALL=C ./qd ctl node list"))
+        self.as_user("./qd build quarterdeck")
         console = "QT_QPA_PLATFORM=offscreen build/dev/bin/quarterdeck --demo --screenshot ~/shots --scene overview"
         self.assertEqual(self.as_user(f"{console} 2>&1 >/dev/null"), "")
         for pattern, page in (("web@1", "Hello from web-2"), ("kubectl apply", "Hello from web-")):

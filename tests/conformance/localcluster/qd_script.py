@@ -86,6 +86,15 @@ class Script(Case):
         self.assertEqual(self.started()[3:], [up, "quarterdeck", down])
 
     @proves()
+    def test_the_console_is_built_after_the_cluster_is_up_and_only_to_be_shown(self):
+        self.stand_in("tools/cmake", 'case "$*" in *"quarterdeck --"*) exit 1 ;; esac')
+        self.assertEqual(self.run_to_end("run", "--detach", "--headless")[0], 0)
+        status, said = self.run_to_end("run", DISPLAY=":7")
+        self.assertEqual(status, 1)
+        self.assertIn("could not build the console", said)
+        self.assertEqual(self.started(), ["quarterdeckd local up"] * 2 + ["quarterdeckd local down"])
+
+    @proves()
     def test_detached_it_returns_and_console_and_cluster_go_on(self):
         self.stand_in("build/dev/bin/quarterdeck", "sleep 20")
         os.makedirs(os.path.join(self.folder, ".qd/local"))
