@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/localcluster/ports.h"
 
+#include "agent/localcluster/process.h"
 #include "shared/net/http/blocking_exchange.h"
 #include "shared/net/http/fetch.h"
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
+#include <QDeadlineTimer>
 #include <QDir>
 #include <QFile>
 #include <QHostAddress>
@@ -110,7 +112,14 @@ pid_t childRunning(pid_t parent, const QByteArrayList &words)
 {
     const QString children = QStringLiteral("/proc/%1/task/%1/children").arg(parent);
     for (const QByteArray &pid : readOrEmpty(children).simplified().split(' ')) {
-        QByteArrayList command = procFile(pid.toInt(), "cmdline").split('\0');
+        // The command line is empty during an exec, and the agent executes itself once more.
+        const QDeadlineTimer deadline(1000);
+        QByteArray line = procFile(pid.toInt(), "cmdline");
+        while (line.isEmpty() && isAlive(pid.toInt()) && !deadline.hasExpired()) {
+            usleep(1000);
+            line = procFile(pid.toInt(), "cmdline");
+        }
+        QByteArrayList command = line.split('\0');
         command.first().remove(0, command.first().lastIndexOf('/') + 1);
         if (command.mid(0, words.size()) == words)
             return pid.toInt();

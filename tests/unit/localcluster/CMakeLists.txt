@@ -1,0 +1,1 @@
+qd_test(tst_child_running SOURCES tst_child_running.cpp LINKS qd_localcluster)
