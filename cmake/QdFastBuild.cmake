@@ -2,7 +2,7 @@
 find_program(QD_PYTHON python3 REQUIRED HINTS /usr/bin)
 
 # The debug build optimizes only these. The tests and the simulator spend most of their time in them.
-set(QD_HOT_TARGETS qd_raft qd_wal qd_store qd_kv qd_replica qd_scheduler qd_simulation)
+set(QD_HOT_TARGETS qd_raft qd_wal qd_store qd_kv qd_replica qd_scheduler qd_simulation qd_yaml qd_kube)
 
 function(_qd_precompiled_header set)
     cmake_parse_arguments(A "" "" "HEADERS;LINKS" ${ARGN})
