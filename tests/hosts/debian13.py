@@ -25,7 +25,7 @@ def declared_dependencies() -> list[str]:
 
 
 class Debian13(HostCase):
-    """The later tests need the build of the second."""
+    """The first test builds with only what ./qd run installs. The later ones need its build."""
 
     @classmethod
     def create_cluster(cls) -> HostCluster:
@@ -44,12 +44,7 @@ class Debian13(HostCase):
         self.assertEqual(result.returncode, 0, result.stdout[-6000:])
         return result.stdout
 
-    def test_1_the_dependencies_and_the_node_tools_install(self) -> None:
-        self.as_user("./qd deps")
-        self.as_user("tools/fetch_node_tools.sh build/node-tools && python3 tools/sample_image.py /tmp/busybox.tar")
-        self.assertIn("Docker version", self.as_user("build/node-tools/usr/bin/docker --version"))
-
-    def test_2_the_local_cluster_runs_docker_and_pods(self) -> None:
+    def test_1_the_local_cluster_runs_docker_and_pods(self) -> None:
         tour = Section("README.md", "A short tour")
         self.addCleanup(self.builder.attempt, checkout.as_user("[ ! -d .qd ] || ./qd stop"))
         self.assertNotRegex(self.as_user("./qd run --headless --detach"), "could not|CMake Warning")
@@ -63,7 +58,7 @@ class Debian13(HostCase):
                 eventually(lambda command=command: self.as_user(command), 15, command)
             eventually(lambda fetch=fetch, page=page: self.assertIn(page, self.as_user(fetch)), 30, fetch)
 
-    def test_3_the_packages_form_a_cluster(self) -> None:
+    def test_2_the_packages_form_a_cluster(self) -> None:
         self.as_user("QD_PRESET=dev ./qd package")
         self.cluster.start(self.builder.root / checkout.DIRECTORY.lstrip("/") / "dist")
         self.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps)
@@ -71,10 +66,15 @@ class Debian13(HostCase):
         self.cluster.reboot(self.cluster.first)
         self.cluster.await_working()
 
-    def test_4_no_json_value_is_compared_with_a_container(self) -> None:
+    def test_3_no_json_value_is_compared_with_a_container(self) -> None:
         """Qt 6.8 converts the value first, so 3 equals []. Qt 6.4 converts the container."""
         symbols = self.as_user("nm --demangle build/dev/bin/q* | grep 'comparesEqual(QJson'")
         self.assertNotRegex(symbols, r"comparesEqual\(QJson(Array|Object) const&, QJsonValue")
+
+    def test_4_the_test_dependencies_and_the_node_tools_install(self) -> None:
+        self.as_user("./qd deps")
+        self.as_user("tools/fetch_node_tools.sh build/node-tools && python3 tools/sample_image.py /tmp/busybox.tar")
+        self.assertIn("Docker version", self.as_user("build/node-tools/usr/bin/docker --version"))
 
 
 if __name__ == "__main__":
