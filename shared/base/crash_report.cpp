@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/crash_report.h"
+#include "shared/base/sanitizers.h"
 
 #include <csignal>
 #include <cstdio>
@@ -29,7 +30,7 @@ constexpr int kMostCalls = 64;
 
 void reportCrashes()
 {
-#ifndef __SANITIZE_ADDRESS__
+#ifndef QD_ADDRESS_SANITIZER
     void *first[1];
     backtrace(first, 1); // loads what it needs, which a handler must not
     struct sigaction action = {};

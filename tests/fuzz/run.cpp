@@ -2,6 +2,7 @@
 #include "tests/fuzz/run.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/sanitizers.h"
 #include "tests/fuzz/mutator.h"
 
 #include <QDir>
@@ -110,7 +111,7 @@ private:
 [[noreturn]] void beChild(const Target &target, const Plan &plan, Shared &shared)
 {
     const rlimit memory{kMemory, kMemory}; // a length that is believed shows
-#ifndef __SANITIZE_ADDRESS__
+#ifndef QD_ADDRESS_SANITIZER
     setrlimit(RLIMIT_AS, &memory);
 #else
     Q_UNUSED(memory)

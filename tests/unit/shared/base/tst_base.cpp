@@ -5,6 +5,7 @@
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/base/result.h"
+#include "shared/base/sanitizers.h"
 #include "tests/support/proof.h"
 
 #include <csignal>
@@ -70,7 +71,7 @@ private Q_SLOTS:
     }
     void aCrashIsToldAndStaysOne()
     {
-#ifdef __SANITIZE_ADDRESS__
+#ifdef QD_ADDRESS_SANITIZER
         QSKIP("the sanitizer tells more");
 #endif
         int told[2];

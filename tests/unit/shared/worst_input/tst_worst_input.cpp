@@ -15,6 +15,7 @@
 #include "agent/store/v3/wire.h"
 #include "agent/units/bus/name_patterns.h"
 #include "agent/update/omaha/omaha.h"
+#include "shared/base/sanitizers.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/net/http/parser.h"
 #include "shared/net/rpc/frame.h"
@@ -30,7 +31,7 @@ namespace {
 
 constexpr double kMaxTurnMs = 200;
 /// How many times slower than a release this build may be.
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#if defined(QD_ADDRESS_SANITIZER) || defined(QD_THREAD_SANITIZER)
 constexpr double kSlowness = 20;
 #elif defined(NDEBUG)
 constexpr double kSlowness = 1;
