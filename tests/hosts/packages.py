@@ -13,7 +13,7 @@ from qdtest import BUILD, SOURCE
 
 RELEASED = "3c7ed355"
 PROGRAMS = ("quarterdeckd", "quarterdeck-unitd", "quarterdeck-cloudinit", "quarterdeck-update", "quarterdeck-balancer",
-            "quarterdeck", "qdctl")
+            "qdctl")
 
 
 @functools.cache
@@ -49,6 +49,8 @@ def released() -> Path:
                             "-DCMAKE_CXX_FLAGS=-O0 -w"], cwd=tree, check=True)
         jobs = os.environ.get("QD_JOBS") or str(len(os.sched_getaffinity(0)))
         subprocess.run(["cmake", "--build", "build", "--parallel", jobs, "--target", *PROGRAMS], cwd=tree, check=True)
+        script = tree / "packaging/build.sh"  # no host installs the console
+        script.write_text(script.read_text().replace("in agent cli console;", "in agent cli;"))
         subprocess.run(["packaging/build.sh", "build", "dist"], cwd=tree, check=True)
         (tree / "dist").rename(directory)
         shutil.rmtree(tree)
