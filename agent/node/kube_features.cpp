@@ -19,6 +19,7 @@
 #include "agent/node/diagnostics_feature.h"
 #include "agent/node/health/start.h"
 #include "agent/node/http_access.h"
+#include "agent/node/kube_tokens.h"
 #include "agent/node/metrics/service.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/labels.h"
@@ -53,7 +54,7 @@ struct Kubernetes : QObject {
     control::Feature diagnostics;
     control::Feature nodes;
     control::Feature scheduler;
-    control::Feature controllers;
+    std::unique_ptr<kube::controllers::Controllers> controllers;
     control::Feature policy;
     std::unique_ptr<kube::LocalPods> kubelet;
     std::unique_ptr<kube::PodAccess> streams;
@@ -84,6 +85,16 @@ void saveNodeNameWhenActive(kube::Cache &cache, const QString &path, const QStri
         if (const auto saved = replaceFile(path, name.toLatin1() + '\n'); !saved)
             qCWarning(lcNode).noquote() << saved.error().text();
     });
+}
+
+void publishRootCa(access::Service &access, kube::controllers::Controllers &controllers)
+{
+    const auto publish = [&access, &controllers] {
+        if (const Result<security::Authority> &authority = access.installedCa())
+            controllers.setRootCa(QString::fromLatin1(authority->certificatePem()));
+    };
+    QObject::connect(&access, &access::Service::caInstalled, &controllers, publish);
+    publish();
 }
 
 } // namespace
@@ -119,8 +130,9 @@ control::Feature startKubernetes(
         all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
         all->controllers = kube::controllers::start(context, *all->leadership);
     }
-    all->kubelet =
-        kube::kubelet::start(context, agent, runtime, images, core.fleet, config.podManifestPath);
+    all->kubelet = kube::kubelet::start(
+        context, agent, runtime, images, core.fleet, config.podManifestPath,
+        startPodTokens(context, agent, core.access));
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);
     all->proxy = kube::proxy::start(context, agent);
@@ -130,6 +142,8 @@ control::Feature startKubernetes(
 
     if (!core.access)
         return all;
+    if (all->controllers)
+        publishRootCa(*core.access, *all->controllers);
     const kube::server::Server::Setup setup{
         core.address,
         config.kubePort,

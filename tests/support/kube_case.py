@@ -23,6 +23,8 @@ API_VERSIONS = {
     **dict.fromkeys(["Namespace", "Node", "Pod", "ReplicationController", "Service", "Endpoints", "ConfigMap", "Secret",
                      "ServiceAccount", "Event"], "v1"),
     **dict.fromkeys(["ReplicaSet", "Deployment", "DaemonSet"], "apps/v1"),
+    **dict.fromkeys(["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"], "rbac.authorization.k8s.io/v1"),
+    "Lease": "coordination.k8s.io/v1",
     "Job": "batch/v1", "EndpointSlice": "discovery.k8s.io/v1", "NetworkPolicy": "networking.k8s.io/v1"}
 PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "application/strategic-merge-patch+json",
                "json": "application/json-patch+json", "apply": "application/apply-patch+yaml"}
@@ -31,7 +33,8 @@ PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "applicatio
 def path_of(kind, name="", namespace="default", subresource=""):
     """The URL path of an object or a collection. With namespace=None, of all namespaces."""
     version = API_VERSIONS[kind]
-    scope = f"namespaces/{namespace}" if namespace and kind not in ("Namespace", "Node") else ""
+    is_namespaced = kind not in ("Namespace", "Node", "ClusterRole", "ClusterRoleBinding")
+    scope = f"namespaces/{namespace}" if namespace and is_namespaced else ""
     plural = {"Endpoints": "endpoints", "NetworkPolicy": "networkpolicies"}.get(kind, kind.lower() + "s")
     root = "/apis" if "/" in version else "/api"
     return "/".join(filter(None, [root, version, scope, plural, name, subresource]))

@@ -39,6 +39,7 @@ Service::Service(LocalCa::Setup setup, const Cluster &cluster)
     connect(&m_registry, &Registry::changed, this, publishSoon);
     connect(&m_registry, &Registry::changed, this, &Service::enforce);
     connect(&m_ca, &LocalCa::loaded, this, &Service::useCredentials);
+    connect(&m_ca, &LocalCa::loaded, this, &Service::caInstalled);
 }
 
 Result<void> Service::start(control::ControlService &control)

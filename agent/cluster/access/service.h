@@ -52,6 +52,8 @@ public:
 Q_SIGNALS:
     /// The gate may now refuse a certificate that it has admitted.
     void rulesChanged();
+    /// installedCa() may have changed.
+    void caInstalled();
 
 private:
     void addMethods(rpc::Methods &methods);

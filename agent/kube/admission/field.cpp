@@ -172,6 +172,16 @@ void Field::expectDnsSubdomain() const
                 "character");
 }
 
+void Field::expectPathSegment() const
+{
+    if (text() == u"." || text() == u"..")
+        invalid("may not be '" + text() + u'\'');
+    for (const QChar c : {u'/', u'%'}) {
+        if (text().contains(c))
+            invalid(QStringLiteral("may not contain '%1'").arg(c));
+    }
+}
+
 void Field::expectIp() const
 {
     if (!isPresent())

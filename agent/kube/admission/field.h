@@ -46,6 +46,7 @@ public:
     void expectPortOrName() const;
     void expectDnsLabel() const;
     void expectDnsSubdomain() const;
+    void expectPathSegment() const;
     void expectIp() const;
     void expectLabels() const;
     void expectRelativePath() const;

@@ -359,6 +359,15 @@ void checkPodAnnotations(const Field &annotations)
 
 void checkPodSpec(const Field &spec)
 {
+    constexpr qsizetype kMaxTokenSources = 32;
+    qsizetype tokens = 0;
+    for (const Field &volume : spec["volumes"].elements()) {
+        for (const Field &source : volume["projected.sources"].elements())
+            tokens += source["serviceAccountToken"].isPresent() ? 1 : 0;
+    }
+    if (tokens > kMaxTokenSources)
+        spec["volumes"].forbidden(
+            QStringLiteral("may not project more than %1 tokens").arg(kMaxTokenSources));
     PodNames names;
     names.hostNetwork = spec["hostNetwork"].value().toBool();
     for (const Field &volume : spec["volumes"].elements())

@@ -71,15 +71,12 @@ UnsupportedFields refusedByKubelet()
 UnsupportedFields unsupportedByKubelet()
 {
     constexpr auto warn = UnsupportedField::Verdict::Warn;
-    const char *const noToken = "no service account token is mounted";
     const char *const noCertificates = "no certificates are mounted";
     const char *const noClaims = "devices are not allocated";
     const char *const onlyConnects = "the probe only opens a TCP connection to the port";
     const char *const noHugePages = "huge pages are not supported";
     const char *const linuxOnly = "only Linux is supported";
     UnsupportedFields rules{
-        {"automountServiceAccountToken", warn, noToken, {false}},
-        {"volumes[].projected.sources[].serviceAccountToken", warn, noToken},
         {"volumes[].projected.sources[].clusterTrustBundle", warn, noCertificates},
         {"volumes[].projected.sources[].podCertificate", warn, noCertificates},
         {"volumes[].emptyDir.medium", warn, noHugePages, {"Memory"}},

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
+#include "agent/kube/admission/pod_security.h"
 #include "shared/formats/kube/labels.h"
 
 namespace qd::kube::admission {
@@ -8,11 +9,25 @@ namespace {
 constexpr qsizetype kMaxAnnotationBytes = 256 << 10;
 constexpr qsizetype kMaxDataBytes = 1 << 20;
 
+/// Also applies the limits of the store, which hides a key that starts with "_".
+void checkPathSegmentName(const Field &name)
+{
+    constexpr qsizetype kMaxNameBytes = 512;
+    name.expectPathSegment();
+    const auto isControl = [](QChar c) { return c.category() == QChar::Other_Control; };
+    if (name.text().startsWith(u'_') || std::ranges::any_of(name.text(), isControl))
+        name.invalid("may not start with '_' or contain a control character");
+    if (name.text().toUtf8().size() > kMaxNameBytes)
+        name.tooLong(kMaxNameBytes);
+}
+
 void checkObjectName(Kind kind, const Field &name)
 {
     if (name.isEmpty())
         return name.missing("name or generateName is required");
-    if (kind == Kind::Namespace || kind == Kind::Service)
+    if (resourceOf(kind).has(Resource::PathSegmentName))
+        checkPathSegmentName(name);
+    else if (kind == Kind::Namespace || kind == Kind::Service)
         name.expectDnsLabel();
     else
         name.expectDnsSubdomain();
@@ -115,17 +130,10 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
         return checkData(kind, object, previous);
     case Kind::Node:
         return checkNode(spec);
-    case Kind::ServiceAccount:
-        if (!object["imagePullSecrets"].isEmpty())
-            object["imagePullSecrets"].warn("ignored: pods do not inherit these");
-        return;
     case Kind::Namespace:
-        for (const auto &[key, label] : object["metadata.labels"].entries()) {
-            if (key == "pod-security.kubernetes.io/enforce" && label.text() != "privileged")
-                label.forbidden("not supported: Pod Security Standards are not enforced");
-        }
-        return;
-    case Kind::Event:
+        return checkPodSecurityLabels(
+            object["metadata.labels"], stringMapAt(previous, "metadata.labels"));
+    default:
         return;
     }
 }

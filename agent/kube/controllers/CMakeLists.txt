@@ -1,1 +1,1 @@
-qd_library(qd_kube_controllers LINKS qd_kube_core qd_kube_scheduling_engine)
+qd_library(qd_kube_controllers LINKS qd_kube_core qd_kube_kinds qd_kube_scheduling_engine)

@@ -47,11 +47,21 @@ Task<ObjectPtr> perform(Context context, Action action)
 /// One term of leadership. Destroying it abandons the plans in progress.
 class ControllerTerm : public QObject {
 public:
-    explicit ControllerTerm(const Context &context)
+    ControllerTerm(const Context &context, QString rootCa)
         : m_context(context)
+        , m_rootCa(std::move(rootCa))
     {
         m_timer.setTimerType(Qt::PreciseTimer);
         takeOver().spawn(this, ignore);
+    }
+
+    void setRootCa(const QString &pem)
+    {
+        m_rootCa = pem;
+        if (!m_manager)
+            return;
+        m_manager->setRootCa(pem);
+        advanceSoon();
     }
 
 private:
@@ -65,7 +75,7 @@ private:
             m_manager->observe(change);
             advanceSoon();
         });
-        advanceSoon();
+        setRootCa(m_rootCa);
         co_return {};
     }
 
@@ -95,11 +105,12 @@ private:
     }
 
     Context m_context;
+    QString m_rootCa;
     std::optional<Manager> m_manager;
     SingleShotTimer m_timer{[this] { advance(); }};
 };
 
-class ControllerDriver : public QObject {
+class ControllerDriver final : public Controllers {
 public:
     ControllerDriver(const Context &context, Leadership &leadership)
         : m_context(context)
@@ -120,21 +131,29 @@ public:
         update();
     }
 
+    void setRootCa(const QString &pem) override
+    {
+        m_rootCa = pem;
+        if (m_term)
+            m_term->setRootCa(pem);
+    }
+
 private:
     void update()
     {
         if (!m_term && m_leadership.isLeader() && m_context.cache.isActive())
-            m_term = std::make_unique<ControllerTerm>(m_context);
+            m_term = std::make_unique<ControllerTerm>(m_context, m_rootCa);
     }
 
     Context m_context;
     Leadership &m_leadership;
+    QString m_rootCa;
     std::unique_ptr<ControllerTerm> m_term;
 };
 
 } // namespace
 
-control::Feature start(const Context &context, Leadership &leadership)
+std::unique_ptr<Controllers> start(const Context &context, Leadership &leadership)
 {
     return std::make_unique<ControllerDriver>(context, leadership);
 }

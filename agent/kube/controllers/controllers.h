@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/cluster/control/feature.h"
 #include "agent/kube/core/context.h"
 #include "agent/kube/core/leadership.h"
 
 namespace qd::kube::controllers {
 
-control::Feature start(const Context &context, Leadership &leadership);
+class Controllers : public QObject {
+public:
+    /// The certificate, as PEM, that pods get for verifying the API server.
+    virtual void setRootCa(const QString &pem) = 0;
+};
+
+std::unique_ptr<Controllers> start(const Context &context, Leadership &leadership);
 
 } // namespace qd::kube::controllers

@@ -9,13 +9,20 @@ namespace qd::kube {
 
 enum class FieldValidation { Ignore, Warn, Strict };
 
+/// A user, as the subjects of role bindings name them.
+struct Requester {
+    QString name;
+    QStringList groups;
+};
+
 struct WriteOptions {
     QString manager; ///< the field manager; empty: a built-in component, which records no fields
     bool dryRun = false;
     bool status = false; ///< the status subresource
     bool force = false;  ///< server-side apply takes over conflicting fields
     FieldValidation fieldValidation = FieldValidation::Warn;
-    QString uid = {}; ///< of a new mirror pod; empty: generated
+    QString uid = {};                        ///< of a new mirror pod; empty: generated
+    std::optional<Requester> requester = {}; ///< empty: may do everything
 };
 
 struct Written {
@@ -67,7 +74,8 @@ public:
     /// update(), it increments the generation and removes a deleted object that has no finalizers.
     virtual Task<ObjectPtr> mutate(Key key, QString uid, Mutation mutation) = 0;
 
-    /// Creates the system namespaces and the `kubernetes` Service if they are missing.
+    /// Creates those of the system namespaces, default roles and `kubernetes` Service that are
+    /// missing.
     virtual Task<> activate() = 0;
 };
 

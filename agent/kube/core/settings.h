@@ -23,6 +23,8 @@ inline QString dnsAddress(const network::Subnet &services)
 }
 
 inline const QString kClusterDomain = QStringLiteral("cluster.local");
+/// Has the CA's certificate in every namespace.
+inline const QString kRootCaConfigMap = QStringLiteral("kube-root-ca.crt");
 inline constexpr int kMinNodePort = 30000;
 inline constexpr int kMaxNodePort = 32767;
 

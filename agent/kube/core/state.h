@@ -5,7 +5,6 @@
 #include "agent/network/overlay/engine/cluster_ranges.h"
 
 #include <QHash>
-#include <array>
 #include <map>
 #include <vector>
 
@@ -36,7 +35,7 @@ public:
 
 private:
     network::Subnet m_serviceRange = network::kDefaultServiceRange;
-    std::array<Objects, kKindCount> m_objects;
+    std::vector<Objects> m_objects{resources().size()}; ///< by kind
     QHash<QString, Objects> m_podsByNode;
     QHash<QString, Objects> m_byOwner;
 };

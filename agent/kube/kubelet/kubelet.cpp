@@ -2,6 +2,7 @@
 #include "agent/kube/kubelet/kubelet.h"
 
 #include "agent/containers/native/log_reader.h"
+#include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "agent/kube/kubelet/static_pods.h"
@@ -15,6 +16,13 @@ namespace qd::kube::kubelet {
 namespace {
 
 constexpr std::chrono::seconds kSyncRetryDelay{1};
+
+bool isAuthorityChange(const Change &change)
+{
+    return change.kind() == Kind::ConfigMap && change.before && change.after &&
+           change.after->key.name == kRootCaConfigMap &&
+           valueAt(change.before->json, "data") != valueAt(change.after->json, "data");
+}
 
 /// Keeps one PodWorker for each pod that is bound to this node or has left something on it.
 class Kubelet : public QObject, public LocalPods {
@@ -151,8 +159,12 @@ void Kubelet::handle(const Change &change)
             worker->schedule();
     } else {
         const auto [first, last] = m_readers.equal_range(key);
-        for (auto reader = first; reader != last; ++reader)
-            m_workers.at(reader->second)->noteInputChange();
+        for (auto reader = first; reader != last; ++reader) {
+            PodWorker &worker = *m_workers.at(reader->second);
+            worker.noteInputChange();
+            if (isAuthorityChange(change))
+                worker.noteAuthorityChange();
+        }
     }
 }
 
@@ -353,11 +365,12 @@ Task<QMap<QString, containers::Counters>> Kubelet::counters(QString uid)
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
     nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
-    const QString &manifestDirectory)
+    const QString &manifestDirectory, TokenSource tokens)
 {
     auto kubelet = std::make_unique<Kubelet>(
-        NodeServices{context, runtime, images, [&fleet] { return fleet.podHold(); }}, agent,
-        manifestDirectory);
+        NodeServices{
+            context, runtime, images, [&fleet] { return fleet.podHold(); }, std::move(tokens)},
+        agent, manifestDirectory);
     QObject::connect(&fleet, &fleet::Service::stateChanged, kubelet.get(), &Kubelet::followHold);
     return kubelet;
 }

@@ -6,6 +6,7 @@
 #include "agent/fleet/service.h"
 #include "agent/kube/core/context.h"
 #include "agent/kube/core/local_pods.h"
+#include "agent/kube/kubelet/token_source.h"
 
 namespace qd::kube::kubelet {
 
@@ -14,6 +15,6 @@ namespace qd::kube::kubelet {
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
     nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
-    const QString &manifestDirectory);
+    const QString &manifestDirectory, TokenSource tokens);
 
 } // namespace qd::kube::kubelet

@@ -86,11 +86,12 @@ Result<void> createIpcNamespace(const QString &path)
 }
 
 /// With an fsGroup, that group owns the file and also gets `groupMode`.
-Result<void> setAccess(const QString &path, mode_t mode, mode_t groupMode, const QJsonObject &pod)
+Result<void> setAccess(
+    const QString &path, mode_t mode, mode_t groupMode, const QJsonObject &pod, qint64 owner = -1)
 {
     const qint64 group = integerAt(pod, "spec.securityContext.fsGroup", -1);
     const QByteArray name = nativePath(path);
-    if (chown(name.constData(), uid_t(-1), gid_t(group)) != 0 ||
+    if (chown(name.constData(), uid_t(owner), gid_t(group)) != 0 ||
         chmod(name.constData(), group < 0 ? mode : mode | groupMode) != 0)
         return systemError(u"Cannot set the permissions of", path);
     return {};
@@ -168,7 +169,8 @@ writeVersion(const QString &directory, const ProjectedFiles &files, const QJsonO
         if (done && (!out.isValid() || !writeAll(out.get(), file->content)))
             return systemError(u"Cannot write", path);
         done = done.and_then([&] {
-            return setAccess(path, mode_t(file->mode) & ACCESSPERMS, S_IRUSR | S_IRGRP, pod);
+            return setAccess(
+                path, mode_t(file->mode) & ACCESSPERMS, S_IRUSR | S_IRGRP, pod, file->owner);
         });
     }
     return done;

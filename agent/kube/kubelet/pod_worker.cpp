@@ -25,6 +25,7 @@ constexpr std::chrono::seconds kRemovalRetryDelay{10};
 /// A pod that starts within this time needs one status write.
 constexpr qint64 kPendingReportDelayMs = 300;
 constexpr qint64 kMaxSleepMs = 3'600'000;
+constexpr qint64 kTokenRewriteDelayMs = 60'000;
 constexpr int kMessageLogLines = 80;
 constexpr qsizetype kMessageLogBytes = 2048;
 constexpr qint64 kMessageLogSeconds = 15;
@@ -70,6 +71,15 @@ QJsonObject containerNamed(const QJsonObject &pod, const QString &name)
     return {};
 }
 
+QString volumeWithToken(const QJsonObject &pod, const TokenSpec &spec)
+{
+    for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
+        if (tokenSpecsOfVolume(volume).contains(spec))
+            return stringAt(volume, "name");
+    }
+    return {};
+}
+
 tl::unexpected<Error> failWithReason(const char *reason, const Error &error)
 {
     return fail(QLatin1String(reason), error.text());
@@ -85,6 +95,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
     , m_paths(m_services.layout, m_uid)
     , m_usesHostNetwork(boolAt(pod, "spec.hostNetwork"))
     , m_machine(pod)
+    , m_tokens(pod)
     , m_sandbox(makeSandbox())
     , m_sandboxId(QString::fromStdString(monitor::readSmallFile(m_paths.marker().toStdString())))
     , m_firstReportMs(node.context.clock.monotonicMs() + kPendingReportDelayMs)
@@ -117,6 +128,12 @@ void PodWorker::noteInputChange()
     schedule();
 }
 
+void PodWorker::noteAuthorityChange()
+{
+    m_tokens.noteKeyChange(m_node.context.clock.monotonicMs());
+    schedule();
+}
+
 void PodWorker::schedule()
 {
     m_timer.start(0);
@@ -146,8 +163,8 @@ void PodWorker::advance()
             schedule();
         });
     }
-    if (m_areVolumesStale && m_node.isSynced && !m_sandboxId.isEmpty())
-        startOnce(m_refreshing, refreshVolumes());
+    if (m_node.isSynced && !m_sandboxId.isEmpty())
+        maintainVolumes();
     // The status is stored first, so that the next agent never reports an older one.
     if (m_saving.isRunning())
         return;
@@ -188,6 +205,20 @@ std::optional<Observation> PodWorker::observe()
     return isComplete ? std::optional(observation) : std::nullopt;
 }
 
+/// Tokens come first: after the agent's start, their volumes cannot be projected without new ones.
+void PodWorker::maintainVolumes()
+{
+    if (const auto dueMs = m_tokens.nextDueMs(); dueMs && !m_machine.isOrphan()) {
+        const qint64 delayMs = *dueMs - m_node.context.clock.monotonicMs();
+        if (delayMs > 0)
+            m_renewalTimer.start(int(delayMs));
+        else
+            startOnce(m_renewing, renewTokens());
+    }
+    if (m_areVolumesStale && !m_renewing.isRunning())
+        startOnce(m_refreshing, refreshVolumes());
+}
+
 void PodWorker::startOnce(TaskHandle &handle, Task<> task)
 {
     if (!handle.isRunning())
@@ -226,6 +257,9 @@ Task<> PodWorker::perform(Action action)
 
 Task<> PodWorker::createSandbox()
 {
+    if (const auto fetched = co_await fetchTokens(true); !fetched)
+        co_return failWithReason("FailedMount", fetched.error());
+    m_areVolumesStale = false;
     Projections projections;
     if (const auto projected = project(projections); !projected)
         co_return failWithReason("FailedMount", projected.error());
@@ -323,10 +357,13 @@ Task<> PodWorker::start(Action action)
     const images::UnpackedImage image = m_pulled.take(name);
     if (!isDnsLabel(name) || !isDnsSubdomain(m_key.name))
         co_return fail(configError, "invalid name");
-    if (!m_node.context.cache.isReady() && !referencedObjects(pod).isEmpty())
+    if (!m_node.context.cache.isReady() && !referencedByVariables(pod, action.container).isEmpty())
         co_return fail(configError, "the ConfigMaps and Secrets have not been loaded yet");
+    PodInputs known = inputs();
+    if (!m_node.context.cache.isReady())
+        known.apiAddress = lastApiAddress(name);
     const auto plan =
-        planContainer(inputs(), action.container, image.config, readNodeFacts(m_usesHostNetwork));
+        planContainer(known, action.container, image.config, readNodeFacts(m_usesHostNetwork));
     if (!plan)
         co_return failWithReason(configError, plan.error());
     nativeruntime::Record run;
@@ -389,6 +426,32 @@ Task<> PodWorker::readMessage(QString runId, bool fallsBackToLog)
     co_return {};
 }
 
+/// Requests the tokens that are due, and gives the error of one that was not issued.
+Task<> PodWorker::fetchTokens(bool withMissing)
+{
+    const Clock &clock = m_node.context.clock;
+    const QList<TokenSpec> specs = m_tokens.due(clock.monotonicMs(), withMissing);
+    Result<void> done;
+    for (const TokenSpec &spec : specs) {
+        auto requesting = m_node.tokens({m_key, m_uid, spec});
+        const auto token = co_await requesting;
+        m_tokens.complete(spec, token, clock.monotonicMs());
+        m_areVolumesStale |= token.has_value();
+        if (!token)
+            done = fail(volumeError(
+                token.error().during("failed to fetch token"),
+                volumeWithToken(m_machine.pod(), spec)));
+    }
+    co_return done;
+}
+
+Task<> PodWorker::renewTokens()
+{
+    if (const auto fetched = co_await fetchTokens(false); !fetched)
+        record({true, "FailedMount", fetched.error().text()});
+    co_return {};
+}
+
 /// A volume whose source is gone keeps its files.
 Task<> PodWorker::refreshVolumes()
 {
@@ -400,6 +463,8 @@ Task<> PodWorker::refreshVolumes()
         const auto written =
             co_await inWorker(m_services.workers, writeProjections, m_paths, pod, projections);
         done = done ? written : done;
+        if (!written)
+            m_tokens.renewBy(m_node.context.clock.monotonicMs() + kTokenRewriteDelayMs);
     }
     if (!done)
         record({true, "FailedMount", done.error().text()});
@@ -498,7 +563,23 @@ PodInputs PodWorker::inputs() const
 {
     const QString &nodeIp = m_node.context.nodeIp;
     const QString podIp = m_usesHostNetwork ? nodeIp : sandbox() ? m_sandbox->address() : QString();
-    return {m_node.context.state(), m_machine.pod(), nodeIp, podIp};
+    return {m_node.context.state(), m_machine.pod(), nodeIp, podIp, m_tokens.tokens()};
+}
+
+/// The address of the API that an earlier run of the container was given; empty if there is none.
+QString PodWorker::lastApiAddress(const QString &container) const
+{
+    const QString prefix = QStringLiteral("KUBERNETES_SERVICE_HOST=");
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
+        const nativeruntime::Record &run = instance->record();
+        if (!run.pod || run.pod->container != container)
+            continue;
+        for (const QString &variable : run.launch.process.environment) {
+            if (variable.startsWith(prefix))
+                return variable.mid(prefix.size());
+        }
+    }
+    return {};
 }
 
 /// Adds the volumes that can be projected, and gives the error of one that cannot.

@@ -7,6 +7,7 @@
 #include "agent/kube/core/context.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/pod_files.h"
+#include "agent/kube/kubelet/token_source.h"
 #include "shared/base/single_shot_timer.h"
 
 namespace qd::kube::kubelet {
@@ -18,6 +19,7 @@ struct NodeServices {
     images::ImageService &images;
     /// Why no pod may start; usually empty.
     std::function<QString()> hold;
+    TokenSource tokens;
     /// The cache has been current once since the agent started.
     bool isSynced = false;
 };
@@ -42,6 +44,8 @@ public:
     void orphan();
     /// A ConfigMap or Secret that the pod refers to has changed, or the hold has ended.
     void noteInputChange();
+    /// The CA has been replaced, which has invalidated the tokens.
+    void noteAuthorityChange();
     /// Takes a step soon.
     void schedule();
 
@@ -52,6 +56,7 @@ Q_SIGNALS:
 private:
     void advance();
     std::optional<Observation> observe();
+    void maintainVolumes();
     void startOnce(TaskHandle &handle, Task<> task);
     Task<> perform(Action action);
     Task<> createSandbox();
@@ -60,6 +65,8 @@ private:
     Task<> start(Action action);
     Task<> removeRun(QString id);
     Task<> readMessage(QString runId, bool fallsBackToLog);
+    Task<> fetchTokens(bool withMissing);
+    Task<> renewTokens();
     Task<> refreshVolumes();
     Task<> save();
     Task<> report();
@@ -70,6 +77,7 @@ private:
     bool isNodeLost() const;
     QJsonObject storedForm() const;
     PodInputs inputs() const;
+    QString lastApiAddress(const QString &container) const;
     Result<void> project(Projections &projections) const;
     std::unique_ptr<nativeruntime::NetworkSandbox> makeSandbox() const;
     void record(const PodEvent &event) const;
@@ -82,6 +90,7 @@ private:
     const PodPaths m_paths;
     const bool m_usesHostNetwork;
     PodMachine m_machine;
+    TokenSchedule m_tokens;
     std::unique_ptr<nativeruntime::NetworkSandbox> m_sandbox;
     QString m_sandboxId;
     const qint64 m_firstReportMs;                  ///< for the phase Pending; monotonic
@@ -92,6 +101,8 @@ private:
     bool m_areVolumesStale = true;
     bool m_isDeletionSent = false;
     SingleShotTimer m_timer{[this] { advance(); }};
+    SingleShotTimer m_renewalTimer{[this] { advance(); }};
+    TaskHandle m_renewing;
     TaskHandle m_refreshing;
     TaskHandle m_saving;
     TaskHandle m_reporting;

@@ -1,1 +1,1 @@
-qd_library(qd_kube_registry LINKS qd_kube_core qd_kube_schema qd_kube_admission)
+qd_library(qd_kube_registry LINKS qd_kube_core qd_kube_kinds)

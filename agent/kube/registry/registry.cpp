@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/storage.h"
+#include "agent/kube/kinds/rbac.h"
 #include "agent/kube/registry/engine/decision.h"
 #include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
@@ -104,6 +105,7 @@ public:
             objects.emplace_back(
                 Kind::Namespace, QJsonObject{{"metadata", QJsonObject{{"name", name}}}});
         objects.emplace_back(Kind::Service, apiService());
+        std::ranges::move(rbac::defaultPolicy(), std::back_inserter(objects));
         const WriteOptions options;
         for (auto &entry : objects) {
             // By now the cache has the namespaces, and so the range, which was stored before them.

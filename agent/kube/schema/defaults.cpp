@@ -190,7 +190,7 @@ void defaultMessage(const Message &message, QJsonObject &object)
         {findMessage("Job"), defaultJob},
         {findMessage("NetworkPolicy"), defaultNetworkPolicy},
     };
-    if (const auto rule = rules.value(&message))
+    if (const auto rule = rules.value(&message, addedDefaultRules().value(message.name)))
         rule(object);
     for (const Field *field : message.defaulted) {
         const QJsonValue &fallback =

@@ -9,6 +9,7 @@
 //
 // NUMBER is the protobuf field number. The NAME "-" inlines a message in JSON. A TYPE may start
 // with * (optional: the zero value differs from absence), [] (list) or {} (map with string keys).
+// The values of {}raw are lists of strings. A kind in agent/kube/kinds has its messages there.
 //
 //   kind         has apiVersion and kind
 //   atomic       has one owner in server-side apply, as has a list without `keys` or `set`
@@ -447,6 +448,8 @@ Eviction kind: 1 metadata ObjectMeta; 2 deleteOptions *DeleteOptions;
 @authorization
 FieldSelectorAttributes: 1 rawSelector string; 2 requirements []FieldSelectorRequirement;
 LabelSelectorAttributes: 1 rawSelector string; 2 requirements []LabelSelectorRequirement;
+LocalSubjectAccessReview kind: 1 metadata ObjectMeta; 2 spec SubjectAccessReviewSpec !;
+  3 status SubjectAccessReviewStatus;
 NonResourceAttributes: 1 path string; 2 verb string;
 ResourceAttributes: 1 namespace string; 2 verb string; 3 group string; 4 version string;
   5 resource string; 6 subresource string; 7 name string; 8 fieldSelector *FieldSelectorAttributes;
@@ -455,6 +458,13 @@ SelfSubjectAccessReview kind: 1 metadata ObjectMeta; 2 spec SelfSubjectAccessRev
   3 status SubjectAccessReviewStatus;
 SelfSubjectAccessReviewSpec: 1 resourceAttributes *ResourceAttributes;
   2 nonResourceAttributes *NonResourceAttributes;
+SelfSubjectRulesReview kind: 1 metadata ObjectMeta; 2 spec SelfSubjectRulesReviewSpec !;
+SelfSubjectRulesReviewSpec: 1 namespace string;
+SubjectAccessReview kind: 1 metadata ObjectMeta; 2 spec SubjectAccessReviewSpec !;
+  3 status SubjectAccessReviewStatus;
+SubjectAccessReviewSpec: 1 resourceAttributes *ResourceAttributes;
+  2 nonResourceAttributes *NonResourceAttributes; 3 user string; 4 groups []string; 5 extra {}raw;
+  6 uid string;
 SubjectAccessReviewStatus: 1 allowed bool !; 4 denied bool; 2 reason string;
   3 evaluationError string;
 @authentication
@@ -465,5 +475,7 @@ TokenRequest kind: 1 metadata ObjectMeta; 2 spec TokenRequestSpec !; 3 status To
 TokenRequestSpec: 1 audiences []string !; 4 expirationSeconds *int64 keep;
   3 boundObjectRef *BoundObjectReference keep;
 TokenRequestStatus: 1 token string !; 2 expirationTimestamp time !;
+TokenReview kind: 1 metadata ObjectMeta; 2 spec TokenReviewSpec !;
+TokenReviewSpec: 1 token string; 2 audiences []string;
 UserInfo: 1 username string; 2 uid string; 3 groups []string; 4 extra {}raw;
 )";

@@ -163,7 +163,7 @@ QJsonObject pathItemOf(const Resource &resource, const QString &schema, const QJ
 
 QByteArray openApiIndex()
 {
-    static const QString hash = sha256Hex(QByteArray(kFieldTable) + QD_VERSION);
+    static const QString hash = sha256Hex(fieldTableText() + QD_VERSION);
     QJsonObject paths;
     for (const Resource &resource : resources()) {
         const QString path = documentPathOf(resource);

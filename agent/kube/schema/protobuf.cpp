@@ -147,6 +147,14 @@ private:
         return text.chopped(1) + u'.' + QString::number(micros).rightJustified(6, u'0') + u'Z';
     }
 
+    QJsonArray strings(QByteArrayView input)
+    {
+        QJsonArray items;
+        for (Record record; next(input, record);)
+            items.append(decodeString(record.bytes));
+        return items;
+    }
+
     QJsonValue value(const Field &field, const Record &record)
     {
         if (record.wireType != (field.type <= Type::Int64 ? Varint : Delimited))
@@ -172,6 +180,8 @@ private:
                 return qint32(find(record.bytes, 2).integer);
             return QString::fromUtf8(find(record.bytes, 3).bytes);
         case Type::Raw:
+            if (field.shape == Shape::Map)
+                return strings(record.bytes);
             return parseJsonObject(find(record.bytes, 1).bytes.toByteArray())
                 .value_or(QJsonObject());
         case Type::Message:

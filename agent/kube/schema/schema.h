@@ -19,6 +19,11 @@ inline constexpr qsizetype kMaxJsonPatchDepth = 64;
 /// Entries of managedFields with the operation Update. The oldest ones beyond it are merged.
 inline constexpr qsizetype kMaxUpdateManagers = 10;
 
+/// By message: a function that sets the defaults that depend on other fields.
+using DefaultRules = QMap<QString, void (*)(QJsonObject &)>;
+/// Extends the field table. Call it before main(); the table is parsed once.
+void addMessages(const char *fields, const DefaultRules &defaults);
+
 struct Conformed {
     QJsonObject object;
     QStringList unknownFields; ///< paths such as "spec.containers[0].imagee"

@@ -10,6 +10,17 @@ namespace {
 
 using Messages = std::map<QString, Message>;
 
+struct Additions {
+    QByteArrayList fields;
+    DefaultRules defaults;
+};
+
+Additions &additions()
+{
+    static Additions all;
+    return all;
+}
+
 /// In the order of Type.
 constexpr std::array kTypeNames{"bool",      "int32",    "int64",  "string", "bytes", "time",
                                 "microtime", "quantity", "intstr", "raw",    "object"};
@@ -88,7 +99,7 @@ Messages parseTable()
 {
     Messages messages;
     QString group;
-    const QString text = QString::fromLatin1(kFieldTable).replace("\n  ", " ");
+    const QString text = QString::fromLatin1(fieldTableText()).replace("\n  ", " ");
     for (const QString &line : text.split(u'\n', Qt::SkipEmptyParts)) {
         if (line.startsWith(u'@')) {
             group = line.mid(1);
@@ -117,6 +128,22 @@ Messages parseTable()
 }
 
 } // namespace
+
+void addMessages(const char *fields, const DefaultRules &defaults)
+{
+    additions().fields.append(QByteArray::fromRawData(fields, qsizetype(qstrlen(fields))));
+    additions().defaults.insert(defaults);
+}
+
+QByteArray fieldTableText()
+{
+    return kFieldTable + additions().fields.join();
+}
+
+const DefaultRules &addedDefaultRules()
+{
+    return additions().defaults;
+}
 
 bool Field::omits(const QJsonValue &value) const
 {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/result.h"
-#include "shared/formats/kube/resources.h"
+#include "agent/kube/schema/schema.h"
 
 #include <QHash>
 #include <QJsonObject>
@@ -12,6 +11,9 @@
 namespace qd::kube::schema {
 
 extern const char *const kFieldTable;
+/// kFieldTable and the text of addMessages().
+QByteArray fieldTableText();
+const DefaultRules &addedDefaultRules();
 
 inline constexpr qsizetype kMaxStrategicMergeValues = 300'000;
 /// Entries of managedFields that a client may write. A longer list is ignored, as an invalid one

@@ -2,21 +2,27 @@
 #include "agent/kube/server/authenticator.h"
 
 #include "agent/kube/core/settings.h"
-#include "agent/kube/server/engine/token.h"
+#include "agent/kube/server/token_issuer.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/security/access_id.h"
-
-#include <QMessageAuthenticationCode>
 
 namespace qd::kube::server {
 namespace {
 
 /// After this time a certificate is admitted again, which updates when it was last seen.
 constexpr qint64 kReadmitMs = 60'000;
-constexpr qint64 kDefaultTokenSeconds = 3'600;
-constexpr qint64 kMinTokenSeconds = 600;
-constexpr qint64 kMaxTokenSeconds = qint64(365) * 86'400;
 const QString kAuthenticatedGroup = QStringLiteral("system:authenticated");
+
+QJsonObject reviewedUser(const User &user)
+{
+    QJsonObject info{
+        {"username", user.name},
+        {"uid", user.uid},
+        {"groups", QJsonArray::fromStringList(user.groups)}};
+    for (auto entry = user.extra.begin(); entry != user.extra.end(); ++entry)
+        setEntry(info, "extra", entry.key(), QJsonArray::fromStringList(*entry));
+    return info;
+}
 
 } // namespace
 
@@ -117,59 +123,82 @@ User Authenticator::userOf(const security::Peer &peer)
         security::accessId(peer.key)};
 }
 
-/// Derived from the CA's key, which every member has. Replacing the CA invalidates all tokens.
 Result<QByteArray> Authenticator::tokenKey() const
 {
-    return authority().map([](const security::Authority &issuer) {
-        return QMessageAuthenticationCode::hash(
-            "service account tokens", issuer.keyPem(), QCryptographicHash::Sha256);
-    });
+    return authority().map(
+        [](const security::Authority &issuer) { return tokenKeyOf(issuer.keyPem()); });
+}
+
+Task<TokenClaims> Authenticator::validateToken(QByteArray token, QStringList audiences)
+{
+    QD_CO_TRY_ASSIGN(key, tokenKey());
+    const qint64 now = m_context.nowMs() / 1000;
+    QD_CO_TRY_ASSIGN(claims, verifyToken(token, *key, now, audiences));
+    auto checking = decideFromCache<void>(
+        &m_context.cache, [&] { return checkTokenObjects(m_context.state(), *claims, now); });
+    QD_CO_TRY(co_await checking);
+    co_return claims;
 }
 
 Task<User> Authenticator::identifyToken(QByteArray token)
 {
-    const auto claims = tokenKey().and_then(
-        [&](const QByteArray &key) { return verifyToken(token, key, m_context.nowMs() / 1000); });
-    QD_CO_TRY(claims);
-    const Key key{Kind::ServiceAccount, claims->ns, claims->name};
-    const auto account = co_await findCurrent(m_context.cache, key);
-    if (!account && !hasReason(account.error(), "NotFound"))
-        co_return fail(account.error());
-    if (!account || (*account)->uid != claims->uid)
+    auto validating = validateToken(token, {kApiAudience});
+    const auto claims = co_await validating;
+    if (!claims && hasReason(claims.error(), "Unauthorized"))
         co_return fail(unauthorizedError());
-    const QStringList groups{
-        "system:serviceaccounts", "system:serviceaccounts:" + key.ns, kAuthenticatedGroup};
-    const User user{
-        Privilege::ServiceAccount, claims->userName(), groups, claims->uid, claims->userName()};
-    co_return user;
+    co_return claims.map(userOfToken);
+}
+
+bool Authenticator::isSignedHere(const QByteArray &token) const
+{
+    const auto key = tokenKey();
+    return key && verifyToken(token, *key, m_context.nowMs() / 1000);
 }
 
 Task<http::Response> Authenticator::issueToken(CallPtr call)
 {
     auto request = decodeObject(*call);
-    const auto signingKey = tokenKey();
-    if (!request || !signingKey)
-        co_return fail(request ? signingKey.error() : request.error());
-    if (!objectAt(*request, "spec.boundObjectRef").isEmpty())
-        co_return fail(badRequestError("spec.boundObjectRef: bound tokens are not supported"));
-    const qint64 seconds = std::min(
-        integerAt(*request, "spec.expirationSeconds", kDefaultTokenSeconds), kMaxTokenSeconds);
-    if (seconds < kMinTokenSeconds)
-        co_return fail(badRequestError(
-            "spec.expirationSeconds: may not specify a duration less than 10 minutes"));
-    const Key key = call->route.key();
-    QD_CO_TRY_ASSIGN(account, co_await findCurrent(m_context.cache, key));
-    const qint64 now = m_context.nowMs() / 1000;
-    TokenClaims claims{key.ns, key.name,     (*account)->uid, stringsAt(*request, "spec.audiences"),
-                       now,    now + seconds};
-    if (claims.audiences.isEmpty())
-        claims.audiences.append(kApiAudience);
+    QD_CO_TRY(request);
+    QD_CO_TRY(co_await syncCache(m_context.cache));
+    QD_CO_TRY_ASSIGN(
+        claims, claimsForRequest(
+                    m_context.state(), call->route.key(), objectAt(*request, "spec"),
+                    m_context.nowMs() / 1000));
+    QD_CO_TRY_ASSIGN(key, tokenKey());
+    QD_CO_TRY_ASSIGN(token, mintToken(*claims, *key));
+    const qint64 expiry =
+        claims->warnAfterSeconds != 0 ? claims->warnAfterSeconds : claims->expirySeconds;
     request->insert("apiVersion", "authentication.k8s.io/v1");
-    setAt(*request, "spec.audiences", QJsonArray::fromStringList(claims.audiences));
-    setAt(*request, "spec.expirationSeconds", seconds);
-    setAt(*request, "status.token", QString::fromLatin1(signToken(claims, *signingKey)));
-    setAt(*request, "status.expirationTimestamp", formatTime(claims.expirySeconds * 1000));
+    setAt(*request, "spec.audiences", QJsonArray::fromStringList(claims->audiences));
+    setAt(*request, "spec.expirationSeconds", expiry - claims->issuedSeconds);
+    setAt(*request, "status.token", QString::fromLatin1(*token));
+    setAt(*request, "status.expirationTimestamp", formatTime(expiry * 1000));
     co_return jsonResponse(201, *request);
+}
+
+Task<http::Response> Authenticator::reviewToken(CallPtr call)
+{
+    auto review = decodeObject(*call);
+    QD_CO_TRY(review);
+    const QByteArray token = stringAt(*review, "spec.token").toUtf8();
+    if (token.isEmpty())
+        co_return fail(badRequestError("token is required for TokenReview in authentication"));
+    QStringList audiences = stringsAt(*review, "spec.audiences");
+    if (audiences.isEmpty())
+        audiences.append(kApiAudience);
+    const auto claims = co_await validateToken(token, audiences);
+    QJsonObject status{{"user", QJsonObject()}};
+    if (claims) {
+        status.insert(u"authenticated", true);
+        status.insert(u"user", reviewedUser(userOfToken(*claims)));
+        status.insert(u"audiences", QJsonArray::fromStringList(claims->audiences));
+    } else if (hasReason(claims.error(), "Unauthorized")) {
+        status.insert(u"error", claims.error().message);
+    } else {
+        co_return fail(claims.error());
+    }
+    review->insert(u"status", status);
+    co_return jsonResponse(201, *review);
 }
 
 } // namespace qd::kube::server

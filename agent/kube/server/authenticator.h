@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/server/call.h"
+#include "agent/kube/server/engine/token.h"
 #include "shared/net/http/tls_context.h"
 #include "shared/net/rpc/gate.h"
 #include "shared/net/security/authority.h"
@@ -36,8 +37,12 @@ public:
 
     /// A service account's token. Fails with 401.
     Task<User> identifyToken(QByteArray token);
+    /// Checks only the token itself, not the objects that it names.
+    bool isSignedHere(const QByteArray &token) const;
     /// Serves a TokenRequest.
     Task<http::Response> issueToken(CallPtr call);
+    /// Serves a TokenReview.
+    Task<http::Response> reviewToken(CallPtr call);
 
 private:
     struct Admitted {
@@ -46,6 +51,7 @@ private:
     };
     Result<http::TlsContext> currentTls();
     Result<QByteArray> tokenKey() const;
+    Task<TokenClaims> validateToken(QByteArray token, QStringList audiences);
 
     const Context &m_context;
     AccessControl m_access;

@@ -26,6 +26,7 @@ struct Call {
 
     // Set before a handler runs.
     User user;
+    QString certificate; ///< of the caller, also if `user` is impersonated
     http::Form query;
     Route route; ///< `name` is also set by a create
 

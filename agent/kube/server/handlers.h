@@ -11,8 +11,10 @@ namespace qd::kube::server {
 /// Get and list.
 Task<http::Response> serveRead(const Context &context, CallPtr call);
 Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallPtr call);
-/// The access review and the self review.
-Result<http::Response> serveReview(const Call &call);
+
+// reviews.cpp
+/// Every review but that of a token.
+Task<http::Response> serveReview(const Context &context, CallPtr call);
 
 // watch.cpp
 /// Responds itself, unless it fails.

@@ -5,21 +5,6 @@
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
-namespace {
-
-bool reviewAllows(Privilege privilege, const QJsonObject &spec)
-{
-    if (spec.contains("nonResourceAttributes"))
-        return privilege == Privilege::Operator ||
-               (stringAt(spec, "nonResourceAttributes.verb") == u"get" &&
-                isAllowedPath(privilege, stringAt(spec, "nonResourceAttributes.path")));
-    const QJsonObject target = objectAt(spec, "resourceAttributes");
-    return isAllowed(
-        privilege, {stringAt(target, "verb"), stringAt(target, "group"),
-                    stringAt(target, "resource"), stringAt(target, "subresource")});
-}
-
-} // namespace
 
 Task<http::Response> serveRead(const Context &context, CallPtr call)
 {
@@ -65,27 +50,6 @@ Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallP
     body.insert("kind", route.resource->kindName + (route.verb == Verb::Get ? "" : "List"));
     body.insert("apiVersion", route.resource->apiVersion());
     co_return jsonResponse(200, body);
-}
-
-Result<http::Response> serveReview(const Call &call)
-{
-    auto review = decodeObject(call);
-    QD_TRY(review);
-    const User &user = call.user;
-    if (call.route.resource->endpoint == Endpoint::SelfReview) {
-        QJsonObject info{
-            {"username", user.name}, {"groups", QJsonArray::fromStringList(user.groups)}};
-        if (!user.uid.isEmpty())
-            info.insert("uid", user.uid);
-        review->insert("status", QJsonObject{{"userInfo", info}});
-        return jsonResponse(201, *review);
-    }
-    const QJsonObject spec = objectAt(*review, "spec");
-    if (spec.contains("resourceAttributes") == spec.contains("nonResourceAttributes"))
-        return fail(badRequestError(
-            "exactly one of nonResourceAttributes or resourceAttributes must be specified"));
-    review->insert("status", QJsonObject{{"allowed", reviewAllows(user.privilege, spec)}});
-    return jsonResponse(201, *review);
 }
 
 } // namespace qd::kube::server

@@ -3,8 +3,10 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
+#include "agent/kube/core/settings.h"
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/server/engine/discovery.h"
+#include "agent/kube/server/engine/impersonation.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/handlers.h"
 #include "shared/base/log.h"
@@ -21,7 +23,8 @@ namespace {
 
 constexpr qsizetype kMaxRequestBytes = 3 << 20;
 constexpr qsizetype kMaxConnections = 2'048;
-/// How long the request that activates a cluster waits for the members' Node objects.
+/// How long the request that activates a cluster waits for the members' Node objects, and for the
+/// CA's ConfigMap, without which pods get no token.
 constexpr qint64 kAwaitNodesMs = 3'000;
 constexpr std::chrono::milliseconds kAwaitNodesStep(10);
 
@@ -45,6 +48,26 @@ User localUserOf(const http::AccessPolicy &policy, const http::Request &request)
         name};
 }
 
+/// Empty unless the value of an Authorization header has a bearer token.
+QByteArray bearerTokenOf(const QByteArray &authorization)
+{
+    const qsizetype space = authorization.indexOf(' ');
+    const bool isBearer = authorization.left(space).toLower() == "bearer";
+    return isBearer ? authorization.mid(space + 1).trimmed() : QByteArray();
+}
+
+/// The same for a request of which only the beginning has arrived.
+QByteArray bearerTokenIn(QByteArrayView request)
+{
+    const QByteArray head =
+        request.first(std::max<qsizetype>(request.indexOf("\r\n\r\n"), 0)).toByteArray();
+    for (const QByteArray &line : head.split('\n')) {
+        if (constexpr QByteArrayView name = "authorization:"; line.toLower().startsWith(name))
+            return bearerTokenOf(line.mid(name.size()).trimmed());
+    }
+    return {};
+}
+
 Error noPodAccessError()
 {
     return statusError(503, "ServiceUnavailable", "this node cannot reach the pods' containers");
@@ -62,9 +85,11 @@ Server::Server(
           m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
     , m_http(std::bind_front(&Server::accept, this), httpLimits())
 {
-    m_http.setTrustCheck([this](const http::Client &client) {
+    m_http.setTrustCheck([this](const http::Client &client, QByteArrayView input) {
         if (!client.isEncrypted())
             return true; // loopback only
+        if (client.certificate().isEmpty())
+            return m_authenticator.isSignedHere(bearerTokenIn(input));
         const auto peer =
             m_setup.access.gate.identify({QSslCertificate(client.certificate(), QSsl::Der)});
         return peer && peer->identity.kind != security::Identity::Kind::Worker &&
@@ -147,9 +172,7 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     QD_CO_TRY_ASSIGN(path, splitPath(call->path));
     if (!isAllowedPath(call->user.privilege, u'/' + path->join(u'/')))
         co_return fail(unauthorizedError());
-    // Ignoring either would carry out a different request than the client meant.
-    if (!call->header("Impersonate-User").isNull() || !call->header("Impersonate-Group").isNull())
-        co_return fail(statusError(403, "Forbidden", "impersonation is not supported"));
+    QD_CO_TRY(co_await impersonate(call));
     if (const auto parsed = call->query.add(call->rawQuery); !parsed)
         co_return fail(badRequestError(parsed.error().text()));
     const auto send = [&call](const http::Response &response) { call->answer.send(response); };
@@ -161,10 +184,16 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
         route, parseRoute(call->method, *path, queryFlag(call->query, "watch").value_or(false)));
     call->route = *route;
     auditResponse(call);
-    QD_CO_TRY(authorize(call->user, *route));
+    const rbac::Action action = actionOf(*route, queryText(call->query, "fieldSelector"));
+    QD_CO_TRY(co_await authorize(call, action));
     const Endpoint endpoint = route->resource->endpoint;
-    if (endpoint == Endpoint::AccessReview || endpoint == Endpoint::SelfReview)
-        co_return serveReview(*call).map(send);
+    if (endpoint == Endpoint::Review) {
+        auto review = route->resource->kindName == u"TokenReview"
+                          ? m_authenticator.reviewToken(call)
+                          : serveReview(m_context, call);
+        const auto response = co_await review;
+        co_return response.map(send);
+    }
     // An active cluster can serve stale reads without a quorum; any other request then fails
     // itself.
     if (const auto active = co_await awaitActivation(); !active && !m_context.cache.isActive())
@@ -182,19 +211,43 @@ Task<std::optional<security::Peer>> Server::authenticate(CallPtr call, Credentia
     if (!credentials.certificate.isEmpty()) {
         QD_CO_TRY_ASSIGN(peer, co_await m_authenticator.identify(credentials.certificate));
         call->user = Authenticator::userOf(*peer);
+        call->certificate = call->user.certificate;
         co_return std::optional(*peer);
     }
     if (credentials.localUser) {
         call->user = *credentials.localUser;
     } else if (!authorization.isEmpty()) {
-        const qsizetype space = authorization.indexOf(' ');
-        if (authorization.left(space).toLower() != "bearer")
-            co_return fail(unauthorizedError());
-        const QByteArray token = authorization.mid(space + 1).trimmed();
+        const QByteArray token = bearerTokenOf(authorization);
         QD_CO_TRY_ASSIGN(user, co_await m_authenticator.identifyToken(token));
         call->user = *user;
     }
     co_return std::nullopt;
+}
+
+/// Fails with 403. A binding may just have been made on another node, so a refusal is confirmed.
+Task<> Server::authorize(CallPtr call, rbac::Action action)
+{
+    if (isAllowed(m_context.state(), call->user, action))
+        co_return {};
+    const auto synced = co_await m_context.cache.sync();
+    if (synced && isAllowed(m_context.state(), call->user, action))
+        co_return {};
+    co_return fail(rbac::refusalOf(call->user.name, action));
+}
+
+/// Replaces the call's user if the request asks for it.
+Task<> Server::impersonate(CallPtr call)
+{
+    QD_CO_TRY_ASSIGN(wanted, parseImpersonation(call->headers));
+    if (!*wanted)
+        co_return {};
+    Impersonation impersonation = **wanted;
+    for (const rbac::Action &action : std::as_const(impersonation.required)) {
+        QD_CO_TRY(co_await authorize(call, action));
+    }
+    impersonation.user.auditName = call->user.auditName + " as " + impersonation.user.name;
+    call->user = impersonation.user;
+    co_return {};
 }
 
 Task<http::Response> Server::serveNonResource(CallPtr call, QStringList path)
@@ -288,14 +341,15 @@ void Server::auditResponse(const CallPtr &call)
         action += verbName(route.verb);
     // A create learns its name later, but a stream's status may come when the call is gone.
     const auto record = [this, alive = QPointer<QObject>(this), weak = std::weak_ptr(call), route,
-                         user = call->user, action](int status) {
+                         user = call->user.auditName, certificate = call->certificate,
+                         action](int status) {
         const CallPtr current = weak.lock();
         QStringList target{route.ns, current ? current->route.name : route.name};
         target.removeAll(QString());
         if (alive && !(current && current->isDryRun))
             m_setup.audit(
-                {user.auditName, "kubernetes", action,
-                 target.join(u'/').left(http::kMaxChangeTarget), status, user.certificate});
+                {user, "kubernetes", action, target.join(u'/').left(http::kMaxChangeTarget), status,
+                 certificate});
     };
     call->answer = call->answer.observed(record);
 }
@@ -323,8 +377,10 @@ Task<> Server::activate()
     const qint64 deadlineMs =
         m_context.clock.monotonicMs() + (m_context.cache.isActive() ? 0 : kAwaitNodesMs);
     QD_CO_TRY(co_await m_context.api.activate());
+    const State &state = m_context.state();
     while (m_context.clock.monotonicMs() < deadlineMs &&
-           std::ssize(m_context.state().all(Kind::Node)) < m_membership.members().size())
+           (std::ssize(state.all(Kind::Node)) < m_membership.members().size() ||
+            !state.find({Kind::ConfigMap, "default", kRootCaConfigMap})))
         co_await sleepFor(kAwaitNodesStep);
     co_return {};
 }

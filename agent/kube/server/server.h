@@ -42,6 +42,8 @@ private:
     void accept(const http::Request &request, const http::Answer &answer);
     Task<> serve(CallPtr call, Credentials credentials);
     Task<std::optional<security::Peer>> authenticate(CallPtr call, Credentials credentials);
+    Task<> impersonate(CallPtr call);
+    Task<> authorize(CallPtr call, rbac::Action action);
     Task<http::Response> serveNonResource(CallPtr call, QStringList path);
     Task<> serveStream(CallPtr call, std::optional<security::Peer> peer);
     Task<http::Response> dispatch(CallPtr call);

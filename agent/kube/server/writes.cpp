@@ -17,6 +17,8 @@ Result<WriteOptions> writeOptionsOf(Call &call)
     auto options = parseWriteOptions(call.query, call.header("User-Agent"));
     if (options) {
         options->status = call.route.resource->endpoint == Endpoint::Status;
+        if (call.user.privilege != Privilege::Operator)
+            options->requester = requesterOf(call.user);
         call.isDryRun = options->dryRun;
     }
     return options;
@@ -149,6 +151,10 @@ Task<ObjectPtr> editObject(const Context &context, CallPtr call, Edit edit)
 Task<http::Response> serveWrite(const Context &context, CallPtr call)
 {
     QD_CO_TRY_ASSIGN(options, writeOptionsOf(*call));
+    // The namespace may just have been given a Pod Security level on another node.
+    if (options->requester && call->route.resource->kind == Kind::Pod) {
+        QD_CO_TRY(co_await syncCache(context.cache));
+    }
     const auto write = call->route.verb == Verb::Patch ? patchObject : putObject;
     QD_CO_TRY_ASSIGN(written, co_await write(context.api, call, *options));
     call->route.name = written->object->key.name;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/resources.h"
 
-#include <array>
-
 namespace qd::kube {
 
 QString Resource::apiVersion() const
@@ -24,12 +22,14 @@ QString Resource::path(const QString &ns, const QString &name) const
     return name.isEmpty() ? result : result + '/' + name;
 }
 
-std::span<const Resource> resources()
+namespace {
+
+std::deque<Resource> &registeredResources()
 {
     using R = Resource;
     constexpr int running = R::Namespaced | R::Status | R::InCategoryAll;
     constexpr int workload = running | R::Generation;
-    static const std::array<Resource, kKindCount> all{{
+    static std::deque<Resource> all{
         {Kind::Namespace, "Namespace", "", "namespaces", "ns", R::Status},
         {Kind::Node, "Node", "", "nodes", "no", R::Status},
         {Kind::Pod, "Pod", "", "pods", "po", workload},
@@ -49,8 +49,21 @@ std::span<const Resource> resources()
         {Kind::NetworkPolicy, "NetworkPolicy", "networking.k8s.io", "networkpolicies", "netpol",
          R::Namespaced | R::Generation},
         {Kind::Event, "Event", "", "events", "ev", R::Namespaced},
-    }};
+    };
     return all;
+}
+
+} // namespace
+
+const std::deque<Resource> &resources()
+{
+    return registeredResources();
+}
+
+Kind addResource(Resource resource)
+{
+    resource.kind = Kind(resources().size());
+    return registeredResources().emplace_back(std::move(resource)).kind;
 }
 
 const Resource &resourceOf(Kind kind)

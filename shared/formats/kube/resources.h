@@ -2,12 +2,13 @@
 #pragma once
 
 #include <QStringList>
-#include <span>
+#include <deque>
 
-/// The stored kinds of the Kubernetes API.
+/// The registry of the stored kinds of the Kubernetes API.
 namespace qd::kube {
 
-enum class Kind {
+/// Identifies a Resource. The enumeration is open: addResource() returns further values.
+enum class Kind : quint32 {
     Namespace,
     Node,
     Pod,
@@ -25,16 +26,22 @@ enum class Kind {
     NetworkPolicy,
     Event,
 };
-inline constexpr size_t kKindCount = size_t(Kind::Event) + 1;
 
 struct Resource {
-    enum Trait { Namespaced = 1, Status = 2, Scale = 4, InCategoryAll = 8, Generation = 16 };
+    enum Trait {
+        Namespaced = 1,
+        Status = 2,
+        Scale = 4,
+        InCategoryAll = 8,
+        Generation = 16,
+        PathSegmentName = 32, ///< a name need not be a DNS name
+    };
 
-    Kind kind;
-    QString kindName;  ///< "Deployment"
-    QString group;     ///< "apps"; empty for the core group. The version is always v1.
-    QString plural;    ///< "deployments"
-    QString shortName; ///< "deploy"; may be empty
+    Kind kind = Kind::Namespace;
+    QString kindName;       ///< "Deployment"
+    QString group;          ///< "apps"; empty for the core group. The version is always v1.
+    QString plural;         ///< "deployments"
+    QString shortName = {}; ///< "deploy"; may be empty
     int traits = 0;
 
     bool has(Trait trait) const { return (traits & trait) != 0; }
@@ -47,7 +54,9 @@ struct Resource {
 };
 
 /// In the order of Kind.
-std::span<const Resource> resources();
+const std::deque<Resource> &resources();
+/// Assigns the kind. Call it before main(), because tables are derived from resources() once.
+Kind addResource(Resource resource);
 const Resource &resourceOf(Kind kind);
 /// Accepts a kind, a plural or a short name in any case, with an optional ".group". May be null.
 const Resource *findResource(const QString &name);

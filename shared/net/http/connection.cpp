@@ -70,7 +70,7 @@ void Connection::readable()
         m_sinceMs = m_host.nowMs();
     m_in.append(scratch.data(), count);
     if (!m_isTrusted && m_in.size() > kMaxUntrustedBytes) {
-        m_isTrusted = m_host.isTrusted(*m_stream);
+        m_isTrusted = m_host.isTrusted(*m_stream, m_in);
         if (!m_isTrusted)
             return m_answering ? close() : refuse(text(401, "Unauthorized"));
     }

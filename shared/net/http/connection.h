@@ -15,7 +15,7 @@ public:
     virtual const Handler &handler() const = 0;
     virtual const Http2Handler &http2Handler() const = 0;
     /// See Server::setTrustCheck().
-    virtual bool isTrusted(const Client &client) const = 0;
+    virtual bool isTrusted(const Client &client, QByteArrayView input) const = 0;
     /// Milliseconds that never go back.
     virtual qint64 nowMs() const = 0;
     /// The Date field as a complete line.

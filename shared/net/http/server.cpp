@@ -92,14 +92,11 @@ public:
     const Handler &handler() const override { return m_handler; }
     const Http2Handler &http2Handler() const override { return m_http2; }
     void setHttp2Handler(Http2Handler handler) { m_http2 = std::move(handler); }
-    bool isTrusted(const Client &client) const override
+    bool isTrusted(const Client &client, QByteArrayView input) const override
     {
-        return !m_trustCheck || m_trustCheck(client);
+        return !m_trustCheck || m_trustCheck(client, input);
     }
-    void setTrustCheck(std::function<bool(const Client &)> check)
-    {
-        m_trustCheck = std::move(check);
-    }
+    void setTrustCheck(Server::TrustCheck check) { m_trustCheck = std::move(check); }
     qint64 nowMs() const override { return m_clock.elapsed(); }
     std::vector<char> &scratch() override { return m_scratch; }
     QByteArrayView dateLine() override
@@ -279,7 +276,7 @@ private:
     Handler m_handler;
     Http2Handler m_http2;
     Limits m_limits;
-    std::function<bool(const Client &)> m_trustCheck;
+    Server::TrustCheck m_trustCheck;
     Poller m_poller;
     QElapsedTimer m_clock;
     std::vector<char> m_scratch;
@@ -351,7 +348,7 @@ void Server::adoptRelayed(int socket, const QByteArray &relay, std::optional<Tls
     d->adoptRelayed(socket, relay, tls);
 }
 
-void Server::setTrustCheck(std::function<bool(const Client &)> check)
+void Server::setTrustCheck(TrustCheck check)
 {
     d->setTrustCheck(std::move(check));
 }

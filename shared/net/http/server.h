@@ -41,8 +41,9 @@ public:
     /// Takes over a connected, non-blocking socket that the worker `relay` forwards. Its client is
     /// never privileged.
     void adoptRelayed(int socket, const QByteArray &relay, std::optional<TlsContext> tls);
+    using TrustCheck = std::function<bool(const Client &, QByteArrayView bufferedInput)>;
     /// A client that fails this check gets 401 once 128 KiB of its input are buffered.
-    void setTrustCheck(std::function<bool(const Client &)> check);
+    void setTrustCheck(TrustCheck check);
     /// Also accepts HTTP/2. Over TLS, a client that offers both protocols still gets HTTP/1.1.
     void setHttp2Handler(Http2Handler handler);
     quint16 port() const; ///< the first one's

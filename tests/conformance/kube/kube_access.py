@@ -86,7 +86,7 @@ class KubeAccess(KubeCase):
         foreign = Api(self.address, context)
         self.addCleanup(foreign.close)
         self.assertEqual(foreign.request("GET", path_of("Pod")).code, 401)
-        self.assertEqual(self.api.request("GET", path_of("Pod"), headers={"Impersonate-User": "other"}).code, 403)
+        self.assertEqual(anonymous.request("GET", "/version", headers={"Impersonate-User": "other"}).code, 403)
 
     @proves()
     def test_a_viewer_only_reads(self):
@@ -119,7 +119,7 @@ class KubeAccess(KubeCase):
         for words in (("ls", "-r", "--json", "/"), ("export", "/registry"), ("history", "-r", "--json", "/")):
             output = self.viewer_ctl("store", *words).stdout
             self.assertIn("configmaps/default/after", output, words)
-            self.assertNotIn("secrets/", output, words)
+            self.assertNotIn("secrets/", output.replace("/var/run/secrets/", ""), words)  # a pod's mount path
         self.assertIn(SECRET_KEY, self.cluster.ctl("store", "ls", "-r", "/registry").stdout)
 
         with subprocess.Popen([program("qdctl"), "--config", self.config_directory("viewer"), "store", "watch", "-r",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
+#include "agent/kube/core/settings.h"
 
 // The state is a prefix of one log, so an owner that it lacks is gone; it cannot arrive later.
 namespace qd::kube::controllers {
@@ -96,6 +97,18 @@ void ensureDefaultAccount(const State &state, const QString &ns, Plan &plan)
         {{"apiVersion", "v1"}, {"kind", "ServiceAccount"}, {"metadata", metadata}});
 }
 
+void ensureRootCa(const Input &input, const QString &ns, Plan &plan)
+{
+    const QJsonObject data{{"ca.crt", input.rootCa}};
+    if (const ObjectPtr existing = input.state.find({Kind::ConfigMap, ns, kRootCaConfigMap})) {
+        QJsonObject json = existing->json;
+        json.insert(u"data", data);
+        return plan.update(existing, json);
+    }
+    const QJsonObject metadata{{"namespace", ns}, {"name", kRootCaConfigMap}};
+    plan.create(Kind::ConfigMap, {{"metadata", metadata}, {"data", data}});
+}
+
 } // namespace
 
 bool needsCollection(const State &state, const Object &object)
@@ -129,8 +142,12 @@ void collectGarbage(const Input &input, Plan &plan)
 void reconcileNamespace(const Input &input, Plan &plan)
 {
     const Object &ns = *plan.subject;
-    if (!ns.deleting)
-        return ensureDefaultAccount(input.state, ns.key.name, plan);
+    if (!ns.deleting) {
+        ensureDefaultAccount(input.state, ns.key.name, plan);
+        if (!input.rootCa.isEmpty())
+            ensureRootCa(input, ns.key.name, plan);
+        return;
+    }
     QStringList remaining;
     for (const Resource &resource : resources()) {
         if (!resource.has(Resource::Namespaced))

@@ -23,6 +23,14 @@ void Manager::observe(const Change &change)
         m_queue.add(work, nowMs);
 }
 
+void Manager::setRootCa(const QString &pem)
+{
+    if (std::exchange(m_rootCa, pem) == pem)
+        return;
+    for (const auto &entry : m_state.all(Kind::Namespace))
+        m_queue.add({Controller::Namespace, entry.first}, m_clock.monotonicMs());
+}
+
 Manager::Output Manager::advance()
 {
     for (int i = 0; i < kMaxReconciles; ++i) {
@@ -46,7 +54,7 @@ void Manager::start(const Work &work)
         run.podFailure = retry.podFailure;
     } else {
         const qint64 wallMs = m_clock.wallUs() / 1000;
-        run.plan = reconcile({m_state, m_index, wallMs, retry.podFailure}, work);
+        run.plan = reconcile({m_state, m_index, wallMs, retry.podFailure, m_rootCa}, work);
         if (run.plan.requeueAtMs)
             m_queue.add(work, run.startedMs + *run.plan.requeueAtMs - wallMs);
     }

@@ -35,6 +35,8 @@ public:
     Manager(const State &state, const Clock &clock);
 
     void observe(const Change &change);
+    /// The certificate to publish in every namespace.
+    void setRootCa(const QString &pem);
     /// The state includes a successful write. The object is needed only for a creation.
     void complete(quint64 requestId, const Result<ObjectPtr> &result);
     Output advance();
@@ -69,6 +71,7 @@ private:
 
     const State &m_state;
     const Clock &m_clock;
+    QString m_rootCa;
     Index m_index;
     WorkQueue m_queue;
     std::map<Work, Run> m_runs;

@@ -3,6 +3,8 @@
 
 #include "agent/kube/controllers/engine/endpoints.h"
 #include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/rbac.h"
 #include "agent/kube/scheduling/engine/fit.h"
 
 namespace qd::kube::controllers {
@@ -20,6 +22,7 @@ struct Triggers {
     void addJobPods();
     void addDaemonSets();
     void addNamespace();
+    void addAggregatedRoles();
 };
 
 /// The controllers whose subject is this key.
@@ -102,8 +105,25 @@ void Triggers::addDaemonSets()
 void Triggers::addNamespace()
 {
     const ObjectPtr ns = state.find({Kind::Namespace, {}, change.object().key.ns});
-    if (ns && (ns->deleting || change.kind() == Kind::ServiceAccount))
+    if (ns && (ns->deleting || change.kind() == Kind::ServiceAccount ||
+               change.object().key.name == kRootCaConfigMap))
         addPrimary(ns->key);
+}
+
+void Triggers::addAggregatedRoles()
+{
+    for (const auto &[key, role] : state.all(rbac::kClusterRole)) {
+        if (role->json.contains(u"aggregationRule"))
+            work.push_back({Controller::ClusterRole, key});
+    }
+}
+
+void aggregateRole(const Input &input, Plan &plan)
+{
+    QJsonObject role = plan.subject->json;
+    if (role.contains(u"aggregationRule"))
+        setOrOmit(role, "rules", rbac::aggregatedRules(input.state, *plan.subject));
+    plan.update(plan.subject, role);
 }
 
 } // namespace
@@ -125,6 +145,8 @@ workFor(const State &state, const Change &change, const std::vector<Key> &select
         triggers.addControllers(*change.before);
     if (change.kind() == Kind::Node)
         triggers.addDaemonSets();
+    if (change.kind() == rbac::kClusterRole)
+        triggers.addAggregatedRoles();
     triggers.addJobPods();
     triggers.addCollection();
     triggers.addNamespace();
@@ -169,6 +191,9 @@ Plan reconcile(const Input &input, const Work &work)
         break;
     case Controller::Namespace:
         withSubject(reconcileNamespace);
+        break;
+    case Controller::ClusterRole:
+        withSubject(aggregateRole);
         break;
     case Controller::GarbageCollector:
         withSubject(collectGarbage);

@@ -14,6 +14,7 @@ struct Input {
     qint64 nowMs = 0; ///< since 1970
     /// Why the API rejected a pod's creation or deletion in the previous plan for this work.
     std::optional<Notice> podFailure;
+    QString rootCa = {}; ///< PEM; empty if it is not known
 };
 
 Plan reconcile(const Input &input, const Work &work);

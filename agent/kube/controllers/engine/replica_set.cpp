@@ -2,6 +2,8 @@
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
 
+#include <span>
+
 namespace qd::kube::controllers {
 namespace {
 

@@ -20,6 +20,7 @@ enum class Controller {
     Job,
     JobPod, ///< removes the Job finalizer from pods that no Job will count
     Namespace,
+    ClusterRole, ///< aggregation
     GarbageCollector,
 };
 inline constexpr size_t kControllerCount = size_t(Controller::GarbageCollector) + 1;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 
+#include "agent/kube/core/settings.h"
+#include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -25,6 +27,16 @@ Key referencedKey(const QJsonObject &pod, Kind kind, const QJsonObject &referenc
     return {
         kind, stringAt(pod, "metadata.namespace"),
         stringAt(reference, reference.contains(u"secretName") ? "secretName" : "name")};
+}
+
+void addReferences(
+    QList<Key> &keys, const QJsonObject &pod, const QJsonObject &holder,
+    const char *DataSource::*field)
+{
+    for (const DataSource &source : kDataSources) {
+        if (const QJsonObject reference = objectAt(holder, source.*field); !reference.isEmpty())
+            keys += referencedKey(pod, source.kind, reference);
+    }
 }
 
 /// Empty for an optional object that does not exist.
@@ -166,11 +178,26 @@ void addServiceVariables(Variables &variables, const Object &service)
     }
 }
 
+Object apiServiceOf(const PodInputs &inputs)
+{
+    constexpr int kHttpsPort = 443;
+    Object service;
+    service.key = {Kind::Service, "default", "kubernetes"};
+    if (const ObjectPtr stored = inputs.state.find(service.key))
+        return *stored;
+    setAt(
+        service.json, "spec.clusterIP",
+        inputs.apiAddress.isEmpty() ? apiAddress(inputs.state.serviceRange()) : inputs.apiAddress);
+    setAt(
+        service.json, "spec.ports",
+        QJsonArray{QJsonObject{{"name", "https"}, {"port", kHttpsPort}}});
+    return service;
+}
+
 Variables serviceVariables(const PodInputs &inputs)
 {
     Variables variables;
-    if (const ObjectPtr server = inputs.state.find({Kind::Service, "default", "kubernetes"}))
-        addServiceVariables(variables, *server);
+    addServiceVariables(variables, apiServiceOf(inputs));
     if (!boolAt(inputs.pod, "spec.enableServiceLinks", true))
         return variables;
     for (const ObjectPtr &service :
@@ -205,6 +232,32 @@ Result<void> projectData(
                                       : "configmap references non-existent config key: ") +
                     key);
     }
+    return {};
+}
+
+/// The runAsUser of all containers; negative if one has none or they differ.
+qint64 commonUserOf(const QJsonObject &pod)
+{
+    const qint64 fallback = integerAt(pod, "spec.securityContext.runAsUser", -1);
+    QSet<qint64> users;
+    for (const QJsonObject &container : allContainers(pod))
+        users.insert(integerAt(container, "securityContext.runAsUser", fallback));
+    return users.size() == 1 ? *users.cbegin() : -1;
+}
+
+/// As in Kubernetes, a token is private if the pod names a user or a group that can read it.
+Result<void>
+projectToken(ProjectedFiles &files, const PodInputs &inputs, const QJsonObject &source, int mode)
+{
+    if (isStaticPodUid(stringAt(inputs.pod, "metadata.uid")))
+        return {};
+    const auto token = inputs.tokens.constFind(tokenSpecOf(source));
+    if (token == inputs.tokens.cend())
+        return fail(code::notFound, "no service account token has been issued");
+    const qint64 owner = commonUserOf(inputs.pod);
+    const bool isPrivate =
+        owner >= 0 || integerAt(inputs.pod, "spec.securityContext.fsGroup", -1) >= 0;
+    files.insert(stringAt(source, "path"), {*token, isPrivate ? 0600 : mode, owner});
     return {};
 }
 
@@ -282,6 +335,9 @@ Result<ProjectedFiles> projectVolume(const PodInputs &inputs, const QJsonObject 
                 continue;
             QD_TRY(projectData(files, inputs, source.kind, objectAt(part, source.volume), mode));
         }
+        if (part.contains(u"serviceAccountToken")) {
+            QD_TRY(projectToken(files, inputs, objectAt(part, "serviceAccountToken"), mode));
+        }
         for (const QJsonObject &item : objectsAt(part, "downwardAPI.items")) {
             QD_TRY_ASSIGN(value, downwardValue(inputs, {}, item));
             files.insert(
@@ -329,24 +385,24 @@ QList<std::pair<QString, QString>> pullCredentials(const PodInputs &inputs)
     return credentials;
 }
 
+QList<Key> referencedByVariables(const QJsonObject &pod, const QJsonObject &container)
+{
+    QList<Key> keys;
+    for (const QJsonObject &variable : objectsAt(container, "env"))
+        addReferences(keys, pod, objectAt(variable, "valueFrom"), &DataSource::keyReference);
+    for (const QJsonObject &from : objectsAt(container, "envFrom"))
+        addReferences(keys, pod, from, &DataSource::reference);
+    return keys;
+}
+
 QList<Key> referencedObjects(const QJsonObject &pod)
 {
     QList<Key> keys;
-    const auto add = [&](const QJsonObject &holder, const char *DataSource::*field) {
-        for (const DataSource &source : kDataSources) {
-            if (const QJsonObject reference = objectAt(holder, source.*field); !reference.isEmpty())
-                keys += referencedKey(pod, source.kind, reference);
-        }
-    };
-    for (const QJsonObject &container : allContainers(pod)) {
-        for (const QJsonObject &variable : objectsAt(container, "env"))
-            add(objectAt(variable, "valueFrom"), &DataSource::keyReference);
-        for (const QJsonObject &from : objectsAt(container, "envFrom"))
-            add(from, &DataSource::reference);
-    }
+    for (const QJsonObject &container : allContainers(pod))
+        keys += referencedByVariables(pod, container);
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
         for (const QJsonObject &part : projectionSources(volume))
-            add(part, &DataSource::volume);
+            addReferences(keys, pod, part, &DataSource::volume);
     }
     for (const QJsonObject &reference : objectsAt(pod, "spec.imagePullSecrets"))
         keys += referencedKey(pod, Kind::Secret, reference);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
+#include "agent/kube/kubelet/engine/token_schedule.h"
 
 #include <QHash>
 
@@ -16,6 +17,9 @@ struct PodInputs {
     QJsonObject pod;
     QString hostIp;
     QString podIp;
+    Tokens tokens = {};
+    /// Used while `state` lacks the `kubernetes` Service. Empty: its place in the Service range.
+    QString apiAddress = {};
 };
 
 using Variables = QHash<QString, QString>;
@@ -30,6 +34,7 @@ Result<Variables> containerVariables(const PodInputs &inputs, const QJsonObject 
 struct ProjectedFile {
     QByteArray content;
     int mode = 0;
+    qint64 owner = -1; ///< a user ID; negative: root
 };
 /// By relative path.
 using ProjectedFiles = QMap<QString, ProjectedFile>;
@@ -44,6 +49,8 @@ bool isContainedPath(const QString &path);
 /// imagePullSecrets that exist.
 QList<std::pair<QString, QString>> pullCredentials(const PodInputs &inputs);
 
+/// The ConfigMaps and Secrets that containerVariables() may read.
+QList<Key> referencedByVariables(const QJsonObject &pod, const QJsonObject &container);
 /// The ConfigMaps and Secrets that the functions above may read.
 QList<Key> referencedObjects(const QJsonObject &pod);
 

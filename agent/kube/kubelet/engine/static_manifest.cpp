@@ -69,7 +69,13 @@ parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QStr
         return fail(invalidError(keyOf(Kind::Pod, pod), findings.errors));
     if (!referencedObjects(pod).isEmpty())
         return fail(code::badInput, "a static pod cannot refer to a ConfigMap or Secret");
-    return StaticManifest{pod, findings.warnings};
+    QStringList warnings = findings.warnings;
+    for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
+        if (!tokenSpecsOfVolume(volume).isEmpty())
+            warnings += QStringLiteral("volume \"%1\": a static pod gets no service account token")
+                            .arg(stringAt(volume, "name"));
+    }
+    return StaticManifest{pod, warnings};
 }
 
 QString manifestFileOf(const QJsonObject &pod)

@@ -2,7 +2,10 @@
 #include "agent/kube/registry/engine/decision.h"
 
 #include "agent/kube/admission/validation.h"
+#include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/rbac.h"
 #include "agent/kube/registry/engine/generated_fields.h"
+#include "agent/kube/registry/engine/pod_admission.h"
 #include "agent/kube/schema/schema.h"
 
 namespace qd::kube::registry {
@@ -106,6 +109,45 @@ schema::FieldManager managerOf(const Inputs &in, const WriteOptions &options)
     return {options.manager, formatTime(in.nowMs), options.status};
 }
 
+/// An external IP, or the address of the DNS server, captures traffic from all namespaces.
+Result<void>
+checkCapturedTraffic(const Inputs &in, const QJsonObject &service, const Requester &user)
+{
+    const QJsonObject spec = objectAt(service, "spec");
+    const bool captures = !arrayAt(spec, "externalIPs").isEmpty() ||
+                          stringAt(spec, "clusterIP") == dnsAddress(in.state.serviceRange());
+    const rbac::Action action{"create", {}, "services/externalips"};
+    if (!captures || (in.current && spec == objectAt(in.current->json, "spec")) ||
+        rbac::allows(in.state, user, action))
+        return {};
+    return fail(rbac::refusalOf(user.name, action));
+}
+
+/// Validation, and then the checks that depend on other objects. Returns the warnings.
+Result<QStringList> check(const Inputs &in, const QJsonObject &object, const WriteOptions &options)
+{
+    const Kind kind = in.key.kind;
+    const QJsonObject previous = in.current ? in.current->json : QJsonObject();
+    const kinds::Definition *definition = options.status ? nullptr : kinds::definitionOf(kind);
+    admission::Findings findings = options.status ? admission::validateMetadata(kind, object)
+                                                  : admission::validate(kind, object, previous);
+    if (definition)
+        definition->validate(admission::Field(findings, object), previous);
+    if (!findings.errors.isEmpty())
+        return fail(invalidError(in.key, findings.errors));
+    if (definition && definition->admit) {
+        const Requester *requester = options.requester ? &*options.requester : nullptr;
+        QD_TRY(definition->admit({in.state, in.key, object, previous, requester}));
+    }
+    if (options.status)
+        return findings.warnings;
+    if (kind == Kind::Service && options.requester) {
+        QD_TRY(checkCapturedTraffic(in, object, *options.requester));
+    }
+    QD_TRY_ASSIGN(warnings, admitByPodSecurity(in, object));
+    return findings.warnings + *warnings;
+}
+
 /// Defaults, generated fields and validation, for creations and updates alike.
 Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options, bool isApply)
 {
@@ -128,19 +170,19 @@ Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options,
         if (!options.uid.isEmpty())
             setAt(object, "metadata.uid", options.uid);
     }
+    if (!in.current && kind == Kind::Pod && options.uid.isEmpty()) {
+        QD_TRY_ASSIGN(notes, applyServiceAccount(in, object));
+        body.warnings += *notes;
+    }
     const Result<bool> allocates = kind == Kind::Service ? allocateAddresses(in, object) : false;
     QD_TRY(allocates);
     if (in.current)
         recordFields();
 
-    const admission::Findings findings = options.status
-                                             ? admission::validateMetadata(kind, object)
-                                             : admission::validate(kind, object, previous);
-    if (!findings.errors.isEmpty())
-        return fail(invalidError(in.key, findings.errors));
+    QD_TRY_ASSIGN(warnings, check(in, object, options));
     Decision decision =
         in.current ? settleChange(*in.current, object) : Decision{Decision::Action::Put, object};
-    decision.warnings = body.warnings + findings.warnings;
+    decision.warnings = body.warnings + *warnings;
     decision.allocates = *allocates;
     return decision;
 }
@@ -149,6 +191,11 @@ Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const Wr
 {
     if (!in.current && options.status)
         return fail(notFoundError(in.key));
+    const Resource &resource = resourceOf(in.key.kind);
+    if (const rbac::Action create{
+            "create", resource.group, resource.plural, in.key.name, in.key.ns};
+        !in.current && options.requester && !rbac::allows(in.state, *options.requester, create))
+        return fail(rbac::refusalOf(options.requester->name, create));
     if (const auto open = checkNamespaceOpen(in); !open && !in.current)
         return fail(open.error());
     if (!patch.isObject())

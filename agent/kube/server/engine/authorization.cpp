@@ -1,20 +1,35 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/authorization.h"
 
+#include "agent/kube/server/engine/listing.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
 namespace {
 
-Privilege requiredPrivilege(const Attributes &attributes)
+const QStringList kDiscoveryRoots{"/api", "/apis", "/openapi"};
+
+Privilege requiredPrivilege(const rbac::Action &action)
 {
-    const auto &[verb, group, resource, subresource] = attributes;
-    if (verb == u"create" &&
-        (resource == u"selfsubjectaccessreviews" || resource == u"selfsubjectreviews"))
+    const QString &verb = action.verb;
+    if (!action.path.isEmpty()) {
+        if (verb != u"get")
+            return Privilege::Operator;
+        if (isAllowedPath(Privilege::Anonymous, action.path))
+            return Privilege::Anonymous;
+        // Other servers have their own paths, such as /metrics, reviewed here.
+        return kDiscoveryRoots.contains(action.path.section(u'/', 0, 1)) ? Privilege::ServiceAccount
+                                                                         : Privilege::LocalUser;
+    }
+    static const QStringList selfReviews{
+        "selfsubjectaccessreviews", "selfsubjectreviews", "selfsubjectrulesreviews"};
+    if (verb == u"create" && selfReviews.contains(action.resource))
         return Privilege::ServiceAccount;
+    const QString resource = action.resource.section(u'/', 0, 0);
+    const QString subresource = action.resource.section(u'/', 1);
     const bool reads = verb == u"get" || verb == u"list" || verb == u"watch";
     // Only the core group has Secrets, but no group of a review may make them look readable.
-    if (!reads || resource == u"secrets" || resource == u"*" || resource.contains(u'/'))
+    if (!reads || resource == u"secrets" || resource == u"*")
         return Privilege::Operator;
     if (subresource.isEmpty() || subresource == u"status" || subresource == u"scale")
         return Privilege::LocalUser;
@@ -23,9 +38,62 @@ Privilege requiredPrivilege(const Attributes &attributes)
 
 } // namespace
 
-bool isAllowed(Privilege privilege, const Attributes &attributes)
+User namedUser(const QString &name, const QStringList &groups)
 {
-    return privilege >= requiredPrivilege(attributes);
+    Privilege privilege = Privilege::ServiceAccount;
+    if (groups.contains(u"quarterdeck:admin") || groups.contains(u"quarterdeck:operator") ||
+        groups.contains(u"system:masters"))
+        privilege = Privilege::Operator;
+    else if (groups.contains(u"quarterdeck:viewer"))
+        privilege = Privilege::Viewer;
+    else if (name == User().name)
+        privilege = Privilege::Anonymous;
+    return {privilege, name, groups};
+}
+
+Requester requesterOf(const User &user)
+{
+    return {
+        user.certificate.isEmpty() ? user.name : "quarterdeck:" + user.certificate, user.groups};
+}
+
+bool isAllowed(const State &state, const User &user, const rbac::Action &action)
+{
+    return user.privilege >= requiredPrivilege(action) ||
+           (user.privilege != Privilege::Anonymous &&
+            rbac::allows(state, requesterOf(user), action));
+}
+
+QList<QJsonObject> allowedRules(const State &state, const User &user, const QString &ns)
+{
+    const auto rule = [](const QJsonArray &verbs, const QString &group, const QString &resource) {
+        return QJsonObject{
+            {"verbs", verbs},
+            {"apiGroups", QJsonArray{group}},
+            {"resources", QJsonArray{resource}}};
+    };
+    const auto pathRule = [](const QString &verb, const QStringList &paths) {
+        return QJsonObject{
+            {"verbs", QJsonArray{verb}}, {"nonResourceURLs", QJsonArray::fromStringList(paths)}};
+    };
+    if (user.privilege == Privilege::Operator)
+        return {rule({"*"}, "*", "*"), pathRule("*", {"*"})};
+    QStringList paths{"/healthz", "/livez", "/readyz", "/version"};
+    for (const QString &root : kDiscoveryRoots)
+        paths << root << root + "/*";
+    QList<QJsonObject> rules{
+        pathRule("get", user.privilege >= Privilege::LocalUser ? QStringList{"*"} : paths)};
+    for (const ApiResource &resource : apiResources()) {
+        QJsonArray verbs;
+        for (const Verb verb : resource.verbs) {
+            if (user.privilege >=
+                requiredPrivilege({verbName(verb), resource.group, resource.name()}))
+                verbs.append(verbName(verb));
+        }
+        if (!verbs.isEmpty())
+            rules.append(rule(verbs, resource.group, resource.name()));
+    }
+    return rules + rbac::rulesOf(state, requesterOf(user), ns);
 }
 
 bool isAllowedPath(Privilege privilege, const QString &path)
@@ -34,29 +102,22 @@ bool isAllowedPath(Privilege privilege, const QString &path)
            path == u"/livez" || path == u"/readyz";
 }
 
-Result<void> authorize(const User &user, const Route &route)
+rbac::Action actionOf(const Route &route, const QString &fieldSelector)
 {
     const ApiResource &resource = *route.resource;
-    const QString verb = verbName(route.verb);
-    if (isAllowed(user.privilege, {verb, resource.group, resource.plural, resource.subresource}))
-        return {};
-    QString subject = resource.plural;
-    QJsonObject details{{"kind", resource.plural}};
-    if (!resource.group.isEmpty()) {
-        subject += u'.' + resource.group;
-        details.insert("group", resource.group);
+    // A WebSocket starts with a GET, but a role that only reads must not run commands.
+    const Verb verb = resource.endpoint == Endpoint::Connect ? Verb::Create : route.verb;
+    rbac::Action action{verbName(verb), resource.group, resource.name(), route.name, route.ns};
+    if (resource.group.isEmpty() && resource.plural == u"namespaces")
+        action.ns = route.name;
+    if (route.name.isEmpty() && (verb == Verb::List || verb == Verb::Watch)) {
+        const auto fields = parseFieldSelector(resource, fieldSelector);
+        for (const FieldRequirement &field : fields.value_or(QList<FieldRequirement>())) {
+            if (field.path == "metadata.name" && !field.negated)
+                action.name = field.value;
+        }
     }
-    if (!route.name.isEmpty()) {
-        subject += " \"" + route.name + u'"';
-        details.insert("name", route.name);
-    }
-    const QString scope = route.ns.isEmpty() ? QStringLiteral("at the cluster scope")
-                                             : "in the namespace \"" + route.ns + u'"';
-    return fail(statusError(
-        403, "Forbidden",
-        QStringLiteral(R"(%1 is forbidden: User "%2" cannot %3 resource "%4" in API group "%5" %6)")
-            .arg(subject, user.name, verb, resource.name(), resource.group, scope),
-        details));
+    return action;
 }
 
 Error unauthorizedError(const QString &why)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/kube/kinds/rbac.h"
 #include "agent/kube/server/engine/route.h"
 
 namespace qd::kube::server {
 
-/// Each includes those above it.
+/// What a user may do without any role binding. Each includes those above it.
 enum class Privilege {
     Anonymous,      ///< the version and the health checks
     ServiceAccount, ///< discovery and the self-reviews
@@ -21,22 +22,25 @@ struct User {
     QString uid = {};
     QString auditName = {};
     QString certificate = {}; ///< as in AuditRecord
+    QMap<QString, QStringList> extra = {};
 };
 
-/// What is authorized. An access review may name anything, including the wildcard "*".
-struct Attributes {
-    QString verb;
-    QString group;
-    QString resource;
-    QString subresource;
-};
+/// A user who is only named, in a review or by impersonation. The groups give the privilege.
+User namedUser(const QString &name, const QStringList &groups);
+/// The holder of a certificate chooses its name, so bindings refer to its ID instead.
+Requester requesterOf(const User &user);
 
-bool isAllowed(Privilege privilege, const Attributes &attributes);
+/// By privilege or by a role binding.
+bool isAllowed(const State &state, const User &user, const rbac::Action &action);
+/// Policy rules for what isAllowed() accepts. A list cannot express "all but Secrets", so it names
+/// the served resources.
+QList<QJsonObject> allowedRules(const State &state, const User &user, const QString &ns);
 /// For a GET of a path that is not a resource, such as "/version".
 bool isAllowedPath(Privilege privilege, const QString &path);
 
-/// Fails with 403.
-Result<void> authorize(const User &user, const Route &route);
+/// A list or watch of one name counts as an action on that object.
+rbac::Action actionOf(const Route &route, const QString &fieldSelector);
+
 Error unauthorizedError(const QString &why = {});
 
 } // namespace qd::kube::server

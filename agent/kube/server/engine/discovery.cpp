@@ -17,6 +17,11 @@ QJsonObject versionDocument()
         {"major", "1"},
         {"minor", "34"},
         {"gitVersion", "v1.34.0+quarterdeck"},
+        {"gitCommit", ""},
+        {"gitTreeState", ""},
+        {"buildDate", "1970-01-01T00:00:00Z"},
+        {"goVersion", ""},
+        {"compiler", ""},
         {"platform", "linux/" + (cpu == u"x86_64" ? QStringLiteral("amd64") : cpu)}};
 }
 

@@ -20,6 +20,17 @@ ApiResource subresourceOf(
             kindGroup};
 }
 
+ApiResource reviewResource(const QString &group, const QString &kindName)
+{
+    return {
+        .group = group,
+        .plural = kindName.toLower() + u's',
+        .kindName = kindName,
+        .endpoint = Endpoint::Review,
+        .verbs = {Verb::Create},
+        .namespaced = kindName.startsWith(u"Local")};
+}
+
 QList<ApiResource> buildApiResources()
 {
     using enum Verb;
@@ -50,38 +61,18 @@ QList<ApiResource> buildApiResources()
                authentication);
     const QList<Verb> read{Get, List};
     const QList<Verb> watch{Get, List, Watch};
-    const QList<Verb> create{Create};
-    return all +
-           QList<ApiResource>{
-               {"events.k8s.io",
-                "events",
-                {},
-                "Event",
-                Endpoint::EventsApi,
-                watch,
-                Kind::Event,
-                true},
-               {"metrics.k8s.io", "nodes", {}, "NodeMetrics", Endpoint::Metrics, read, Kind::Node},
-               {"metrics.k8s.io",
-                "pods",
-                {},
-                "PodMetrics",
-                Endpoint::Metrics,
-                read,
-                Kind::Pod,
-                true},
-               {authentication,
-                "selfsubjectreviews",
-                {},
-                "SelfSubjectReview",
-                Endpoint::SelfReview,
-                create},
-               {"authorization.k8s.io",
-                "selfsubjectaccessreviews",
-                {},
-                "SelfSubjectAccessReview",
-                Endpoint::AccessReview,
-                create}};
+    const QString metrics = "metrics.k8s.io";
+    all << ApiResource{"events.k8s.io",     "events", {},          "Event",
+                       Endpoint::EventsApi, watch,    Kind::Event, true}
+        << ApiResource{metrics, "nodes", {}, "NodeMetrics", Endpoint::Metrics, read, Kind::Node}
+        << ApiResource{metrics, "pods", {}, "PodMetrics", Endpoint::Metrics, read, Kind::Pod, true};
+    for (const char *kindName : {"SelfSubjectReview", "TokenReview"})
+        all << reviewResource(authentication, kindName);
+    for (const char *kindName :
+         {"LocalSubjectAccessReview", "SelfSubjectAccessReview", "SelfSubjectRulesReview",
+          "SubjectAccessReview"})
+        all << reviewResource("authorization.k8s.io", kindName);
+    return all;
 }
 
 std::optional<Verb> verbOf(http::Method method, bool isNamed, bool watch)
@@ -136,7 +127,7 @@ const QList<ApiResource> &apiResources()
 bool Route::isChange() const
 {
     const Endpoint endpoint = resource->endpoint;
-    if (endpoint == Endpoint::AccessReview || endpoint == Endpoint::SelfReview)
+    if (endpoint == Endpoint::Review)
         return false;
     return endpoint == Endpoint::Connect ||
            (verb != Verb::Get && verb != Verb::List && verb != Verb::Watch);
@@ -200,7 +191,7 @@ Result<Route> parseRoute(http::Method method, const QStringList &path, bool watc
         (verb == Verb::Create && isNamed && subresource.isEmpty()))
         return fail(methodNotAllowedError());
     route.verb = *verb;
-    if (lacksNamespace && route.isChange())
+    if (lacksNamespace && (route.isChange() || verb == Verb::Create))
         return fail(methodNotAllowedError());
     return route;
 }

@@ -25,8 +25,7 @@ enum class Endpoint {
     Connect,   ///< exec, attach and portforward
     EventsApi, ///< the stored Events in the format of events.k8s.io
     Metrics,
-    AccessReview,
-    SelfReview,
+    Review, ///< answers a question and stores nothing
 };
 
 /// A resource or a subresource.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/table.h"
 
+#include "agent/kube/kinds/definition.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -253,6 +254,8 @@ QJsonArray eventCells(const Object &event, qint64 nowMs)
 /// A name that starts with "+" is shown only by `-o wide`; one that ends with "#" is an integer.
 QString columnNames(Kind kind)
 {
+    if (const kinds::Definition *definition = kinds::definitionOf(kind))
+        return definition->columns;
     const QString workload = ",Age,+Containers,+Images,+Selector";
     switch (kind) {
     case Kind::Namespace:
@@ -313,6 +316,8 @@ QJsonArray tableCells(const Object &object, qint64 nowMs)
     const QJsonObject &json = object.json;
     const QString &name = object.key.name;
     const QString age = ageAt(json, "metadata.creationTimestamp", nowMs);
+    if (const kinds::Definition *definition = kinds::definitionOf(object.key.kind))
+        return definition->cells(object, age);
     switch (object.key.kind) {
     case Kind::Namespace:
         return {name, stringAt(json, "status.phase"), age};

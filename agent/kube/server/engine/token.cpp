@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/token.h"
 
-#include "agent/kube/server/engine/authorization.h"
 #include "shared/formats/kube/json.h"
+#include "shared/formats/kube/status.h"
 
 #include <QMessageAuthenticationCode>
 
@@ -17,43 +17,101 @@ QByteArray hmac(const QByteArray &message, const QByteArray &key)
         .toBase64(kJwtEncoding);
 }
 
-} // namespace
+constexpr std::pair<const char *, TokenObject TokenClaims::*> kObjectClaims[] = {
+    {"pod", &TokenClaims::pod}, {"secret", &TokenClaims::secret}, {"node", &TokenClaims::node}};
 
-QByteArray signToken(const TokenClaims &claims, const QByteArray &key)
+QJsonObject payloadOf(const TokenClaims &claims)
 {
     const QJsonObject account{{"name", claims.name}, {"uid", claims.uid}};
-    const QJsonObject payload{
+    QJsonObject subject{{"namespace", claims.ns}, {"serviceaccount", account}};
+    for (const auto &[field, member] : kObjectClaims) {
+        if (const TokenObject &object = claims.*member; !object.name.isEmpty())
+            setAt(subject, field, QJsonObject{{"name", object.name}, {"uid", object.uid}});
+    }
+    if (claims.warnAfterSeconds != 0)
+        subject.insert(u"warnafter", claims.warnAfterSeconds);
+    QJsonObject payload{
         {"iss", kApiAudience},
         {"sub", claims.userName()},
         {"aud", QJsonArray::fromStringList(claims.audiences)},
         {"iat", claims.issuedSeconds},
+        {"nbf", claims.issuedSeconds},
         {"exp", claims.expirySeconds},
-        {"kubernetes.io", QJsonObject{{"namespace", claims.ns}, {"serviceaccount", account}}}};
-    const QByteArray content = QByteArray(R"({"alg":"HS256","typ":"JWT"})").toBase64(kJwtEncoding) +
-                               '.' + toCompactJson(payload).toBase64(kJwtEncoding);
-    return content + '.' + hmac(content, key);
+        {"kubernetes.io", subject}};
+    if (!claims.id.isEmpty())
+        payload.insert(u"jti", claims.id);
+    return payload;
 }
 
-Result<TokenClaims> verifyToken(const QByteArray &token, const QByteArray &key, qint64 nowSeconds)
+TokenClaims claimsOf(const QJsonObject &payload)
 {
-    const QByteArrayList parts =
-        token.size() <= kMaxTokenBytes ? token.split('.') : QByteArrayList();
-    // Comparing the signatures' own HMACs keeps the time of the comparison from revealing anything.
-    if (parts.size() != 3 || hmac(parts[2], key) != hmac(hmac(parts[0] + '.' + parts[1], key), key))
-        return fail(unauthorizedError());
-    const QJsonObject payload =
-        parseJsonObject(QByteArray::fromBase64(parts[1], kJwtEncoding)).value_or(QJsonObject());
     const QJsonObject subject = payload.value("kubernetes.io").toObject();
-    const TokenClaims claims{
+    TokenClaims claims{
         stringAt(subject, "namespace"),
         stringAt(subject, "serviceaccount.name"),
         stringAt(subject, "serviceaccount.uid"),
         stringsAt(payload, "aud"),
         integerAt(payload, "iat"),
-        integerAt(payload, "exp")};
-    if (nowSeconds >= claims.expirySeconds || !claims.audiences.contains(kApiAudience))
-        return fail(unauthorizedError());
+        integerAt(payload, "exp"),
+        integerAt(subject, "warnafter"),
+        stringAt(payload, "jti")};
+    for (const auto &[field, member] : kObjectClaims) {
+        const QJsonObject object = objectAt(subject, field);
+        claims.*member = {stringAt(object, "name"), stringAt(object, "uid")};
+    }
     return claims;
+}
+
+/// As Go prints a list of strings with %q.
+QString audienceList(const QStringList &audiences)
+{
+    return "[\"" + audiences.join("\" \"") + "\"]";
+}
+
+} // namespace
+
+QByteArray tokenKeyOf(const QByteArray &authorityKeyPem)
+{
+    return QMessageAuthenticationCode::hash(
+        "service account tokens", authorityKeyPem, QCryptographicHash::Sha256);
+}
+
+QByteArray signToken(const TokenClaims &claims, const QByteArray &key)
+{
+    const QByteArray content = QByteArray(R"({"alg":"HS256","typ":"JWT"})").toBase64(kJwtEncoding) +
+                               '.' + toCompactJson(payloadOf(claims)).toBase64(kJwtEncoding);
+    return content + '.' + hmac(content, key);
+}
+
+Result<TokenClaims> verifyToken(
+    const QByteArray &token, const QByteArray &key, qint64 nowSeconds, const QStringList &audiences)
+{
+    const QByteArrayList parts =
+        token.size() <= kMaxTokenBytes ? token.split('.') : QByteArrayList();
+    // Comparing the signatures' own HMACs keeps the time of the comparison from revealing anything.
+    if (parts.size() != 3 || hmac(parts[2], key) != hmac(hmac(parts[0] + '.' + parts[1], key), key))
+        return fail(invalidTokenError({}));
+    const QJsonObject payload =
+        parseJsonObject(QByteArray::fromBase64(parts[1], kJwtEncoding)).value_or(QJsonObject());
+    TokenClaims claims = claimsOf(payload);
+    if (nowSeconds >= claims.expirySeconds)
+        return fail(invalidTokenError("service account token has expired"));
+    if (nowSeconds + kTokenLeewaySeconds < integerAt(payload, "nbf"))
+        return fail(invalidTokenError("service account token is not valid yet"));
+    const QStringList named = claims.audiences;
+    claims.audiences.removeIf([&](const QString &one) { return !audiences.contains(one); });
+    if (claims.audiences.isEmpty())
+        return fail(invalidTokenError(
+            QStringLiteral("token audiences %1 is invalid for the target audiences %2")
+                .arg(audienceList(named), audienceList(audiences))));
+    return claims;
+}
+
+Error invalidTokenError(const QString &why)
+{
+    const QString invalid = QStringLiteral("invalid bearer token");
+    return statusError(
+        401, "Unauthorized", why.isEmpty() ? invalid : u'[' + invalid + ", " + why + u']');
 }
 
 } // namespace qd::kube::server

@@ -16,4 +16,22 @@ struct KubeEndpoint {
 inline constexpr Method<NoParameters, KubeEndpoint> kKubeEndpoint{
     "kube.endpoint", Access::Viewer, "Get the port and the CA of this node's Kubernetes API."};
 
+struct PodTokenRequest {
+    QString podNamespace;
+    QString podName;
+    QString podUid;
+    QString audience; ///< empty: the API server
+    qint64 seconds = 0;
+    QD_FIELDS(podNamespace, podName, podUid, audience, seconds)
+};
+
+struct PodToken {
+    QByteArray token;
+    QD_FIELDS(token)
+};
+
+inline constexpr Method<PodTokenRequest, PodToken> kWorkerPodToken{
+    "worker.podToken", Access::Worker,
+    "Get a service account token that a volume of one of the worker's pods names.", Effect::Read};
+
 } // namespace qd::api

@@ -338,7 +338,7 @@ private Q_SLOTS:
     {
         QRandomGenerator random(18);
         for (int round = 0; round < 300; ++round) {
-            const Kind kind = Kind(round % int(kKindCount));
+            const Kind kind = Kind(round % int(resources().size()));
             const QJsonObject first = randomMessage(messageOf(kind), random);
             const QJsonObject second = randomMessage(messageOf(kind), random);
             const QJsonObject stored = normalized(kind, first);
@@ -386,7 +386,7 @@ private Q_SLOTS:
                     QStringList({"containerPort", "protocol"}));
             }
         }
-        QCOMPARE(kinds, qsizetype(kKindCount));
+        QCOMPARE(kinds, std::ssize(resources()));
         QVERIFY(openApiDocument("apis/none/v1").isEmpty());
     }
 

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/admission/field.h"
+#include "agent/kube/core/api.h"
+#include "agent/kube/core/state.h"
+#include "agent/kube/schema/schema.h"
+
+/// The built-in kinds that are not part of the enumeration Kind. Pure.
+namespace qd::kube::kinds {
+
+/// A valid object that is about to be stored.
+struct Write {
+    const State &state;
+    Key key;
+    QJsonObject object;
+    QJsonObject previous;       ///< empty for a new object
+    const Requester *requester; ///< null: may do everything
+};
+
+/// Storage, routes, discovery, OpenAPI, patches and garbage collection follow from this.
+struct Definition {
+    Resource resource;
+    /// The kind's messages, in the format of schema/field_table.cpp.
+    const char *fields = "";
+    schema::DefaultRules defaults = {};
+    /// The metadata has been checked. `previous` is empty for a new object.
+    void (*validate)(const admission::Field &object, const QJsonObject &previous) = nullptr;
+    /// For checks that depend on other objects or on the user. May be null.
+    Result<void> (*admit)(const Write &write) = nullptr;
+    /// The columns of `kubectl get`, in the format of server/engine/table.cpp, and their cells.
+    const char *columns = "";
+    QJsonArray (*cells)(const Object &object, const QString &age) = nullptr;
+};
+
+/// Call it from the initializer of a variable at namespace scope.
+Kind define(Definition definition);
+/// Null for the kinds of the enumeration.
+const Definition *definitionOf(Kind kind);
+
+} // namespace qd::kube::kinds

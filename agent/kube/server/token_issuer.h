@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/server/call.h"
+#include "agent/kube/server/engine/token_policy.h"
+
+namespace qd::kube::server {
+
+/// Gives the claims a new ID and signs them. Fails with 400 if the token would be too large.
+Result<QByteArray> mintToken(TokenClaims claims, const QByteArray &key);
+
+/// Decides from the cache. Only a refusal needs a quorum, because the cache may be behind.
+template <class T>
+Task<T> decideFromCache(Cache *cache, std::function<Result<T>()> decide)
+{
+    if (Result<T> decided = decide())
+        co_return decided;
+    QD_CO_TRY(co_await syncCache(*cache));
+    co_return decide();
+}
+
+} // namespace qd::kube::server
